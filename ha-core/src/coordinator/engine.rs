@@ -114,11 +114,13 @@ impl<D: Driver> Engine<D> {
     }
 
     fn commit(self: &Arc<Self>, tag: u64, txn: Txn, life: &Arc<Lifetime>) {
-        let (epoch, session) = (life.epoch(), Arc::clone(life.session()));
-        let engine = Arc::clone(self);
+        let (life, engine) = (Arc::clone(life), Arc::clone(self));
         let task = Box::pin(async move {
-            let outcome = session.commit(txn).await;
-            engine.committed(epoch, tag, outcome);
+            // The end of the session answers all that a machine has asked.
+            let Some(permit) = life.throttle().pass(txn.is_granting()).await else { return };
+            let outcome = life.session().commit(txn).await;
+            drop(permit);
+            engine.committed(life.epoch(), tag, outcome);
         });
         if self.hub.capabilities().commits_inline {
             begin(self.hub.runtime(), "commit", task);
@@ -136,9 +138,11 @@ impl<D: Driver> Engine<D> {
     }
 
     fn list(self: &Arc<Self>, tag: u64, collection: Collection, page: Page, life: &Arc<Lifetime>) {
-        let (epoch, session, engine) = (life.epoch(), Arc::clone(life.session()), Arc::clone(self));
+        let (epoch, life, engine) = (life.epoch(), Arc::clone(life), Arc::clone(self));
         let task = async move {
-            let listing = session.list(&collection, page).await;
+            let Some(permit) = life.throttle().pass(false).await else { return };
+            let listing = life.session().list(&collection, page).await;
+            drop(permit);
             match &listing {
                 Ok(listing) => engine.hub.observe(listing.lineage()),
                 Err(error) => engine.hub.observe_error(epoch, error),

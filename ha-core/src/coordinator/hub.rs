@@ -98,6 +98,8 @@ pub(crate) struct Hub {
     closing: AtomicBool,
     closed: CancellationToken,
     next_listener: AtomicU64,
+    /// The engine that a shutdown found busy last.
+    last_busy: AtomicU64,
     state: Mutex<State>,
     /// The leaderships of this process, by term.
     leading: Mutex<BTreeMap<Token, Grant>>,
@@ -125,6 +127,7 @@ impl Hub {
             closing: AtomicBool::new(false),
             closed: CancellationToken::new(),
             next_listener: AtomicU64::new(1),
+            last_busy: AtomicU64::new(0),
             state: Mutex::default(),
             leading: Mutex::default(),
             meters,
@@ -251,9 +254,13 @@ impl Hub {
         lock(&self.state).listeners.len() > CROWD
     }
 
+    /// All engines.
+    pub(crate) fn listeners(&self) -> Vec<Arc<dyn Listener>> {
+        lock(&self.state).listeners.values().filter_map(Weak::upgrade).collect()
+    }
+
     fn broadcast(&self, signal: &Signal) {
-        let listeners: Vec<_> = lock(&self.state).listeners.values().filter_map(Weak::upgrade).collect();
-        for listener in listeners {
+        for listener in self.listeners() {
             listener.signal(signal.clone());
         }
     }
@@ -274,7 +281,10 @@ impl Hub {
     }
 
     pub(crate) fn session_down(&self, epoch: u64) {
-        lock(&self.state).life = None;
+        let life = lock(&self.state).life.take();
+        if let Some(life) = life {
+            life.throttle().close();
+        }
         self.broadcast(&Signal::SessionDown { epoch });
     }
 
@@ -351,9 +361,39 @@ impl Hub {
         }
     }
 
+    /// Whether no engine holds or wants anything.
+    ///
+    /// A shutdown asks each time that an engine becomes idle. The search goes on where it stopped,
+    /// because a look at all of 50,000 engines for each of them would starve the renewals.
     pub(crate) fn is_idle(&self) -> bool {
-        let listeners: Vec<_> = lock(&self.state).listeners.values().filter_map(Weak::upgrade).collect();
-        listeners.iter().all(|listener| listener.is_idle())
+        let busy = self.first_busy(self.last_busy.load(Ordering::Relaxed)).or_else(|| self.first_busy(0));
+        self.last_busy.store(busy.unwrap_or(0), Ordering::Relaxed);
+        busy.is_none()
+    }
+
+    fn first_busy(&self, mut from: u64) -> Option<u64> {
+        loop {
+            let (id, listener) =
+                lock(&self.state).listeners.range(from..).next().map(|(id, weak)| (*id, weak.upgrade()))?;
+            if listener.is_some_and(|listener| !listener.is_idle()) {
+                return Some(id);
+            }
+            from = id + 1;
+        }
+    }
+
+    /// The kinds and names of the recipes that are not idle.
+    pub(crate) fn unreleased(&self) -> Vec<String> {
+        if self.is_forked() {
+            return Vec::new();
+        }
+        let listeners = self.listeners();
+        let busy = listeners.iter().filter(|listener| !listener.is_idle());
+        // An engine stands in both maps, and only that of the recipes knows its name.
+        let busy: BTreeSet<_> = busy.map(|listener| Arc::as_ptr(listener).addr()).collect();
+        let state = lock(&self.state);
+        let named = state.recipes.iter().filter(|(_, recipe)| busy.contains(&recipe.as_ptr().addr()));
+        named.map(|((kind, name), _)| format!("{kind} {name:?}")).collect()
     }
 
     /// Says so to whoever still listens, and ends the event streams.

@@ -10,6 +10,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use super::format::Format;
+use super::throttle::Throttle;
 use crate::runtime::{ForkGuard, Instant, Runtime};
 use crate::spi::Session;
 use crate::sync::lock;
@@ -94,6 +95,7 @@ pub(crate) struct Lifetime {
     over: CancellationToken,
     reason: OnceLock<LossReason>,
     works: Mutex<BTreeMap<u64, String>>,
+    throttle: Throttle,
 }
 
 impl Lifetime {
@@ -119,11 +121,17 @@ impl Lifetime {
             over: CancellationToken::new(),
             reason: OnceLock::new(),
             works: Mutex::default(),
+            throttle: Throttle::new(),
         })
     }
 
     pub(crate) fn session(&self) -> &Arc<dyn Session> {
         &self.session
+    }
+
+    /// What the requests of recipes pass before they are sent.
+    pub(crate) fn throttle(&self) -> &Throttle {
+        &self.throttle
     }
 
     /// The present instant.

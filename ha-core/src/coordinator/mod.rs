@@ -21,6 +21,7 @@ mod renewal;
 mod reporting;
 mod signal;
 mod supervisor;
+mod throttle;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -286,7 +287,7 @@ impl Coordinator {
     /// learn by `lost()`, with the reason `Shutdown`, and should drop them. At `deadline` the session is closed nevertheless.
     ///
     /// # Errors
-    /// `Timeout` when something was still held at the deadline.
+    /// `Timeout` when something was still held at the deadline. The error names it.
     ///
     /// # Cancel safety
     /// The shutdown goes on in the background.
@@ -296,6 +297,13 @@ impl Coordinator {
         self.0.hub.control(Control::Shutdown { deadline, done: Some(done) });
         // Without an answer the supervisor is gone: somebody else has shut down.
         result.await.unwrap_or(Ok(()))
+    }
+
+    /// What this process holds or waits for, such as `mutex "deploy"`. During a
+    /// [`shutdown`](Self::shutdown), this is what the shutdown still waits for.
+    #[must_use]
+    pub fn unreleased(&self) -> Vec<String> {
+        self.0.hub.unreleased()
     }
 
     /// Waits for SIGTERM or SIGINT, then returns; call [`shutdown`](Self::shutdown) next. From the first call on these signals no longer end

@@ -18,6 +18,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::{Instant, IoThread};
 use crate::spi::{Backend, SessionId, SessionRequest};
+use crate::visible::first_few;
 use crate::zoo::{Bug, planted};
 
 /// The pause after the first failure to open a session; it doubles up to [`PAUSE_MAX`].
@@ -66,6 +67,8 @@ pub(super) struct Supervisor {
 struct Closing {
     deadline: Instant,
     done: Vec<Done>,
+    /// What was still held at the deadline.
+    unreleased: Vec<String>,
 }
 
 /// Why the supervisor stopped keeping a session.
@@ -207,11 +210,12 @@ impl Supervisor {
                 None => None,
             };
             keeper.report(&self.hub, None);
-            if let Some(closing) = &self.closing {
+            if let Some(closing) = &mut self.closing {
                 if self.hub.is_idle() {
                     return Ended::Drained { complete: true };
                 }
                 if now >= closing.deadline {
+                    closing.unreleased = self.hub.unreleased();
                     return Ended::Drained { complete: false };
                 }
                 until = Some(until.map_or(closing.deadline, |until| until.min(closing.deadline)));
@@ -295,7 +299,11 @@ impl Supervisor {
                 Some(Control::Health(healthy))
             }
             Control::Shutdown { deadline, done } => {
-                let closing = self.closing.get_or_insert(Closing { deadline, done: Vec::new() });
+                let closing = self.closing.get_or_insert(Closing {
+                    deadline,
+                    done: Vec::new(),
+                    unreleased: Vec::new(),
+                });
                 closing.deadline = closing.deadline.min(deadline);
                 closing.done.extend(done);
                 Some(Control::Shutdown { deadline, done: None })
@@ -336,7 +344,7 @@ impl Supervisor {
                 Ok(())
             } else {
                 Err(Error::new(ErrorKind::Timeout, "shut down").because(
-                    "not everything was released before the deadline; the session was closed nevertheless",
+                    format_args!("not everything was released before the deadline ({}); the session was closed nevertheless", first_few(&closing.unreleased)),
                 ))
             };
             // Whoever asked may have stopped waiting.

@@ -48,6 +48,8 @@ impl Desk {
         let unresolved = if txn.writes_persistent() { Effect::Unknown } else { Effect::NotApplied };
         let work = Work::begin(self);
         let mut commit: BoxFuture<'static, _> = Box::pin(async move {
+            let _permit =
+                life.throttle().pass(txn.is_granting()).await.ok_or_else(|| no_session("commit"))?;
             let outcome = life.session().commit(txn).await;
             work.desk.note(&life, outcome.as_ref().map(Outcome::lineage));
             outcome
@@ -80,6 +82,7 @@ impl Desk {
     }
 
     async fn read(&self, life: &Lifetime, collection: &Collection, page: Page) -> Result<Listing, Error> {
+        let _permit = life.throttle().pass(false).await.ok_or_else(|| no_session("list"))?;
         for _ in 0..ROUNDS {
             let listing = life.session().list(collection, page.clone()).await;
             self.note(life, listing.as_ref().map(Listing::lineage));
@@ -114,10 +117,13 @@ impl Desk {
         match self.hub.life() {
             Some(life) => Ok(life),
             None if self.hub.is_closing() => Err(closed(operation, "store")),
-            None => Err(Error::new(ErrorKind::Unavailable, operation)
-                .because("there is no session now; try again later")),
+            None => Err(no_session(operation)),
         }
     }
+}
+
+fn no_session(operation: &'static str) -> Error {
+    Error::new(ErrorKind::Unavailable, operation).because("there is no session now; try again later")
 }
 
 impl Listener for Desk {

@@ -1,5 +1,7 @@
 //! A few seconds of simulation: seeds that must pass, defects that must be caught, runs that must repeat. That two processes take the same course is for the stage `sim`.
 
+mod bursts;
+
 use ha_conformance::sim::batch::{self, Batch};
 use ha_conformance::sim::{Defect, Settings, Subject, run};
 

@@ -1,0 +1,181 @@
+//! Very many calls in one instant, on a store that answers one request a millisecond, in their order. Renewals are requests as well.
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use ha_conformance::sim::{Clock, NodeId, World};
+use ha_core::lock::MutexGuard;
+use ha_core::memory::MemoryBackend;
+use ha_core::runtime::{Instant, Runtime};
+use ha_core::spi::{
+    Backend, Capabilities, Collection, Listing, Outcome, Page, Renewal, Session, SessionId, SessionRequest,
+    Txn, WatchStream, WatchTarget,
+};
+use ha_core::{Coordinator, Error, Event};
+
+const TTL: Duration = Duration::from_secs(2);
+/// Their requests take longer than a session lives.
+const LOCKS: usize = 5_000;
+const LONG: Duration = Duration::from_secs(60);
+
+/// The memory backend behind a queue of requests.
+#[derive(Debug)]
+struct Busy {
+    memory: MemoryBackend,
+    capabilities: Capabilities,
+    /// When the latest request is answered.
+    last: Arc<Mutex<Instant>>,
+}
+
+#[derive(Debug)]
+struct BusySession {
+    inner: Arc<dyn Session>,
+    runtime: Arc<dyn Runtime>,
+    last: Arc<Mutex<Instant>>,
+}
+
+impl BusySession {
+    async fn queue(&self) {
+        let turn = {
+            let mut last = self.last.lock().unwrap();
+            *last = (*last).max(self.runtime.now()) + Duration::from_millis(1);
+            *last
+        };
+        self.runtime.sleep_until(turn).await;
+    }
+}
+
+#[async_trait]
+impl Backend for Busy {
+    fn capabilities(&self) -> &Capabilities {
+        &self.capabilities
+    }
+
+    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
+        let (runtime, last) = (Arc::clone(&request.runtime), Arc::clone(&self.last));
+        let inner = self.memory.open_session(request).await?;
+        Ok(Arc::new(BusySession { inner, runtime, last }))
+    }
+}
+
+#[async_trait]
+impl Session for BusySession {
+    fn id(&self) -> &SessionId {
+        self.inner.id()
+    }
+
+    fn ttl(&self) -> Option<Duration> {
+        self.inner.ttl()
+    }
+
+    async fn renew(&self) -> Result<Renewal, Error> {
+        self.queue().await;
+        self.inner.renew().await
+    }
+
+    async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
+        self.queue().await;
+        self.inner.commit(txn).await
+    }
+
+    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
+        self.queue().await;
+        self.inner.list(collection, page).await
+    }
+
+    fn watch(&self, target: WatchTarget) -> WatchStream {
+        self.inner.watch(target)
+    }
+
+    async fn end(&self, other: &SessionId) -> Result<(), Error> {
+        self.inner.end(other).await
+    }
+
+    async fn close(&self) -> Result<(), Error> {
+        self.inner.close().await
+    }
+}
+
+/// A process that wants [`LOCKS`] free locks in one instant.
+struct Burst {
+    world: Arc<World>,
+    process: NodeId,
+    memory: MemoryBackend,
+    held: Arc<Mutex<Vec<MutexGuard>>>,
+    losses: Arc<AtomicUsize>,
+}
+
+impl Burst {
+    fn begin() -> Self {
+        let world = World::new(1);
+        let process = world.add_node(Clock::default());
+        let (memory, held, losses) = (MemoryBackend::new(), Arc::default(), Arc::default());
+        let burst = Self { world, process, memory, held, losses };
+        burst.world.spawn(process, Box::pin(burst.connect_and_ask()));
+        burst
+    }
+
+    fn connect_and_ask(&self) -> impl Future<Output = ()> + Send + use<> {
+        let (world, process, memory) = (Arc::clone(&self.world), self.process, self.memory.clone());
+        let (held, losses) = (Arc::clone(&self.held), Arc::clone(&self.losses));
+        async move {
+            let runtime = world.runtime(process);
+            let mut capabilities = memory.capabilities().clone();
+            capabilities.commits_inline = false;
+            let last = Arc::new(Mutex::new(runtime.now()));
+            let backend = Arc::new(Busy { memory, capabilities, last });
+            let builder = Coordinator::builder(backend).node("busy").ttl(TTL).runtime(runtime);
+            let node = builder.connect().await.unwrap();
+            for number in 0..LOCKS {
+                let (mutex, held) = (node.mutex(&format!("lock {number}")).unwrap(), Arc::clone(&held));
+                let call = async move {
+                    let guard = mutex.acquire().await.unwrap();
+                    held.lock().unwrap().push(guard);
+                };
+                world.spawn(process, Box::pin(call));
+            }
+            let mut events = node.events();
+            while let Some(event) = events.next().await {
+                if matches!(event, Event::SessionLost(_)) {
+                    losses.fetch_add(1, Ordering::Relaxed);
+                }
+            }
+        }
+    }
+
+    fn run(&self, span: Duration) {
+        self.world.run_until(self.world.now() + u64::try_from(span.as_nanos()).unwrap());
+    }
+
+    fn losses(&self) -> usize {
+        self.losses.load(Ordering::Relaxed)
+    }
+}
+
+#[test]
+fn a_burst_of_calls_costs_no_session_when_locks_are_taken_and_when_they_are_dropped() {
+    let burst = Burst::begin();
+    burst.run(LONG);
+    let held = std::mem::take(&mut *burst.held.lock().unwrap());
+    assert_eq!((held.len(), burst.losses()), (LOCKS, 0));
+    assert!(held.iter().all(|guard| guard.is_valid()));
+    drop(held);
+    burst.run(LONG);
+    assert_eq!(burst.losses(), 0);
+    let left = burst.memory.entries("default", &Collection::parse(&["lock", "lock 7"]).unwrap());
+    assert_eq!(left, []);
+    burst.world.end();
+}
+
+#[test]
+fn all_calls_are_answered_though_a_session_is_lost_in_the_middle() {
+    let burst = Burst::begin();
+    burst.run(TTL);
+    burst.memory.faults().expire("busy");
+    burst.run(LONG);
+    assert_eq!((burst.held.lock().unwrap().len(), burst.losses()), (LOCKS, 1));
+    burst.world.end();
+}
