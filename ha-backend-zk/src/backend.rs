@@ -44,7 +44,7 @@ impl fmt::Debug for ZkBackend {
 #[async_trait]
 impl Backend for ZkBackend {
     fn capabilities(&self) -> &Capabilities {
-        capabilities(self.config.tls.is_some())
+        capabilities()
     }
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
@@ -55,8 +55,8 @@ impl Backend for ZkBackend {
 }
 
 /// What every supported ZooKeeper can do, with the default limits of a server.
-pub(crate) fn capabilities(tls: bool) -> &'static Capabilities {
-    fn new(tls: bool) -> Capabilities {
+pub(crate) fn capabilities() -> &'static Capabilities {
+    static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
         let mut capabilities = Capabilities::new("zk", Scope::Hosts);
         capabilities.ttl_step = Duration::from_millis(1);
         // A server counts from when it heard of us last, which can be a while before a renewal was
@@ -68,19 +68,16 @@ pub(crate) fn capabilities(tls: bool) -> &'static Capabilities {
         capabilities.expiry_slack = Duration::from_millis(4_500);
         // What a restored backup still knows of a session is not trusted.
         capabilities.sessions_outlive_discontinuity = false;
-        capabilities.ends_sessions = !tls;
         capabilities.lists_collections = true;
         // A watch tells that a node was written, and not what.
         capabilities.watches_tell_touches = true;
         capabilities
-    }
-    static PLAIN: LazyLock<Capabilities> = LazyLock::new(|| new(false));
-    static TLS: LazyLock<Capabilities> = LazyLock::new(|| new(true));
-    if tls { &TLS } else { &PLAIN }
+    });
+    &CAPABILITIES
 }
 
 fn check_ttl(ttl: Option<Duration>) -> Result<(), Error> {
-    let Capabilities { ttl_min, ttl_max, .. } = capabilities(false);
+    let Capabilities { ttl_min, ttl_max, .. } = capabilities();
     match ttl {
         Some(ttl) if ttl < *ttl_min || ttl > *ttl_max => {
             Err(Error::new(ErrorKind::InvalidInput, "open a session")

@@ -7,7 +7,6 @@ use ha_core::runtime::{Backoff, within};
 use ha_core::spi::SessionId;
 use ha_core::{Error, ErrorKind};
 
-use crate::client::Login;
 use crate::farewell::{self, Farewell};
 use crate::link::Link;
 use crate::over::Why;
@@ -71,25 +70,15 @@ impl Link {
     pub(crate) async fn end_other(self: &Arc<Self>, other: &SessionId) -> Result<(), Error> {
         self.check(END)?;
         self.require_ttl(END)?;
-        if self.settings.tls.is_some() {
-            return Err(Error::new(ErrorKind::Unsupported, END)
-                .on(other)
-                .because("over TLS a session cannot be ended for another process; it ends by its ttl"));
-        }
         let session = session_of(other).ok_or_else(|| {
             Error::new(ErrorKind::InvalidInput, END)
                 .on(other)
                 .because("no session of this store has such an id")
         })?;
-        let user = match &self.settings.login {
-            Login::Digest(user, password) => Some(format!("{user}:{}", password.expose())),
-            // A server that insists on SASL refuses us.
-            Login::Nobody | Login::Sasl(..) => None,
-        };
         let give_up = self.give_up_at();
         let mut backoff = Backoff::urgent();
         loop {
-            let said = farewell::say(&self.settings.servers, session, user.as_deref());
+            let said = farewell::say(&self.settings, session);
             let said = within(&*self.runtime, FAREWELL_WITHIN, said);
             let said = said.await.unwrap_or(Farewell::Unheard);
             self.check(END)?;

@@ -5,9 +5,12 @@
 //! closes it at once ends it: all that it owns goes in one transaction.
 
 use std::io;
+use std::sync::Arc;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
+
+use crate::client::{FailureKind, Login, Settings, Wire, close_after_login};
 
 /// What a server mixes into passwords.
 const SALT: i64 = 0xB341_5C00;
@@ -40,11 +43,23 @@ pub(crate) enum Farewell {
     Unheard,
 }
 
-/// Ends `session`, on the first of `servers` (each `host:port`) that answers, as the user with this
-/// `user:password`. A server can insist on one.
-pub(crate) async fn say(servers: &[String], session: i64, user: Option<&str>) -> Farewell {
-    for server in servers {
-        match say_to(server, session, user).await {
+/// Ends `session`, on the first server that answers.
+pub(crate) async fn say(settings: &Arc<Settings>, session: i64) -> Farewell {
+    let said = say_in_one_write(settings, session).await;
+    if said != Farewell::Refused || !matches!(settings.login, Login::Sasl(..)) {
+        return said;
+    }
+    // The server may insist on SASL. That is a dialogue, which cannot be sent in one write.
+    match close_after_login(settings, session, &password(session)).await {
+        Ok(()) => Farewell::Said,
+        Err(failure) if failure.kind == FailureKind::Denied => Farewell::Refused,
+        Err(_unheard) => Farewell::Unheard,
+    }
+}
+
+async fn say_in_one_write(settings: &Settings, session: i64) -> Farewell {
+    for server in &settings.servers {
+        match say_to(settings, server, session).await {
             Ok(true) => return Farewell::Said,
             Ok(false) => return Farewell::Refused,
             Err(error) => tracing::debug!(server, %error, "cannot end a session there"),
@@ -54,12 +69,16 @@ pub(crate) async fn say(servers: &[String], session: i64, user: Option<&str>) ->
 }
 
 /// True if the server let us go on with the session, and took the request to close it.
-async fn say_to(server: &str, session: i64, user: Option<&str>) -> io::Result<bool> {
-    let mut stream = TcpStream::connect(server).await?;
+async fn say_to(settings: &Settings, server: &str, session: i64) -> io::Result<bool> {
+    let mut stream = settings.secure(server, TcpStream::connect(server).await?).await?;
     // All at once: the server hangs up on the present owner of the session, which comes back to
     // take it from us.
-    let login = user.map(login).unwrap_or_default();
+    let login = match &settings.login {
+        Login::Digest(user, password) => login(&format!("{user}:{}", password.expose())),
+        Login::Nobody | Login::Sasl(..) => Vec::new(),
+    };
     stream.write_all(&[connect(session), login, close()].concat()).await?;
+    stream.flush().await?;
     let answer = frame(&mut stream).await?;
     // Version, ttl, session: 0 for one that the server refuses.
     let granted = answer.get(8..16).and_then(|bytes| bytes.try_into().ok()).map_or(0, i64::from_be_bytes);
@@ -89,7 +108,7 @@ fn answered(answer: &[u8]) -> (i32, i32) {
     (number(0), number(12))
 }
 
-async fn frame(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
+async fn frame(stream: &mut Box<dyn Wire>) -> io::Result<Vec<u8>> {
     let length = usize::try_from(stream.read_i32().await?).unwrap_or(usize::MAX);
     if length > ANSWER_BYTES_MAX {
         return Err(io::Error::other("the answer is not one of ZooKeeper"));

@@ -54,7 +54,7 @@ impl Session for ZkSession {
 
     async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
         self.link.require_ttl(commit::OPERATION)?;
-        txn.check(capabilities(false))?;
+        txn.check(capabilities())?;
         self.link.commit(txn)?.await
     }
 

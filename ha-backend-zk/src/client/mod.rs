@@ -23,7 +23,7 @@ use bytes::Bytes;
 
 pub(crate) use connection::{Connection, Signs};
 pub(crate) use failure::{Failure, FailureKind, MultiFailure};
-pub(crate) use servers::{Access, Login, Settings};
+pub(crate) use servers::{Access, Login, Settings, Wire, close_after_login};
 pub(crate) use session::{Sign, State};
 pub(crate) use watches::{OneWatcher, Told, TreeWatcher};
 

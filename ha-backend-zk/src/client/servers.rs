@@ -16,6 +16,7 @@ use tokio::time::{Instant, timeout};
 
 use super::jute::{Answer, Malformed, Request};
 use super::sasl;
+use super::session::CLOSE;
 use super::{Failure, FailureKind};
 
 /// The longest answer that is taken: a thousand values of 64 KiB, or the names of some million
@@ -60,6 +61,13 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
+    /// Encrypts a connection to `server`, which is `host:port`, if the settings ask for that.
+    pub(crate) async fn secure(&self, server: &str, stream: TcpStream) -> io::Result<Box<dyn Wire>> {
+        let Some(tls) = &self.tls else { return Ok(Box::new(stream)) };
+        let host = server.rsplit_once(':').map_or(server, |(host, _)| host);
+        Ok(Box::new(tls.connect(host, stream).await?))
+    }
+
     /// After which silence a connection of a session with this ttl is given up: early enough for a
     /// second server.
     pub(super) fn silence_of(&self, ttl: Duration) -> Duration {
@@ -99,7 +107,7 @@ pub(super) struct Line {
 }
 
 /// A stream of bytes to a server and back, be it encrypted or not.
-pub(super) trait Wire: AsyncRead + AsyncWrite + Send + Unpin {}
+pub(crate) trait Wire: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Wire for T {}
 
@@ -212,13 +220,7 @@ impl Servers {
     ) -> Result<Line, Obstacle> {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
-        let stream: Box<dyn Wire> = match &self.settings.tls {
-            Some(tls) => {
-                let host = name.rsplit_once(':').map_or(name, |(host, _)| host);
-                Box::new(tls.connect(host, stream).await?)
-            }
-            None => Box::new(stream),
-        };
+        let stream = self.settings.secure(name, stream).await?;
         let mut line = Line { stream, inbox: BytesMut::new(), number: 0, granted: Duration::ZERO, address };
         let ttl = i32::try_from(ticket.ttl.as_millis()).unwrap_or(i32::MAX);
         let hello = Request::bare().int(0).long(ticket.seen).int(ttl).long(ticket.session);
@@ -243,6 +245,27 @@ impl Servers {
             *ticket = Ticket { session, password, ttl: ticket.ttl.max(line.granted), seen: ticket.seen };
         }
         Ok(line)
+    }
+}
+
+/// Goes on with the session of another process, logs in, and asks to close the session.
+///
+/// `Denied` also stands for a session that the servers do not know.
+pub(crate) async fn close_after_login(
+    settings: &Arc<Settings>,
+    session: i64,
+    password: &[u8],
+) -> Result<(), Failure> {
+    let password = Bytes::copy_from_slice(password);
+    let mut ticket = Ticket { session, password, ..Ticket::new(Duration::from_secs(4)) };
+    match Servers::new(settings).connect(&mut ticket, None).await {
+        Ok(mut line) => {
+            // A server may just hang up. The caller looks whether the session is gone.
+            drop(line.ask_next(Request::new(CLOSE)).await);
+            Ok(())
+        }
+        Err(Refusal::Over) => Err(Failure::new(FailureKind::Denied, "the servers do not know the session")),
+        Err(Refusal::Failed(failure)) => Err(failure),
     }
 }
 

@@ -36,7 +36,7 @@ const UNDER_WAY_MAX: usize = 512;
 const UNDER_WAY_BYTES_MAX: usize = 1024 * 1024;
 
 const PING: i32 = 11;
-const CLOSE: i32 = -11;
+pub(super) const CLOSE: i32 = -11;
 const REMOVE_WATCHES: i32 = 18;
 /// The numbers of messages that belong to no request.
 const EVENT_NUMBER: i32 = -1;

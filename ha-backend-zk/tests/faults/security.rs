@@ -18,7 +18,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("security::what_a_user_made_is_denied_to_everybody_else", digest),
     ("security::a_collection_whose_permissions_were_taken_away_is_denied_and_the_session_goes_on", revoked),
     ("security::a_server_that_insists_on_a_login_denies_those_without", enforced),
-    ("security::a_server_that_insists_on_sasl_ends_no_session_for_another", insisted_on_sasl),
+    ("security::a_server_that_insists_on_sasl_ends_the_session_of_a_dead_process", insisted_on_sasl),
     ("security::servers_that_ask_for_certificates_get_them", certificates),
     ("security::users_of_sasl_log_in_and_wrong_passwords_are_denied", sasl),
 ];
@@ -140,6 +140,7 @@ fn certificates() {
     let hosts: Vec<String> = secure.iter().map(ToString::to_string).collect();
     let anonymous = format!("zks://{}/faults?ca={}", hosts.join(","), ca.display());
     let known = format!("{anonymous}&cert={}&key={}", app.certificate.display(), app.key.display());
+    ends_a_dead_session(&format!("{known}&acl=creator"));
     let stranger = Authority::new().unwrap_or_else(|missing| panic!("{missing}"));
     site::runtime().block_on(async {
         // Whoever has a certificate is somebody, so what it creates can be its own.
@@ -177,16 +178,21 @@ fn with_sasl(folder: &Folder) -> ZooKeeperBuilder {
         .setting("authProvider.1", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
 }
 
-/// What cannot log in must not go on asking either: each time the session of the dead lives longer.
 fn insisted_on_sasl() {
     let folder = Folder::new("sasl");
     let builder = with_sasl(&folder).java("-Dzookeeper.enforce.auth.enabled=true");
     let zookeeper = start(builder.java("-Dzookeeper.enforce.auth.schemes=sasl"));
     let known = url(&zookeeper, "app:secret@", "?auth=sasl");
-    let dead = left_behind(&known);
+    ends_a_dead_session(&known);
+}
+
+fn ends_a_dead_session(url: &str) {
+    let dead = left_behind(url);
     site::runtime().block_on(async {
-        let heir = site::session(&*site::connect(&known), "heir").await;
-        refused(heir.end(dead.id()).await, ErrorKind::Unsupported);
+        let heir = site::session(&*site::connect(url), "heir").await;
+        assert!(heir.read(&key("left")).await.is_some());
+        heir.end(dead.id()).await.unwrap();
+        assert_eq!(heir.read(&key("left")).await, None);
         heir.close().await.unwrap();
     });
 }
