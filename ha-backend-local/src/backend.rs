@@ -10,6 +10,7 @@ use ha_core::{Error, ErrorKind, Ttl};
 use crate::config::LocalConfig;
 use crate::keys::Number;
 use crate::life::Life;
+use crate::peers;
 use crate::session::{Lease, LocalSession};
 use crate::site::Site;
 use crate::step::Step;
@@ -69,6 +70,7 @@ async fn open_session(
     let deadline = shared.clock.now() + ttl;
     let nanos = i64::try_from(ttl.as_nanos()).unwrap_or(i64::MAX);
     let (node, for_step) = (request.node.clone(), Arc::clone(&shared));
+    let process = peers::text_of(&shared, request.on_behalf_of.as_ref());
     let opening = move |step: &mut Step<'_>| {
         let number = step.next_number();
         // Its file comes first: without one it would not be seen to live.
@@ -78,7 +80,7 @@ async fn open_session(
                 "{error}; this user must be able to create files there, and the disk must have room"
             ))
         })?;
-        step.open_session(&node, nanos, &for_step.process_text)?;
+        step.open_session(&node, nanos, &process)?;
         Ok((number, Arc::new(life)))
     };
     let for_unwanted = Arc::clone(&shared);

@@ -70,6 +70,33 @@ pub(crate) fn is_any_alive(shared: &Shared, connection: &Connection) -> Result<b
 struct Peer {
     descriptor: Option<OwnedFd>,
     is_dead: Cell<bool>,
+    /// The process for which it holds its grants. They stay until that one is gone, too (R13).
+    served: Option<Process>,
+}
+
+impl Peer {
+    fn is_over(&self) -> bool {
+        self.is_dead.get() && self.served.as_ref().is_none_or(|served| LocalProcesses::new().is_gone(served))
+    }
+}
+
+/// What the row of a session says of its process.
+///
+/// With a served process it is a list of both. A release that expects one process cannot read that,
+/// and waits for the deadline.
+pub(crate) fn text_of(shared: &Shared, served: Option<&Process>) -> String {
+    match served {
+        Some(served) => serde_json::to_string(&[&shared.process, served]).unwrap_or_default(),
+        None => shared.process_text.clone(),
+    }
+}
+
+/// The process that has a session, and the one that it serves.
+fn processes_of(text: &str) -> Option<(Process, Option<Process>)> {
+    match serde_json::from_str::<[Process; 2]>(text) {
+        Ok([process, served]) => Some((process, Some(served))),
+        Err(_no_list) => Some((serde_json::from_str(text).ok()?, None)),
+    }
 }
 
 /// When to look at a session.
@@ -117,7 +144,9 @@ impl Peers {
     /// How long until a session has to be looked at.
     pub(crate) fn until_next(&self) -> Option<Duration> {
         let now = self.shared.clock.now();
-        self.sessions.values().map(|due| now.until(due.look_at)).min()
+        // No descriptor tells when the parent of a served process has waited for it.
+        let is_orphaned = self.processes.values().any(|peer| peer.is_dead.get() && peer.served.is_some());
+        self.sessions.values().map(|due| now.until(due.look_at)).chain(is_orphaned.then_some(AGAIN)).min()
     }
 
     /// What becomes readable when a process dies, in the order of [`note_deaths`](Self::note_deaths).
@@ -173,7 +202,7 @@ impl Peers {
 
     /// The processes that are dead and have sessions.
     fn dead(&self) -> Vec<String> {
-        let dead = self.processes.iter().filter(|(_, peer)| peer.is_dead.get());
+        let dead = self.processes.iter().filter(|(_, peer)| peer.is_over());
         dead.map(|(process, _)| process.clone()).collect()
     }
 
@@ -189,8 +218,8 @@ impl Peers {
 
     /// Finds the process that calls itself `text`.
     fn find(&self, text: &str) -> Peer {
-        let unknown = Peer { descriptor: None, is_dead: Cell::new(false) };
-        let Ok(process) = serde_json::from_str::<Process>(text) else { return unknown };
+        let unknown = Peer { descriptor: None, is_dead: Cell::new(false), served: None };
+        let Some((process, served)) = processes_of(text) else { return unknown };
         let pid = process.pid.and_then(|pid| i32::try_from(pid).ok()).and_then(Pid::from_raw);
         let Some(pid) = pid.filter(|_| process.shares_pids_with(&self.shared.process)) else {
             return unknown;
@@ -198,7 +227,7 @@ impl Peers {
         // First the descriptor, then the question whose it is: another process that was given the id later shows by its start time.
         let descriptor = pidfd_open(pid, PidfdFlags::empty()).ok();
         let is_dead = LocalProcesses::new().is_gone(&process);
-        Peer { descriptor, is_dead: Cell::new(is_dead) }
+        Peer { descriptor, is_dead: Cell::new(is_dead), served }
     }
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::runtime::Runtime;
+use ha_core::runtime::{Processes, Runtime};
 use ha_core::spi::Scope;
 use ha_core::{Coordinator, CoordinatorBuilder, Error, Heartbeat, Observer, OverrunPolicy, StoreUrl};
 
@@ -96,6 +96,16 @@ impl Builder {
     /// Asserts that no other process has the name of this node now. Trusted, not checked; see [`CoordinatorBuilder::exclusive_identity`].
     pub fn exclusive_identity(self) -> Self {
         self.set(CoordinatorBuilder::exclusive_identity)
+    }
+
+    /// Holds all grants for another process of this machine; see [`CoordinatorBuilder::on_behalf_of`].
+    pub fn on_behalf_of(self, pid: u32) -> Self {
+        self.set(move |builder| builder.on_behalf_of(pid))
+    }
+
+    /// Asks `processes` which process this is, and whether others are gone, instead of the operating system.
+    pub fn processes(self, processes: Arc<dyn Processes>) -> Self {
+        self.set(|builder| builder.processes(processes))
     }
 
     /// Runs on `runtime` instead of a thread of its own.

@@ -10,6 +10,7 @@ mod disk;
 mod files;
 mod forks;
 mod gates;
+mod helpers;
 mod moved;
 mod power;
 mod processes;
@@ -74,6 +75,7 @@ fn main() -> ExitCode {
         .or_else(gates::cross)
         .or_else(forks::parent)
         .or_else(disk::filler)
+        .or_else(helpers::helper)
     {
         return ended;
     }
@@ -91,6 +93,7 @@ fn main() -> ExitCode {
         gates::TESTS,
         forks::TESTS,
         users::TESTS,
+        helpers::TESTS,
         containers::TESTS,
         soak::TESTS,
     ];

@@ -17,7 +17,7 @@ use super::supervisor::{Settings, Supervisor};
 use super::{Coordinator, Owner};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
-use crate::runtime::{IoThread, LocalProcesses, Processes, Runtime};
+use crate::runtime::{IoThread, LocalProcesses, Process, Processes, Runtime, within};
 use crate::setting::trimmed;
 use crate::spi::{Backend, Scope, SessionRequest};
 use crate::token::Ttl;
@@ -42,6 +42,7 @@ pub struct CoordinatorBuilder {
     observed_by: Option<ObservedBy>,
     processes: Arc<dyn Processes>,
     claims: Claims,
+    on_behalf_of: Option<u32>,
 }
 
 impl CoordinatorBuilder {
@@ -62,6 +63,7 @@ impl CoordinatorBuilder {
             observed_by: None,
             processes: Arc::new(LocalProcesses::new()),
             claims: Claims::default(),
+            on_behalf_of: None,
         }
     }
 
@@ -155,6 +157,20 @@ impl CoordinatorBuilder {
         self
     }
 
+    /// Holds all grants for the process `pid` of this machine, which does the work.
+    ///
+    /// * If this process dies, its grants stay until that one is gone too, or until the ttl is over.
+    ///   Neither a `local:` store nor a restart under the same name frees them earlier. The other
+    ///   process has to stop working by [`Grant::valid_until`](crate::Grant::valid_until).
+    /// * If that process is gone, this coordinator shuts down within a quarter of a second.
+    ///
+    /// A process is gone once its parent has waited for it. So a parent can first end what the
+    /// process has left behind. [`exclusive_identity`](Self::exclusive_identity) overrides all this.
+    pub fn on_behalf_of(mut self, pid: u32) -> Self {
+        self.on_behalf_of = Some(pid);
+        self
+    }
+
     /// Asks `processes` which process this is, and whether others are gone, instead of the operating system.
     pub fn processes(mut self, processes: Arc<dyn Processes>) -> Self {
         self.processes = processes;
@@ -192,6 +208,7 @@ impl CoordinatorBuilder {
     pub async fn connect(self) -> Result<Coordinator, Error> {
         let identity = self.identity()?;
         self.check_capabilities()?;
+        let served = self.served()?;
         let (runtime, io_thread) = match self.runtime {
             Some(runtime) => (runtime, None),
             None => {
@@ -204,11 +221,13 @@ impl CoordinatorBuilder {
         if !self.observer {
             request = request.with_ttl(self.ttl);
         }
+        request.on_behalf_of.clone_from(&served);
         let (hub, commands) = Hub::new(identity, self.backend.capabilities().clone(), Arc::clone(&runtime));
         if let Some(observer) = self.observed_by {
             hub.report_to(Reporter::start(observer)?);
         }
-        let identified = (!self.observer).then(|| Identified::new(self.processes, self.claims));
+        let identified = (!self.observer)
+            .then(|| Identified::new(Arc::clone(&self.processes), self.claims).serving(served.clone()));
         // What is no name was never a namespace.
         let written = self.namespace_as_written.and_then(|written| Name::parse(&written).ok());
         let settings =
@@ -226,7 +245,22 @@ impl CoordinatorBuilder {
                 hub.upgrade().map(|hub| hub.control(Control::Health(healthy))).is_some()
             });
         }
+        if let Some(served) = served {
+            runtime
+                .spawn("served process", Box::pin(end_with(Arc::clone(&owner.hub), self.processes, served)));
+        }
         Ok(Coordinator(Arc::new(owner)))
+    }
+
+    fn served(&self) -> Result<Option<Process>, Error> {
+        let find = |pid| {
+            self.processes.find(pid).ok_or_else(|| {
+                Error::new(ErrorKind::InvalidInput, "hold grants for process")
+                    .on(pid)
+                    .because("/proc shows no such process; start it first, in the same pid namespace")
+            })
+        };
+        self.on_behalf_of.map(find).transpose()
     }
 
     fn identity(&self) -> Result<Identity, Error> {
@@ -265,6 +299,19 @@ impl CoordinatorBuilder {
         }
         Ok(())
     }
+}
+
+/// Shuts the coordinator down once the process is gone for which it holds its grants.
+async fn end_with(hub: Arc<Hub>, processes: Arc<dyn Processes>, served: Process) {
+    // The kernel tells when a process ends, but not when its parent has waited for it.
+    const LOOK_EVERY: Duration = Duration::from_millis(250);
+    while !processes.is_gone(&served) {
+        if within(&**hub.runtime(), LOOK_EVERY, hub.until_closed()).await.is_some() {
+            return;
+        }
+    }
+    tracing::info!(pid = served.pid, "the process that did the work is gone; shutting down");
+    hub.control(Control::Shutdown { deadline: hub.runtime().now(), done: None });
 }
 
 fn scope_text(scope: Scope) -> &'static str {

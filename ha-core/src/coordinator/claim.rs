@@ -53,7 +53,7 @@ impl Claim {
         own: Vec<SessionId>,
     ) -> Self {
         let key = identity::key(&hub.identity().node);
-        let record = Record::new(session.ttl().unwrap_or_default(), identified.process().clone());
+        let record = identified.record(session.ttl().unwrap_or_default());
         Self { hub, session, identified, own, key, record }
     }
 

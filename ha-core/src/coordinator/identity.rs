@@ -49,12 +49,16 @@ pub(super) struct Claims {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     ttl_ms: u64,
+    /// The process that does the work. Releases that know no `helper` wait for this one's death.
     process: Process,
+    /// The process that has the session, if that is another one (R13).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    helper: Option<Process>,
 }
 
 impl Record {
     pub(super) fn new(ttl: Duration, process: Process) -> Self {
-        Self { ttl_ms: u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX), process }
+        Self { ttl_ms: u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX), process, helper: None }
     }
 
     /// What the entry says; of one that cannot be read nothing is known but that it is there.
@@ -84,6 +88,8 @@ pub(super) struct Identified {
     processes: Arc<dyn Processes>,
     claims: Claims,
     process: Process,
+    /// The process for which this one holds its grants.
+    served: Option<Process>,
 }
 
 impl Identified {
@@ -93,25 +99,35 @@ impl Identified {
             // Of no use to anybody then, and an id of the machine is not to be spread without need.
             process.machine = None;
         }
-        Self { processes, claims, process }
+        Self { processes, claims, process, served: None }
+    }
+
+    /// The same, holding its grants for the process `served`.
+    pub(super) fn serving(mut self, served: Option<Process>) -> Self {
+        self.served = served.map(|served| Process { machine: self.process.machine.clone(), ..served });
+        self
     }
 
     /// What the store is told.
-    pub(super) fn process(&self) -> &Process {
-        &self.process
+    pub(super) fn record(&self, ttl: Duration) -> Record {
+        let own = self.process.clone();
+        match &self.served {
+            Some(served) => Record { helper: Some(own), ..Record::new(ttl, served.clone()) },
+            None => Record::new(ttl, own),
+        }
     }
 
     /// Why the process that made `record` is dead, if it is proven. The same name alone proves nothing: a frozen process believes in its
     /// grants until its own deadline.
     pub(super) fn proof(&self, record: Option<&Record>) -> Option<Death> {
-        let (me, other) = (&self.process, record.map(|record| &record.process));
-        if let Some(other) = other {
+        if let Some(record) = record {
+            let (me, other) = (&self.process, record.helper.as_ref().unwrap_or(&record.process));
             let shares_pids = me.shares_pids_with(other);
             if shares_pids && (me.pid, me.started) == (other.pid, other.started) && me.pid.is_some() {
                 // It is this very process: another coordinator of it has the name, and is not dead whatever is asserted.
                 return None;
             }
-            if shares_pids && self.processes.is_gone(other) {
+            if shares_pids && self.processes.is_gone(other) && self.processes.is_gone(&record.process) {
                 return Some(Death::ProcessGone);
             }
             let another_boot = other.boot.is_some() && me.boot.is_some() && other.boot != me.boot;

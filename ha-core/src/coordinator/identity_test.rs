@@ -72,6 +72,6 @@ fn an_asserted_identity_proves_the_death_of_everybody_but_ourselves() {
 #[test]
 fn the_id_of_the_machine_is_stored_only_where_it_is_declared_unique() {
     let planted = || Arc::new(Planted { me: process("m", "b", "n", 2), gone: false });
-    assert_eq!(Identified::new(planted(), NONE).process().machine, None);
-    assert_eq!(Identified::new(planted(), MACHINES).process().machine.as_deref(), Some("m"));
+    assert_eq!(Identified::new(planted(), NONE).process.machine, None);
+    assert_eq!(Identified::new(planted(), MACHINES).process.machine.as_deref(), Some("m"));
 }

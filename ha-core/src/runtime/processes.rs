@@ -80,6 +80,12 @@ pub trait Processes: Send + Sync + fmt::Debug + 'static {
     /// Whether it is proven that `process` runs no more and never will. Asked of processes that [share their pids](Process::shares_pids_with) with
     /// the one that asks. In doubt false: then others wait for the ttl.
     fn is_gone(&self, process: &Process) -> bool;
+
+    /// The running process with this id, among those that share their pids with the one that asks.
+    /// `None` if there is none, or if it cannot be told from a later one with the same id.
+    fn find(&self, _pid: u32) -> Option<Process> {
+        None
+    }
 }
 
 /// This machine, as its operating system shows it. Where that is not Linux nothing is known, and nothing is proven.
@@ -133,6 +139,11 @@ impl Processes for LocalProcesses {
             pid: Some(std::process::id()),
             started: linux::started(std::process::id()),
         }
+    }
+
+    fn find(&self, pid: u32) -> Option<Process> {
+        let started = linux::started(pid).filter(|_| linux::shows_own_processes())?;
+        Some(self.process().with_pid(pid, started))
     }
 
     fn is_gone(&self, process: &Process) -> bool {

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 
 use crate::error::Error;
 use crate::names::Name;
-use crate::runtime::Runtime;
+use crate::runtime::{Process, Runtime};
 use crate::spi::{Capabilities, Session};
 use crate::sync::lock;
 
@@ -58,6 +58,9 @@ pub struct SessionRequest {
     pub ttl: Option<Duration>,
     /// The runtime for everything that the session does.
     pub runtime: Arc<dyn Runtime>,
+    /// Another process of this machine that does the work under the grants of this session. A backend
+    /// that ends the session of a dead process before its ttl waits until that one is gone, too.
+    pub on_behalf_of: Option<Process>,
     /// Why the latest attempt failed. Copies of the request share it.
     failure: Arc<Mutex<Option<Error>>>,
 }
@@ -66,7 +69,7 @@ impl SessionRequest {
     /// An observer of `namespace`, reading and watching only.
     #[must_use]
     pub fn observer(namespace: Name, node: Name, runtime: Arc<dyn Runtime>) -> Self {
-        Self { namespace, node, ttl: None, runtime, failure: Arc::default() }
+        Self { namespace, node, ttl: None, runtime, on_behalf_of: None, failure: Arc::default() }
     }
 
     /// The same with a ttl: a session that can own entries.
