@@ -51,6 +51,7 @@
 mod coordinator;
 pub mod election;
 mod error;
+mod fence;
 mod gate;
 pub mod group;
 pub mod guide;
@@ -81,6 +82,7 @@ pub use coordinator::{
     OverrunPolicy, Standing,
 };
 pub use error::{Effect, Error, ErrorKind};
+pub use fence::Fence;
 pub use gate::{Entered, FencingGate, StaleToken};
 pub use token::{Token, Ttl};
 pub use url::{Host, Scheme, Secret, StoreUrl};

@@ -9,8 +9,18 @@ use ha_core::{Error, ErrorKind, Scheme, StoreUrl};
 /// The store of a `memory:` that names none.
 const DEFAULT_MEMORY: &str = "default";
 
-/// The backend that `url` asks for. Connects to nothing.
-pub(crate) fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
+/// The backend that `url` names, for [`Coordinator::builder`](crate::Coordinator::builder) or to wrap
+/// it. Connects to nothing.
+///
+/// ```
+/// let backend = ha::open(&ha::StoreUrl::parse("memory:")?)?;
+/// assert_eq!(backend.capabilities().backend, "memory");
+/// # Ok::<(), ha::Error>(())
+/// ```
+///
+/// # Errors
+/// `InvalidInput` for an unknown or malformed option; `Unsupported` if this build lacks the backend.
+pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
     match url.scheme() {
         Scheme::Memory => {
             url.reject_unknown(&[])?;

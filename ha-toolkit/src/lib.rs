@@ -48,13 +48,14 @@ mod builder;
 mod config;
 pub mod guide;
 
+pub use backends::open;
 pub use builder::{Builder, builder};
 pub use config::Config;
 
 pub use ha_core::{
-    Coordinator, CoordinatorBuilder, Effect, Entered, Error, ErrorKind, Event, Events, FencingGate, Grant,
-    Health, Heartbeat, Host, LossReason, Observer, OverrunPolicy, Scheme, Secret, StaleToken, Standing,
-    StoreUrl, Token, Ttl,
+    Coordinator, CoordinatorBuilder, Death, Effect, Entered, Error, ErrorKind, Event, Events, Fence,
+    FencingGate, Grant, Health, Heartbeat, Host, LossReason, Observer, OverrunPolicy, Scheme, Secret,
+    StaleToken, Standing, StoreUrl, Token, Ttl,
 };
 pub use ha_core::{election, group, lock, memory, partition, probe, runtime, setting, spi, store, work_set};
 

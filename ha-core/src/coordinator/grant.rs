@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 use super::lifetime::{Lifetime, LossReason, Standing};
+use crate::fence::Fence;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Guard, Revision, Stamp, Txn};
@@ -58,14 +59,14 @@ struct Inner {
     kind: &'static str,
     name: Name,
     token: Token,
-    fence: Fence,
+    fence: Guards,
     life: Arc<Lifetime>,
     since: Instant,
     end: Mutex<End>,
 }
 
 /// What has to hold in the store while the grant does: one guard, or two.
-type Fence = (Guard, Option<Guard>);
+type Guards = (Guard, Option<Guard>);
 
 /// Whether a grant has ended apart from its session, and which tasks to tell. Under one lock: a task that asks sees the end, or is told of it.
 #[derive(Default)]
@@ -91,13 +92,13 @@ impl Grant {
         kind: &'static str,
         name: Name,
         number: u64,
-        fence: Fence,
+        fence: Guards,
         life: Arc<Lifetime>,
     ) -> Self {
         Self::fenced(kind, name, Revision::new(number), fence, life)
     }
 
-    fn fenced(kind: &'static str, name: Name, created: Revision, fence: Fence, life: Arc<Lifetime>) -> Self {
+    fn fenced(kind: &'static str, name: Name, created: Revision, fence: Guards, life: Arc<Lifetime>) -> Self {
         let token = Token::new(created.as_u64().saturating_add(life.token_base()));
         let (since, end) = (life.now(), Mutex::default());
         Self(Arc::new(Inner { kind, name, token, fence, life, since, end }))
@@ -125,6 +126,15 @@ impl Grant {
     #[must_use]
     pub fn remaining(&self) -> Duration {
         if self.reason().is_some() { Duration::ZERO } else { self.0.life.remaining() }
+    }
+
+    /// When it ends without a further renewal; `None` once it is lost.
+    ///
+    /// On Linux the instant counts on `CLOCK_BOOTTIME`, so another process of the machine can keep
+    /// to it. Ask again after a while: each renewal moves it.
+    #[must_use]
+    pub fn valid_until(&self) -> Option<Instant> {
+        self.is_valid().then(|| self.0.life.valid_until())
     }
 
     /// How certain the grant is right now.
@@ -174,6 +184,13 @@ impl Grant {
     pub fn fence(&self, txn: Txn) -> Txn {
         let (guard, other) = self.0.fence.clone();
         other.into_iter().fold(txn.guard(guard), Txn::guard)
+    }
+
+    /// The same guards, in a form that another process can be given as text.
+    #[must_use]
+    pub fn to_fence(&self) -> Fence {
+        let (guard, other) = self.0.fence.clone();
+        Fence([guard].into_iter().chain(other).collect())
     }
 
     /// Is cancelled once the grant has ended, by itself or with its session.

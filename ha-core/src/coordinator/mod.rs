@@ -52,6 +52,7 @@ use crate::group::Group;
 use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
 use crate::partition::Partitions;
+use crate::runtime::Runtime;
 use crate::spi::{Backend, Capabilities};
 use crate::store::Store;
 use crate::token::Token;
@@ -254,6 +255,14 @@ impl Coordinator {
     #[must_use]
     pub fn capabilities(&self) -> &Capabilities {
         self.0.hub.capabilities()
+    }
+
+    /// The clock and the timers of this coordinator. They work on any executor, until it is shut down.
+    ///
+    /// Tasks that are spawned there share their thread with the renewals, so they must not block.
+    #[must_use]
+    pub fn runtime(&self) -> Arc<dyn Runtime> {
+        Arc::clone(self.0.hub.runtime())
     }
 
     /// The ttl that the backend granted to the present session; `None` on an observer or while there is no session.

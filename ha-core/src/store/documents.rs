@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::entries::{Entries, Written};
+use super::follow::Follow;
 use crate::error::{Error, ErrorKind};
 use crate::spi::{Entry, Stamp};
 
@@ -61,6 +62,14 @@ impl<T: DeserializeOwned> Documents<T> {
     /// Reads only.
     pub async fn get(&self, name: &str) -> Result<Option<Document<T>>, Error> {
         self.entries.get(name).await?.map(|entry| self.decode(&entry)).transpose()
+    }
+
+    /// Follows one document: its present value, and then each change.
+    ///
+    /// # Errors
+    /// `InvalidInput` for a bad name.
+    pub fn follow(&self, name: &str) -> Result<Follow<T>, Error> {
+        Ok(Follow::new(self.clone(), self.entries.watch_entry(name)?))
     }
 
     /// Reads the value of an entry that a listing or a watch has shown.

@@ -54,6 +54,7 @@ pub(crate) mod desk;
 mod documents;
 mod entries;
 mod feed;
+mod follow;
 mod watch;
 
 use std::fmt;
@@ -61,6 +62,7 @@ use std::sync::Arc;
 
 pub use documents::{Document, Documents};
 pub use entries::{Entries, Written};
+pub use follow::Follow;
 pub use watch::Watch;
 
 use crate::coordinator::Hub;

@@ -1,0 +1,136 @@
+//! The fence of a grant, as text for another process.
+
+use std::fmt;
+use std::str::FromStr;
+
+use bytes::Bytes;
+
+use crate::error::{Error, ErrorKind};
+use crate::names::{Collection, Name};
+use crate::partition::codec::{Reader, Writer};
+use crate::setting::trimmed;
+use crate::spi::{Guard, Revision, Stamp, Txn};
+
+/// What the text begins with. The number is that of its form.
+const PREFIX: &str = "fence1-";
+
+/// Lets another process write on condition that a grant is still held.
+///
+/// Its text has only letters, digits and a hyphen, so it fits into a variable or a header. It is
+/// no secret, and has a meaning only in the same namespace of the same store.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), ha_core::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// use ha_core::{Fence, spi::Txn};
+///
+/// let guard = node.mutex("deploy")?.acquire().await?;
+/// let text = guard.to_fence().to_string();
+///
+/// // In the other process:
+/// let fence: Fence = text.parse()?;
+/// let write = Txn::new().create(node.store().collection("releases")?.key("latest")?, "17");
+/// assert!(node.store().commit(fence.guard(write)).await?.is_committed());
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fence(pub(crate) Vec<Guard>);
+
+impl Fence {
+    /// Adds the guards that [`Grant::fence`](crate::Grant::fence) adds.
+    pub fn guard(&self, txn: Txn) -> Txn {
+        self.0.iter().cloned().fold(txn, Txn::guard)
+    }
+
+    /// The fence that holds while both hold.
+    #[must_use]
+    pub fn and(mut self, other: Self) -> Self {
+        self.0.extend(other.0);
+        self
+    }
+}
+
+impl fmt::Display for Fence {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut out = Writer::default();
+        // The count comes first: a text that was cut must not pass for a weaker fence.
+        out.number(self.0.len() as u64);
+        for guard in &self.0 {
+            // Grants have no other guards.
+            let (Guard::Held(stamp) | Guard::Unchanged(stamp)) = guard else { continue };
+            let segments = stamp.key().collection().segments();
+            out.number(matches!(guard, Guard::Unchanged(_)).into());
+            out.number(segments.len() as u64);
+            segments.iter().chain([stamp.key().name()]).for_each(|name| out.bytes(name.as_str().as_bytes()));
+            out.number(stamp.created().as_u64());
+            out.number(stamp.modified().as_u64());
+            out.bytes(stamp.detail());
+        }
+        f.write_str(PREFIX)?;
+        out.finish().iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+impl FromStr for Fence {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        read(&trimmed(text).to_ascii_lowercase()).ok_or_else(|| {
+            Error::new(ErrorKind::InvalidInput, "read fence")
+                .on(format_args!("\"{text:.40}\""))
+                .because(format_args!("it is not the whole text of a fence, which begins with \"{PREFIX}\""))
+        })
+    }
+}
+
+fn read(text: &str) -> Option<Fence> {
+    let digits = text.strip_prefix(PREFIX)?;
+    let byte = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
+    let bytes: Vec<u8> = (0..digits.len()).step_by(2).map(byte).collect::<Option<_>>()?;
+    let mut from = Reader::new(&bytes);
+    let guards: Vec<Guard> = (0..from.number()?).map(|_| read_guard(&mut from)).collect::<Option<_>>()?;
+    (from.is_empty() && !guards.is_empty()).then_some(Fence(guards))
+}
+
+fn read_guard(from: &mut Reader<'_>) -> Option<Guard> {
+    let (is_of_state, count) = (from.number()? != 0, from.number()?);
+    let mut text = || std::str::from_utf8(from.bytes()?).ok();
+    let segments: Vec<&str> = (0..count).map(|_| text()).collect::<Option<_>>()?;
+    let key = Collection::parse(&segments).ok()?.key(Name::parse(text()?).ok()?);
+    let (created, modified) = (Revision::new(from.number()?), Revision::new(from.number()?));
+    let stamp = Stamp::new(key, created, modified, Bytes::copy_from_slice(from.bytes()?));
+    Some(if is_of_state { Guard::Unchanged(stamp) } else { Guard::Held(stamp) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn fence() -> Fence {
+        let key = Collection::parse(&["lock", "a/ü\n"]).unwrap().key(Name::internal("s-1"));
+        let stamp = Stamp::new(key, Revision::new(7), Revision::new(u64::MAX), Bytes::from_static(b"\0\xff"));
+        Fence(vec![Guard::Unchanged(stamp.clone()), Guard::Held(stamp)])
+    }
+
+    #[test]
+    fn the_text_is_read_back_as_people_pass_it_on() {
+        let text = fence().to_string();
+        for text in [format!(" {text}\r\n"), text.to_uppercase(), text] {
+            assert_eq!(text.parse::<Fence>().unwrap(), fence());
+        }
+    }
+
+    #[test]
+    fn a_text_that_was_cut_or_guards_nothing_is_refused() {
+        let text = fence().to_string();
+        for length in 0..text.len() {
+            assert!(text[..length].parse::<Fence>().is_err(), "{length}");
+        }
+        assert!("fence1-00".parse::<Fence>().is_err());
+        assert!("fence1-0ü".parse::<Fence>().is_err());
+    }
+}
