@@ -48,13 +48,13 @@ fn fmt(workspace: &Workspace) -> Result<Verdict, Failure> {
 }
 
 fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut clippy = workspace.cargo_on_all(&["clippy"]);
+    let mut clippy = workspace.cargo_on_all(&["clippy", "--profile", "test"]);
     command::run(clippy.args(["--all-targets", "--", "-D", "warnings"]))?;
     Ok(Verdict::Passed)
 }
 
 fn doc(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut doc = workspace.cargo_on_all(&["doc", "--no-deps"]);
+    let mut doc = workspace.cargo_on_all(&["doc", "--no-deps", "--profile", "test"]);
     command::run(doc.env("RUSTDOCFLAGS", "-D warnings"))?;
     Ok(Verdict::Passed)
 }
