@@ -9,6 +9,7 @@
 //! * [`partitions`]: owning pieces of work, planners, restarts, and what happens when an owner does not let go.
 //! * [`work_sets`]: items that are done once each, retries, dead letters; one configuration for each process.
 //! * [`operating`]: configuration, probes, events, metrics, spans, and what to alert on.
+//! * [`steering`]: seeing who holds what; handing over, draining, pausing.
 //! * [`defaults`]: every default with its reason.
 //! * [`writing_a_backend`]: for a store that is not there yet.
 
@@ -34,6 +35,10 @@ pub mod failure_modes {
 
 pub mod operating {
     #![doc = include_str!("guide/operating.md")]
+}
+
+pub mod steering {
+    #![doc = include_str!("guide/steering.md")]
 }
 
 pub mod members {

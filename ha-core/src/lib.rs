@@ -35,7 +35,8 @@
 //! | [`guide`] | what is guaranteed, what a ttl costs, what happens when something fails, how to write a backend |
 //! | [`Coordinator`], [`CoordinatorBuilder`] | connecting, health, [events](Event), shutdown |
 //! | [`Grant`], [`LossReason`], [`Standing`], [`Token`] | what a holder has |
-//! | [`election`], [`group`], [`lock`], [`partition`], [`work_set`] | the recipes |
+//! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`work_set`] | the recipes |
+//! | [`inspect`], [`steer`] | for operators: see who holds what; hand over, drain, pause |
 //! | [`store`] | a small store for the service itself, guarded by what it holds |
 //! | [`FencingGate`] | refuses those who were replaced, for resources outside the store |
 //! | [`probe`] | answers for `/health` and `/leader` |
@@ -46,7 +47,7 @@
 //!
 //! # Features
 //!
-//! `metrics`: counts and measures for a recorder of the `metrics` crate, listed in `ha_core::metrics`. `test-util`: faults and statistics of the in-memory backend, for tests. `tls`: the TLS client that backends share.
+//! `cron`: cron expressions for [`job`]s. `metrics`: counts and measures for a recorder of the `metrics` crate, listed in `ha_core::metrics`. `test-util`: faults and statistics of the in-memory backend, for tests. `tls`: the TLS client that backends share.
 
 mod coordinator;
 pub mod election;
@@ -55,18 +56,23 @@ mod fence;
 mod gate;
 pub mod group;
 pub mod guide;
+pub mod inspect;
+pub mod job;
 pub mod lock;
 pub mod memory;
 #[cfg(feature = "metrics")]
 pub mod metrics;
 mod names;
+mod note;
 pub mod partition;
 pub mod probe;
 pub mod runtime;
 pub mod setting;
 pub mod spi;
+pub mod steer;
 pub mod store;
 mod sync;
+mod timestamp;
 #[cfg(feature = "tls")]
 pub mod tls;
 mod token;
@@ -84,5 +90,6 @@ pub use coordinator::{
 pub use error::{Effect, Error, ErrorKind};
 pub use fence::Fence;
 pub use gate::{Entered, FencingGate, StaleToken};
+pub use timestamp::Timestamp;
 pub use token::{Token, Ttl};
 pub use url::{Host, Scheme, Secret, StoreUrl};

@@ -146,6 +146,22 @@ pub enum Bug {
     SessionNotReplaced,
     /// The end of a watch is taken for nothing.
     WatchEndIgnored,
+
+    // Wishes.
+    /// A new session grants before it knows whether its node is drained.
+    OrdersNotAwaited,
+    /// A drain or a pause is called done before the nodes have seen it.
+    DrainUnconfirmed,
+    /// A holder obeys a wish that it could not accept.
+    WithdrawnWishObeyed,
+    /// A wish releases a lock while its holder still works.
+    WishReleasesAtOnce,
+    /// A wish stays in the store when its caller has gone.
+    DroppedWishStays,
+
+    // Jobs.
+    /// A node whose clock is behind runs a time that is older than the last run.
+    SlowClockRepeatsRun,
 }
 
 impl Bug {
@@ -217,6 +233,12 @@ impl Bug {
         Self::LossNotAnnounced,
         Self::SessionNotReplaced,
         Self::WatchEndIgnored,
+        Self::OrdersNotAwaited,
+        Self::DrainUnconfirmed,
+        Self::WithdrawnWishObeyed,
+        Self::WishReleasesAtOnce,
+        Self::DroppedWishStays,
+        Self::SlowClockRepeatsRun,
     ];
 }
 

@@ -18,6 +18,7 @@
 //! * [`fencing`]: how a resource refuses a holder that was replaced.
 //! * [`members`], [`partitions`], [`work_sets`]: names and restarts, and sharing work.
 //! * [`operating`]: configuration, probes, events, metrics, and what to alert on.
+//! * [`steering`]: seeing who holds what; handing over, draining, pausing.
 //! * [`writing_a_backend`]: for a store that is not there yet.
 
 pub use ha_core::guide::*;

@@ -27,6 +27,9 @@
 //! | to share work | [`partition::Partitions`], [`work_set::WorkSet`], [`work_set::Slots`] |
 //! | shared settings, and writes that depend on a lock | [`store::Store`], [`Grant::fence`] |
 //! | resources that refuse replaced holders | [`FencingGate`] |
+//! | something to run once per hour, or at cron times | [`job::Job`] |
+//! | to wait until all members have a version | [`group::Barrier`] |
+//! | to see who holds what; to hand over, drain or pause | [`inspect::Inspector`], [`steer::Steering`] |
 //! | `/health` and `/leader` | [`probe`] |
 //!
 //! # Features
@@ -38,6 +41,7 @@
 //! * `zk`: `zk://h1,h2,h3/chroot` and `zks://`, ZooKeeper 3.6 or later.
 //! * `redis`: `redis://h`, `redis+unix:///socket`, `redis+sentinel://h1,h2/master`, `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or
 //!   later, or Valkey.
+//! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //!
 //! All items of `ha-core` are re-exported here, so a service depends on one crate. Give a backend of your own to
@@ -55,9 +59,12 @@ pub use config::Config;
 pub use ha_core::{
     Coordinator, CoordinatorBuilder, Death, Effect, Entered, Error, ErrorKind, Event, Events, Fence,
     FencingGate, Grant, Health, Heartbeat, Host, LossReason, Observer, OverrunPolicy, Scheme, Secret,
-    StaleToken, Standing, StoreUrl, Token, Ttl,
+    StaleToken, Standing, StoreUrl, Timestamp, Token, Ttl,
 };
-pub use ha_core::{election, group, lock, memory, partition, probe, runtime, setting, spi, store, work_set};
+pub use ha_core::{
+    election, group, inspect, job, lock, memory, partition, probe, runtime, setting, spi, steer, store,
+    work_set,
+};
 
 #[cfg(feature = "metrics")]
 pub use ha_core::metrics;

@@ -36,9 +36,14 @@ impl Counts {
         self.listings.load(Ordering::SeqCst)
     }
 
+    /// How many watches were opened.
+    pub(crate) fn watches(&self) -> u64 {
+        self.watches.load(Ordering::SeqCst)
+    }
+
     /// How many requests there were, apart from renewals.
     pub(crate) fn others(&self) -> u64 {
-        self.commits() + self.listings() + self.watches.load(Ordering::SeqCst)
+        self.commits() + self.listings() + self.watches()
     }
 }
 
@@ -46,21 +51,31 @@ impl Counts {
 #[derive(Debug)]
 pub(crate) struct Counting {
     backend: Arc<dyn Backend>,
+    capabilities: Capabilities,
     counts: Arc<Counts>,
 }
 
 impl Counting {
     /// Counts the requests to `backend`.
     pub(crate) fn wrap(backend: Arc<dyn Backend>) -> (Arc<dyn Backend>, Arc<Counts>) {
-        let counts = Arc::new(Counts::default());
-        (Arc::new(Self { backend, counts: Arc::clone(&counts) }), counts)
+        Self::with_less(backend, |_| {})
+    }
+
+    /// The same for a backend that says that it can do less.
+    pub(crate) fn with_less(
+        backend: Arc<dyn Backend>,
+        reduce: fn(&mut Capabilities),
+    ) -> (Arc<dyn Backend>, Arc<Counts>) {
+        let (counts, mut capabilities) = (Arc::new(Counts::default()), backend.capabilities().clone());
+        reduce(&mut capabilities);
+        (Arc::new(Self { backend, capabilities, counts: Arc::clone(&counts) }), counts)
     }
 }
 
 #[async_trait]
 impl Backend for Counting {
     fn capabilities(&self) -> &Capabilities {
-        self.backend.capabilities()
+        &self.capabilities
     }
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {

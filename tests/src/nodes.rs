@@ -7,9 +7,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
+use ha_core::election::{Election, Leadership};
 use ha_core::runtime::IoThread;
 use ha_core::spi::{Backend, Collection, Entry, Session, SessionId};
 use ha_core::{Coordinator, CoordinatorBuilder, Grant};
+use tokio::task::JoinHandle;
 
 use crate::context::Context;
 use crate::verbs::Verbs;
@@ -30,6 +32,11 @@ impl Context {
         let thread = IoThread::start().unwrap();
         let builder = self.builder(node).ttl(self.ttl()).runtime(Arc::new(thread.runtime()));
         (builder.connect().await.unwrap(), thread)
+    }
+
+    /// An observer, as the tool of an operator connects it.
+    pub(crate) async fn operator(&self) -> Coordinator {
+        self.builder("operator").observer().connect().await.unwrap()
     }
 
     /// What [`node`](Self::node) connects.
@@ -157,6 +164,18 @@ impl Shares {
 /// Waits until the queue of a lock has so many places.
 pub(crate) async fn queued(cx: &Context, judge: &dyn Session, lock: &str, count: usize) {
     cx.until("the queue is as long", 20, async || places(judge, lock).await.len() == count).await;
+}
+
+/// Starts a campaign, and waits until its candidate stands.
+pub(crate) async fn stand(cx: &Context, node: &Coordinator, election: Election) -> JoinHandle<Leadership> {
+    let name = election.name().to_owned();
+    let campaign = tokio::spawn(async move { election.campaign().await.unwrap() });
+    let stands = async || {
+        let info = node.inspect().election(&name).await.unwrap().found;
+        info.is_some_and(|info| info.candidates.iter().any(|candidate| candidate.node == node.node()))
+    };
+    cx.until("it stands", 20, stands).await;
+    campaign
 }
 
 /// How often to poll in a round of `rounds`, each of which polls once more than the one before: in the last one until the end, however slow the store is. So

@@ -31,6 +31,8 @@ pub fn run(harness: impl Harness, ignored: usize) -> ExitCode {
     libtest_mimic::run(&arguments, trials(&harness, threads, ignored)).exit_code()
 }
 
+// What lists the cases is inlined for the reason that stands at `cases::all`.
+#[cfg_attr(not(debug_assertions), inline)]
 fn trials(harness: &Arc<dyn Harness>, threads: usize, ignored: usize) -> Vec<Trial> {
     let store = match harness.store() {
         Ok(store) => store,
@@ -84,6 +86,7 @@ fn judge_in_turn(
 }
 
 /// Where the store can choose what is taken of a work-set, it is judged by the way that does without as well: the one that other stores go.
+#[cfg_attr(not(debug_assertions), inline)]
 fn trials_without_takes(harness: &Arc<dyn Harness>, pace: &Arc<Pace>, takes: bool) -> Vec<Trial> {
     let without: Arc<dyn Harness> = Arc::new(Untaking(Arc::clone(harness)));
     let of_work_sets = |case: &&Case| takes && case.name.starts_with("work_set");
@@ -95,6 +98,7 @@ fn trials_without_takes(harness: &Arc<dyn Harness>, pace: &Arc<Pace>, takes: boo
     cases::all().filter(of_work_sets).map(trial).collect()
 }
 
+#[cfg_attr(not(debug_assertions), inline)]
 fn trials_without_store(reason: &str, required: bool) -> Vec<Trial> {
     let trial = |case: &Case| {
         let reason = reason.to_owned();

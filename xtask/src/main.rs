@@ -38,6 +38,7 @@ cargo xtask <command>
   fix                 applies what clippy and rustfmt can mend by themselves
   bench [--check]     measures; with --check, a figure that misses its target is a failure
   package             packs the crates, and runs the platform and the program of the README from the packages alone
+  soak burst          asks for 50,000 locks in one instant, on each backend
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more
   help                this text
@@ -65,6 +66,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
         ["bench"] => bench::run(&Workspace::load()?, false),
         ["bench", "--check"] => bench::run(&Workspace::load()?, true),
         ["package"] => package::run(&Workspace::load()?),
+        ["soak", "burst"] => suite::soak_burst(&Workspace::load()?),
         ["soak", "local"] => suite::soak_local(&Workspace::load()?),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),
         ["help" | "--help" | "-h"] => {

@@ -9,7 +9,8 @@ use crate::workspace::Workspace;
 
 /// How long each recipe is run on seeds that nobody has run before, in seconds.
 const FRESH: &str = "30";
-const RECIPES: [&str; 7] = ["mutex", "election", "shared", "group", "partitions", "work", "store"];
+const RECIPES: [&str; 8] =
+    ["mutex", "election", "shared", "group", "partitions", "work", "store", "steering"];
 /// How many seeds two processes have to run alike.
 const ALIKE: &str = "250";
 /// How many digits of the commit choose the first seed: the product with the seeds of a run stays a seed.

@@ -105,6 +105,13 @@ pub(crate) fn soak_local(workspace: &Workspace) -> Result<(), Failure> {
     command::run(soak.args(["--", "soak::"]).env("HA_SOAK_SECONDS", "600"))
 }
 
+/// 50,000 locks in one instant, on each backend.
+pub(crate) fn soak_burst(workspace: &Workspace) -> Result<(), Failure> {
+    let mut soak = workspace.cargo_on_all(&["test"]);
+    soak.args(["--test", "zk_and_others_in_a_burst", "--", "--nocapture"]);
+    command::run(soak.env("HA_SOAK_LOCKS", "50000"))
+}
+
 /// The tools that break servers, and all that runs on etcd: by the test runner of cargo, since nextest would start the servers
 /// anew for each case. They are built as for [`tests`], so that in `ci` nothing is built again.
 pub(crate) fn etcd(workspace: &Workspace) -> Result<Verdict, Failure> {

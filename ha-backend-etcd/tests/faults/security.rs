@@ -26,6 +26,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("security::whoever_has_an_old_password_loses_what_it_holds_in_time", old_password),
     ("security::authentication_is_turned_on_and_off_under_a_running_service", turned_on_and_off),
     ("security::logins_that_take_long_are_waited_for_and_not_repeated", slow_logins),
+    ("security::an_observer_that_may_only_read_is_denied_nothing_but_wishes", reader),
     ("security::members_that_ask_for_certificates_get_them", certificates),
 ];
 
@@ -99,6 +100,26 @@ pub(crate) fn lost_rights(etcd: &Etcd) {
         for node in [app, other] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
+    });
+}
+
+fn reader() {
+    let etcd = site::start(Etcd::builder());
+    protect(&etcd);
+    let root = Operator::root(&etcd);
+    root.does("user add guest:secret-of-guest");
+    root.does("role add guest");
+    root.does("role grant-permission guest --prefix=true read /ha/");
+    root.does("user grant-role guest guest");
+    site::runtime().block_on(async {
+        let app = node(&etcd, "app:secret-of-app", "app").await;
+        let _held = app.mutex("m").unwrap().acquire().await.unwrap();
+        let url = site::url(&etcd).replace("etcd://", "etcd://guest:secret-of-guest@");
+        let guest = Coordinator::builder(site::connect(&url)).namespace(site::NAMESPACE).observer();
+        let guest = guest.connect().await.unwrap();
+        refused(guest.steer().drain("app").await, ErrorKind::Denied);
+        let seen = guest.inspect().node("app").await.unwrap().found.unwrap();
+        assert_eq!((seen.drained, seen.holdings.len()), (false, 1));
     });
 }
 

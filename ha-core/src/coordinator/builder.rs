@@ -232,9 +232,16 @@ impl CoordinatorBuilder {
         let written = self.namespace_as_written.and_then(|written| Name::parse(&written).ok());
         let settings =
             Settings { connect_timeout: self.connect_timeout, overrun: self.overrun, identified, written };
+        let writer = self.observer.then(|| {
+            Self::new(Arc::clone(&self.backend))
+                .namespace(self.namespace)
+                .ttl(self.ttl)
+                .connect_timeout(self.connect_timeout)
+                .runtime(Arc::clone(&runtime))
+        });
         let supervisor =
             Supervisor::new(Arc::clone(&hub), self.backend, request, settings, commands, io_thread);
-        let owner = Owner::new(hub);
+        let owner = Owner::new(hub, writer);
         let (connected, result) = oneshot::channel();
         let span = owner.hub.span();
         runtime.spawn("supervisor", Box::pin(supervisor.run(connected).instrument(span)));

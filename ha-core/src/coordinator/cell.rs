@@ -36,7 +36,7 @@ impl<R> Item<R> {
             Self::Committed { outcome: Err(error), .. } => error.lineage(),
             Self::Listed { listing: Ok(listing), .. } => Some(listing.lineage()),
             Self::Watched { event, .. } => lineage_of(event),
-            Self::Signal(Signal::SessionDown { .. } | Signal::Closing)
+            Self::Signal(Signal::SessionDown { .. } | Signal::Closing | Signal::Orders)
             | Self::Request(_)
             | Self::Listed { .. }
             | Self::Tick { .. } => None,
@@ -114,6 +114,9 @@ impl<D: Driver> Cell<D> {
 
     /// Feeds the machine one item, unless it belongs to a session or a watch that is over.
     pub(super) fn take(&mut self, item: Item<D::Request>, hub: &Hub, out: &mut Vec<Output<D::Delivery>>) {
+        if D::OBEYS && matches!(item, Item::Signal(Signal::SessionUp { .. } | Signal::Orders)) {
+            self.machine.obey(&hub.orders());
+        }
         let newer = item.lineage().filter(|lineage| lineage.generation() > self.lineage.generation());
         // A newcomer in a session that is older than the history: whatever that brought back, of engines that are no more, is its to find.
         let late = newer.filter(|lineage| item.session_is_older(*lineage));
@@ -186,6 +189,7 @@ impl<D: Driver> Cell<D> {
             // It has been told already, if it was news.
             Signal::Discontinuity(_) => None,
             Signal::Closing => Some(Input::Closing),
+            Signal::Orders => Some(Input::Tick),
         }
     }
 
@@ -195,7 +199,7 @@ impl<D: Driver> Cell<D> {
 }
 
 /// The history that a watch tells of.
-pub(super) fn lineage_of(event: &WatchEvent) -> Option<Lineage> {
+pub(crate) fn lineage_of(event: &WatchEvent) -> Option<Lineage> {
     match event {
         WatchEvent::Snapshot { lineage, .. }
         | WatchEvent::Changed { lineage, .. }

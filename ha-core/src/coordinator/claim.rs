@@ -53,7 +53,8 @@ impl Claim {
         own: Vec<SessionId>,
     ) -> Self {
         let key = identity::key(&hub.identity().node);
-        let record = identified.record(session.ttl().unwrap_or_default());
+        let mut record = identified.record(session.ttl().unwrap_or_default());
+        record.since = Some(hub.timestamp());
         Self { hub, session, identified, own, key, record }
     }
 

@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, Weak};
 use tokio_util::sync::CancellationToken;
 
 use super::cell::{Cell, Item, Watch, lineage_of};
+use super::grant::Grant;
 use super::hub::{Control, Hub, Listener, Signal};
 use super::lifetime::Lifetime;
 use super::machine::{Driver, Output};
@@ -17,6 +18,7 @@ use crate::error::Error;
 use crate::names::Collection;
 use crate::runtime::{Instant, begin};
 use crate::spi::{Lineage, Outcome, Page, Txn, WatchTarget};
+use crate::steer::Successor;
 use crate::sync::lock;
 use crate::visible::Visible;
 use crate::zoo::{Bug, planted};
@@ -225,7 +227,17 @@ impl<D: Driver> Engine<D> {
 
 impl<D: Driver> Listener for Engine<D> {
     fn signal(self: Arc<Self>, signal: Signal) {
-        self.feed(Item::Signal(signal));
+        if D::OBEYS || !matches!(signal, Signal::Orders) {
+            self.feed(Item::Signal(signal));
+        }
+    }
+
+    fn grants(&self) -> Vec<(u64, Grant)> {
+        D::grants(&self.ports)
+    }
+
+    fn give_up(self: Arc<Self>, grant: u64, successor: Option<Successor>) {
+        D::give_up(&self, grant, successor);
     }
 
     fn is_idle(&self) -> bool {

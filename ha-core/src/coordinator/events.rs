@@ -95,6 +95,10 @@ pub enum Event {
     Missed(u64),
     /// The coordinator was shut down; the last event.
     Closed,
+    /// An operator has [drained](crate::steer::Steering::drain) this node.
+    Drained,
+    /// An operator has undone that.
+    Undrained,
 }
 
 /// The events of one coordinator, from the call of `events()` on.

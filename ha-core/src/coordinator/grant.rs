@@ -215,6 +215,14 @@ impl Grant {
         if self.0.life.is_forked() { Some(LossReason::Forked) } else { lock(&self.0.end).reason }
     }
 
+    /// The entry behind the grant.
+    pub(crate) fn stamp(&self) -> Option<&Stamp> {
+        match &self.0.fence.0 {
+            Guard::Held(stamp) | Guard::Unchanged(stamp) => Some(stamp),
+            Guard::Absent(_) | Guard::Present(_) => None,
+        }
+    }
+
     /// What kind of thing is held.
     pub(crate) fn kind(&self) -> &'static str {
         self.0.kind

@@ -19,10 +19,13 @@ use super::meters::Meters;
 use super::reporting::Reporter;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
-use crate::runtime::{ForkGuard, Instant, Runtime};
+use crate::runtime::{Backoff, ForkGuard, Instant, Runtime};
 use crate::spi::{Capabilities, Lineage, Renewal};
+use crate::steer::{Orders, OwnWishes, Successor};
 use crate::sync::lock;
+use crate::timestamp::Timestamp;
 use crate::token::Token;
+use crate::zoo::{Bug, planted};
 
 /// What an engine is told about the coordinator.
 #[derive(Clone)]
@@ -33,6 +36,8 @@ pub(crate) enum Signal {
     SessionDown { epoch: u64 },
     /// The store may have forgotten commits.
     Discontinuity(Lineage),
+    /// [`Hub::orders`] has changed.
+    Orders,
     /// The coordinator shuts down.
     Closing,
 }
@@ -41,6 +46,14 @@ pub(crate) enum Signal {
 pub(crate) trait Listener: Send + Sync {
     fn signal(self: Arc<Self>, signal: Signal);
     fn is_idle(&self) -> bool;
+
+    /// See [`Driver::grants`](super::Driver::grants).
+    fn grants(&self) -> Vec<(u64, Grant)> {
+        Vec::new()
+    }
+
+    /// See [`Driver::give_up`](super::Driver::give_up).
+    fn give_up(self: Arc<Self>, _grant: u64, _: Option<Successor>) {}
 }
 
 /// What the supervisor is told.
@@ -82,6 +95,7 @@ struct State {
     lineage: Lineage,
     listeners: BTreeMap<u64, Weak<dyn Listener>>,
     reconciling: BTreeSet<u64>,
+    orders: Orders,
     recipes: Recipes,
     /// At how many recipes those without a handle are forgotten.
     prune_at: usize,
@@ -103,6 +117,7 @@ pub(crate) struct Hub {
     state: Mutex<State>,
     /// The leaderships of this process, by term.
     leading: Mutex<BTreeMap<Token, Grant>>,
+    own_wishes: OwnWishes,
     meters: Meters,
     reporter: OnceLock<Reporter>,
 }
@@ -130,6 +145,7 @@ impl Hub {
             last_busy: AtomicU64::new(0),
             state: Mutex::default(),
             leading: Mutex::default(),
+            own_wishes: OwnWishes::default(),
             meters,
             reporter: OnceLock::new(),
         };
@@ -162,6 +178,47 @@ impl Hub {
 
     pub(crate) fn lineage(&self) -> Lineage {
         if self.is_forked() { Lineage::default() } else { lock(&self.state).lineage }
+    }
+
+    /// What the wall clock shows.
+    pub(crate) fn timestamp(&self) -> Timestamp {
+        Timestamp::of(self.runtime.wall_clock())
+    }
+
+    /// Waits for the next pause of `backoff`. A shutdown ends it, because the timers end with that.
+    pub(crate) async fn pause(&self, backoff: &mut Backoff) {
+        tokio::select! {
+            biased;
+            () = self.until_closed() => {}
+            () = backoff.wait(&*self.runtime) => {}
+        }
+    }
+
+    // Operators -------------------------------------------------------------------------------------------------
+
+    /// The drains and pauses that concern this node.
+    pub(crate) fn orders(&self) -> Orders {
+        if self.is_forked() { Orders::default() } else { lock(&self.state).orders.clone() }
+    }
+
+    /// Passes on what the watch of the session `epoch` shows.
+    pub(crate) fn set_orders(&self, epoch: u64, orders: Orders) {
+        let mut state = lock(&self.state);
+        if state.orders == orders || state.life.as_ref().is_none_or(|life| life.epoch() != epoch) {
+            return;
+        }
+        let is_drained = orders.is_drained;
+        let was_drained = std::mem::replace(&mut state.orders, orders).is_drained;
+        drop(state);
+        if is_drained != was_drained {
+            tracing::info!(drained = is_drained, "an operator has changed the status of this node");
+            self.emit(if is_drained { Event::Drained } else { Event::Undrained });
+        }
+        self.broadcast(&Signal::Orders);
+    }
+
+    pub(crate) fn own_wishes(&self) -> &OwnWishes {
+        &self.own_wishes
     }
 
     // Forks -----------------------------------------------------------------------------------------------------
@@ -271,6 +328,7 @@ impl Hub {
         let lineage = {
             let mut state = lock(&self.state);
             state.life = Some(Arc::clone(&life));
+            state.orders.are_current = planted(Bug::OrdersNotAwaited);
             state.lineage
         };
         // Told once it can be seen, and before anything is granted in it.

@@ -12,6 +12,7 @@ use super::renewal::Validity;
 use crate::names::{Collection, Key, Name};
 use crate::runtime::{Process, Processes, is_same};
 use crate::spi::Entry;
+use crate::timestamp::Timestamp;
 
 /// Why a predecessor is known to be dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -47,22 +48,30 @@ pub(super) struct Claims {
 
 /// The value of an identity.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Record {
-    ttl_ms: u64,
+pub(crate) struct Record {
+    pub(crate) ttl_ms: u64,
     /// The process that does the work. Releases that know no `helper` wait for this one's death.
-    process: Process,
+    pub(crate) process: Process,
     /// The process that has the session, if that is another one (R13).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     helper: Option<Process>,
+    /// When the session took the name. The releases that write this obey wishes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) since: Option<Timestamp>,
 }
 
 impl Record {
     pub(super) fn new(ttl: Duration, process: Process) -> Self {
-        Self { ttl_ms: u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX), process, helper: None }
+        Self {
+            ttl_ms: u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX),
+            process,
+            helper: None,
+            since: None,
+        }
     }
 
     /// What the entry says; of one that cannot be read nothing is known but that it is there.
-    pub(super) fn of(entry: &Entry) -> Option<Self> {
+    pub(crate) fn of(entry: &Entry) -> Option<Self> {
         serde_json::from_slice(entry.value()).ok()
     }
 
@@ -78,7 +87,7 @@ impl Record {
 }
 
 /// The entry of a name.
-pub(super) fn key(node: &Name) -> Key {
+pub(crate) fn key(node: &Name) -> Key {
     Collection::of("_ha", &[&Name::internal("nodes"), node]).key(Name::internal("identity"))
 }
 

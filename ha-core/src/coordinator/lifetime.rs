@@ -42,6 +42,10 @@ pub enum LossReason {
     Overdue,
     /// This process is a fork of the holder, which goes on.
     Forked,
+    /// An operator [asked](crate::steer::Steering::let_go) for it. Others get it once the guard is dropped.
+    Requested,
+    /// An operator [drained](crate::steer::Steering::drain) the node. Others get it once the guard is dropped.
+    Drained,
 }
 
 impl fmt::Display for LossReason {
@@ -57,6 +61,8 @@ impl fmt::Display for LossReason {
             Self::Shutdown => "shutting down",
             Self::Downgraded => "held to read only",
             Self::Overdue => "not settled before its deadline",
+            Self::Requested => "an operator asked to let go",
+            Self::Drained => "an operator drained the node",
             Self::Forked => "this process is a fork of the holder",
         })
     }

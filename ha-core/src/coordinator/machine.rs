@@ -5,11 +5,13 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use super::engine::Engine;
+use super::grant::Grant;
 use super::lifetime::Lifetime;
 use crate::error::{Error, ErrorKind};
 use crate::names::Collection;
 use crate::runtime::Instant;
 use crate::spi::{Listing, Outcome, Page, SessionId, Txn, WatchEvent, WatchTarget};
+use crate::steer::{Orders, Successor};
 
 /// What a state machine may look at while it decides.
 pub(crate) struct Context<'a> {
@@ -73,6 +75,12 @@ pub(crate) trait Machine: Send + 'static {
     /// What callers are given.
     type Delivery: Send + 'static;
 
+    /// Whether drains or pauses concern it.
+    const OBEYS: bool = false;
+
+    /// Takes note of what operators have ordered. An input follows, in which it acts on that.
+    fn obey(&mut self, _: &Orders) {}
+
     /// Takes one input; appends what is to be done.
     fn on_input(
         &mut self,
@@ -95,6 +103,14 @@ pub(crate) trait Driver: Machine + Sized {
 
     /// Hands `delivery` to whoever waits for it. `life` is the session that it was decided under.
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Self::Delivery, life: Option<&Arc<Lifetime>>);
+
+    /// The grants that an operator can ask for, each with its number in this engine.
+    fn grants(_: &Self::Ports) -> Vec<(u64, Grant)> {
+        Vec::new()
+    }
+
+    /// Ends one of those, and leaves the release to its holder.
+    fn give_up(_: &Arc<Engine<Self>>, _grant: u64, _: Option<Successor>) {}
 }
 
 /// The error of whoever still waits when the coordinator is gone.

@@ -9,7 +9,7 @@ mod format;
 mod grant;
 mod health;
 mod hub;
-mod identity;
+pub(crate) mod identity;
 mod keeper;
 mod lifetime;
 mod machine;
@@ -40,8 +40,9 @@ pub use lifetime::{LossReason, Standing};
 pub use overrun::OverrunPolicy;
 pub use reporting::Observer;
 
+pub(crate) use cell::lineage_of;
 pub(crate) use engine::Engine;
-pub(crate) use hub::{Hub, Listener, Signal};
+pub(crate) use hub::{Control, Hub, Listener, Signal};
 pub(crate) use lifetime::Lifetime;
 pub(crate) use machine::{Context, Driver, Input, Machine, Output, closed};
 pub(crate) use renewal::Validity;
@@ -49,15 +50,17 @@ pub(crate) use renewal::Validity;
 use crate::election::Election;
 use crate::error::{Error, ErrorKind};
 use crate::group::Group;
+use crate::inspect::Inspector;
+use crate::job::{Job, Schedule};
 use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
 use crate::partition::Partitions;
 use crate::runtime::Runtime;
 use crate::spi::{Backend, Capabilities};
+use crate::steer::Steering;
 use crate::store::Store;
 use crate::token::Token;
 use crate::work_set::{Slots, WorkSet};
-use hub::Control;
 
 /// The connection of this process to the store. It hands out locks, elections and all other recipes.
 ///
@@ -106,11 +109,13 @@ pub struct Coordinator(Arc<Owner>);
 struct Owner {
     hub: Arc<Hub>,
     dropped: CancellationToken,
+    /// How an observer gets a session that can write a wish.
+    writer: Option<CoordinatorBuilder>,
 }
 
 impl Owner {
-    fn new(hub: Arc<Hub>) -> Self {
-        Self { hub, dropped: CancellationToken::new() }
+    fn new(hub: Arc<Hub>, writer: Option<CoordinatorBuilder>) -> Self {
+        Self { hub, dropped: CancellationToken::new(), writer }
     }
 }
 
@@ -136,6 +141,8 @@ pub struct Health {
     pub recovering: bool,
     /// Whether the coordinator is shutting down.
     pub closing: bool,
+    /// Whether an operator has [drained](Steering::drain) this node.
+    pub drained: bool,
 }
 
 impl Coordinator {
@@ -233,6 +240,27 @@ impl Coordinator {
         Slots::new(&self.0.hub, name, count)
     }
 
+    /// The job of this name, which runs once in the whole platform for each time of `schedule`.
+    ///
+    /// # Errors
+    /// `InvalidInput` for a bad name; `Unsupported` on an observer, which can hold nothing.
+    pub fn job(&self, name: &str, schedule: Schedule) -> Result<Job, Error> {
+        let name = Name::parse_user("job", name)?;
+        self.refuse_observer("use job", &name)?;
+        Ok(Job::new(&self.0.hub, name, schedule))
+    }
+
+    /// Shows what there is in the namespace, and who holds it.
+    #[must_use]
+    pub fn inspect(&self) -> Inspector {
+        Inspector::new(&self.0.hub)
+    }
+
+    /// Asks other nodes to hand over, let go, drain or pause.
+    pub fn steer(&self) -> Steering {
+        Steering::new(&self.0.hub, self.0.writer.clone())
+    }
+
     /// The collections of the service itself. An observer reads and watches them.
     #[must_use]
     pub fn store(&self) -> Store {
@@ -286,6 +314,7 @@ impl Coordinator {
             session: hub.life().map(|life| life.standing()),
             recovering: hub.lineage().hold_until().is_some_and(|until| now < until),
             closing: hub.is_closing(),
+            drained: hub.orders().is_drained,
         }
     }
 
@@ -353,6 +382,10 @@ impl Coordinator {
         };
         self.0.hub.runtime().spawn("token base", Box::pin(task));
         result.await.map_err(|_stopped| closed(operation, self.namespace()))?
+    }
+
+    pub(crate) fn hub(&self) -> &Arc<Hub> {
+        &self.0.hub
     }
 
     /// Whether this process leads an election in this term, by its own grant.

@@ -12,6 +12,7 @@ use super::state::{Delivery, Elected, Predecessor, Request, State};
 use crate::coordinator::{Driver, Engine, Grant, Lifetime, LossReason};
 use crate::error::Error;
 use crate::names::Name;
+use crate::steer::Successor;
 use crate::sync::lock;
 use crate::visible::Visible;
 use crate::zoo::{Bug, planted};
@@ -124,6 +125,14 @@ fn elect(engine: &Arc<Engine<State>>, life: Option<&Arc<Lifetime>>, elected: Ele
 
 impl Driver for State {
     type Ports = Ports;
+
+    fn grants(ports: &Ports) -> Vec<(u64, Grant)> {
+        lock(&ports.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
+    }
+
+    fn give_up(engine: &Arc<Engine<Self>>, leadership: u64, successor: Option<Successor>) {
+        engine.request(Request::StepDown { leadership, successor });
+    }
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         let ports = &engine.ports;

@@ -4,6 +4,7 @@ mod driver;
 mod leadership;
 mod observer;
 mod records;
+pub(crate) mod report;
 mod state;
 
 use std::fmt;
@@ -19,6 +20,7 @@ pub use state::Predecessor;
 use crate::coordinator::{Engine, Grant, Heartbeat, Hub, Lifetime, closed};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
+use crate::note::Note;
 use crate::visible::Visible;
 use crate::zoo::{Bug, planted};
 use driver::Ports;
@@ -84,11 +86,7 @@ impl Election {
             let state = State::new(Keys::new(kind, &name), hub.identity().node.clone());
             Engine::start(hub, state, Ports::new(office, name.clone()))
         });
-        Self {
-            engine,
-            candidacy: Candidacy { priority: 0, address: None, preempt: true },
-            requires: Vec::new(),
-        }
+        Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }
 
     /// Stands with this priority; the higher one is elected. Default: 0.
@@ -111,6 +109,15 @@ impl Election {
     pub fn address(mut self, address: impl Into<String>) -> Self {
         self.candidacy.address = Some(address.into());
         self
+    }
+
+    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    ///
+    /// # Errors
+    /// `TooLarge` beyond 1,024 bytes.
+    pub fn note(mut self, text: &str) -> Result<Self, Error> {
+        self.candidacy.note = Note::parse(text)?;
+        Ok(self)
     }
 
     /// Lets only nodes stand that were given `capability` when they connected.
@@ -286,7 +293,7 @@ impl Drop for CancelOnDrop<'_> {
 }
 
 /// Runs `work` until it ends or the grant is lost; in both cases it is dropped before this returns.
-async fn guarded<T>(grant: &Grant, work: impl Future<Output = T> + Send) -> Option<T> {
+pub(crate) async fn guarded<T>(grant: &Grant, work: impl Future<Output = T> + Send) -> Option<T> {
     // Declared first, so dropped last: the work is noted as running until it is gone, also in a panic.
     let _running = Running::start(grant);
     let work = std::pin::pin!(work);
@@ -306,7 +313,7 @@ struct Running {
 impl Running {
     fn start(grant: &Grant) -> Self {
         let life = Arc::clone(grant.life());
-        let id = life.work_started(format!("election \"{}\"", grant.name()));
+        let id = life.work_started(format!("{} \"{}\"", grant.kind(), grant.name()));
         Self { life, id }
     }
 }

@@ -7,9 +7,11 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::state::Predecessor;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Entry, Revision};
+use crate::timestamp::Timestamp;
 
 /// The collections and keys of one election.
 #[derive(Clone, Debug)]
@@ -38,6 +40,8 @@ impl Keys {
 pub(super) struct CandidateRecord {
     pub(super) node: String,
     pub(super) priority: i32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) since: Option<Timestamp>,
 }
 
 /// The value of the leader's entry.
@@ -46,6 +50,13 @@ pub(super) struct LeaderRecord {
     pub(super) node: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) address: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) since: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) note: Option<String>,
+    /// How the term before ended. The tenure says that only until the next term begins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) after: Option<Predecessor>,
 }
 
 /// The value of the tenure entry. Each leader writes it with its grant, by the stamp that it saw, so it knows exactly how its
@@ -78,4 +89,22 @@ pub(super) fn decode<T: DeserializeOwned>(entry: &Entry) -> Result<T, Error> {
             .because("it is not what an election stores there; delete it, or use another name")
             .with_source(error)
     })
+}
+
+pub(super) fn predecessor(tenure: &Entry) -> Predecessor {
+    match decode::<TenureRecord>(tenure) {
+        Ok(TenureRecord { node, released: true, .. }) => Predecessor::Released { node },
+        Ok(TenureRecord { node, released: false, .. }) => Predecessor::Vanished { node },
+        Err(_) => Predecessor::Vanished { node: String::new() },
+    }
+}
+
+pub(super) fn priority_of(entry: &Entry) -> i32 {
+    decode::<CandidateRecord>(entry).map_or(i32::MIN, |record| record.priority)
+}
+
+/// Smaller is better: the one that leadership was handed to, then priority, then age.
+pub(super) fn rank(entry: &Entry, hint: Option<Revision>) -> (bool, std::cmp::Reverse<i32>, Revision, Name) {
+    let hinted = hint == Some(entry.created());
+    (!hinted, std::cmp::Reverse(priority_of(entry)), entry.created(), entry.key().name().clone())
 }

@@ -33,7 +33,7 @@ fn standing(processes: usize) -> Scene<State> {
 }
 
 fn campaign(caller: u64) -> Request {
-    Request::Campaign { caller, candidacy: Candidacy { priority: 0, address: None, preempt: true } }
+    Request::Campaign { caller, candidacy: Candidacy::default() }
 }
 
 impl Play for State {
@@ -43,7 +43,7 @@ impl Play for State {
 
     fn want(caller: u64, random: &mut Random, _: Instant) -> Request {
         let priority = i32::from(random.one_in(4));
-        Request::Campaign { caller, candidacy: Candidacy { priority, address: None, preempt: true } }
+        Request::Campaign { caller, candidacy: Candidacy { priority, ..Candidacy::default() } }
     }
 
     fn give_up(caller: u64) -> Request {

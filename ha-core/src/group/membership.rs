@@ -106,6 +106,19 @@ impl Membership {
         self.update(|profile| profile.state(state)).await
     }
 
+    /// Says that this member has `version` of `subject`, for processes that wait at a
+    /// [`Barrier`](super::Barrier). It is stored as the label `version.<subject>`.
+    ///
+    /// # Errors
+    /// As [`update`](Self::update).
+    ///
+    /// # Cancel safety
+    /// As [`update`](Self::update).
+    pub async fn reached(&self, subject: &str, version: u64) -> Result<(), Error> {
+        let label = super::barrier::label(subject)?;
+        self.update(|profile| profile.label(label.as_str(), version.to_string())).await
+    }
+
     /// Shows the member as not ready while `heartbeat` is not fed, even if it says that it is. It stays a member. A health check that is a closure is a
     /// [`Heartbeat::checked`]. The limit runs from this call on: a service that is not healthy yet joins with [`Profile::ready`] false.
     pub fn ready_while(&self, heartbeat: &Heartbeat) {

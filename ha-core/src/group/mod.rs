@@ -1,10 +1,12 @@
 //! Group membership: which nodes are here, what can they do, are they ready.
 
+mod barrier;
 mod board;
 mod driver;
 mod membership;
 mod profile;
 mod records;
+pub(crate) mod report;
 mod state;
 mod status;
 mod view;
@@ -13,6 +15,7 @@ mod viewing;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
+pub use barrier::Barrier;
 pub use board::Changes;
 pub use membership::Membership;
 pub use profile::Profile;
@@ -24,6 +27,7 @@ pub(crate) use view::is_drained;
 
 use crate::coordinator::{Engine, Hub, closed};
 use crate::error::{Error, ErrorKind};
+use crate::inspect::Reading;
 use crate::names::{Collection, Name};
 use crate::spi::Stamp;
 use board::Board;
@@ -165,6 +169,33 @@ impl Group {
     /// Reads only.
     pub async fn view(&self) -> Result<View, Error> {
         self.until("look at group", |view| Some(view.clone())).await
+    }
+
+    /// Asks the store for the members. The view has the number 0, and no watch is opened.
+    ///
+    /// # Guarantees
+    /// It shows every join, update and leave that was complete before the call, where the backend
+    /// has [linearizable reads](crate::spi::Capabilities::linearizable_reads).
+    ///
+    /// # Errors
+    /// `Unavailable` while the store cannot be reached; `Closed` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// Reads only.
+    pub async fn read(&self) -> Result<View, Error> {
+        let info =
+            report::read(&Reading::begin(self.engine.hub()), self.kind, self.engine.ports.name()).await?;
+        let members = info.into_iter().flat_map(|info| info.members);
+        let members = members.map(|member| (member.node.clone(), Arc::new(member))).collect();
+        Ok(View { number: 0, is_current: true, members })
+    }
+
+    /// The barrier at which the members report their version of `subject`, such as `config`.
+    ///
+    /// # Errors
+    /// `InvalidInput` for a bad name.
+    pub fn barrier(&self, subject: &str) -> Result<Barrier, Error> {
+        Barrier::new(self.clone(), subject)
     }
 
     /// What changes from now on, beginning with the present view.

@@ -63,6 +63,9 @@ pub(crate) struct MemberRecord {
     pub(super) ready: bool,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(super) state: String,
+    /// The node is drained as a whole. It also says that it is not ready, which every release obeys.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) drained: bool,
 }
 
 impl MemberRecord {
@@ -77,6 +80,7 @@ impl MemberRecord {
             weight: profile.weight,
             ready: profile.ready && healthy,
             state: profile.state.clone(),
+            drained: false,
         }
     }
 }

@@ -3,12 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use serde::Serialize;
+
 use super::records::{MemberRecord, StatusRecord, decode};
 use crate::spi::Entry;
 use crate::token::Token;
 
 /// What an operator wants of a node, beside the node's own state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Status {
     /// It may get work. The default.
@@ -18,7 +21,7 @@ pub enum Status {
 }
 
 /// A member of a group, as it was when the view was made.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Member {
     /// The stable name of the node.
@@ -57,7 +60,7 @@ impl Member {
             weight: record.weight,
             ready: record.ready,
             state: record.state,
-            status: status.map_or(Status::Active, status_of),
+            status: if record.drained { Status::Drained } else { status.map_or(Status::Active, status_of) },
         })
     }
 

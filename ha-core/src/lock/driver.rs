@@ -13,6 +13,7 @@ use crate::coordinator::{Driver, Engine, Grant, Lifetime, LossReason};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::spi::Stamp;
+use crate::steer::Successor;
 use crate::sync::lock;
 use crate::zoo::{Bug, planted};
 
@@ -137,6 +138,17 @@ fn void(engine: &Arc<Engine<Queue>>, place: u64, reason: LossReason) {
 
 impl Driver for Queue {
     type Ports = Ports;
+
+    fn grants(ports: &Ports) -> Vec<(u64, Grant)> {
+        lock(&ports.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
+    }
+
+    fn give_up(engine: &Arc<Engine<Self>>, place: u64, _: Option<Successor>) {
+        void(engine, place, LossReason::Requested);
+        if planted(Bug::WishReleasesAtOnce) {
+            engine.request(Request::Release { place, caller: None });
+        }
+    }
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         let ports = &engine.ports;

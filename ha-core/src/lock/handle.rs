@@ -13,6 +13,7 @@ use super::record::{Kind, Share, queue};
 use crate::coordinator::{Engine, Hub, closed};
 use crate::error::Error;
 use crate::names::Name;
+use crate::note::Note;
 use crate::runtime::Instant;
 use crate::spi::Capabilities;
 use crate::visible::Visible;
@@ -22,6 +23,7 @@ use crate::zoo::{Bug, planted};
 #[derive(Clone)]
 pub(super) struct Handle {
     engine: Arc<Engine<Queue>>,
+    pub(super) note: Note,
 }
 
 impl Handle {
@@ -48,7 +50,7 @@ impl Handle {
                 .hearing_touches(watches_tell_touches && !watches_tell_values);
             Engine::start(hub, state, Ports::new(name.clone(), kind))
         });
-        Self { engine }
+        Self { engine, note: Note::default() }
     }
 
     pub(super) fn name(&self) -> &str {
@@ -105,6 +107,7 @@ impl Handle {
     async fn take_turn(&self, share: Share, patience: Patience) -> Result<Option<Held>, Error> {
         let ports = &self.engine.ports;
         let waiter = ports.call(Some(patience));
+        let _noted = (!self.note.is_empty()).then(|| Noted::new(self, waiter));
         let cancel = CancelOnDrop { engine: &self.engine, waiter: Some(waiter) };
         let held_here = share.is_whole() && ports.is_held();
         self.engine.request(Request::Acquire { waiter, share, patience });
@@ -130,6 +133,25 @@ impl Handle {
                 }
             }
         }
+    }
+}
+
+/// Lets the queue know the note of a waiter for as long as its call lasts.
+struct Noted<'a> {
+    engine: &'a Arc<Engine<Queue>>,
+    waiter: u64,
+}
+
+impl<'a> Noted<'a> {
+    fn new(handle: &'a Handle, waiter: u64) -> Self {
+        handle.engine.request(Request::Note { waiter, note: handle.note.clone() });
+        Self { engine: &handle.engine, waiter }
+    }
+}
+
+impl Drop for Noted<'_> {
+    fn drop(&mut self) {
+        self.engine.request(Request::Note { waiter: self.waiter, note: Note::default() });
     }
 }
 

@@ -84,6 +84,11 @@ impl Held {
         self.released = true;
         self.end(LossReason::Released);
         let (place, share) = (self.place, self.share);
+        if self.grant.loss() == Some(LossReason::Requested) {
+            // The session is well, so the waiter must not wait for the next one.
+            self.engine.request(Request::Release { place, caller: None });
+            return self.engine.request(Request::Acquire { waiter, share, patience });
+        }
         self.engine.request(Request::Undelivered { place, waiter, share, patience });
     }
 

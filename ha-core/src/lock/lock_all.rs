@@ -13,6 +13,7 @@ use super::record::{Kind, Share};
 use crate::coordinator::{Grant, Hub, LossReason};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
+use crate::note::Note;
 use crate::runtime::{BoxFuture, Instant};
 use crate::spi::Txn;
 
@@ -49,6 +50,16 @@ impl LockAll {
         }
         let handles = names.into_iter().map(|name| Handle::new(hub, name, Kind::Mutex)).collect();
         Ok(Self { hub: Arc::clone(hub), handles })
+    }
+
+    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    ///
+    /// # Errors
+    /// `TooLarge` beyond 1,024 bytes.
+    pub fn note(mut self, text: &str) -> Result<Self, Error> {
+        let note = Note::parse(text)?;
+        self.handles.iter_mut().for_each(|handle| handle.note = note.clone());
+        Ok(self)
     }
 
     /// The names, in the order in which they are locked.

@@ -8,6 +8,7 @@ mod lock_all;
 mod mutex;
 mod queue;
 mod record;
+pub(crate) mod report;
 mod rw_lock;
 mod semaphore;
 

@@ -11,6 +11,7 @@ use super::record::{Kind, Share};
 use crate::coordinator::{Grant, Hub};
 use crate::error::Error;
 use crate::names::Name;
+use crate::note::Note;
 
 /// Lets one holder at a time into a critical section, among all nodes of the namespace. First come, first
 /// served.
@@ -54,6 +55,15 @@ pub struct Mutex(Handle);
 impl Mutex {
     pub(crate) fn new(hub: &Arc<Hub>, name: Name) -> Self {
         Self(Handle::new(hub, name, Kind::Mutex))
+    }
+
+    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    ///
+    /// # Errors
+    /// `TooLarge` beyond 1,024 bytes.
+    pub fn note(mut self, text: &str) -> Result<Self, Error> {
+        self.0.note = Note::parse(text)?;
+        Ok(self)
     }
 
     /// The name.

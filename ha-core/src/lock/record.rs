@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
+use crate::note::Note;
 use crate::spi::Entry;
+use crate::timestamp::Timestamp;
 
 /// The kind of lock that a queue belongs to. One name is one kind (R12).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,22 +89,31 @@ impl Share {
 /// The value of a place in a queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
-    kind: Kind,
-    node: String,
+    pub(super) kind: Kind,
+    pub(super) node: String,
     #[serde(default, skip_serializing_if = "Share::is_whole")]
-    share: Share,
+    pub(super) share: Share,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) since: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) note: Option<String>,
 }
 
 impl Record {
     pub(super) fn new(kind: Kind, node: &Name, share: Share) -> Self {
-        Self { kind, node: node.as_str().into(), share }
+        Self { kind, node: node.as_str().into(), share, since: None, note: None }
+    }
+
+    /// The same with what only operators read.
+    pub(super) fn described(self, since: Timestamp, note: &Note) -> Self {
+        Self { since: Some(since), note: note.to_text(), ..self }
     }
 
     pub(super) fn encode(&self) -> Bytes {
         serde_json::to_vec(self).unwrap_or_default().into()
     }
 
-    fn decode(entry: &Entry) -> Result<Self, Error> {
+    pub(super) fn decode(entry: &Entry) -> Result<Self, Error> {
         let corrupt = || {
             Error::new(ErrorKind::Corrupt, "read the queue of lock")
                 .on(entry.key())

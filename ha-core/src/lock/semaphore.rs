@@ -11,6 +11,7 @@ use super::record::{Kind, Share};
 use crate::coordinator::{Grant, Hub};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
+use crate::note::Note;
 
 /// Limits how many do something at once, on all nodes of the namespace together. First come, first served.
 ///
@@ -67,6 +68,15 @@ impl Semaphore {
                 .because(reason));
         }
         Ok(Self { handle: Handle::new(hub, name, Kind::Semaphore { permits }), permits })
+    }
+
+    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    ///
+    /// # Errors
+    /// `TooLarge` beyond 1,024 bytes.
+    pub fn note(mut self, text: &str) -> Result<Self, Error> {
+        self.handle.note = Note::parse(text)?;
+        Ok(self)
     }
 
     /// The name.

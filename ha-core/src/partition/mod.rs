@@ -15,6 +15,7 @@ mod ownership;
 pub mod planner;
 mod preside;
 mod records;
+pub(crate) mod report;
 mod run;
 mod table;
 

@@ -10,9 +10,9 @@ use tokio::sync::oneshot;
 
 use crate::coordinator::{Hub, Lifetime, Listener, Signal, closed};
 use crate::error::{Effect, Error, ErrorKind};
-use crate::names::Collection;
+use crate::names::{Collection, Name};
 use crate::runtime::BoxFuture;
-use crate::spi::{Listing, Outcome, Page, Txn};
+use crate::spi::{CollectionNames, CollectionPage, Listing, Outcome, Page, SessionId, Txn};
 
 /// How often a read is repeated because the store forgot something while its answer was on its way.
 const ROUNDS: usize = 8;
@@ -25,7 +25,11 @@ pub(crate) struct Desk {
 }
 
 impl Desk {
-    pub(crate) fn open(hub: &Arc<Hub>) -> Arc<Self> {
+    pub(crate) fn of(hub: &Arc<Hub>) -> Arc<Self> {
+        hub.recipe("commits to", &Name::internal("store"), || Self::open(hub))
+    }
+
+    fn open(hub: &Arc<Hub>) -> Arc<Self> {
         let id = hub.next_listener();
         let desk = Arc::new(Self { hub: Arc::clone(hub), id, under_way: AtomicUsize::new(0) });
         let weak: Weak<Self> = Arc::downgrade(&desk);
@@ -34,12 +38,12 @@ impl Desk {
         desk
     }
 
-    pub(super) fn hub(&self) -> &Arc<Hub> {
+    pub(crate) fn hub(&self) -> &Arc<Hub> {
         &self.hub
     }
 
     /// Commits; whoever waits may leave, the commit goes on.
-    pub(super) async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
+    pub(crate) async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
         if self.hub.identity().observer {
             return Err(Error::new(ErrorKind::Unsupported, "commit")
                 .because("this coordinator is an observer and can only read; connect without `observer()`"));
@@ -81,6 +85,35 @@ impl Desk {
         result.await.unwrap_or_else(|_gone| Err(closed("list", &subject)))
     }
 
+    /// Reads a page of the names of collections.
+    pub(crate) async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
+        let life = self.life("list collections")?;
+        let session = Arc::clone(life.session());
+        let names = self.on_runtime("list collections", async move { session.collections(page).await }).await;
+        self.note(&life, names.as_ref().map(CollectionNames::lineage));
+        names.map_err(|error| match error.kind() {
+            ErrorKind::SessionLost => no_session("list collections").with_source(error),
+            _ => error,
+        })
+    }
+
+    /// Ends the session of another process.
+    pub(crate) async fn end(&self, other: SessionId) -> Result<(), Error> {
+        let session = Arc::clone(self.life("end session")?.session());
+        self.on_runtime("end session", async move { session.end(&other).await }).await
+    }
+
+    /// Makes a request where the backend expects it: on the runtime of the coordinator.
+    async fn on_runtime<T: Send + 'static>(
+        &self,
+        operation: &'static str,
+        request: impl Future<Output = Result<T, Error>> + Send + 'static,
+    ) -> Result<T, Error> {
+        let (answer, result) = oneshot::channel();
+        self.hub.runtime().spawn(operation, Box::pin(async move { drop(answer.send(request.await)) }));
+        result.await.unwrap_or_else(|_gone| Err(closed(operation, "store")))
+    }
+
     async fn read(&self, life: &Lifetime, collection: &Collection, page: Page) -> Result<Listing, Error> {
         let _permit = life.throttle().pass(false).await.ok_or_else(|| no_session("list"))?;
         for _ in 0..ROUNDS {
@@ -112,7 +145,7 @@ impl Desk {
     }
 
     /// The present session.
-    fn life(&self, operation: &'static str) -> Result<Arc<Lifetime>, Error> {
+    pub(crate) fn life(&self, operation: &'static str) -> Result<Arc<Lifetime>, Error> {
         self.hub.refuse_fork(operation, "store")?;
         match self.hub.life() {
             Some(life) => Ok(life),

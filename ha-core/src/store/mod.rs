@@ -117,7 +117,7 @@ pub struct Store {
 
 impl Store {
     pub(crate) fn new(hub: &Arc<Hub>) -> Self {
-        Self { desk: hub.recipe("store", &Name::internal(LAYOUT), || Desk::open(hub)) }
+        Self { desk: Desk::of(hub) }
     }
 
     /// The collection of this name. It need not exist: one that was never written is empty.

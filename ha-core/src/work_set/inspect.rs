@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use super::WorkSet;
 use super::item::{Seen, Stats, Status};
 use super::lists::List;
 use super::records::{Keys, Record, Stage, Tally};
-use super::{WorkSet, driver};
 use crate::coordinator::closed;
 use crate::error::Error;
 use crate::names::{Collection, Name};
@@ -138,14 +138,14 @@ impl<T> WorkSet<T> {
     }
 
     async fn list(&self, collection: &Collection, page: Page) -> Result<(Vec<Entry>, bool), Error> {
-        let desk = self.hub.recipe("work-set desk", &Name::internal(driver::NOUN), || Desk::open(&self.hub));
+        let desk = Desk::of(&self.hub);
         let listing = desk.list(collection.clone(), page).await?;
         let more = listing.has_more();
         Ok((listing.into_entries(), more))
     }
 }
 
-fn count<'a>(entries: impl Iterator<Item = &'a Entry>) -> Stats {
+pub(super) fn count<'a>(entries: impl Iterator<Item = &'a Entry>) -> Stats {
     let mut sum = Tally::default();
     entries.filter_map(|entry| Tally::decode(entry.value())).for_each(|tally| sum.add(tally));
     // Below zero only if somebody deleted numbers by hand.

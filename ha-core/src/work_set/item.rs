@@ -179,7 +179,7 @@ impl<T> fmt::Debug for Seen<T> {
 }
 
 /// How many items are in each state.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 #[non_exhaustive]
 pub struct Stats {
     /// Can be claimed, now or from some time on.

@@ -10,7 +10,8 @@ mod item;
 mod lists;
 mod options;
 mod records;
-mod slots;
+pub(crate) mod report;
+pub(crate) mod slots;
 mod state;
 mod stream;
 

@@ -1,5 +1,6 @@
 //! Slots: one of so many configurations for each process, with a token.
 
+pub(crate) mod record;
 mod state;
 
 use std::collections::BTreeMap;
@@ -12,7 +13,10 @@ use tokio::sync::oneshot;
 
 use crate::coordinator::{Driver, Engine, Grant, Hub, Lifetime, LossReason, closed};
 use crate::error::{Error, ErrorKind};
+use crate::inspect::{Holder, Reading};
 use crate::names::Name;
+use crate::note::Note;
+use crate::steer::Successor;
 use crate::sync::lock;
 use crate::zoo::{Bug, planted};
 use state::{Delivery, Request, State};
@@ -51,6 +55,7 @@ const NOUN: &str = "slot";
 pub struct Slots {
     engine: Arc<Engine<State>>,
     count: u32,
+    note: Note,
 }
 
 impl Slots {
@@ -66,7 +71,16 @@ impl Slots {
         let engine = hub.recipe("slots", &name, || {
             Engine::start(hub, State::new(&name, hub.identity().node.clone()), Ports::new(name.clone()))
         });
-        Ok(Self { engine, count })
+        Ok(Self { engine, count, note: Note::default() })
+    }
+
+    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    ///
+    /// # Errors
+    /// `TooLarge` beyond 1,024 bytes.
+    pub fn note(mut self, text: &str) -> Result<Self, Error> {
+        self.note = Note::parse(text)?;
+        Ok(self)
     }
 
     /// The name.
@@ -104,6 +118,18 @@ impl Slots {
         self.ask(false).await
     }
 
+    /// Asks the store who has the slot `ordinal`; `None` if it is free.
+    ///
+    /// # Errors
+    /// `Unavailable` while the store cannot be reached; `Closed` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// Reads only.
+    pub async fn holder(&self, ordinal: u32) -> Result<Option<Holder>, Error> {
+        let slots = record::read(&Reading::begin(self.engine.hub()), &self.engine.ports.name).await?;
+        Ok(slots.and_then(|mut slots| slots.holders.remove(&ordinal)))
+    }
+
     async fn ask(&self, waits: bool) -> Result<Option<Slot>, Error> {
         self.engine.hub().refuse_fork("acquire slot", self.name())?;
         let (sender, answer) = oneshot::channel();
@@ -111,7 +137,7 @@ impl Slots {
         let caller = ports.next.fetch_add(1, Ordering::Relaxed);
         lock(&ports.waiters).insert(caller, sender);
         let mut waiting = Waiting { engine: &self.engine, caller: Some(caller) };
-        self.engine.request(Request::Take { caller, count: self.count, waits });
+        self.engine.request(Request::Take { caller, count: self.count, waits, note: self.note.clone() });
         let answer = answer.await;
         waiting.caller = None;
         answer.unwrap_or_else(|_gone| Err(closed("acquire slot", self.name())))
@@ -257,6 +283,14 @@ fn end(engine: &Engine<State>, number: u64, reason: LossReason) {
 
 impl Driver for State {
     type Ports = Ports;
+
+    fn grants(ports: &Ports) -> Vec<(u64, Grant)> {
+        lock(&ports.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
+    }
+
+    fn give_up(engine: &Arc<Engine<Self>>, number: u64, _: Option<Successor>) {
+        end(engine, number, LossReason::Requested);
+    }
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         match delivery {

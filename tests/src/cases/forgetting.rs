@@ -9,6 +9,7 @@ use crate::clock::Stopwatch;
 use crate::context::Context;
 use crate::faults::Fault;
 use crate::nodes::{candidates, leader_entry, places};
+use crate::verbs::Verbs;
 use crate::verbs::refused;
 
 const FORGET: Need = Need::Reconciliation;
@@ -135,9 +136,12 @@ async fn a_place_that_comes_back_is_given_up(cx: Context) {
     let guard = mutex.acquire().await.unwrap();
     cx.inject(Fault::Record).await;
     let token = guard.token();
+    // The node may delete the place before a look can show it. So an earlier commit is the witness.
+    let witness = cx.key("witness", "before the release");
+    judge.put(&witness, "").await;
     guard.release().await.unwrap();
     forget(&cx, cx.ttl()).await;
-    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the store has it again");
+    assert_eq!(judge.read(&witness).await, None, "the store has gone back before the release");
     cx.until("it is given up", 5, async || places(&*judge, "deploy").await.is_empty()).await;
     let next = cx.within("the other has it", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(next.token() > token);

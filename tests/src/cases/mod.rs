@@ -1,5 +1,6 @@
 //! The registry: every case, by file. A backend lists none of them.
 
+mod barrier;
 mod cancellation;
 mod collections;
 mod connecting;
@@ -14,6 +15,8 @@ mod forgetting;
 mod grants;
 mod guards;
 mod incarnations;
+mod inspect;
+mod job;
 mod leadership;
 mod lock_all;
 mod members_in_trouble;
@@ -31,6 +34,7 @@ mod semaphore;
 mod sessions;
 mod sharing;
 mod slots;
+mod steer;
 mod store;
 mod store_doubt;
 mod store_fence;
@@ -97,15 +101,23 @@ const REGISTRY: &[&[Case]] = &[
     work_set_input::CASES,
     work_set_forgetting::CASES,
     work_set_takes::CASES,
+    inspect::CASES,
+    steer::CASES,
+    job::CASES,
+    barrier::CASES,
 ];
 
 /// All cases.
+// Inlined in optimised builds, so that only a program that runs the cases generates their code.
+// Benchmarks and the simulator do not. Debug builds generate it once, for all test programs.
+#[cfg_attr(not(debug_assertions), inline)]
 pub fn all() -> impl Iterator<Item = &'static Case> {
     REGISTRY.iter().copied().flatten()
 }
 
 /// The case called `name`.
 #[must_use]
+#[cfg_attr(not(debug_assertions), inline)]
 pub fn find(name: &str) -> Option<&'static Case> {
     all().find(|case| case.name == name)
 }

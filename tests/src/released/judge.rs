@@ -30,6 +30,7 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
     let today = connect(backend(), "box-9").await;
     let opened = Opened { administrator, today, largest: largest_token(&stored) };
     opened.leaders_and_members(&found).await;
+    opened.operators_see_it_and_cannot_steer_it().await;
     opened.documents().await;
     opened.items().await;
     opened.what_is_held_stays_held().await;
@@ -96,6 +97,18 @@ impl Opened {
     fn is_newer(&self, grant: &Grant) {
         let (token, largest) = (grant.token().as_u64(), self.largest);
         assert!(token > largest, "token {token} of {grant:?}, although there was {largest} before");
+    }
+
+    async fn operators_see_it_and_cannot_steer_it(&self) {
+        let (inspector, steering) = (self.today.inspect(), self.today.steer());
+        let lock = inspector.lock("deploy").await.unwrap().found.unwrap();
+        let places = lock.holders.iter().chain(&lock.waiters).map(|it| (&*it.holder.node, it.holder.since));
+        assert_eq!(places.collect::<Vec<_>>(), [("box-1", None), ("box-2", None), ("box-3", None)]);
+        assert_eq!(inspector.slots("ports").await.unwrap().found.unwrap().holders[&1].node, "box-2");
+        for answer in [steering.hand_over("timers", None).await, steering.drain("box-1").await] {
+            let answer = answer.unwrap().to_string();
+            assert!(answer.starts_with("refused") && answer.contains("knows no wishes"), "{answer}");
+        }
     }
 
     async fn leaders_and_members(&self, found: &[Stored]) {

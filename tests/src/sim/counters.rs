@@ -130,6 +130,18 @@ counters! {
     SlotTaken = "slots taken",
     /// A call returned an error.
     Failed = "calls that failed",
+    /// A holder let go at the wish of an operator.
+    LetGo = "holders that let go when asked",
+    /// A drain was done.
+    Drained = "nodes drained",
+    /// A pause was done.
+    Paused = "work-sets paused",
+    /// A wish was refused.
+    WishRefused = "wishes refused",
+    /// A wish was not seen to be fulfilled.
+    WishUnknown = "wishes with an unknown outcome",
+    /// A run of a job was begun.
+    JobRun = "runs of a job",
 }
 
 impl Counter {
@@ -199,6 +211,17 @@ impl Counter {
 
     /// What happens to those that wait in a queue.
     pub(super) const OF_QUEUES: &'static [Self] = &[Self::Older];
+
+    /// What happens where an operator makes wishes.
+    pub(super) const OF_STEERING: &'static [Self] = &[
+        Self::Transferred,
+        Self::LetGo,
+        Self::Drained,
+        Self::Paused,
+        Self::WishRefused,
+        Self::WishUnknown,
+        Self::JobRun,
+    ];
 
     /// What happens to those that live in a session.
     pub(super) const OF_SESSIONS: &'static [Self] = &[

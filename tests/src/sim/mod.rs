@@ -30,6 +30,7 @@ mod requests;
 mod run;
 mod server;
 mod shared;
+mod steering;
 mod steps;
 mod storage;
 mod store;

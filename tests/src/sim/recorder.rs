@@ -318,8 +318,14 @@ impl Recorder {
     }
 
     pub(super) fn loss_noticed(&self, life: &Life, number: u64, reason: LossReason) {
-        let by_itself =
-            matches!(reason, LossReason::Released | LossReason::Transferred | LossReason::Shutdown);
+        let by_itself = matches!(
+            reason,
+            LossReason::Released
+                | LossReason::Transferred
+                | LossReason::Shutdown
+                | LossReason::Requested
+                | LossReason::Drained
+        );
         if !self.is_known(number) {
             return;
         }

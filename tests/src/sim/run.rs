@@ -11,7 +11,7 @@ use super::counters::{Counter, Counters};
 use super::plan::{FaultKind, Plan};
 use super::random::Random;
 use super::zoo::{Defect, Planted};
-use super::{desks, election, group, items, mutex, partitions, shared, steps, storage, work};
+use super::{desks, election, group, items, mutex, partitions, shared, steering, steps, storage, work};
 use crate::history::{History, Key};
 
 /// What the nodes of a run do.
@@ -32,12 +32,22 @@ pub enum Subject {
     Work,
     /// They use the contract itself, without any recipe.
     Store,
+    /// They use several recipes and a job, while an operator makes wishes.
+    Steering,
 }
 
 impl Subject {
     /// All of them.
-    pub const ALL: &'static [Self] =
-        &[Self::Mutex, Self::Election, Self::Shared, Self::Group, Self::Partitions, Self::Work, Self::Store];
+    pub const ALL: &'static [Self] = &[
+        Self::Mutex,
+        Self::Election,
+        Self::Shared,
+        Self::Group,
+        Self::Partitions,
+        Self::Work,
+        Self::Store,
+        Self::Steering,
+    ];
 
     /// What has to happen now and then in its runs.
     pub(super) fn counters(self) -> impl Iterator<Item = Counter> {
@@ -51,6 +61,7 @@ impl Subject {
             Self::Partitions => &[Counter::OF_PARTITIONS],
             Self::Work => &[Counter::OF_RECIPES, Counter::OF_WORK],
             Self::Store => &[],
+            Self::Steering => &[Counter::OF_STEERING],
         };
         [Counter::COMMON].iter().chain(own).flat_map(|counters| counters.iter().copied())
     }
@@ -70,6 +81,7 @@ impl Subject {
             // A claim is an entry of the worker. It stands although the store has lost the item, so the
             // item can be added and claimed again beside it.
             Self::Work => fault != FaultKind::Lose,
+            Self::Steering => ![FaultKind::Lose, FaultKind::Delete].contains(&fault),
             _ => true,
         }
     }
@@ -94,6 +106,7 @@ impl Subject {
                 &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, desks::SLOTS]
             }
             Self::Store => &[storage::OWNED],
+            Self::Steering => steering::COLLECTIONS,
         };
         segments.iter().filter_map(|segments| Collection::parse(segments).ok()).collect()
     }
@@ -109,6 +122,7 @@ impl Subject {
             Self::Partitions => "partitions",
             Self::Work => "work",
             Self::Store => "store",
+            Self::Steering => "steering",
         }
     }
 }
@@ -173,6 +187,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         Subject::Partitions => partitions::program(),
         Subject::Work => work::program(),
         Subject::Store => storage::program(),
+        Subject::Steering => steering::program(),
     };
     let _planted = Planted::new(settings.defect);
     let cluster = Cluster::new(seed, plan, settings.defect, program, subject.collections());
@@ -206,7 +221,7 @@ fn find_leftovers(cluster: &Cluster, subject: Subject) {
     for collection in &cluster.collections {
         for entry in cluster.server.memory().entries(NAMESPACE, collection) {
             let Some(owner) = entry.owner() else { continue };
-            if subject == Subject::Store {
+            if subject == Subject::Store || collection.segments()[0].as_str() == "_ha" {
                 let what =
                     format!("leftover: {} of {owner} is there though nobody has it any more", entry.key());
                 cluster.recorder.mistake(what);

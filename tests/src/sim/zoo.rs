@@ -120,6 +120,12 @@ impl Defect {
             | Bug::PutOffUnlisted
             | Bug::ForgottenSlotsKept
             | Bug::DroppedSlotKept => subject == Subject::Work,
+            Bug::OrdersNotAwaited
+            | Bug::DrainUnconfirmed
+            | Bug::WithdrawnWishObeyed
+            | Bug::WishReleasesAtOnce
+            | Bug::DroppedWishStays
+            | Bug::SlowClockRepeatsRun => subject == Subject::Steering,
             Bug::WeightsIgnored | Bug::ReadersPassWriters | Bug::AnyTouchIsTheWord => {
                 subject == Subject::Shared
             }

@@ -50,6 +50,12 @@ fn no_seed_of_shared_locks_violates_an_invariant() {
     assert!(outcome.failed.is_empty(), "{}", outcome.failed[0]);
 }
 
+#[test]
+fn no_seed_of_steering_violates_an_invariant() {
+    let outcome = batch::run_plain(&batch(0, SEEDS), Subject::Steering);
+    assert!(outcome.failed.is_empty(), "{}", outcome.failed[0]);
+}
+
 /// Seeds that once found a defect, in the product or in the judge. As a regression test each is worth as much as the code
 /// that it still reaches: where a unit test shows the same, that is the better one.
 fn seeds_pass(subject: Subject, seeds: &[u64]) {

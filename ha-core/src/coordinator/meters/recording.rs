@@ -46,6 +46,7 @@ impl Meters {
             Event::OpenFailed { .. } => counter!("ha_opens_failed_total", self.labels()).increment(1),
             Event::Discontinuity { .. } => counter!("ha_discontinuities_total", self.labels()).increment(1),
             Event::Overrun { .. } => counter!("ha_overruns_total", self.labels()).increment(1),
+            Event::Drained | Event::Undrained => {}
             Event::Closed => self.down(),
             Event::Joined { group, .. } => gauge!("ha_member", self.with("group", group.clone())).set(1.0),
             Event::Left { group, .. } => gauge!("ha_member", self.with("group", group.clone())).set(0.0),
@@ -170,5 +171,7 @@ fn label(reason: LossReason) -> &'static str {
         LossReason::Unhealthy => "unhealthy",
         LossReason::Shutdown => "shutdown",
         LossReason::Forked => "forked",
+        LossReason::Requested => "requested",
+        LossReason::Drained => "drained",
     }
 }

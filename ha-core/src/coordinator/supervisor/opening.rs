@@ -78,6 +78,9 @@ impl Supervisor {
     fn announce(&mut self, life: &Arc<Lifetime>) {
         self.announced = true;
         self.hub.session_up(Arc::clone(life));
+        if !self.hub.identity().observer {
+            crate::steer::obey(&self.hub, life);
+        }
         if let Some(connected) = self.connected.take() {
             // A caller that no longer waits has dropped the coordinator: a shutdown follows.
             drop(connected.send(Ok(())));

@@ -4,14 +4,19 @@ use std::sync::atomic::Ordering;
 
 use super::party::{Candidate, Lead};
 use super::{
-    Asked, CANDIDATES, Delivery, Heir, Outputs, PREEMPT_AFTER, Predecessor, RANK_DELAY, RECORD, State,
+    Asked, CANDIDATES, Candidacy, Delivery, Heir, Outputs, PREEMPT_AFTER, Predecessor, RANK_DELAY, RECORD,
+    State,
 };
 use crate::coordinator::{Context, LossReason, Output};
-use crate::election::records::{CandidateRecord, LeaderRecord, TenureRecord, decode, encode};
+use crate::election::records::{
+    CandidateRecord, LeaderRecord, TenureRecord, decode, encode, predecessor, priority_of, rank,
+};
 use crate::error::ErrorKind;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Entry, Naming, Revision, Txn, WatchTarget};
+use crate::steer::Restraint;
+use crate::timestamp::Timestamp;
 use crate::zoo::{Bug, planted};
 
 impl State {
@@ -24,6 +29,9 @@ impl State {
         }
         self.watch(out);
         self.look_at_record(now, out);
+        if let (Restraint::Stopped, Lead::Leading { id, .. }) = (self.restraint, &self.lead) {
+            out.push(Output::Deliver(Delivery::Ended { leadership: *id, reason: LossReason::Drained }));
+        }
         self.take_for_mine(out);
         self.look_at_own_candidate();
         self.withdraw_unwanted();
@@ -36,17 +44,24 @@ impl State {
         self.send_resign(out);
         self.send_withdraw(out);
         self.stand(context, out);
-        self.take_turn(now, out);
+        self.take_turn(context, out);
         self.yield_to_better(now, out);
     }
 
     /// Whether somebody here wants to lead, and may.
     fn is_wanted(&self) -> bool {
-        !self.waiters.is_empty() && self.healthy && !self.closing && !self.stalled
+        !self.waiters.is_empty()
+            && self.healthy
+            && !self.closing
+            && !self.stalled
+            && self.restraint != Restraint::Stopped
     }
 
     pub(super) fn may_be_granted(&self) -> bool {
-        self.is_wanted() && self.hold_until.is_none() && !self.reconciling
+        self.is_wanted()
+            && self.restraint == Restraint::Free
+            && self.hold_until.is_none()
+            && !self.reconciling
     }
 
     fn watch(&mut self, out: &mut Outputs) {
@@ -196,13 +211,17 @@ impl State {
         let number = context.numbers.fetch_add(1, Ordering::Relaxed);
         let key = self.keys.candidates.key(Name::internal(format!("{session}-{number}")));
         let candidacy = waiter.candidacy.clone();
-        let record = CandidateRecord { node: self.node.as_str().into(), priority: candidacy.priority };
+        let record = CandidateRecord {
+            node: self.node.as_str().into(),
+            priority: candidacy.priority,
+            since: Some(Timestamp::of(context.wall)),
+        };
         let mut txn = Txn::new().create_owned(key.clone(), encode(&record), Naming::Unique);
         let alone = self.vacant_since.is_some() && self.candidates.entries().next().is_none();
         // The heir of a leader may be one that our view does not show yet.
         let alone = alone && self.hint().is_none();
         let asked = if alone && !self.join_first {
-            let (granting, predecessor) = self.granting(txn, candidacy.address.clone());
+            let (granting, predecessor) = self.granting(txn, &candidacy, context);
             txn = granting;
             self.lead = Lead::Granting;
             self.vacant_before = self.vacant_since;
@@ -216,18 +235,24 @@ impl State {
     }
 
     /// Creates the leader's entry, if there is none, and takes over the tenure.
-    fn granting(&self, txn: Txn, address: Option<String>) -> (Txn, Predecessor) {
+    fn granting(&self, txn: Txn, candidacy: &Candidacy, context: &Context<'_>) -> (Txn, Predecessor) {
         let node = self.node.as_str().to_owned();
-        let leader = encode(&LeaderRecord { node: node.clone(), address });
+        let before = self.record.get(&self.keys.tenure);
+        let after = before.map_or(Predecessor::First, predecessor);
+        let leader = encode(&LeaderRecord {
+            node: node.clone(),
+            address: candidacy.address.clone(),
+            since: Some(Timestamp::of(context.wall)),
+            note: candidacy.note.to_text(),
+            after: Some(after.clone()),
+        });
         let tenure = encode(&TenureRecord { node, released: false, handover: None });
         let txn = txn.create_owned(self.keys.leader.clone(), leader, Naming::Reusable);
-        match self.record.get(&self.keys.tenure) {
-            None => {
-                let txn = txn.create_persistent(self.keys.tenure.clone(), tenure, Naming::Reusable);
-                (txn, Predecessor::First)
-            }
-            Some(entry) => (txn.update(entry.stamp().clone(), tenure), predecessor(entry)),
-        }
+        let txn = match before {
+            None => txn.create_persistent(self.keys.tenure.clone(), tenure, Naming::Reusable),
+            Some(entry) => txn.update(entry.stamp().clone(), tenure),
+        };
+        (txn, after)
     }
 
     /// To whom leadership was handed.
@@ -254,13 +279,13 @@ impl State {
         Some(self.vacant_since? + delay)
     }
 
-    fn take_turn(&mut self, now: Instant, out: &mut Outputs) {
-        if self.turn().is_none_or(|turn| now < turn) {
+    fn take_turn(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        if self.turn().is_none_or(|turn| context.now < turn) {
             return;
         }
         let Candidate::Standing { stamp, candidacy } = &self.candidate else { return };
         let txn = Txn::new().held(stamp.clone());
-        let (txn, predecessor) = self.granting(txn, candidacy.address.clone());
+        let (txn, predecessor) = self.granting(txn, candidacy, context);
         self.lead = Lead::Granting;
         self.vacant_before = self.vacant_since;
         let tag = self.ask(Asked::Grant { predecessor });
@@ -293,22 +318,4 @@ impl State {
             out.push(Output::Deliver(Delivery::Ended { leadership: *id, reason: LossReason::Transferred }));
         }
     }
-}
-
-fn predecessor(tenure: &Entry) -> Predecessor {
-    match decode::<TenureRecord>(tenure) {
-        Ok(TenureRecord { node, released: true, .. }) => Predecessor::Released { node },
-        Ok(TenureRecord { node, released: false, .. }) => Predecessor::Vanished { node },
-        Err(_) => Predecessor::Vanished { node: String::new() },
-    }
-}
-
-fn priority_of(entry: &Entry) -> i32 {
-    decode::<CandidateRecord>(entry).map_or(i32::MIN, |record| record.priority)
-}
-
-/// Smaller is better: the one that leadership was handed to, then priority, then age.
-fn rank(entry: &Entry, hint: Option<Revision>) -> (bool, std::cmp::Reverse<i32>, Revision, Name) {
-    let hinted = hint == Some(entry.created());
-    (!hinted, std::cmp::Reverse(priority_of(entry)), entry.created(), entry.key().name().clone())
 }

@@ -13,12 +13,16 @@ mod reconcile;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 use super::records::Keys;
 use crate::coordinator::{Context, Input, LossReason, Machine, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Key, Name};
+use crate::note::Note;
 use crate::runtime::Instant;
 use crate::spi::{Revision, SessionId, Stamp};
+use crate::steer::{Orders, Restraint, Successor};
 use crate::view::View;
 use party::{Candidate, Lead, Stray};
 
@@ -38,6 +42,13 @@ pub(super) struct Candidacy {
     pub(super) priority: i32,
     pub(super) address: Option<String>,
     pub(super) preempt: bool,
+    pub(super) note: Note,
+}
+
+impl Default for Candidacy {
+    fn default() -> Self {
+        Self { priority: 0, address: None, preempt: true, note: Note::default() }
+    }
 }
 
 /// What callers ask of the election.
@@ -51,6 +62,8 @@ pub(super) enum Request {
     Resign { leadership: u64, caller: Option<u64> },
     /// Hand leadership over to the node `target`.
     Transfer { target: Name, caller: u64 },
+    /// An operator wants `leadership` to end, perhaps in favour of a candidate.
+    StepDown { leadership: u64, successor: Option<Successor> },
     /// The grant `leadership` could not be used: its session had run out meanwhile. `caller` goes on standing.
     Undelivered { leadership: u64, caller: u64, candidacy: Candidacy },
     /// The service stopped feeding its heartbeat, or feeds it again.
@@ -58,10 +71,11 @@ pub(super) enum Request {
 }
 
 /// How the leader before ended.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Predecessor {
-    /// Nobody has led before.
+    /// No node has led before.
     First,
     /// It ended its work and resigned, or handed over.
     Released {
@@ -150,6 +164,7 @@ pub(super) struct State {
     session: Option<SessionId>,
     closing: bool,
     healthy: bool,
+    restraint: Restraint,
     /// Grants are useless until the next session: the present one has run out.
     stalled: bool,
     hold_until: Option<Instant>,
@@ -189,6 +204,7 @@ impl State {
             session: None,
             closing: false,
             healthy: true,
+            restraint: Restraint::Free,
             stalled: false,
             hold_until: None,
             retry_at: None,
@@ -217,6 +233,15 @@ impl State {
 impl Machine for State {
     type Request = Request;
     type Delivery = Delivery;
+
+    const OBEYS: bool = true;
+
+    fn obey(&mut self, orders: &Orders) {
+        // Draining takes an assignor, which moves the partitions away. So that office is exempt.
+        if self.keys.record.segments().first().is_some_and(|kind| kind.as_str() != "partition") {
+            self.restraint = orders.of_node();
+        }
+    }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
         match input {
@@ -275,6 +300,7 @@ impl State {
                 }
             }
             Request::Transfer { target, caller } => self.on_transfer(target, caller, out),
+            Request::StepDown { leadership, successor } => self.step_down(leadership, successor, out),
             Request::Undelivered { leadership, caller, candidacy } => {
                 // Leadership that is not ours any more belongs to a session that is over: the one after it is good.
                 self.stalled |= self.resign(leadership, None);
@@ -321,6 +347,18 @@ impl State {
         } else {
             self.look_for_heir(id, target, caller, out);
         }
+    }
+
+    /// Ends the grant. The resignation follows when its holder lets go (R4).
+    fn step_down(&mut self, leadership: u64, successor: Option<Successor>, out: &mut Outputs) {
+        if !matches!(self.lead, Lead::Leading { id, .. } if id == leadership) {
+            return;
+        }
+        let reason = if successor.is_some() { LossReason::Transferred } else { LossReason::Requested };
+        if let (None, Some(Successor { candidate, created })) = (&self.heir, successor) {
+            self.heir = Some(Heir { candidate, created, caller: None, in_doubt: false });
+        }
+        out.push(Output::Deliver(Delivery::Ended { leadership, reason }));
     }
 
     fn reject_waiters(&mut self, out: &mut Outputs, error: impl Fn() -> Error) {

@@ -179,7 +179,7 @@ fn a_transfer_whose_session_is_lost_is_answered() {
 fn a_grant_goes_to_nobody_whose_terms_it_was_not_asked_on() {
     let mut scene = scene(1);
     scene.call(0, 1, campaign(1));
-    let candidacy = Candidacy { priority: 0, address: Some("there".into()), preempt: true };
+    let candidacy = Candidacy { address: Some("there".into()), ..Candidacy::default() };
     scene.call(0, 2, Request::Campaign { caller: 2, candidacy });
     scene.hear_all(0);
     assert_eq!(scene.in_flight(0), 1);
@@ -220,7 +220,7 @@ fn a_better_candidate_takes_over_after_a_while() {
     let mut scene = standing(1);
     scene.processes.push(crate::coordinator::model_test::Process::new(1));
     scene.reopen(1);
-    let candidacy = Candidacy { priority: 5, address: None, preempt: true };
+    let candidacy = Candidacy { priority: 5, ..Candidacy::default() };
     scene.call(1, 1, Request::Campaign { caller: 1, candidacy });
     scene.settle();
     assert!(scene.holds(0));
@@ -236,7 +236,7 @@ fn a_caller_whose_grant_was_not_delivered_is_told_when_the_coordinator_shuts_dow
     let mut scene = standing(1);
     let leadership = scene.grant(0);
     scene.processes[0].feed(Input::Closing);
-    let candidacy = Candidacy { priority: 0, address: None, preempt: true };
+    let candidacy = Candidacy::default();
     scene.call(0, 7, Request::Undelivered { leadership, caller: 7, candidacy });
     assert_eq!(scene.processes[0].answers.get(&7), Some(&Some(ErrorKind::Closed)));
 }
@@ -249,7 +249,7 @@ fn leadership_of_the_session_before_that_was_not_delivered_does_not_hold_up_the_
     let (old, _) = scene.lose(0);
     scene.store.end(&old);
     scene.reopen(0);
-    let candidacy = Candidacy { priority: 0, address: None, preempt: true };
+    let candidacy = Candidacy::default();
     scene.call(0, 7, Request::Undelivered { leadership, caller: 7, candidacy });
     scene.settle();
     assert!(scene.holds(0));

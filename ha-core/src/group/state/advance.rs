@@ -10,6 +10,7 @@ use crate::group::records::{IdRecord, decode, encode};
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Entry, Naming, Stamp, Txn, WatchTarget};
+use crate::steer::Restraint;
 use crate::zoo::{Bug, planted};
 
 impl State {
@@ -67,7 +68,10 @@ impl State {
     }
 
     pub(super) fn may_be_granted(&self) -> bool {
-        self.wish.is_some() && self.hold_until.is_none() && !self.reconciling
+        self.wish.is_some()
+            && self.hold_until.is_none()
+            && !self.reconciling
+            && self.restraint != Restraint::Unknown
     }
 
     /// Our entry that a view at or after its creation does not show was deleted by somebody: join again.

@@ -20,6 +20,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
 use crate::runtime::Instant;
 use crate::spi::{Revision, SessionId, Stamp};
+use crate::steer::{Orders, Restraint};
 use crate::view::View;
 use crate::zoo::{Bug, planted};
 
@@ -138,6 +139,7 @@ pub(super) struct State {
     slack: Duration,
     session: Option<SessionId>,
     closing: bool,
+    restraint: Restraint,
     hold_until: Option<Instant>,
     retry_at: Option<Instant>,
     wish: Option<Wish>,
@@ -170,6 +172,7 @@ impl State {
             slack,
             session: None,
             closing: false,
+            restraint: Restraint::Free,
             hold_until: None,
             retry_at: None,
             wish: None,
@@ -192,7 +195,11 @@ impl State {
     /// What the store should say of us.
     fn wanted(&self) -> Option<(Bytes, u64)> {
         let wish = self.wish.as_ref()?;
-        let record = MemberRecord::new(&self.node, &wish.profile, wish.healthy);
+        let drained = self.restraint == Restraint::Stopped;
+        let record = MemberRecord {
+            drained,
+            ..MemberRecord::new(&self.node, &wish.profile, wish.healthy && !drained)
+        };
         Some((encode(&record), wish.version))
     }
 }
@@ -200,6 +207,12 @@ impl State {
 impl Machine for State {
     type Request = Request;
     type Delivery = Delivery;
+
+    const OBEYS: bool = true;
+
+    fn obey(&mut self, orders: &Orders) {
+        self.restraint = orders.of_node();
+    }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
         match input {

@@ -12,6 +12,7 @@ use crate::lock::record::{Kind, Record, Share};
 use crate::names::{Key, Name};
 use crate::runtime::Instant;
 use crate::spi::{Naming, Page, Stamp, Txn};
+use crate::timestamp::Timestamp;
 use crate::zoo::{Bug, planted};
 
 impl Queue {
@@ -65,9 +66,10 @@ impl Queue {
         if self.hold_until.is_some() || self.reconciling || self.stalled {
             return;
         }
-        while let Some(share) = self.waiters.front().map(|waiter| waiter.share) {
+        while let Some(first) = self.waiters.front() {
+            let share = first.share;
             let ready = |place: &&mut Place| {
-                place.share == share && matches!(place.status, Status::Queued { ahead: Ahead::Nobody, .. })
+                first.fits(place) && matches!(place.status, Status::Queued { ahead: Ahead::Nobody, .. })
             };
             let Some(place) = self.places.iter_mut().find(ready) else { return };
             let Status::Queued { stamp, .. } = &place.status else { return };
@@ -119,7 +121,7 @@ impl Queue {
             let mut ungranted = self.places.iter_mut().filter(|place| place.is_ungranted());
             let mut expected = (!self.closing).then_some(&self.expected);
             let surplus = ungranted.find(|place| match waiters.next() {
-                Some(waiter) => waiter.share != place.share,
+                Some(waiter) => !waiter.fits(place),
                 None => !expected.take().is_some_and(|expected| expected.keeps(place)),
             });
             match surplus {
@@ -141,17 +143,18 @@ impl Queue {
         if self.closing || self.stalled || self.hold_until.is_some() {
             return None;
         }
-        let mut waiters = self.waiters.iter().map(|waiter| waiter.share);
+        let mut waiters = self.waiters.iter();
         let mut ungranted = 0;
         for place in self.places.iter().filter(|place| place.is_ungranted()) {
             // One whose creation is under way may be of no use any more: wait until that is resolved.
-            waiters.next().filter(|share| *share == place.share)?;
+            waiters.next().filter(|waiter| waiter.fits(place))?;
             ungranted += 1;
         }
-        let share = waiters.next()?;
+        let next = waiters.next()?;
+        let share = next.share;
         let creating = || self.places.iter().filter(|place| place.status == Status::Creating);
         // Creations arrive in any order: only those that are alike are under way at once.
-        if creating().any(|place| place.share != share) {
+        if creating().any(|place| !next.fits(place)) {
             return None;
         }
         let room = creating().count() < BURST && !self.places.iter().any(Place::is_blocked);
@@ -181,8 +184,8 @@ impl Queue {
         while let Some(share) = self.next_share(1) {
             let Some(key) = self.new_key(context) else { return };
             let page = Page::newest(Look::entries(self.kind, share));
-            let txn = self.creating(Txn::new(), key.clone(), share).read_back(self.collection.clone(), page);
-            let place = self.add_place(key, share, Status::Creating);
+            let mut txn = Txn::new().read_back(self.collection.clone(), page);
+            let place = self.create(&mut txn, key, share, context);
             let tag = self.ask(Asked::Create(place));
             let txn = self.take_along(tag, txn);
             out.push(Output::Commit { tag, txn });
@@ -202,9 +205,18 @@ impl Queue {
         Some(self.collection.key(Name::internal(format!("{session}-{number}"))))
     }
 
-    fn creating(&self, txn: Txn, key: Key, share: Share) -> Txn {
-        let value = Record::new(self.kind, &self.node, share).encode();
-        txn.create_owned(key, value, Naming::Unique)
+    /// Lets `txn` create a place for the first waiter that has none.
+    fn create(&mut self, txn: &mut Txn, key: Key, share: Share, context: &Context<'_>) -> u64 {
+        let served = self.places.iter().filter(|place| place.is_ungranted()).count();
+        let note = self.waiters.get(served).map(|waiter| waiter.note.clone()).unwrap_or_default();
+        let since = Timestamp::of(context.wall);
+        let value = Record::new(self.kind, &self.node, share).described(since, &note).encode();
+        *txn = std::mem::take(txn).create_owned(key.clone(), value, Naming::Unique);
+        let id = self.add_place(key, share, Status::Creating);
+        if let Some(place) = self.places.last_mut() {
+            (place.since, place.note) = (since, note);
+        }
+        id
     }
 
     /// Deletes what is to be deleted, or says that it was released. If others here wait on, or are expected, their next place is created in the same step.
@@ -217,10 +229,7 @@ impl Queue {
             let share = self.next_share(2).or_else(|| self.expected_share().filter(|_| tells));
             let next = share.and_then(|share| Some((share, self.new_key(context)?)));
             let mut txn = if tells { self.last_word(stamp) } else { Txn::new().delete(stamp) };
-            let next = next.map(|(share, key)| {
-                txn = self.creating(std::mem::take(&mut txn), key.clone(), share);
-                (self.add_place(key, share, Status::Creating), share)
-            });
+            let next = next.map(|(share, key)| (self.create(&mut txn, key, share, context), share));
             let about = first.as_ref().map(|(place, _)| *place).or(next.map(|(place, _)| place));
             if let Some((_, page)) = first {
                 txn = txn.read_back(self.collection.clone(), page);

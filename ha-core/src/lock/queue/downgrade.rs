@@ -35,13 +35,14 @@ impl Queue {
                 (&place.status, &mut place.downgrade)
             {
                 downgrade.sent = true;
-                asked.push((place.id, stamp.clone()));
+                let record =
+                    Record::new(self.kind, &self.node, Share::Read).described(place.since, &place.note);
+                asked.push((place.id, Txn::new().update(stamp.clone(), record.encode())));
             }
         }
-        for (place, stamp) in asked {
-            let value = Record::new(self.kind, &self.node, Share::Read).encode();
+        for (place, txn) in asked {
             let tag = self.ask(Asked::Downgrade(place));
-            out.push(Output::Commit { tag, txn: Txn::new().update(stamp, value) });
+            out.push(Output::Commit { tag, txn });
         }
     }
 

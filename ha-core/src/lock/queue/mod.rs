@@ -17,13 +17,14 @@ mod reconcile;
 mod released;
 mod watching;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::coordinator::{Context, Input, Machine, Output};
 use crate::error::{Error, ErrorKind};
 use crate::lock::record::{Kind, Share};
 use crate::names::{Collection, Key, Name};
+use crate::note::Note;
 use crate::runtime::Instant;
 use crate::spi::{SessionId, Stamp, WatchTarget};
 use crate::zoo::{Bug, planted};
@@ -44,6 +45,8 @@ const BURST: usize = 32;
 pub(super) enum Request {
     /// Wait for a share of the lock: for ever, until a deadline, or not at all.
     Acquire { waiter: u64, share: Share, patience: Patience },
+    /// The places of `waiter` are to have this note. An empty one forgets the waiter.
+    Note { waiter: u64, note: Note },
     /// A waiter gave up.
     Cancel { waiter: u64 },
     /// The holder of `place` let go; `caller` wants to know when it is done.
@@ -88,6 +91,14 @@ struct Waiter {
     id: u64,
     share: Share,
     patience: Patience,
+    note: Note,
+}
+
+impl Waiter {
+    /// Whether `place` says what this waiter would write.
+    fn fits(&self, place: &Place) -> bool {
+        self.share == place.share && self.note == place.note
+    }
 }
 
 /// What an answer belongs to.
@@ -122,6 +133,8 @@ pub(super) struct Queue {
     /// Grants are useless until the next session: the present one has run out.
     stalled: bool,
     waiters: VecDeque<Waiter>,
+    /// By waiter. A note outlasts a grant that could not be delivered.
+    notes: BTreeMap<u64, Note>,
     places: Vec<Place>,
     /// Those of ours that are gone, each with the last thing that was asked before: what is answered to that can still show it.
     gone: Vec<(Key, u64)>,
@@ -157,6 +170,7 @@ impl Queue {
             retry_at: None,
             stalled: false,
             waiters: VecDeque::new(),
+            notes: BTreeMap::new(),
             places: Vec::new(),
             gone: Vec::new(),
             free: None,
@@ -242,8 +256,10 @@ impl Queue {
                         .filter(|place| place.is_ungranted())
                         .for_each(|place| place.leave(None));
                 }
-                self.on_acquire(Waiter { id: waiter, share, patience }, out);
+                self.on_acquire(self.waiter(waiter, share, patience), out);
             }
+            Request::Note { waiter, note } if note.is_empty() => drop(self.notes.remove(&waiter)),
+            Request::Note { waiter, note } => drop(self.notes.insert(waiter, note)),
             Request::Cancel { waiter } => self.waiters.retain(|other| other.id != waiter),
             Request::Release { place, caller } => {
                 if planted(Bug::PlaceServedTwice) && self.serve_again(place, out) {
@@ -257,13 +273,17 @@ impl Queue {
                 // A place that is not there belongs to a session that is over: the one after it is good.
                 self.stalled |= self.leave(place, None);
                 let at = self.waiters.partition_point(|other| other.id < waiter);
-                self.waiters.insert(at, Waiter { id: waiter, share, patience });
+                self.waiters.insert(at, self.waiter(waiter, share, patience));
                 if self.closing {
                     self.close(out);
                 }
             }
             Request::Downgrade { place, caller } => self.on_downgrade(place, caller, out),
         }
+    }
+
+    fn waiter(&self, id: u64, share: Share, patience: Patience) -> Waiter {
+        Waiter { id, share, patience, note: self.notes.get(&id).cloned().unwrap_or_default() }
     }
 
     /// A planted defect: the place goes to the next who waits. False if nobody does.

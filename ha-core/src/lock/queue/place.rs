@@ -3,8 +3,10 @@
 use super::{Asked, PAUSE, Queue};
 use crate::lock::record::Share;
 use crate::names::Key;
+use crate::note::Note;
 use crate::runtime::Instant;
 use crate::spi::{Revision, Stamp};
+use crate::timestamp::Timestamp;
 use crate::zoo::{Bug, planted};
 
 #[derive(Debug, PartialEq, Eq)]
@@ -47,6 +49,9 @@ pub(super) struct Place {
     pub(super) key: Key,
     pub(super) share: Share,
     pub(super) status: Status,
+    /// What its entry says for operators.
+    pub(super) since: Timestamp,
+    pub(super) note: Note,
     pub(super) downgrade: Option<Downgrade>,
     /// Whether its holder is to [say](super::released) that it released it: others were ahead, so others may be behind.
     pub(super) tells: bool,
@@ -141,7 +146,17 @@ impl Queue {
     pub(super) fn add_place(&mut self, key: Key, share: Share, status: Status) -> u64 {
         self.next_place += 1;
         let id = self.next_place;
-        self.places.push(Place { id, key, share, status, downgrade: None, tells: false, confirm_at: None });
+        self.places.push(Place {
+            id,
+            key,
+            share,
+            status,
+            since: Timestamp::default(),
+            note: Note::default(),
+            downgrade: None,
+            tells: false,
+            confirm_at: None,
+        });
         self.next_place
     }
 

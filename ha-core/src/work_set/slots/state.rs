@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use bytes::Bytes;
-
+use super::record::{self, Record};
 use crate::coordinator::{Context, Input, LossReason, Machine, Output, closed};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
+use crate::note::Note;
 use crate::runtime::Instant;
 use crate::spi::{Naming, Outcome, SessionId, Stamp, Txn, WatchTarget};
+use crate::steer::{Orders, Restraint};
+use crate::timestamp::Timestamp;
 use crate::view::View;
 use crate::zoo::{Bug, planted};
 
@@ -17,11 +19,12 @@ use crate::zoo::{Bug, planted};
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A caller that wants a slot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Want {
     pub(super) caller: u64,
     count: u32,
     waits: bool,
+    note: Note,
 }
 
 #[derive(Debug)]
@@ -30,6 +33,7 @@ pub(super) enum Request {
         caller: u64,
         count: u32,
         waits: bool,
+        note: Note,
     },
     Cancel {
         caller: u64,
@@ -57,7 +61,7 @@ pub(super) enum Delivery {
 
 #[derive(Debug)]
 enum Asked {
-    Take { ordinal: u32 },
+    Take { ordinal: u32, note: Note },
     Release(Release),
 }
 
@@ -77,6 +81,7 @@ pub(super) struct State {
     slots: Collection,
     session: Option<SessionId>,
     closing: bool,
+    restraint: Restraint,
     hold_until: Option<Instant>,
     retry_at: Option<Instant>,
     view: View,
@@ -96,9 +101,10 @@ impl State {
         Self {
             name: name.clone(),
             node,
-            slots: Collection::of("slot", &[name]),
+            slots: record::collection(name),
             session: None,
             closing: false,
+            restraint: Restraint::Free,
             hold_until: None,
             retry_at: None,
             view: View::default(),
@@ -125,7 +131,9 @@ impl State {
 
     fn request(&mut self, request: Request, out: &mut Outputs) {
         match request {
-            Request::Take { caller, count, waits } => self.wants.push_back(Want { caller, count, waits }),
+            Request::Take { caller, count, waits, note } => {
+                self.wants.push_back(Want { caller, count, waits, note })
+            }
             Request::Cancel { caller } => self.wants.retain(|want| want.caller != caller),
             Request::Release { number, caller } => match self.held.remove(&number) {
                 Some(stamp) => self.releasing.push_back(Release { stamp, caller }),
@@ -152,13 +160,14 @@ impl State {
 
     fn committed(&mut self, asked: Asked, outcome: Result<Outcome, Error>, now: Instant, out: &mut Outputs) {
         match (asked, outcome) {
-            (Asked::Take { ordinal }, Ok(Outcome::Committed(committed))) => {
+            (Asked::Take { ordinal, note }, Ok(Outcome::Committed(committed))) => {
                 let Some(stamp) = committed.stamps.into_iter().next().flatten() else { return };
                 self.next += 1;
                 let number = self.next;
                 // Taken while the store holds grants back: a holder that it forgot may not know yet.
                 let in_hold = self.hold_until.is_some_and(|until| now < until);
-                let wanted = self.wants.iter().position(|want| want.count > ordinal).filter(|_| !in_hold);
+                let wanted = self.wants.iter().position(|want| want.count > ordinal && want.note == note);
+                let wanted = wanted.filter(|_| !in_hold && self.restraint == Restraint::Free);
                 match wanted.and_then(|at| self.wants.remove(at)) {
                     Some(want) => {
                         self.held.insert(number, stamp.clone());
@@ -169,7 +178,7 @@ impl State {
                 }
             }
             // Another has it, or it is not free any more: the next one, until the view is newer.
-            (Asked::Take { ordinal }, Ok(Outcome::Conflict(_))) => self.taken.push(ordinal),
+            (Asked::Take { ordinal, .. }, Ok(Outcome::Conflict(_))) => self.taken.push(ordinal),
             (Asked::Take { .. }, Err(error)) => {
                 self.pause(&error, now);
                 self.refuse_impatient(&error, out);
@@ -236,7 +245,13 @@ impl State {
         }
     }
 
-    fn advance(&mut self, now: Instant, out: &mut Outputs) {
+    fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        let now = context.now;
+        if self.restraint == Restraint::Stopped {
+            // They stay in the store until their holders let go (R4).
+            let lost = |number: &u64| Delivery::Lost { number: *number, reason: LossReason::Drained };
+            out.extend(self.held.keys().map(lost).map(Output::Deliver));
+        }
         self.retry_at = self.retry_at.filter(|at| now < *at);
         self.hold_until = self.hold_until.filter(|until| now < *until);
         let Some(session) = &self.session else {
@@ -261,7 +276,7 @@ impl State {
             self.ask(Asked::Release(release), txn, out);
             return;
         }
-        self.take(out);
+        self.take(context, out);
     }
 
     /// Watches the slots while one is wanted or held.
@@ -275,17 +290,21 @@ impl State {
         }
     }
 
-    fn take(&mut self, out: &mut Outputs) {
-        if self.hold_until.is_some() || self.reconciling || !self.view.is_known() {
+    fn take(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        if self.hold_until.is_some()
+            || self.reconciling
+            || !self.view.is_known()
+            || self.restraint == Restraint::Unknown
+        {
             return;
         }
         let is_free =
             |ordinal: &u32| self.view.get(&self.key(*ordinal)).is_none() && !self.taken.contains(ordinal);
-        let free = |want: &Want| (0..want.count).find(is_free);
+        let free = |want: &Want| (0..want.count).find(is_free).filter(|_| self.restraint == Restraint::Free);
         let (front, rest): (VecDeque<_>, VecDeque<_>) =
-            self.wants.iter().copied().partition(|want| want.waits || free(want).is_some());
+            self.wants.iter().cloned().partition(|want| want.waits || free(want).is_some());
         // Whoever waits for one of fewer slots is in nobody's way.
-        let next = front.iter().find_map(free);
+        let next = front.iter().find_map(|want| Some((free(want)?, want.note.clone())));
         for want in rest {
             out.push(Output::Deliver(Delivery::Nothing { caller: want.caller }));
         }
@@ -295,10 +314,10 @@ impl State {
             self.watching = false;
             self.watch(out);
         }
-        if let Some(ordinal) = next {
-            let value = Bytes::copy_from_slice(self.node.as_str().as_bytes());
+        if let Some((ordinal, note)) = next {
+            let value = Record::new(&self.node, Timestamp::of(context.wall), &note).encode();
             let txn = Txn::new().create_owned(self.key(ordinal), value, Naming::Reusable);
-            self.ask(Asked::Take { ordinal }, txn, out);
+            self.ask(Asked::Take { ordinal, note }, txn, out);
         }
     }
 }
@@ -310,6 +329,12 @@ fn released(caller: Option<u64>, out: &mut Outputs) {
 impl Machine for State {
     type Request = Request;
     type Delivery = Delivery;
+
+    const OBEYS: bool = true;
+
+    fn obey(&mut self, orders: &Orders) {
+        self.restraint = orders.of_node();
+    }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
         match input {
@@ -370,7 +395,7 @@ impl Machine for State {
             }
             Input::Request(request) => self.request(request, out),
         }
-        self.advance(context.now, out);
+        self.advance(context, out);
     }
 
     fn next_wake(&self) -> Option<Instant> {

@@ -4,6 +4,7 @@ use super::{Delivery, Request, State, Want};
 use crate::coordinator::model_test::{Faults, News, Play, Random, Scene, World};
 use crate::error::ErrorKind;
 use crate::names::Name;
+use crate::note::Note;
 use crate::runtime::Instant;
 
 impl Play for State {
@@ -12,7 +13,7 @@ impl Play for State {
     }
 
     fn want(caller: u64, _: &mut Random, _: Instant) -> Request {
-        Request::Take { caller, count: 1, waits: true }
+        Request::Take { caller, count: 1, waits: true, note: Note::default() }
     }
 
     fn give_up(caller: u64) -> Request {
@@ -24,7 +25,7 @@ impl Play for State {
     }
 
     fn meddle(caller: u64, _: &mut Random) -> Option<(Request, bool)> {
-        Some((Request::Take { caller, count: 1, waits: false }, false))
+        Some((Request::Take { caller, count: 1, waits: false, note: Note::default() }, false))
     }
 
     fn soothe() -> Option<Request> {
@@ -76,6 +77,6 @@ fn one_holder_at_a_time_and_nothing_left_in_a_store_that_forgets() {
 fn whoever_does_not_wait_is_told_that_there_is_no_session() {
     let mut scene = Scene::<State>::of(1);
     let _gone = scene.lose(0);
-    scene.call(0, 1, Request::Take { caller: 1, count: 1, waits: false });
+    scene.call(0, 1, Request::Take { caller: 1, count: 1, waits: false, note: Note::default() });
     assert_eq!(scene.processes[0].answers.get(&1), Some(&Some(ErrorKind::Unavailable)));
 }

@@ -16,6 +16,7 @@ use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Change, Naming, SessionId, Txn, WatchEvent, WatchTarget};
+use crate::steer::Orders;
 use crate::work_set::lists::worker_of;
 use crate::work_set::records::Worker;
 use crate::zoo::{Bug, planted};
@@ -34,6 +35,12 @@ const JOBS: [fn(&mut State, &Context<'_>, &mut Outputs) -> bool; 7] = [
 impl Machine for State {
     type Request = Request;
     type Delivery = Delivery;
+
+    const OBEYS: bool = true;
+
+    fn obey(&mut self, orders: &Orders) {
+        self.restraint = orders.of_work_set(&self.name);
+    }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
         match input {
@@ -87,6 +94,7 @@ impl State {
             return self.refuse_impatient(&self.reject("claim items", ErrorKind::Unavailable, reason), out);
         }
         self.refuse_in_hold(out);
+        self.answer_while_stopped(out);
         self.watch_workers(out);
         self.watch_ready(out);
         if self.asked.is_some() || self.retry_at.is_some() || self.reconcile(out) {

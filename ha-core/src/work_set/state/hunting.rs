@@ -15,6 +15,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Change, Committed, Conflict, Entry, Key, Listing, Operation, Page, Take, Txn, WatchEvent};
+use crate::steer::Restraint;
 use crate::view::View;
 use crate::work_set::lists::{Bundle, time_of};
 use crate::work_set::options::Policy;
@@ -133,7 +134,7 @@ impl State {
         if self.wants.is_empty() || self.hunt.idle || self.hold_until.is_some() || !self.workers.is_known() {
             return false;
         }
-        if self.me.is_none() {
+        if self.me.is_none() || self.restraint != Restraint::Free {
             return false;
         }
         let wanted = self.wanted();
@@ -292,8 +293,8 @@ impl State {
             let held = Held { id, stamp: item, record, list: list.clone(), token, deadline, policy };
             self.held.insert(claim, Box::new(held));
         }
-        if self.hold_until.is_some_and(|until| context.now < until) {
-            // Made while the store holds grants back: whoever had them before may not know yet.
+        if self.hold_until.is_some_and(|until| context.now < until) || self.restraint == Restraint::Stopped {
+            // In a hold, the worker that had them before may not know yet. Or an operator was faster.
             let release =
                 claims.into_iter().map(|taken| (taken.claim, taken.id, super::Verdict::Release)).collect();
             return self.settle(None, self.policy, release, out);
@@ -339,6 +340,17 @@ impl State {
         let refused: VecDeque<Want> = refused;
         for want in refused {
             out.push(answered(want.caller, Err(error.duplicate())));
+        }
+    }
+
+    /// On a drained node and in a paused work-set there is nothing for callers that do not wait.
+    pub(super) fn answer_while_stopped(&mut self, out: &mut Outputs) {
+        if self.restraint == Restraint::Stopped {
+            let impatient = self.wants.iter().filter(|want| !want.waits);
+            out.extend(
+                impatient.map(|&want| Output::Deliver(Delivery::Claimed { want, claims: Vec::new() })),
+            );
+            self.wants.retain(|want| want.waits);
         }
     }
 

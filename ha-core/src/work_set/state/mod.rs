@@ -26,6 +26,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Capabilities, SessionId, Stamp, Txn};
+use crate::steer::Restraint;
 use crate::view::View;
 
 use super::options::Policy;
@@ -221,6 +222,7 @@ pub(super) struct State {
     takes: bool,
     session: Option<SessionId>,
     closing: bool,
+    restraint: Restraint,
     hold_until: Option<Instant>,
     retry_at: Option<Instant>,
     me: Option<Me>,
@@ -262,6 +264,7 @@ impl State {
             takes: capabilities.takes,
             session: None,
             closing: false,
+            restraint: Restraint::Free,
             hold_until: None,
             retry_at: None,
             me: None,

@@ -1,0 +1,46 @@
+//! A group as operators see it.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::records::Keys;
+use super::view::{Member, Status, is_drained};
+use crate::error::Error;
+use crate::inspect::Reading;
+use crate::names::Name;
+use crate::spi::Entry;
+
+/// A group.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct GroupInfo {
+    /// The members, by name.
+    pub members: Vec<Member>,
+    /// The nodes that [`set_status`](crate::group::Group::set_status) drained here, also absent ones.
+    pub drained: Vec<String>,
+}
+
+/// Reads a group, or the one inside a recipe of another `kind`.
+pub(crate) async fn read(
+    reading: &Reading,
+    kind: &'static str,
+    name: &Name,
+) -> Result<Option<GroupInfo>, Error> {
+    let keys = Keys::of(kind, name, &reading.hub().identity().node);
+    let (mut entries, status) = (reading.all(&keys.members).await?, reading.all(&keys.status).await?);
+    let drained = status.iter().filter(|entry| is_drained(entry));
+    let drained: Vec<String> = drained.map(|entry| entry.key().name().to_string()).collect();
+    // Of two lives of one node the younger one counts.
+    entries.sort_by_key(Entry::created);
+    let mut members = BTreeMap::new();
+    for mut member in entries.iter().filter_map(|entry| Member::of(entry, None)) {
+        if drained.contains(&member.node) {
+            member.status = Status::Drained;
+        }
+        member.incarnation = reading.token(member.incarnation.as_u64());
+        members.insert(member.node.clone(), member);
+    }
+    let is_there = !members.is_empty() || !drained.is_empty();
+    Ok(is_there.then(|| GroupInfo { members: members.into_values().collect(), drained }))
+}

@@ -1,0 +1,239 @@
+//! Seeing a running platform: what there is, who holds it, and who waits.
+//!
+//! Begin with [`Inspector`]. The guide has the [tasks of operators](crate::guide::steering).
+
+pub(crate) mod node;
+mod reading;
+mod report;
+
+use std::sync::Arc;
+
+pub use crate::election::report::{Candidate, ElectionInfo};
+pub use crate::group::report::GroupInfo;
+pub use crate::job::record::JobInfo;
+pub use crate::lock::report::{LockInfo, LockKind, Place, Share};
+pub use crate::partition::report::{Assignment, PartitionsInfo};
+pub use crate::work_set::report::{ItemInfo, ItemState, WorkSetInfo, Worker};
+pub use crate::work_set::slots::record::SlotsInfo;
+pub use node::{Holding, NodeInfo, ProcessInfo, Role};
+pub use report::{AsOf, EntryInfo, Holder, Kind, Paged, Report};
+
+pub(crate) use reading::{Reading, each};
+
+use crate::coordinator::Hub;
+use crate::error::Error;
+use crate::names::{Collection, Name};
+use crate::spi::{CollectionPage, Order, Page};
+use crate::steer::Wish;
+use crate::{election, group, job, lock, partition, work_set};
+
+/// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
+///
+/// Cheap to clone. Get one from [`Coordinator::inspect`](crate::Coordinator::inspect), also of an
+/// observer.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), ha_core::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// use ha_core::inspect::Kind;
+///
+/// let _guard = node.mutex("deploy")?.note("release 17")?.acquire().await?;
+///
+/// let mut locks = node.inspect().names(Kind::Lock);
+/// while let Some(page) = locks.next().await? {
+///     for name in page.found {
+///         let Some(lock) = node.inspect().lock(&name).await?.found else { continue };
+///         let holder = &lock.holders[0].holder;
+///         println!("{name}: {} for {:?}, {} wait", holder.node, holder.note, lock.waiters.len());
+///     }
+/// }
+/// # Ok(())
+/// # }
+/// ```
+///
+/// # Guarantees
+/// * Every look asks the store, and only reads. It costs the nodes nothing, and its future can be
+///   dropped at any point.
+/// * An unknown name is found as `None`. A store that cannot be reached is an error, never an empty
+///   or an old answer.
+///
+/// # Errors
+/// `InvalidInput` for a bad name; `Unavailable` while the store cannot be reached; `Denied` without
+/// the right to read; `Corrupt` for an entry that no recipe wrote; `Closed` after a shutdown.
+///
+/// # Not promised
+/// A report is news, not a right. One that takes several requests is not of one instant.
+#[derive(Clone, Debug)]
+pub struct Inspector {
+    hub: Arc<Hub>,
+}
+
+impl Inspector {
+    pub(crate) fn new(hub: &Arc<Hub>) -> Self {
+        Self { hub: Arc::clone(hub) }
+    }
+
+    /// The names of all things of one kind, in pages.
+    #[must_use]
+    pub fn names(&self, kind: Kind) -> Names {
+        Names { hub: Arc::clone(&self.hub), page: kind.first_page() }
+    }
+
+    /// The leader, the candidates, and how the last term ended.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn election(&self, name: &str) -> Result<Report<Option<ElectionInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("election", name)?);
+        let found = election::report::read(&reading, Kind::Election, &name).await?;
+        reading.report_on(Kind::Election, &name, found).await
+    }
+
+    /// The holders and waiters of a lock of any kind. Two requests, for up to a thousand places.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn lock(&self, name: &str) -> Result<Report<Option<LockInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("lock", name)?);
+        let found = lock::report::read(&reading, &name).await?;
+        reading.report_on(Kind::Lock, &name, found).await
+    }
+
+    /// The members of a group.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn group(&self, name: &str) -> Result<Report<Option<GroupInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("group", name)?);
+        let found = group::report::read(&reading, Kind::Group.segment(), &name).await?;
+        reading.report_on(Kind::Group, &name, found).await
+    }
+
+    /// Which node has which partitions, and which node assigns.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn partitions(&self, name: &str) -> Result<Report<Option<PartitionsInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("partitions", name)?);
+        let found = partition::report::read(&reading, &name).await?;
+        reading.report_on(Kind::Partitions, &name, found).await
+    }
+
+    /// The holders of slots.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn slots(&self, name: &str) -> Result<Report<Option<SlotsInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("slots", name)?);
+        let found = work_set::slots::record::read(&reading, &name).await?;
+        reading.report_on(Kind::Slots, &name, found).await
+    }
+
+    /// The last run of a job, and the node that has the next one.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn job(&self, name: &str) -> Result<Report<Option<JobInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("job", name)?);
+        let found = job::record::read(&reading, &name).await?;
+        reading.report_on(Kind::Job, &name, found).await
+    }
+
+    /// The process of a node, and all that it holds or waits for.
+    ///
+    /// The store has no index by node, so this reads every recipe of the namespace. Like
+    /// [`names`](Self::names), it needs a backend that lists collections.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn node(&self, name: &str) -> Result<Report<Option<NodeInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("node", name)?);
+        let found = node::read(&reading, &name).await?;
+        reading.report_on(Kind::Node, &name, found).await
+    }
+
+    /// The counts and workers of a work-set. Naming the workers takes a request for each node.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn work_set(&self, name: &str) -> Result<Report<Option<WorkSetInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("work-set", name)?);
+        let found = work_set::report::read(&reading, &name).await?;
+        reading.report_on(Kind::WorkSet, &name, found).await
+    }
+
+    /// The items of a work-set in `state`, or in any, by id.
+    ///
+    /// Looks at up to `limit` items behind the id `after`, a thousand at most. So a page can be
+    /// empty although [more](Paged::next) follow.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn items(
+        &self,
+        name: &str,
+        state: Option<ItemState>,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Report<Paged<ItemInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("work-set", name)?);
+        let after = after.map(Name::parse).transpose()?;
+        let found = work_set::report::items(&reading, &name, state, after, limit).await?;
+        reading.report_on(Kind::WorkSet, &name, found).await
+    }
+
+    /// Up to `limit` entries of a collection of the [store](crate::store), behind the name `after`.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn collection(
+        &self,
+        name: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Report<Paged<EntryInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("collection", name)?);
+        let page = Page::new(Order::Name { after: after.map(Name::parse).transpose()? }, limit);
+        let Paged { items, next } =
+            reading.page(&Collection::of(Kind::Collection.segment(), &[&name]), page).await?;
+        Ok(reading.report(Paged { items: items.iter().map(EntryInfo::of).collect(), next }))
+    }
+
+    /// All wishes that are pending, and all drains and pauses.
+    ///
+    /// # Errors
+    /// As [all looks](Self#errors).
+    pub async fn wishes(&self) -> Result<Report<Vec<Wish>>, Error> {
+        let reading = Reading::begin(&self.hub);
+        let wishes = reading.wishes().await?.to_vec();
+        Ok(reading.report(wishes))
+    }
+}
+
+/// The names of all things of one kind. Get them from [`Inspector::names`].
+///
+/// A name that is there all the time comes exactly once, in no particular order. On ZooKeeper a
+/// name can stay for a minute after its last entry has gone.
+#[derive(Clone, Debug)]
+pub struct Names {
+    hub: Arc<Hub>,
+    page: Option<CollectionPage>,
+}
+
+impl Names {
+    /// The next page, of at most a thousand names and perhaps none; `None` behind the last page.
+    ///
+    /// # Errors
+    /// `Unsupported` if the backend cannot list collections. Otherwise as [all looks](Inspector#errors).
+    ///
+    /// # Cancel safety
+    /// After an error or a dropped future, the next call asks for the same page.
+    pub async fn next(&mut self) -> Result<Option<Report<Vec<String>>>, Error> {
+        let reading = Reading::begin(&self.hub);
+        let names = reading.names(&mut self.page).await?;
+        Ok(names.map(|names| reading.report(names.iter().map(ToString::to_string).collect())))
+    }
+}

@@ -1,0 +1,94 @@
+//! A lock as operators see it.
+
+use serde::Serialize;
+
+use super::record::{self, Kind, Record, queue};
+use crate::error::Error;
+use crate::inspect::{Holder, Reading};
+use crate::names::Name;
+use crate::spi::Entry;
+
+/// A mutex, a read-write lock or a semaphore.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct LockInfo {
+    /// Which of them it is.
+    pub kind: LockKind,
+    /// The places that hold it, oldest first.
+    pub holders: Vec<Place>,
+    /// The places that wait, in the order in which they will be served. Tasks of one process that
+    /// are kept out share a place.
+    pub waiters: Vec<Place>,
+}
+
+/// The kind of a lock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+#[serde(rename_all = "kebab-case")]
+pub enum LockKind {
+    /// One holder at a time.
+    Mutex,
+    /// Many readers, or one writer.
+    RwLock,
+    /// A semaphore with so many permits.
+    Semaphore(u32),
+}
+
+/// How much of a lock a place takes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+#[serde(rename_all = "kebab-case")]
+pub enum Share {
+    /// All of it: a mutex, or to write.
+    Whole,
+    /// To read.
+    Read,
+    /// So many permits.
+    Permits(u32),
+}
+
+/// A place in the queue of a lock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Place {
+    /// Whose it is. A waiter shows the token that it will get.
+    #[serde(flatten)]
+    pub holder: Holder,
+    /// How much it takes.
+    pub share: Share,
+}
+
+pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockInfo>, Error> {
+    let mut entries = reading.all(&queue(name)).await?;
+    entries.sort_by_key(Entry::created);
+    let (mut first_kind, mut holders, mut waiters) = (None, Vec::<Place>::new(), Vec::new());
+    let mut used = 0;
+    for entry in entries {
+        let record = Record::decode(&entry)?;
+        let share = match record.share {
+            record::Share::Whole => Share::Whole,
+            record::Share::Read => Share::Read,
+            record::Share::Permits(weight) => Share::Permits(weight),
+            record::Share::Nothing => continue,
+        };
+        // The rule of admission: the holders are the longest prefix whose shares go together.
+        let kind = *first_kind.get_or_insert(record.kind);
+        used += record.share.weight();
+        let fits = match kind {
+            Kind::Semaphore { permits } => used <= u64::from(permits),
+            _ => holders.first().is_none_or(|first| first.share == Share::Read && share == Share::Read),
+        };
+        let place = Place { holder: reading.holder(entry, record.node, record.since, record.note), share };
+        if fits && record.kind == kind && waiters.is_empty() {
+            holders.push(place)
+        } else {
+            waiters.push(place)
+        }
+    }
+    let kind = first_kind.map(|kind| match kind {
+        Kind::Mutex => LockKind::Mutex,
+        Kind::RwLock => LockKind::RwLock,
+        Kind::Semaphore { permits } => LockKind::Semaphore(permits),
+    });
+    Ok(kind.map(|kind| LockInfo { kind, holders, waiters }))
+}

@@ -1,0 +1,30 @@
+//! What a holder tells operators about itself.
+
+use std::sync::Arc;
+
+use crate::error::{Error, ErrorKind};
+
+/// The longest note, in bytes. Every waiter of a lock reads the entry that has it.
+const BYTES_MAX: usize = 1_024;
+
+/// A text that is short enough to be stored with a grant, or none.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Note(Option<Arc<str>>);
+
+impl Note {
+    pub(crate) fn parse(text: &str) -> Result<Self, Error> {
+        if text.len() > BYTES_MAX {
+            return Err(Error::new(ErrorKind::TooLarge, "set note")
+                .because(format_args!("it has {} bytes, at most {BYTES_MAX} are taken", text.len())));
+        }
+        Ok(Self((!text.is_empty()).then(|| text.into())))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    pub(crate) fn to_text(&self) -> Option<String> {
+        self.0.as_deref().map(str::to_owned)
+    }
+}

@@ -1,0 +1,450 @@
+//! The side of an operator: check, write the wish, and look at the store until it is fulfilled.
+//!
+//! No node reports success. The answer comes from what the store shows, so it is also right when
+//! the node that was asked dies in the middle.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio_util::sync::CancellationToken;
+
+use super::Answer::{self, Done, Refused, Unknown};
+use super::Steering;
+use super::record::{Action, Address, Incarnation, Record, Wish, collection, covers, standing_key};
+use crate::coordinator::Hub;
+use crate::error::{Effect, Error, ErrorKind};
+use crate::inspect::{Holder, Kind, ProcessInfo, Reading, Role, node};
+use crate::names::{Key, Name};
+use crate::runtime::{Backoff, Instant};
+use crate::spi::{Naming, SessionId, Stamp, Txn};
+use crate::store::desk::Desk;
+use crate::sync::lock;
+use crate::token::Token;
+use crate::visible::first_few;
+use crate::zoo::{Bug, planted};
+use crate::{election, work_set};
+
+/// What a caller asks for.
+pub(super) enum Task {
+    HandOver { to: Option<Name> },
+    LetGo { kind: Kind, token: Token },
+    Drain,
+    Undrain,
+    Pause,
+    Resume,
+    End,
+}
+
+/// One call of an operator.
+pub(super) struct Asking<'a> {
+    steering: &'a Steering,
+    /// Of a coordinator that can write.
+    desk: Arc<Desk>,
+    name: Name,
+    deadline: Instant,
+}
+
+impl<'a> Asking<'a> {
+    pub(super) fn new(steering: &'a Steering, writer: &Arc<Hub>, name: Name) -> Self {
+        Self { steering, desk: Desk::of(writer), name, deadline: writer.runtime().now() + steering.timeout }
+    }
+
+    pub(super) async fn run(self, task: Task) -> Result<Answer, Error> {
+        match task {
+            Task::HandOver { to } => self.hand_over(to.as_ref().map(Name::as_str)).await,
+            Task::LetGo { kind, token } => self.let_go(kind, token).await,
+            Task::Drain => self.stop(Kind::Node, Action::Drain).await,
+            Task::Pause => self.stop(Kind::WorkSet, Action::Pause).await,
+            Task::Undrain => self.undo(Kind::Node).await,
+            Task::Resume => self.undo(Kind::WorkSet).await,
+            Task::End => self.end().await,
+        }
+    }
+
+    async fn hand_over(&self, to: Option<&str>) -> Result<Answer, Error> {
+        let name = &self.name;
+        let Some(info) = election::report::read(&self.reading(), Kind::Election, name).await? else {
+            return Ok(self.not_there(Kind::Election));
+        };
+        let Some(leader) = info.leader else { return Ok(Refused(format!("no node leads {name:?} now"))) };
+        if to == Some(leader.node.as_str()) {
+            return Ok(Done);
+        }
+        let Some(next) = info.candidates.iter().find(|it| to.is_none_or(|to| to == it.node)) else {
+            return Ok(Refused(match to {
+                Some(to) => format!("node {to:?} does not stand in {name:?}"),
+                None => format!("no other node stands in {name:?}"),
+            }));
+        };
+        let wish = self.wish(Action::HandOver(next.node.clone()), Kind::Election, Some(&leader.node));
+        let answer = self.ask_holder(wish, &leader, Some(&next.stamp)).await?;
+        if answer != Done {
+            return Ok(answer);
+        }
+        let (old, mut backoff) = (leader.node, pauses());
+        loop {
+            let info = election::report::read(&self.reading(), Kind::Election, name).await;
+            match info.ok().flatten().and_then(|info| info.leader) {
+                Some(new) if to.map_or(new.node != old, |to| to == new.node) => return Ok(Done),
+                Some(new) => {
+                    return Ok(Unknown(format!("{old:?} has stepped down, but {:?} leads now", new.node)));
+                }
+                None if self.has_time_after(&mut backoff).await => {}
+                None => return Ok(Unknown(format!("{old:?} has stepped down; no new leader was seen"))),
+            }
+        }
+    }
+
+    async fn let_go(&self, kind: Kind, token: Token) -> Result<Answer, Error> {
+        let (reading, name) = (self.reading(), &self.name);
+        let holders: Option<Vec<Holder>> = match kind {
+            Kind::Election | Kind::Job => {
+                election::report::read(&reading, kind, name).await?.map(|it| Vec::from_iter(it.leader))
+            }
+            Kind::Lock => {
+                let info = crate::lock::report::read(&reading, name).await?;
+                info.map(|info| info.holders.into_iter().map(|place| place.holder).collect())
+            }
+            Kind::Slots => {
+                let info = work_set::slots::record::read(&reading, name).await?;
+                info.map(|info| info.holders.into_values().collect())
+            }
+            _ => {
+                return Ok(Refused(
+                    "only locks, slots, jobs and elections are let go; drain the node instead".into(),
+                ));
+            }
+        };
+        let Some(holders) = holders else { return Ok(self.not_there(kind)) };
+        let Some(holder) = holders.iter().find(|holder| holder.token == token) else {
+            return Ok(Refused(format!("no holder of {kind} {name:?} has the token {token}; look again")));
+        };
+        self.ask_holder(self.wish(Action::LetGo, kind, Some(&holder.node)), holder, None).await
+    }
+
+    /// Asks `holder` to end its grant, and waits until the entry behind that is gone.
+    async fn ask_holder(
+        &self,
+        wish: Wish,
+        holder: &Holder,
+        successor: Option<&Stamp>,
+    ) -> Result<Answer, Error> {
+        let node = &holder.node;
+        if holder.since.is_none() {
+            return Ok(Refused(too_old(node)));
+        }
+        let (entry, successor) = (Incarnation::of(&holder.stamp), successor.map(Incarnation::of));
+        let posted = self.post(wish, Address { session: holder.session.clone(), entry, successor }).await?;
+        let mut backoff = pauses();
+        while self.is_there(&holder.stamp).await.unwrap_or(true) {
+            if self.has_time_after(&mut backoff).await {
+                continue;
+            }
+            return Ok(match self.desk.commit(Txn::new().delete(posted.stamp.clone())).await {
+                Ok(outcome) if outcome.is_committed() => Refused(format!(
+                    "node {node:?} did not accept the wish in time; it may be frozen, cut off, or letting go already"
+                )),
+                Ok(_accepted) => Unknown(format!("node {node:?} was asked, but has not let go yet")),
+                Err(error) => Unknown(format!("node {node:?} was asked; {error}")),
+            });
+        }
+        Ok(Done)
+    }
+
+    /// Drains a node or pauses a work-set.
+    async fn stop(&self, kind: Kind, action: Action) -> Result<Answer, Error> {
+        let (reading, key) = (self.reading(), standing_key(kind, &self.name));
+        let concerned = self.concerned(&reading, kind).await?;
+        if let Some(old) = concerned.iter().flatten().find(|process| !process.obeys) {
+            return Ok(Refused(too_old(&old.node)));
+        }
+        let order = loop {
+            if let Some(entry) = reading.one(&key).await? {
+                break entry.stamp().clone();
+            }
+            if concerned.is_none() && !self.steering.allows_absent {
+                return Ok(self.not_there(kind));
+            }
+            let record = Record { wish: self.wish(action.clone(), kind, None), address: None };
+            if let Some(stamp) = self.create(Txn::new().create(key.clone(), record.encode())).await? {
+                break stamp;
+            }
+        };
+        let (mut confirmations, mut backoff) = (Confirmations::default(), pauses());
+        loop {
+            let why = match self.missing(kind, &order, &mut confirmations).await {
+                Ok(Some(missing)) => format!("it is stored, and waits for {missing}"),
+                Ok(None) => match self.is_there(&order).await {
+                    Ok(true) => return Ok(Done),
+                    Ok(false) => return Ok(Unknown("it was stored, and undone meanwhile".into())),
+                    Err(error) => format!("it is stored; {error}"),
+                },
+                Err(error) if error.is_transient() || error.kind() == ErrorKind::SessionLost => {
+                    format!("it is stored; {error}")
+                }
+                Err(error) => return Ok(Unknown(format!("it is stored; {error}"))),
+            };
+            if !self.has_time_after(&mut backoff).await {
+                return Ok(Unknown(why));
+            }
+        }
+    }
+
+    /// What keeps a drain or a pause from being done.
+    async fn missing(
+        &self,
+        kind: Kind,
+        order: &Stamp,
+        confirmations: &mut Confirmations,
+    ) -> Result<Option<String>, Error> {
+        let silent = self.unconfirmed(kind, order, confirmations).await?;
+        if !silent.is_empty() && !planted(Bug::DrainUnconfirmed) {
+            return Ok(Some(format!("a confirmation by {}", first_few(&silent))));
+        }
+        if kind != Kind::Node {
+            return Ok(None);
+        }
+        // Only now: a process that has not confirmed could take more behind this look.
+        let kinds = [Kind::Election, Kind::Job, Kind::Slots, Kind::Group, Kind::Partitions, Kind::WorkSet];
+        let mut left =
+            node::holdings(&self.reading(), &kinds, &|node| covers(self.name.as_str(), node)).await?;
+        left.retain(|holding| !matches!(holding.role, Role::Assigns | Role::Member { available: false }));
+        let mut left: Vec<String> = left.iter().map(|it| format!("{} {:?}", it.kind, it.name)).collect();
+        left.dedup();
+        Ok((!left.is_empty()).then(|| first_few(&left)))
+    }
+
+    /// Asks each process that `order` concerns to confirm it. Returns the nodes that have not yet.
+    async fn unconfirmed(
+        &self,
+        kind: Kind,
+        order: &Stamp,
+        confirmations: &mut Confirmations,
+    ) -> Result<Vec<String>, Error> {
+        let reading = self.reading();
+        let Confirmations { asked, given } = confirmations;
+        let pending = reading.all(&collection()).await?;
+        let gone: Vec<String> = asked
+            .iter()
+            .filter(|(_, posted)| pending.iter().all(|entry| entry.key() != posted.stamp.key()))
+            .map(|(session, _)| session.clone())
+            .collect();
+        // A wish also goes with our own session. If that still has its name, the other process deleted it.
+        let own = reading.process(&self.desk.hub().identity().node).await?.map(|own| own.session);
+        for session in gone {
+            if asked.remove(&session).is_some_and(|posted| Some(posted.session.as_str()) == own.as_deref()) {
+                given.insert(session);
+            }
+        }
+        let mut silent = self.concerned(&reading, kind).await?.unwrap_or_default();
+        silent.retain(|process| !given.contains(&process.session));
+        for Concerned { node, session, .. } in &silent {
+            if !asked.contains_key(session) {
+                let address =
+                    Address { session: session.clone(), entry: Incarnation::of(order), successor: None };
+                asked.insert(
+                    session.clone(),
+                    self.post(self.wish(Action::Confirm, kind, Some(node)), address).await?,
+                );
+            }
+        }
+        Ok(silent.iter().map(|process| format!("{:?}", process.node)).collect())
+    }
+
+    /// The processes of the node, or the workers of the work-set. `None` if it is not there.
+    async fn concerned(&self, reading: &Reading, kind: Kind) -> Result<Option<Vec<Concerned>>, Error> {
+        let mut concerned = Vec::new();
+        if kind == Kind::WorkSet {
+            let Some(info) = work_set::report::read(reading, &self.name).await? else { return Ok(None) };
+            for worker in info.workers {
+                let known = reading.process_of(&worker.session).await?.map(Concerned::of);
+                concerned.push(known.unwrap_or(Concerned {
+                    node: worker.session.clone(),
+                    session: worker.session,
+                    obeys: true,
+                }));
+            }
+            return Ok(Some(concerned));
+        }
+        if self.desk.hub().capabilities().lists_collections {
+            let all = reading.processes().await?.iter();
+            concerned.extend(all.filter(|it| covers(self.name.as_str(), &it.node)).map(Concerned::of));
+        } else {
+            concerned.extend(reading.process(&self.name).await?.as_ref().map(Concerned::of));
+        }
+        Ok((!concerned.is_empty()).then_some(concerned))
+    }
+
+    async fn undo(&self, kind: Kind) -> Result<Answer, Error> {
+        let (reading, name) = (self.reading(), self.name.as_str());
+        let is_wider = |wish: &&Wish| kind == Kind::Node && wish.drains(name) && wish.name != name;
+        if let Some(wider) = reading.wishes().await?.iter().find(is_wider) {
+            return Ok(Refused(format!(
+                "node {name:?} is drained as a part of {:?}; undrain that",
+                wider.name
+            )));
+        }
+        match reading.one(&standing_key(kind, &self.name)).await? {
+            // A conflict means that another operator was faster.
+            Some(entry) => self.desk.commit(Txn::new().delete(entry.stamp().clone())).await.map(|_| Done),
+            None if self.steering.allows_absent || self.concerned(&reading, kind).await?.is_some() => {
+                Ok(Done)
+            }
+            None => Ok(self.not_there(kind)),
+        }
+    }
+
+    async fn end(&self) -> Result<Answer, Error> {
+        let hub = self.desk.hub();
+        if self.name == hub.identity().node {
+            return Ok(Refused(format!("{:?} is this very process; shut it down instead", self.name)));
+        }
+        let Some(process) = self.reading().process(&self.name).await? else {
+            return Ok(self.not_there(Kind::Node));
+        };
+        if !hub.capabilities().ends_sessions {
+            let (backend, ttl) = (hub.capabilities().backend, Duration::from_millis(process.ttl_ms));
+            return Ok(Refused(format!(
+                "the backend {backend} cannot end sessions; this one ends by its ttl of {ttl:?}"
+            )));
+        }
+        tracing::warn!(node = ?self.name, process.session, "ending the session of a node that is said to be dead");
+        match self.desk.end(SessionId::parse(&process.session)?).await {
+            Ok(()) => Ok(Done),
+            Err(error) if error.kind() == ErrorKind::Unsupported => Ok(Refused(error.to_string())),
+            Err(error) if error.kind() == ErrorKind::Denied => Err(error),
+            Err(error) => Ok(Unknown(error.to_string())),
+        }
+    }
+
+    fn wish(&self, action: Action, kind: Kind, of: Option<&str>) -> Wish {
+        let hub = &self.steering.hub;
+        Wish {
+            action,
+            kind,
+            name: self.name.to_string(),
+            of: of.map(str::to_owned),
+            by: hub.identity().node.to_string(),
+            since: hub.timestamp(),
+        }
+    }
+
+    /// Writes a wish that ends with our session.
+    async fn post(&self, wish: Wish, address: Address) -> Result<Posted, Error> {
+        let life = self.desk.life("make a wish")?;
+        let (session, number) = (life.session().id().clone(), life.numbers().fetch_add(1, Ordering::Relaxed));
+        let key = collection().key(Name::internal(format!("{session}-{number}")));
+        let _wanted = Wanted::new(self.desk.hub(), key.clone());
+        let record = Record { wish, address: Some(address) };
+        match self.create(Txn::new().create_owned(key.clone(), record.encode(), Naming::Unique)).await {
+            Ok(Some(stamp)) => Ok(Posted { stamp, session, _wanted }),
+            Ok(None) => Err(Error::new(ErrorKind::Unavailable, "make a wish")
+                .on(key)
+                .because("its name is taken; try again")),
+            // The entry is gone, but the holder may have accepted it before.
+            Err(error) if error.kind() == ErrorKind::SessionLost => Err(error.with_effect(Effect::Unknown)),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The stamp of what `txn` creates; `None` after a conflict.
+    async fn create(&self, txn: Txn) -> Result<Option<Stamp>, Error> {
+        Ok(self.desk.commit(txn).await?.committed().and_then(|mut done| done.stamps.pop().flatten()))
+    }
+
+    async fn is_there(&self, stamp: &Stamp) -> Result<bool, Error> {
+        Ok(self
+            .reading()
+            .one(stamp.key())
+            .await?
+            .is_some_and(|entry| entry.stamp().is_same_incarnation(stamp)))
+    }
+
+    /// Pauses before the next look. False if the time is up.
+    async fn has_time_after(&self, backoff: &mut Backoff) -> bool {
+        let hub = self.desk.hub();
+        let has_time = hub.runtime().now() < self.deadline && !hub.is_closing();
+        if has_time {
+            hub.pause(backoff).await;
+        }
+        has_time
+    }
+
+    fn reading(&self) -> Reading {
+        Reading::begin(self.desk.hub())
+    }
+
+    fn not_there(&self, kind: Kind) -> Answer {
+        Refused(format!("{kind} {:?} is not there", self.name))
+    }
+}
+
+fn pauses() -> Backoff {
+    Backoff::new(Duration::from_millis(5), Duration::from_millis(500))
+}
+
+fn too_old(node: &str) -> String {
+    format!("node {node:?} runs a release that knows no wishes; update it first")
+}
+
+/// A process that has to confirm a drain or a pause.
+struct Concerned {
+    node: String,
+    session: String,
+    obeys: bool,
+}
+
+impl Concerned {
+    fn of(process: &ProcessInfo) -> Self {
+        Self { node: process.node.clone(), session: process.session.clone(), obeys: process.since.is_some() }
+    }
+}
+
+/// By session.
+#[derive(Default)]
+struct Confirmations {
+    asked: BTreeMap<String, Posted>,
+    given: BTreeSet<String>,
+}
+
+/// A wish of our session in the store.
+struct Posted {
+    stamp: Stamp,
+    session: SessionId,
+    _wanted: Wanted,
+}
+
+/// The wishes for which a caller of this process waits. The watch deletes all others of our session.
+#[derive(Default)]
+pub(crate) struct OwnWishes(Mutex<BTreeMap<Key, CancellationToken>>);
+
+impl OwnWishes {
+    /// Fires when the caller has gone; `None` if it has already.
+    pub(super) fn withdrawal(&self, key: &Key) -> Option<CancellationToken> {
+        lock(&self.0).get(key).cloned()
+    }
+}
+
+/// Keeps a wish among the [`OwnWishes`].
+struct Wanted {
+    hub: Arc<Hub>,
+    key: Key,
+}
+
+impl Wanted {
+    fn new(hub: &Arc<Hub>, key: Key) -> Self {
+        lock(&hub.own_wishes().0).insert(key.clone(), CancellationToken::new());
+        Self { hub: Arc::clone(hub), key }
+    }
+}
+
+impl Drop for Wanted {
+    fn drop(&mut self) {
+        if !self.hub.is_forked() {
+            let withdrawal = lock(&self.hub.own_wishes().0).remove(&self.key);
+            withdrawal.iter().for_each(CancellationToken::cancel);
+        }
+    }
+}

@@ -1,0 +1,215 @@
+//! Steering a running platform: hand over, let go, drain, pause, and end a dead node.
+//!
+//! Begin with [`Steering`]. The guide has the [tasks of operators](crate::guide::steering).
+
+// A wish is an entry in the store (`record`). The operator writes it and looks at what comes of it
+// (`asking`). Each process watches all wishes, and acts on those that concern it (`obeying`).
+mod asking;
+mod obeying;
+mod record;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::Serialize;
+
+pub use record::{Action, Wish};
+
+pub(crate) use asking::OwnWishes;
+pub(crate) use obeying::{Orders, Restraint, Successor, obey};
+pub(crate) use record::collection;
+
+use crate::coordinator::{Coordinator, CoordinatorBuilder, Hub, closed};
+use crate::error::{Effect, Error};
+use crate::inspect::Kind;
+use crate::names::Name;
+use crate::runtime::within;
+use crate::token::Token;
+use asking::{Asking, Task};
+
+/// How long the store gets beyond the timeout, to withdraw a wish or to close a session.
+const GRACE: Duration = Duration::from_secs(5);
+
+/// Asks the nodes of a platform to hand over, let go, drain or pause, from any process.
+///
+/// Cheap to clone. Get one from [`Coordinator::steer`]. An observer opens a session for each wish,
+/// as a node named `operator-…`.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), ha_core::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// use ha_core::steer::Answer;
+///
+/// match node.steer().drain("box-1").await? {
+///     Answer::Done => println!("box-1 can be shut down"),
+///     other => println!("{other}"),
+/// }
+/// assert!(node.health().drained);
+/// node.steer().undrain("box-1").await?;
+/// # Ok(())
+/// # }
+/// ```
+///
+/// # Guarantees
+/// * A wish takes nothing by force. The holder learns by [`lost`](crate::Grant::lost), and the next
+///   one begins only when the guard is dropped.
+/// * A wish to hand over or to let go concerns one grant, never a later one.
+/// * Drains and pauses stay until they are undone, also when nodes restart.
+///
+/// # Errors
+/// After an error no wish was made. `InvalidInput` for a bad name; `Denied` without the right to
+/// write; `Unavailable` or `Recovering` while the store cannot take it; `Closed` after a shutdown.
+///
+/// # Cancel safety
+/// Dropping the future withdraws a wish to hand over or to let go, unless the holder has accepted
+/// it. A drain or a pause that was stored stays.
+#[derive(Clone, Debug)]
+#[must_use = "it does nothing until a wish is made"]
+pub struct Steering {
+    hub: Arc<Hub>,
+    writer: Option<CoordinatorBuilder>,
+    timeout: Duration,
+    allows_absent: bool,
+}
+
+/// What came of a wish.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+#[serde(tag = "answer", content = "reason", rename_all = "kebab-case")]
+pub enum Answer {
+    /// It is as was wished.
+    Done,
+    /// The wish has changed nothing, and never will. The text says why.
+    Refused(String),
+    /// The wish may have an effect, but was not seen to be fulfilled. The text says what is known.
+    Unknown(String),
+}
+
+impl Steering {
+    pub(crate) fn new(hub: &Arc<Hub>, writer: Option<CoordinatorBuilder>) -> Self {
+        Self { hub: Arc::clone(hub), writer, timeout: Duration::from_secs(30), allows_absent: false }
+    }
+
+    /// How long a wish waits for the nodes. Default: 30 s, in which a dead node's session ends too.
+    ///
+    /// A store that does not answer can add five seconds.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self { timeout, ..self }
+    }
+
+    /// Also drains a node, or pauses a work-set, that is not there yet. By default such a name is
+    /// refused, because it is usually misspelt.
+    pub fn even_if_absent(self) -> Self {
+        Self { allows_absent: true, ..self }
+    }
+
+    /// Hands an election over to the node `to`, or to the next candidate. Done once that one leads.
+    ///
+    /// Refused if no such candidate stands. Priorities still apply: a leader that may be
+    /// [preempted](crate::election::Election::preempt) soon hands back to a better candidate.
+    ///
+    /// # Errors
+    /// As [all wishes](Self#errors).
+    pub async fn hand_over(&self, election: &str, to: Option<&str>) -> Result<Answer, Error> {
+        let to = to.map(|node| Name::parse_user("node", node)).transpose()?;
+        self.ask(Name::parse_user("election", election)?, Task::HandOver { to }).await
+    }
+
+    /// Asks the holder with `token` to let go of a lock, a slot, a job or a leadership. Done once
+    /// others can have it. [`inspect`](Coordinator::inspect) shows the token.
+    ///
+    /// The holder is free to ask for the same thing again.
+    ///
+    /// # Errors
+    /// As [all wishes](Self#errors).
+    pub async fn let_go(&self, kind: Kind, name: &str, token: Token) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("what is held", name)?, Task::LetGo { kind, token }).await
+    }
+
+    /// Takes a node out for maintenance, together with all nodes named `<node>/…`.
+    ///
+    /// It gives up leaderships, jobs, slots and partitions, finishes the items that it has claimed,
+    /// and gets none of these any more. Groups show it as drained. Done once all that has happened.
+    /// Locks are not affected, because the work that is to end may need them.
+    ///
+    /// # Errors
+    /// As [all wishes](Self#errors).
+    pub async fn drain(&self, node: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("node", node)?, Task::Drain).await
+    }
+
+    /// Undoes a drain. Done once that is stored; the node takes part again when it sees it.
+    ///
+    /// # Errors
+    /// As [all wishes](Self#errors).
+    pub async fn undrain(&self, node: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("node", node)?, Task::Undrain).await
+    }
+
+    /// Stops all claiming in a work-set. Done once each of its workers has confirmed that.
+    ///
+    /// Items can still be added, and those that are claimed can still be completed.
+    ///
+    /// # Errors
+    /// As [all wishes](Self#errors).
+    pub async fn pause(&self, work_set: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("work-set", work_set)?, Task::Pause).await
+    }
+
+    /// Undoes a pause. Done once that is stored.
+    ///
+    /// # Errors
+    /// As [all wishes](Self#errors).
+    pub async fn resume(&self, work_set: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("work-set", work_set)?, Task::Resume).await
+    }
+
+    /// Ends the session of a node that you know to be dead, so that others need not wait for its ttl.
+    ///
+    /// **This is trusted, not checked.** A node that is only frozen or cut off believes in its grants
+    /// until its own deadline, while others are granted the same. Only tokens keep them apart then.
+    ///
+    /// # Errors
+    /// As [all wishes](Self#errors).
+    pub async fn end_dead_node(&self, node: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("node", node)?, Task::End).await
+    }
+
+    async fn ask(&self, name: Name, task: Task) -> Result<Answer, Error> {
+        self.hub.refuse_fork("steer", name.as_str())?;
+        if self.hub.is_closing() {
+            return Err(closed("steer", name.as_str()));
+        }
+        let runtime = self.hub.runtime();
+        let mut writer = None;
+        if let Some(builder) = self.writer.clone() {
+            writer =
+                Some(Box::pin(builder.node(format!("operator-{:016x}", runtime.random())).connect()).await?);
+        }
+        let asking = Asking::new(self, writer.as_ref().map_or(&self.hub, Coordinator::hub), name);
+        let answer = within(&**runtime, self.timeout.saturating_add(GRACE), Box::pin(asking.run(task))).await;
+        if let Some(writer) = writer {
+            // A session that cannot be closed ends by its ttl.
+            drop(writer.shutdown(Duration::ZERO).await);
+        }
+        match answer {
+            Some(Err(error)) if error.effect() == Effect::Unknown => Ok(Answer::Unknown(error.to_string())),
+            Some(answer) => answer,
+            None => Ok(Answer::Unknown("the store did not answer in time".into())),
+        }
+    }
+}
+
+impl fmt::Display for Answer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Done => f.write_str("done"),
+            Self::Refused(why) => write!(f, "refused: {why}"),
+            Self::Unknown(why) => write!(f, "unknown: {why}"),
+        }
+    }
+}

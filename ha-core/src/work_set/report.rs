@@ -1,0 +1,215 @@
+//! A work-set as operators see it.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use serde::Serialize;
+
+use super::Stats;
+use super::inspect::count;
+use super::lists::{Bundle, worker_of};
+use super::records::{Keys, Record, Stage};
+use crate::error::Error;
+use crate::inspect::{Paged, Reading, each};
+use crate::names::Name;
+use crate::spi::{Entry, Order, Page};
+use crate::timestamp::Timestamp;
+use crate::token::Token;
+
+/// A work-set.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct WorkSetInfo {
+    /// How many items are in each state.
+    pub counts: Stats,
+    /// Whether an operator has paused it.
+    pub paused: bool,
+    /// The processes that add or claim items.
+    pub workers: Vec<Worker>,
+}
+
+/// A process that uses a work-set.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Worker {
+    /// Its node. `None` if it has just ended, or if the backend cannot list nodes.
+    pub node: Option<String>,
+    /// Its session.
+    pub session: String,
+}
+
+/// The state of an item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ItemState {
+    /// It can be claimed.
+    Ready,
+    /// It can be claimed once it is due. [`Stats`] counts it as ready.
+    Delayed,
+    /// A worker has it.
+    Claimed,
+    /// It was completed.
+    Done,
+    /// It is a dead letter.
+    Dead,
+}
+
+/// An item, without its payload. [`WorkSet::get`](crate::work_set::WorkSet::get) has that.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct ItemInfo {
+    /// Its id.
+    pub id: String,
+    /// Its state.
+    pub state: ItemState,
+    /// The worker that has it. A claimed item without one is about to be taken back from the dead.
+    pub worker: Option<Worker>,
+    /// The token of the claim that has it, or that completed it.
+    pub token: Option<Token>,
+    /// How often it was claimed, the present claim included.
+    pub attempts: u32,
+    /// The higher one is claimed first.
+    pub priority: i8,
+    /// From when on it can be claimed, if it was put off.
+    pub due: Option<Timestamp>,
+    /// When it was completed, or became a dead letter.
+    pub ended: Option<Timestamp>,
+    /// Why it failed last.
+    pub reason: Option<String>,
+}
+
+/// A list of claims names an item. The claim stands while the item is still open in `list`.
+struct Claimed {
+    list: Name,
+    worker: Option<Worker>,
+    token: Token,
+}
+
+/// By id. An item that was given back and claimed again can stand in several lists.
+type Claims = BTreeMap<Name, Vec<Claimed>>;
+
+pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSetInfo>, Error> {
+    let keys = Keys::new(name);
+    let tallies = reading.all(&keys.tallies).await?;
+    let workers: Vec<Worker> = workers(reading, &keys).await?.into_values().collect();
+    let paused = reading.wishes().await?.iter().any(|wish| wish.pauses(name.as_str()));
+    let is_there = paused || !tallies.is_empty() || !workers.is_empty();
+    Ok(is_there.then(|| WorkSetInfo { counts: count(tallies.iter()), paused, workers }))
+}
+
+async fn workers(reading: &Reading, keys: &Keys) -> Result<BTreeMap<Name, Worker>, Error> {
+    let mut workers = BTreeMap::new();
+    for entry in reading.all(&keys.workers).await? {
+        let Some(session) = entry.owner().map(ToString::to_string) else { continue };
+        let node = reading.process_of(&session).await?.map(|process| process.node.clone());
+        workers.insert(entry.key().name().clone(), Worker { node, session });
+    }
+    Ok(workers)
+}
+
+async fn claims(reading: &Reading, keys: &Keys) -> Result<Claims, Error> {
+    let (bundles, mut claims) = (reading.all(&keys.claims).await?, Claims::new());
+    if bundles.is_empty() {
+        return Ok(claims);
+    }
+    let workers = workers(reading, keys).await?;
+    for entry in bundles {
+        let worker = worker_of(entry.key().name()).and_then(|worker| workers.get(&worker));
+        let token = reading.token(entry.created().as_u64());
+        for (list, id) in Bundle::decode(entry.value()).unwrap_or_default().items() {
+            claims.entry(id.clone()).or_default().push(Claimed {
+                list: list.clone(),
+                worker: worker.cloned(),
+                token,
+            });
+        }
+    }
+    Ok(claims)
+}
+
+/// Looks at up to `limit` ids behind `after`. Claimed and dead items have an index of their own.
+pub(crate) async fn items(
+    reading: &Reading,
+    name: &Name,
+    state: Option<ItemState>,
+    after: Option<Name>,
+    limit: usize,
+) -> Result<Paged<ItemInfo>, Error> {
+    let keys = Keys::new(name);
+    let page = Page::new(Order::Name { after: after.clone() }, limit);
+    let claims = claims(reading, &keys).await?;
+    let Paged { items: entries, next } = match state {
+        Some(ItemState::Claimed) => {
+            let mut rest = claims.range((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
+            let ids: Vec<&Name> = rest.by_ref().take(page.limit()).map(|(id, _)| id).collect();
+            let next = rest.next().and(ids.last()).map(ToString::to_string);
+            Paged { items: by_id(reading, &keys, ids).await?, next }
+        }
+        Some(ItemState::Dead) => {
+            let letters = reading.page(&keys.dead, page).await?;
+            let ids = letters.items.iter().map(|letter| letter.key().name()).collect();
+            Paged { items: by_id(reading, &keys, ids).await?, next: letters.next }
+        }
+        _ => reading.page(&keys.items, page).await?,
+    };
+    let items = entries.iter().map(|entry| item(reading, entry, &claims));
+    Ok(Paged { items: items.filter(|item| state.is_none_or(|state| state == item.state)).collect(), next })
+}
+
+/// The items that the nodes have claimed for which `is_meant` holds.
+pub(crate) async fn claimed_by(
+    reading: &Reading,
+    name: &Name,
+    is_meant: &(dyn Fn(&str) -> bool + Sync),
+) -> Result<Vec<ItemInfo>, Error> {
+    let keys = Keys::new(name);
+    let mut claims = claims(reading, &keys).await?;
+    claims.retain(|_, claims| {
+        claims.retain(|claim| {
+            claim.worker.as_ref().and_then(|worker| worker.node.as_deref()).is_some_and(is_meant)
+        });
+        !claims.is_empty()
+    });
+    let entries = by_id(reading, &keys, claims.keys().collect()).await?;
+    Ok(entries
+        .iter()
+        .map(|entry| item(reading, entry, &claims))
+        .filter(|item| item.worker.is_some())
+        .collect())
+}
+
+async fn by_id(reading: &Reading, keys: &Keys, ids: Vec<&Name>) -> Result<Vec<Entry>, Error> {
+    let keys: Vec<_> = ids.into_iter().map(|id| keys.items.key(id.clone())).collect();
+    Ok(each(&keys, |key| Box::pin(reading.one(key))).await?.into_iter().flatten().collect())
+}
+
+fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
+    let (id, record) = (entry.key().name(), Record::view(entry));
+    let claim = claims.get(id).into_iter().flatten().find(|claim| record.is_open_in(&claim.list));
+    let time = |millis| (millis > 0).then(|| Timestamp::from_millis(millis));
+    let open = ItemInfo {
+        id: id.to_string(),
+        state: ItemState::Ready,
+        worker: claim.and_then(|claim| claim.worker.clone()),
+        token: claim.map(|claim| claim.token),
+        attempts: record.claims.saturating_add(claim.is_some().into()),
+        priority: record.priority,
+        due: None,
+        ended: None,
+        reason: Some(record.reason).filter(|reason| !reason.is_empty()),
+    };
+    match record.stage {
+        Stage::Open { due } if claim.is_some() => {
+            ItemInfo { state: ItemState::Claimed, due: time(due), ..open }
+        }
+        Stage::Open { due } if time(due) > Some(reading.began()) => {
+            ItemInfo { state: ItemState::Delayed, due: time(due), ..open }
+        }
+        Stage::Open { due } => ItemInfo { due: time(due), ..open },
+        Stage::Done { at, token } => {
+            ItemInfo { state: ItemState::Done, token: Some(reading.token(token)), ended: time(at), ..open }
+        }
+        Stage::Dead { at } => ItemInfo { state: ItemState::Dead, ended: time(at), ..open },
+    }
+}

@@ -1,0 +1,317 @@
+//! Wishes under simulation: the nodes lead, lock, work and run a job, and an operator steers them.
+//!
+//! The election and the mutex are judged by their usual invariants. The answers that the operator
+//! gets are compared with what the nodes see:
+//!
+//! | | |
+//! |---|---|
+//! | O1 | a grant ends by a wish only if a wish for its token was made, and not refused |
+//! | O2 | a wish to let go is not done while the holder works and its session lives |
+//! | O3 | from a drain that is done until it is undone, the node gets nothing but locks |
+//! | O4 | the same for the workers of a paused work-set |
+//! | O5 | no time of the job is begun twice |
+//!
+//! These five are not promised of a store that forgets, or that ends sessions before their time.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
+use std::time::Duration;
+
+use ha_core::inspect::Kind;
+use ha_core::job::Schedule;
+use ha_core::spi::{Collection, SessionId};
+use ha_core::steer::{Answer, Steering};
+use ha_core::{Coordinator, Error, Grant, LossReason, Timestamp, Token};
+
+use super::cluster::{Cluster, Life, NAMESPACE, Program};
+use super::counters::Counter;
+use super::fate::{Fate, suffer};
+use super::plan::FaultKind;
+use crate::history::{EndReason, Recipe};
+
+const ELECTION: &str = "timers";
+const MUTEX: &str = "deploy";
+const WORK: &str = "jobs";
+
+/// Where no session may own anything in the end.
+pub(super) const COLLECTIONS: &[&[&str]] = &[
+    &["_ha", "wishes"],
+    &["lock", MUTEX],
+    &["election", ELECTION, "candidates"],
+    &["election", ELECTION, "record"],
+];
+
+/// What the operator was told, and what the nodes have seen.
+#[derive(Default)]
+struct Ledger {
+    /// How many wishes to let go were made and not refused.
+    wishes: BTreeMap<Token, u32>,
+    obeyed: BTreeSet<Token>,
+    working: BTreeSet<Token>,
+    drained: BTreeSet<String>,
+    /// The workers when the pause was asked for, and the revision at which it was done.
+    paused: Option<(Vec<SessionId>, u64)>,
+    runs: BTreeSet<Timestamp>,
+}
+
+/// A process of the run: a node, or the operator.
+#[derive(Clone)]
+struct Process {
+    cluster: Arc<Cluster>,
+    life: Life,
+    node: Coordinator,
+    ledger: Arc<Mutex<Ledger>>,
+}
+
+/// The program of every node. The first one also starts the operator, which suffers only the weather.
+#[must_use]
+pub(super) fn program() -> Program {
+    let (ledger, first) = (Arc::<Mutex<Ledger>>::default(), Once::new());
+    Arc::new(move |cluster, life| {
+        first.call_once(|| {
+            let life = cluster.birth(cluster.plan.nodes, 1);
+            cluster.recorder.started(&life);
+            let operator = Process::connect(Arc::clone(&cluster), life.clone(), Arc::clone(&ledger));
+            cluster.spawn(&life, async move { operator.await.operate().await });
+        });
+        let process = Process::connect(cluster, life, Arc::clone(&ledger));
+        Box::pin(async move {
+            let process = process.await;
+            for kind in [Kind::Election, Kind::Lock, Kind::Slots, Kind::WorkSet, Kind::Job] {
+                process.cluster.spawn(&process.life, process.clone().serve(kind));
+            }
+        })
+    })
+}
+
+impl Process {
+    async fn connect(cluster: Arc<Cluster>, life: Life, ledger: Arc<Mutex<Ledger>>) -> Self {
+        let node = cluster.connect(&life).await;
+        super::events::follow(&cluster, &life, node.events());
+        Self { cluster, life, node, ledger }
+    }
+
+    fn ledger(&self) -> MutexGuard<'_, Ledger> {
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn forbid(&self, has_happened: bool, what: std::fmt::Arguments<'_>) {
+        let mut faults = self.cluster.plan.faults.iter();
+        if has_happened && !faults.any(|(kind, _)| [FaultKind::Forget, FaultKind::Expire].contains(kind)) {
+            self.cluster.recorder.mistake(format!("{what}, at {}", self.cluster.world.now()));
+        }
+    }
+
+    fn below(&self, bound: u64) -> u64 {
+        self.cluster.world.draw(|random| random.below(bound))
+    }
+
+    async fn dawdle(&self, millis: u64) {
+        self.cluster.world.sleep(Duration::from_millis(1 + self.below(millis))).await;
+    }
+
+    fn sessions_of(&self, node: &str) -> Vec<SessionId> {
+        self.cluster.server.memory().faults().sessions(NAMESPACE, node)
+    }
+
+    // A node ----------------------------------------------------------------------------------------
+
+    async fn serve(self, kind: Kind) {
+        while self.cluster.goes_on(self.cluster.recorder.start()) {
+            if self.turn(kind).await.is_err() {
+                self.cluster.counters.add(Counter::Failed);
+            }
+            self.dawdle(4_000).await;
+        }
+    }
+
+    async fn turn(&self, kind: Kind) -> Result<(), Error> {
+        let node = &self.node;
+        match kind {
+            Kind::Election => {
+                self.hold(Recipe::Election, ELECTION, node.election(ELECTION)?.campaign()).await
+            }
+            Kind::Lock => self.hold(Recipe::Mutex, MUTEX, node.mutex(MUTEX)?.acquire()).await,
+            Kind::Slots => self.work(&*node.slots("desks", 3)?.acquire().await?).await,
+            Kind::Job => {
+                let run = node.job("nightly", Schedule::every(Duration::from_secs(3))?)?.next().await?;
+                self.cluster.counters.add(Counter::JobRun);
+                self.forbid(
+                    !self.ledger().runs.insert(run.due()),
+                    format_args!("O5: {:?} ran twice", run.due()),
+                );
+                self.was_granted(&run);
+                run.finish().await?;
+            }
+            _ => {
+                let work = node.work_set::<u8>(WORK)?;
+                work.add(&self.cluster.recorder.number().to_string(), &0).await.map(drop)?;
+                for claim in work.next(1).await? {
+                    self.has_claimed(&claim);
+                    self.work(&claim).await;
+                    claim.complete(&()).await.map(drop)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits for a guard and works under it, with a history for the invariants of its recipe.
+    async fn hold<G: std::ops::Deref<Target = Grant>>(
+        &self,
+        recipe: Recipe,
+        name: &'static str,
+        wait: impl Future<Output = Result<G, Error>>,
+    ) {
+        let Self { cluster, life, .. } = self;
+        let call = cluster.recorder.asked(life, recipe, name);
+        let guard = match wait.await {
+            Ok(guard) => guard,
+            Err(error) => return cluster.recorder.gave_up(life, call, &format!("{:?}", error.kind())),
+        };
+        let number = cluster.recorder.granted(life, call, recipe, name, &guard);
+        super::events::notice_loss(cluster, life, number, guard.clone());
+        self.work(&guard).await;
+        cluster.recorder.ended(number, EndReason::Released);
+    }
+
+    async fn work(&self, grant: &Grant) {
+        self.was_granted(grant);
+        let token = grant.token();
+        self.ledger().working.insert(token);
+        let lost = tokio::select! {
+            biased;
+            reason = grant.lost() => Some(reason),
+            () = self.cluster.world.sleep(self.cluster.pause()) => None,
+        };
+        if lost == Some(LossReason::Requested) {
+            self.ledger().obeyed.insert(token);
+            self.check_wishes(token);
+        }
+        // Work takes its time to end.
+        self.dawdle(100).await;
+        self.ledger().working.remove(&token);
+    }
+
+    fn was_granted(&self, grant: &Grant) {
+        let is_barred = grant.name() != MUTEX && self.ledger().drained.contains(&self.life.name);
+        self.forbid(
+            is_barred && grant.is_valid(),
+            format_args!("O3: {} is drained, and got {grant:?}", self.life.name),
+        );
+    }
+
+    fn has_claimed(&self, claim: &Grant) {
+        let Some((workers, revision)) = self.ledger().paused.clone() else { return };
+        let has_confirmed = self.sessions_of(&self.life.name).iter().all(|session| workers.contains(session));
+        let is_new = claim.is_valid() && claim.token().as_u64() > revision;
+        self.forbid(has_confirmed && is_new, format_args!("O4: {claim:?} was made in a pause"));
+    }
+
+    fn check_wishes(&self, token: Token) {
+        let ledger = self.ledger();
+        let is_unasked =
+            ledger.obeyed.contains(&token) && ledger.wishes.get(&token).is_none_or(|count| *count == 0);
+        self.forbid(is_unasked, format_args!("O1: the grant {token} ended by a wish that does not stand"));
+    }
+
+    // The operator ----------------------------------------------------------------------------------
+
+    async fn operate(self) {
+        let meddling = self.cluster.recorder.fault("operator", None);
+        while !self.cluster.is_healed() {
+            let timeout = Duration::from_millis(self.below([30, 3_000][usize::from(self.below(4) > 0)]));
+            let fate =
+                self.cluster.world.draw(|random| Fate::draw(random, self.cluster.plan.drop_calls, timeout));
+            match suffer(&self.cluster, fate, Box::pin(self.wish(self.node.steer().timeout(timeout)))).await {
+                Some(Ok((counter, Answer::Done))) => {
+                    counter.into_iter().for_each(|it| self.cluster.counters.add(it))
+                }
+                Some(Ok((_, Answer::Refused(_)))) => self.cluster.counters.add(Counter::WishRefused),
+                Some(Ok(_)) => self.cluster.counters.add(Counter::WishUnknown),
+                Some(Err(_)) | None => {}
+            }
+            // The commit of a call that was given up must not overtake the next call.
+            self.dawdle(800).await;
+            while !self.node.unreleased().is_empty() {
+                self.dawdle(100).await;
+            }
+        }
+        self.ledger().drained.clear();
+        self.ledger().paused = None;
+        while !self.undo_all().await.unwrap_or(false) {
+            self.dawdle(100).await;
+        }
+        self.cluster.recorder.healed(meddling);
+    }
+
+    /// Makes one wish. Returns what to count if it is done.
+    async fn wish(&self, steering: Steering) -> Result<(Option<Counter>, Answer), Error> {
+        let node = format!("n{}", self.below(self.cluster.plan.nodes as u64));
+        Ok(match self.below(12) {
+            0 => (Some(Counter::Transferred), steering.hand_over(ELECTION, None).await?),
+            1 => (Some(Counter::Transferred), steering.hand_over(ELECTION, Some(&node)).await?),
+            2..=5 => (Some(Counter::LetGo), self.let_go(&steering).await?),
+            6 | 7 => {
+                let answer = steering.even_if_absent().drain(&node).await?;
+                self.ledger().drained.extend((answer == Answer::Done).then_some(node));
+                (Some(Counter::Drained), answer)
+            }
+            8 | 9 => {
+                self.ledger().drained.remove(&node);
+                (None, steering.undrain(&node).await?)
+            }
+            10 => {
+                let store = self.cluster.server.memory();
+                let workers = store.entries(NAMESPACE, &Collection::parse(&["work", WORK, "worker"])?);
+                let answer = steering.pause(WORK).await?;
+                let workers = workers.iter().filter_map(|entry| entry.owner().cloned()).collect();
+                let revision = store.faults().revision(NAMESPACE).as_u64();
+                self.ledger().paused = (answer == Answer::Done).then_some((workers, revision));
+                (Some(Counter::Paused), answer)
+            }
+            _ => {
+                self.ledger().paused = None;
+                (None, steering.resume(WORK).await?)
+            }
+        })
+    }
+
+    async fn let_go(&self, steering: &Steering) -> Result<Answer, Error> {
+        let lock = self.node.inspect().lock(MUTEX).await?.found;
+        let Some(holder) = lock.and_then(|mut lock| lock.holders.pop()).map(|place| place.holder) else {
+            return Ok(Answer::Refused("it is free".into()));
+        };
+        let token = holder.token;
+        *self.ledger().wishes.entry(token).or_default() += 1;
+        let answer = steering.let_go(Kind::Lock, MUTEX, token).await;
+        match answer {
+            Ok(Answer::Refused(_)) | Err(_) => {
+                *self.ledger().wishes.entry(token).or_default() -= 1;
+                self.check_wishes(token);
+            }
+            Ok(Answer::Done) => {
+                let lives = self.sessions_of(&holder.node).iter().any(|it| it.as_str() == holder.session);
+                self.forbid(
+                    lives && self.ledger().working.contains(&token),
+                    format_args!("O2: {token} still works"),
+                );
+            }
+            Ok(_) => {}
+        }
+        answer
+    }
+
+    /// Undoes all drains and pauses. True if there were none.
+    async fn undo_all(&self) -> Result<bool, Error> {
+        let mut standing = self.node.inspect().wishes().await?.found;
+        standing.retain(|wish| wish.of.is_none());
+        for wish in &standing {
+            match wish.kind {
+                Kind::Node => self.node.steer().undrain(&wish.name).await?,
+                _ => self.node.steer().resume(&wish.name).await?,
+            };
+        }
+        Ok(standing.is_empty())
+    }
+}
