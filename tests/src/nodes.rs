@@ -14,6 +14,7 @@ use ha_core::{Coordinator, CoordinatorBuilder, Grant};
 use tokio::task::JoinHandle;
 
 use crate::context::Context;
+use crate::faults::Fault;
 use crate::verbs::Verbs;
 
 impl Context {
@@ -176,6 +177,19 @@ pub(crate) async fn stand(cx: &Context, node: &Coordinator, election: Election) 
     };
     cx.until("it stands", 20, stands).await;
     campaign
+}
+
+/// Runs `commits`, and makes the store forget them.
+///
+/// A node hears of that at once, and may delete what has come back before a look can show it. So an
+/// earlier commit is the witness.
+pub(crate) async fn roll_back(cx: &Context, judge: &dyn Session, commits: impl Future<Output = ()>) {
+    let witness = cx.key("witness", "entry");
+    cx.inject(Fault::Record).await;
+    judge.put(&witness, "").await;
+    commits.await;
+    cx.inject(Fault::Forget(cx.ttl())).await;
+    assert_eq!(judge.read(&witness).await, None, "the store has gone back");
 }
 
 /// How often to poll in a round of `rounds`, each of which polls once more than the one before: in the last one until the end, however slow the store is. So

@@ -8,8 +8,7 @@ use crate::case::Need;
 use crate::clock::Stopwatch;
 use crate::context::Context;
 use crate::faults::Fault;
-use crate::nodes::{candidates, leader_entry, places};
-use crate::verbs::Verbs;
+use crate::nodes::{candidates, leader_entry, places, roll_back};
 use crate::verbs::refused;
 
 const FORGET: Need = Need::Reconciliation;
@@ -134,14 +133,8 @@ async fn a_place_that_comes_back_is_given_up(cx: Context) {
     let (first, second, judge) = (cx.mortal_node("first").await, cx.node("second").await, cx.session().await);
     let mutex = first.mutex("deploy").unwrap();
     let guard = mutex.acquire().await.unwrap();
-    cx.inject(Fault::Record).await;
     let token = guard.token();
-    // The node may delete the place before a look can show it. So an earlier commit is the witness.
-    let witness = cx.key("witness", "before the release");
-    judge.put(&witness, "").await;
-    guard.release().await.unwrap();
-    forget(&cx, cx.ttl()).await;
-    assert_eq!(judge.read(&witness).await, None, "the store has gone back before the release");
+    roll_back(&cx, &*judge, async { guard.release().await.unwrap() }).await;
     cx.until("it is given up", 5, async || places(&*judge, "deploy").await.is_empty()).await;
     let next = cx.within("the other has it", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(next.token() > token);

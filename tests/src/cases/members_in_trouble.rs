@@ -9,7 +9,7 @@ use crate::case::Need;
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault, FaultKind};
-use crate::nodes::{abandon_after, polls_of};
+use crate::nodes::{abandon_after, polls_of, roll_back};
 use crate::verbs::Verbs;
 
 const COMMITS: Need = Need::Fault(FaultKind::Commits);
@@ -241,10 +241,7 @@ async fn a_member_that_was_forgotten_joins_again_after_the_hold(cx: Context) {
 async fn a_membership_that_comes_back_is_given_up(cx: Context) {
     let (member, judge) = (cx.mortal_node("member").await, cx.session().await);
     let membership = join(&member).await;
-    cx.inject(Fault::Record).await;
-    membership.leave().await.unwrap();
-    cx.inject(Fault::Forget(cx.ttl())).await;
-    assert_eq!(entries(&*judge).await.len(), 1, "the store has it again");
+    roll_back(&cx, &*judge, async { membership.leave().await.unwrap() }).await;
     cx.until("it is given up", 5, async || entries(&*judge).await.is_empty()).await;
     let again = cx.within("it can join", 20, join(&member)).await;
     assert!(again.incarnation().is_some());

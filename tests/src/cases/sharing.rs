@@ -10,7 +10,7 @@ use crate::case::Need;
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault, FaultKind};
-use crate::nodes::{Shares, abandon_after, places, polls_of, queued};
+use crate::nodes::{Shares, abandon_after, places, polls_of, queued, roll_back};
 use crate::verbs::Verbs;
 
 const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
@@ -334,13 +334,13 @@ async fn permits_that_come_back_are_given_up(cx: Context) {
     for _ in 0..25 {
         held.push(semaphore.acquire().await.unwrap());
     }
-    cx.inject(Fault::Record).await;
     let kept = held.split_off(20);
-    for guard in held {
-        guard.release().await.unwrap();
-    }
-    cx.inject(Fault::Forget(cx.ttl())).await;
-    assert_eq!(places(&*judge, "runs").await.len(), 25, "the store has them again");
+    let releases = async {
+        for guard in held {
+            guard.release().await.unwrap();
+        }
+    };
+    roll_back(&cx, &*judge, releases).await;
     queued(&cx, &*judge, "runs", 5).await;
     assert!(kept.iter().all(|guard| guard.is_valid()), "those are held");
     let rest = cx.within("the rest is free", 20, other.semaphore("runs", 30).unwrap().acquire_many(25)).await;
