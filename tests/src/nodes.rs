@@ -192,6 +192,12 @@ pub(crate) async fn roll_back(cx: &Context, judge: &dyn Session, commits: impl F
     assert_eq!(judge.read(&witness).await, None, "the store has gone back");
 }
 
+/// The session that has the name of a node.
+pub(crate) async fn session_of(cx: &Context, node: &str) -> String {
+    let identity = cx.observer().await.all(&Collection::parse(&["_ha", "nodes", node]).unwrap()).await;
+    identity[0].owner().unwrap().to_string()
+}
+
 /// How often to poll in a round of `rounds`, each of which polls once more than the one before: in the last one until the end, however slow the store is. So
 /// something is dropped at its end in any case.
 pub(crate) fn polls_of(round: usize, rounds: usize) -> usize {

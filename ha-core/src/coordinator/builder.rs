@@ -159,10 +159,14 @@ impl CoordinatorBuilder {
 
     /// Holds all grants for the process `pid` of this machine, which does the work.
     ///
-    /// * If this process dies, its grants stay until that one is gone too, or until the ttl is over.
+    /// * If this process is killed, its grants stay until that one is gone too, or until the ttl is over.
     ///   Neither a `local:` store nor a restart under the same name frees them earlier. The other
     ///   process has to stop working by [`Grant::valid_until`](crate::Grant::valid_until).
-    /// * If that process is gone, this coordinator shuts down within a quarter of a second.
+    /// * If that process is gone, the grants end within a quarter of a second, and this coordinator
+    ///   shuts down.
+    /// * Dropping a guard or the coordinator still releases, also in a panic, and so does a
+    ///   [`heartbeat`](Self::heartbeat) that is not fed. End the other process first, and build a
+    ///   helper with `panic = "abort"`.
     ///
     /// A process is gone once its parent has waited for it. So a parent can first end what the
     /// process has left behind. [`exclusive_identity`](Self::exclusive_identity) overrides all this.
@@ -312,13 +316,15 @@ impl CoordinatorBuilder {
 async fn end_with(hub: Arc<Hub>, processes: Arc<dyn Processes>, served: Process) {
     // The kernel tells when a process ends, but not when its parent has waited for it.
     const LOOK_EVERY: Duration = Duration::from_millis(250);
+    // For the holders here to hear of it, and to record how the work has ended.
+    const GRACE: Duration = Duration::from_secs(1);
     while !processes.is_gone(&served) {
         if within(&**hub.runtime(), LOOK_EVERY, hub.until_closed()).await.is_some() {
             return;
         }
     }
     tracing::info!(pid = served.pid, "the process that did the work is gone; shutting down");
-    hub.control(Control::Shutdown { deadline: hub.runtime().now(), done: None });
+    hub.control(Control::Shutdown { deadline: hub.runtime().now() + GRACE, done: None });
 }
 
 fn scope_text(scope: Scope) -> &'static str {

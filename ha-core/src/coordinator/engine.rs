@@ -119,7 +119,7 @@ impl<D: Driver> Engine<D> {
         let (life, engine) = (Arc::clone(life), Arc::clone(self));
         let task = Box::pin(async move {
             // The end of the session answers all that a machine has asked.
-            let Some(permit) = life.throttle().pass(txn.is_granting()).await else { return };
+            let Some(permit) = life.throttle().pass(txn.only_asks()).await else { return };
             let outcome = life.session().commit(txn).await;
             drop(permit);
             engine.committed(life.epoch(), tag, outcome);

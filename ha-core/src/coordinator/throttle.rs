@@ -28,9 +28,9 @@ impl Throttle {
 
     /// Waits until one more request may be under way; `None` once the session is over.
     ///
-    /// Granting requests have their own queue, so a release never waits behind them.
-    pub(crate) async fn pass(&self, is_granting: bool) -> Option<SemaphorePermit<'_>> {
-        let queue = if is_granting { &self.grants } else { &self.others };
+    /// Requests that [only ask](crate::spi::Txn::only_asks) have their own queue, so a release never waits behind them.
+    pub(crate) async fn pass(&self, only_asks: bool) -> Option<SemaphorePermit<'_>> {
+        let queue = if only_asks { &self.grants } else { &self.others };
         match queue.try_acquire() {
             Ok(permit) => Some(permit),
             Err(_full) => queue.acquire().await.ok(),

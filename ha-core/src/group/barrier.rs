@@ -39,8 +39,8 @@ use crate::visible::first_few;
 /// | cannot be reached, or has died | waited for until its session is over; by then it knows that it is no member |
 ///
 /// # Guarantees
-/// A [read](Group::read) during the call has shown the version at every member that counts. A stale
-/// view never opens the barrier, and by default an empty group does not either.
+/// A [read](Group::read) during the call has shown the version at every member that counts. By default
+/// an empty group does not open the barrier.
 ///
 /// # Not promised
 /// A node can join right afterwards with an older version. Let members load the latest one before

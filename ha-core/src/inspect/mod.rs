@@ -142,7 +142,7 @@ impl Inspector {
         reading.report_on(Kind::Job, &name, found).await
     }
 
-    /// The process of a node, and all that it holds or waits for.
+    /// The processes named `name` or `<name>/…`, and all that they hold or wait for.
     ///
     /// The store has no index by node, so this reads every recipe of the namespace. Like
     /// [`names`](Self::names), it needs a backend that lists collections.

@@ -8,16 +8,17 @@ use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member};
 use crate::names::Name;
 use crate::spi::Entry;
+use crate::steer::covers;
 use crate::timestamp::Timestamp;
 use crate::token::Token;
 use crate::{election, lock, partition, work_set};
 
-/// A node.
+/// A node, together with all nodes named `<node>/…`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct NodeInfo {
-    /// Its process; `None` for a drained node that is not connected.
-    pub process: Option<ProcessInfo>,
+    /// Their processes; none for a drained node that is not connected.
+    pub processes: Vec<ProcessInfo>,
     /// Whether an operator has drained it.
     pub drained: bool,
     /// What it holds or waits for.
@@ -57,6 +58,8 @@ impl ProcessInfo {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Holding {
+    /// The node.
+    pub node: String,
     /// The kind of recipe.
     pub kind: Kind,
     /// Its name.
@@ -93,15 +96,17 @@ pub enum Role {
 type IsMeant<'a> = &'a (dyn Fn(&str) -> bool + Sync);
 
 pub(super) async fn read(reading: &Reading, name: &Name) -> Result<Option<NodeInfo>, Error> {
-    let process = reading.process(name).await?;
+    let is_meant = |node: &str| covers(name.as_str(), node);
+    let processes: Vec<_> =
+        reading.processes().await?.iter().filter(|it| is_meant(&it.node)).cloned().collect();
     let drained = reading.wishes().await?.iter().any(|wish| wish.drains(name.as_str()));
-    if process.is_none() && !drained {
+    if processes.is_empty() && !drained {
         return Ok(None);
     }
     let kinds =
         [Kind::Election, Kind::Lock, Kind::Group, Kind::Partitions, Kind::WorkSet, Kind::Slots, Kind::Job];
-    let holdings = holdings(reading, &kinds, &|node| node == name.as_str()).await?;
-    Ok(Some(NodeInfo { process, drained, holdings }))
+    let holdings = holdings(reading, &kinds, &is_meant).await?;
+    Ok(Some(NodeInfo { processes, drained, holdings }))
 }
 
 /// What some nodes have in the recipes of these kinds. Keeps no more than that in memory.
@@ -136,7 +141,7 @@ async fn holdings_in(
         roles => roles?,
     };
     let roles = roles.into_iter().filter(|(node, _)| is_meant(node));
-    Ok(roles.map(|(_, role)| Holding { kind, name: name.to_string(), role }).collect())
+    Ok(roles.map(|(node, role)| Holding { node, kind, name: name.to_string(), role }).collect())
 }
 
 /// The roles in one recipe, each with its node.

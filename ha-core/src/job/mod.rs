@@ -18,7 +18,7 @@ use crate::election::{Election, Leadership, guarded};
 use crate::error::{Error, ErrorKind};
 use crate::inspect::{Kind, Reading};
 use crate::names::{Key, Name};
-use crate::runtime::Backoff;
+use crate::runtime::{Backoff, within};
 use crate::spi::{Stamp, Txn, WatchTarget};
 use crate::store::Watch;
 use crate::store::desk::Desk;
@@ -55,7 +55,8 @@ const LOOK_EVERY: Duration = Duration::from_secs(30);
 ///
 /// # Guarantees
 /// * Each time is begun at most once, and two valid runs never overlap.
-/// * Of the times that were missed, the latest one is run as soon as a node can.
+/// * Of the times that were missed, the latest one is run as soon as a node can. A cron job that
+///   has never run makes up for no time that is over a minute ago.
 /// * A run that was cut short is not repeated. The next one learns of it by [`Run::previous`].
 ///
 /// # Not promised
@@ -146,13 +147,14 @@ impl Job {
                     return Ok(Run { hub: Arc::clone(&self.hub), leadership, begun });
                 }
                 let pause = next.map_or(LOOK_EVERY, |next| next.saturating_since(self.hub.timestamp()));
-                crate::runtime::within(&**self.hub.runtime(), pause.min(LOOK_EVERY), leadership.lost()).await;
+                within(&**self.hub.runtime(), pause.min(LOOK_EVERY), leadership.lost()).await;
             }
         }
     }
 
     /// Begins the run that is due now; `None` if none is, or another node begins it. For programs
-    /// that a crontab starts on several machines. It waits while an earlier run goes on.
+    /// that a crontab starts on several machines. It waits while an earlier run goes on. A drained
+    /// node begins none.
     ///
     /// # Errors
     /// As [`next`](Self::next).
@@ -189,18 +191,23 @@ impl Job {
         Desk::of(&self.hub).commit(Txn::new().delete(entry.stamp().clone())).await.map(drop)
     }
 
-    /// Waits until the record shows that nothing is due. False if that cannot be known.
+    /// Waits until nothing is due, or this node is drained. False if that cannot be known.
     async fn becomes_needless(&self) -> bool {
         let (mut watch, mut view) =
             (Watch::open(&self.hub, WatchTarget::Entry(self.key.clone())), View::default());
-        while let Some(event) = watch.next().await {
-            view.apply(event);
+        while !self.hub.orders().is_drained {
+            // A drain, or a time that becomes too late, changes no record.
+            match within(&**self.hub.runtime(), Duration::from_millis(250), watch.next()).await {
+                Some(Some(event)) => view.apply(event),
+                Some(None) => break,
+                None => {}
+            }
             let Ok(last) = view.get(&self.key).map(LastRun::decode).transpose() else { break };
             if view.is_known() && self.due(last.as_ref()).is_none() {
                 return true;
             }
         }
-        false
+        self.hub.orders().is_drained
     }
 
     /// Records a run if one is due. `None` if the grant was lost first.

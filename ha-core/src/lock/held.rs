@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::queue::{Patience, Queue, Request};
 use super::record::Share;
 use crate::coordinator::{Engine, Grant, LossReason, closed};
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::zoo::{Bug, planted};
 
 /// A place that is held. Dropping it releases it in the background.
@@ -63,6 +63,11 @@ impl Held {
     /// Goes on as a reader.
     pub(super) async fn downgrade(mut self) -> Result<Self, Error> {
         self.engine.hub().refuse_fork("downgrade write lock", self.engine.ports.name().as_str())?;
+        if self.grant.loss() == Some(LossReason::Requested) {
+            return Err(Error::new(ErrorKind::SessionLost, "downgrade write lock")
+                .on(format_args!("{:?}", self.grant.name()))
+                .because("an operator asked to let go; nothing is held, acquire it again"));
+        }
         // From here on the answer has the place, not this guard.
         self.released = true;
         self.end(LossReason::Downgraded);

@@ -251,6 +251,11 @@ impl Txn {
         self.take.is_some()
             || self.operations.iter().any(|op| !matches!(op, Operation::Create { owned: true, .. }))
     }
+
+    /// Whether it asks for something and gives nothing back. A release can ask for the next place.
+    pub(crate) fn only_asks(&self) -> bool {
+        self.is_granting() && self.operations.iter().all(|op| matches!(op, Operation::Create { .. }))
+    }
 }
 
 /// How a transaction ended that the store has decided on.

@@ -34,7 +34,7 @@ pub(super) enum Task {
     Undrain,
     Pause,
     Resume,
-    End,
+    End { session: SessionId },
 }
 
 /// One call of an operator.
@@ -59,7 +59,7 @@ impl<'a> Asking<'a> {
             Task::Pause => self.stop(Kind::WorkSet, Action::Pause).await,
             Task::Undrain => self.undo(Kind::Node).await,
             Task::Resume => self.undo(Kind::WorkSet).await,
-            Task::End => self.end().await,
+            Task::End { session } => self.end(session).await,
         }
     }
 
@@ -174,13 +174,11 @@ impl<'a> Asking<'a> {
         };
         let (mut confirmations, mut backoff) = (Confirmations::default(), pauses());
         loop {
-            let why = match self.missing(kind, &order, &mut confirmations).await {
-                Ok(Some(missing)) => format!("it is stored, and waits for {missing}"),
-                Ok(None) => match self.is_there(&order).await {
-                    Ok(true) => return Ok(Done),
-                    Ok(false) => return Ok(Unknown("it was stored, and undone meanwhile".into())),
-                    Err(error) => format!("it is stored; {error}"),
-                },
+            let missing = self.missing(kind, &order, &mut confirmations).await;
+            let why = match self.is_there(&order).await.and_then(|stands| Ok((stands, missing?))) {
+                Ok((false, _)) => return Ok(Unknown("it was stored, and undone meanwhile".into())),
+                Ok((true, None)) => return Ok(Done),
+                Ok((true, Some(missing))) => format!("it is stored, and waits for {missing}"),
                 Err(error) if error.is_transient() || error.kind() == ErrorKind::SessionLost => {
                     format!("it is stored; {error}")
                 }
@@ -296,7 +294,7 @@ impl<'a> Asking<'a> {
         }
     }
 
-    async fn end(&self) -> Result<Answer, Error> {
+    async fn end(&self, session: SessionId) -> Result<Answer, Error> {
         let hub = self.desk.hub();
         if self.name == hub.identity().node {
             return Ok(Refused(format!("{:?} is this very process; shut it down instead", self.name)));
@@ -304,6 +302,12 @@ impl<'a> Asking<'a> {
         let Some(process) = self.reading().process(&self.name).await? else {
             return Ok(self.not_there(Kind::Node));
         };
+        if process.session != session.as_str() {
+            return Ok(Refused(format!(
+                "node {:?} has another session now; it may be alive, so look again",
+                self.name
+            )));
+        }
         if !hub.capabilities().ends_sessions {
             let (backend, ttl) = (hub.capabilities().backend, Duration::from_millis(process.ttl_ms));
             return Ok(Refused(format!(
@@ -311,7 +315,7 @@ impl<'a> Asking<'a> {
             )));
         }
         tracing::warn!(node = ?self.name, process.session, "ending the session of a node that is said to be dead");
-        match self.desk.end(SessionId::parse(&process.session)?).await {
+        match self.desk.end(session).await {
             Ok(()) => Ok(Done),
             Err(error) if error.kind() == ErrorKind::Unsupported => Ok(Refused(error.to_string())),
             Err(error) if error.kind() == ErrorKind::Denied => Err(error),

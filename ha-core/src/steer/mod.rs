@@ -18,17 +18,19 @@ pub use record::{Action, Wish};
 
 pub(crate) use asking::OwnWishes;
 pub(crate) use obeying::{Orders, Restraint, Successor, obey};
-pub(crate) use record::collection;
+pub(crate) use record::{collection, covers};
 
 use crate::coordinator::{Coordinator, CoordinatorBuilder, Hub, closed};
 use crate::error::{Effect, Error};
 use crate::inspect::Kind;
 use crate::names::Name;
 use crate::runtime::within;
+use crate::spi::SessionId;
+use crate::store::desk::{Desk, Work};
 use crate::token::Token;
 use asking::{Asking, Task};
 
-/// How long the store gets beyond the timeout, to withdraw a wish or to close a session.
+/// How long the store gets beyond the timeout, to withdraw a wish.
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Asks the nodes of a platform to hand over, let go, drain or pause, from any process.
@@ -96,7 +98,8 @@ impl Steering {
 
     /// How long a wish waits for the nodes. Default: 30 s, in which a dead node's session ends too.
     ///
-    /// A store that does not answer can add five seconds.
+    /// A store that does not answer can add five seconds. An observer also takes the time to open and
+    /// close its session.
     pub fn timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
     }
@@ -152,7 +155,8 @@ impl Steering {
 
     /// Stops all claiming in a work-set. Done once each of its workers has confirmed that.
     ///
-    /// Items can still be added, and those that are claimed can still be completed.
+    /// Items can still be added, and those that are claimed can still be completed. That includes
+    /// the claims that a stream has made ahead.
     ///
     /// # Errors
     /// As [all wishes](Self#errors).
@@ -170,13 +174,17 @@ impl Steering {
 
     /// Ends the session of a node that you know to be dead, so that others need not wait for its ttl.
     ///
+    /// Name the [`session`](crate::inspect::ProcessInfo::session) that you have seen dead. If the node
+    /// has started again meanwhile, the wish is refused.
+    ///
     /// **This is trusted, not checked.** A node that is only frozen or cut off believes in its grants
     /// until its own deadline, while others are granted the same. Only tokens keep them apart then.
     ///
     /// # Errors
     /// As [all wishes](Self#errors).
-    pub async fn end_dead_node(&self, node: &str) -> Result<Answer, Error> {
-        self.ask(Name::parse_user("node", node)?, Task::End).await
+    pub async fn end_dead_node(&self, node: &str, session: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("node", node)?, Task::End { session: SessionId::parse(session.trim())? })
+            .await
     }
 
     async fn ask(&self, name: Name, task: Task) -> Result<Answer, Error> {
@@ -189,6 +197,17 @@ impl Steering {
         if let Some(builder) = self.writer.clone() {
             writer =
                 Some(Box::pin(builder.node(format!("operator-{:016x}", runtime.random())).connect()).await?);
+        }
+        if let Some(writer) = &writer {
+            // It runs on our thread. If this future is dropped, our shutdown must let it close.
+            let (work, hub) = (Work::begin(&Desk::of(&self.hub)), Arc::clone(writer.hub()));
+            runtime.spawn(
+                "writer",
+                Box::pin(async move {
+                    hub.until_closed().await;
+                    drop(work);
+                }),
+            );
         }
         let asking = Asking::new(self, writer.as_ref().map_or(&self.hub, Coordinator::hub), name);
         let answer = within(&**runtime, self.timeout.saturating_add(GRACE), Box::pin(asking.run(task))).await;

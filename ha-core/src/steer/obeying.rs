@@ -118,7 +118,7 @@ impl Watcher {
             orders.is_drained |= wish.drains(self.hub.identity().node.as_str());
             orders.paused.extend((wish.action == Action::Pause).then_some(wish.name));
         }
-        // The engines know before anything is confirmed.
+        // First, so that each engine takes this before any answer that is younger than a confirmation.
         self.hub.set_orders(self.life.epoch(), orders);
 
         self.begun.retain(|(key, _), _| self.view.get(key).is_some());

@@ -134,6 +134,6 @@ pub(super) fn standing_key(kind: Kind, name: &Name) -> Key {
 }
 
 /// Whether a drain of `drained` applies to `node`.
-pub(super) fn covers(drained: &str, node: &str) -> bool {
+pub(crate) fn covers(drained: &str, node: &str) -> bool {
     node.strip_prefix(drained).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }

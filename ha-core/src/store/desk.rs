@@ -52,8 +52,7 @@ impl Desk {
         let unresolved = if txn.writes_persistent() { Effect::Unknown } else { Effect::NotApplied };
         let work = Work::begin(self);
         let mut commit: BoxFuture<'static, _> = Box::pin(async move {
-            let _permit =
-                life.throttle().pass(txn.is_granting()).await.ok_or_else(|| no_session("commit"))?;
+            let _permit = life.throttle().pass(txn.only_asks()).await.ok_or_else(|| no_session("commit"))?;
             let outcome = life.session().commit(txn).await;
             work.desk.note(&life, outcome.as_ref().map(Outcome::lineage));
             outcome
@@ -179,12 +178,12 @@ impl Drop for Desk {
 }
 
 /// A commit under way: a shutdown waits for it.
-struct Work {
+pub(crate) struct Work {
     desk: Arc<Desk>,
 }
 
 impl Work {
-    fn begin(desk: &Arc<Desk>) -> Self {
+    pub(crate) fn begin(desk: &Arc<Desk>) -> Self {
         desk.under_way.fetch_add(1, Ordering::AcqRel);
         Self { desk: Arc::clone(desk) }
     }

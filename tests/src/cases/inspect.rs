@@ -6,6 +6,7 @@ use ha_core::election::Predecessor;
 use ha_core::group::Profile;
 use ha_core::inspect::{Inspector, ItemState, Kind, LockKind, Place, Role, Share};
 use ha_core::spi::Txn;
+use ha_core::steer::Answer;
 use ha_core::store::Written;
 use ha_core::work_set::Item;
 use ha_core::{ErrorKind, Fence};
@@ -13,13 +14,13 @@ use ha_core::{ErrorKind, Fence};
 use crate::Need;
 use crate::context::Context;
 use crate::counting::Counting;
-use crate::nodes::{queued, stand};
+use crate::nodes::{queued, session_of, stand};
 use crate::verbs::refused;
 
 crate::case::cases! {
     "inspect";
     an_observer_finds_everything_and_all_that_a_node_has { guarantee: "G220", needs: [Need::Collections] }
-    an_unknown_name_is_not_there { guarantee: "G220" }
+    an_unknown_name_is_not_there { guarantee: "G220", needs: [Need::Collections] }
     a_lock_shows_holders_and_waiters_in_their_order_for_two_requests { guarantee: "G221" }
     a_note_is_that_of_the_holder_also_after_a_cancelled_call_and_a_downgrade { guarantee: "G221" }
     an_election_shows_candidates_in_their_order_and_how_the_last_term_ended { guarantee: "G221" }
@@ -236,7 +237,7 @@ async fn a_followed_document_yields_values_and_no_outage(cx: Context) {
     assert_eq!(values.next().await.unwrap().unwrap(), None);
     assert_ne!(entries.create("d", "rubbish").await.unwrap(), Written::Conflict);
     refused(values.next().await.unwrap(), ErrorKind::Corrupt);
-    b.steer().end_dead_node("a").await.unwrap();
+    assert_eq!(b.steer().end_dead_node("a", &session_of(&cx, "a").await).await.unwrap(), Answer::Done);
     cx.not_within("a new session is no change", cx.ttl(), values.next()).await;
     assert_ne!(
         entries.update(entries.get("d").await.unwrap().unwrap().stamp(), "7").await.unwrap(),

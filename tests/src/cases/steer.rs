@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use ha_core::group::{Profile, Status};
 use ha_core::inspect::Kind;
+use ha_core::job::Schedule;
 use ha_core::spi::Name;
 use ha_core::steer::{Action, Answer};
 use ha_core::{Coordinator, Error, ErrorKind, LossReason};
 
 use crate::context::{Context, name};
 use crate::counting::Counting;
-use crate::nodes::stand;
+use crate::nodes::{session_of, stand};
 use crate::verbs::refused;
 use crate::{Fault, FaultKind, Need};
 
@@ -72,6 +73,14 @@ async fn holders_of_locks_and_slots_let_go_and_nothing_is_taken_by_force(cx: Con
     other.release().await.unwrap();
     assert!(b.rw_lock("l").unwrap().try_write().await.unwrap().is_none(), "unsafe: its work goes on");
 
+    let writer = a.rw_lock("w").unwrap().write().await.unwrap();
+    let wish = steering.let_go(Kind::Lock, "w", writer.token());
+    let stubborn = async move {
+        writer.lost().await;
+        refused(writer.downgrade().await, ErrorKind::SessionLost)
+    };
+    assert_eq!(tokio::join!(wish, stubborn).0.unwrap(), Answer::Done);
+
     let slot = a.slots("s", 1).unwrap().acquire().await.unwrap();
     let wish = steering.let_go(Kind::Slots, "s", slot.token());
     let (answer, reason) = tokio::join!(wish, async move { slot.lost().await });
@@ -104,8 +113,9 @@ async fn a_wish_that_cannot_be_fulfilled_is_refused_and_writes_nothing(cx: Conte
     says(steering.drain("x").await, "refused", "not there");
     says(steering.undrain("x").await, "refused", "not there");
     says(steering.pause("x").await, "refused", "not there");
-    says(steering.end_dead_node("x").await, "refused", "not there");
-    says(steering.end_dead_node("b").await, "refused", "this very process");
+    says(steering.end_dead_node("x", "0").await, "refused", "not there");
+    says(steering.end_dead_node("b", "0").await, "refused", "this very process");
+    says(steering.end_dead_node("a", "earlier").await, "refused", "another session");
     assert_eq!((counts.commits(), leading.is_valid()), (before, true));
 }
 
@@ -143,6 +153,8 @@ async fn a_drain_is_done_when_the_node_has_given_up_all_its_work(cx: Context) {
     drop((leading, slot, owned));
     let _moved = heir.next().await.unwrap();
     says(b.steer().timeout(cx.ttl() * 2).drain("box").await, "unknown", "work-set \"w\"");
+    let machine = b.inspect().node("box").await.unwrap().found.unwrap();
+    assert!(machine.holdings.iter().any(|it| it.node == "box/a" && it.kind == Kind::WorkSet));
     assert!(claim.complete(&()).await.unwrap().is_applied());
     assert_eq!(b.steer().drain("box").await.unwrap(), Answer::Done);
 
@@ -166,6 +178,7 @@ async fn a_drained_node_gets_nothing_after_a_restart_until_it_is_undrained(cx: C
     assert_eq!(group.read().await.unwrap().available().count(), 0);
     assert!(a.slots("s", 1).unwrap().try_acquire().await.unwrap().is_none());
     assert!(a.work_set::<u8>("w").unwrap().claim(1).await.unwrap().is_empty());
+    assert!(a.job("j", Schedule::every(cx.ttl()).unwrap()).unwrap().begin_if_due().await.unwrap().is_none());
     let mut campaign = Box::pin(election.campaign());
     cx.not_within("it is drained", cx.ttl() / 2, &mut campaign).await;
 
@@ -201,7 +214,8 @@ async fn what_a_dead_node_held_is_free_once_an_operator_ends_it(cx: Context) {
     let _guard = dead.mutex("m").unwrap().acquire().await.unwrap();
     thread.stop();
     let (b, operator) = (cx.node("b").await, cx.operator().await);
-    assert_eq!(operator.steer().end_dead_node("dead").await.unwrap(), Answer::Done);
+    let session = session_of(&cx, "dead").await;
+    assert_eq!(operator.steer().end_dead_node("dead", &session).await.unwrap(), Answer::Done);
     assert!(b.mutex("m").unwrap().try_acquire().await.unwrap().is_some());
 }
 
@@ -215,7 +229,7 @@ async fn a_node_pays_one_watch_and_a_backend_that_can_do_less_says_so(cx: Contex
     assert_eq!((cx.settled("it is idle", || counts.others()).await, counts.watches()), (before, 1));
 
     refused(a.inspect().names(Kind::Lock).next().await, ErrorKind::Unsupported);
-    says(a.steer().end_dead_node("b").await, "refused", "cannot end sessions");
+    says(a.steer().end_dead_node("b", &session_of(&cx, "b").await).await, "refused", "cannot end sessions");
     says(a.steer().drain("b").await, "unknown", "cannot tell which collections");
     assert!(b.health().drained);
 }
