@@ -53,6 +53,9 @@ mod coordinator;
 pub mod election;
 mod error;
 mod fence;
+#[cfg(any(test, feature = "test-util"))]
+#[doc(hidden)]
+pub mod fuzz;
 mod gate;
 pub mod group;
 pub mod guide;
@@ -93,3 +96,6 @@ pub use gate::{Entered, FencingGate, StaleToken};
 pub use timestamp::Timestamp;
 pub use token::{Token, Ttl};
 pub use url::{Host, Scheme, Secret, StoreUrl};
+
+#[cfg(test)]
+mod fuzz_test;

@@ -1,6 +1,8 @@
 //! Leader election: which node is active, with which token, and which one is next.
 
 mod driver;
+#[cfg(test)]
+mod fuzz_test;
 mod leadership;
 mod observer;
 mod records;

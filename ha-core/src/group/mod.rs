@@ -3,6 +3,8 @@
 mod barrier;
 mod board;
 mod driver;
+#[cfg(test)]
+mod fuzz_test;
 mod membership;
 mod profile;
 mod records;

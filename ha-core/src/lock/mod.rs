@@ -1,6 +1,8 @@
 //! Distributed locks: queues of session-owned entries.
 
 mod driver;
+#[cfg(test)]
+mod fuzz_test;
 mod handle;
 mod held;
 mod inbox;

@@ -1,0 +1,68 @@
+//! Fuzz targets for settings: URLs and durations.
+
+use std::time::Duration;
+
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+
+use crate::{Error, ErrorKind, Secret, StoreUrl, fuzz, setting};
+
+const URLS: &[&str] = &[
+    "memory:name",
+    "local:///var/lib/a%20b.db?timeout=500ms",
+    "etcds://app:s%40crt@h1:2379,[::1]:2379,127.0.0.1?ca=/etc/ca.pem&hold=1m30s",
+    "zk://app@h1:2181,h2/a/b",
+    "redis://:secret@h:6379/2",
+    "redis+sentinel://h1,h2:26380/main?db=2",
+    "rediss+cluster://h1,h2",
+    "redis+unix://app:secret@/run/redis.sock",
+];
+
+fn assert_is_a_refusal_in_one_line(error: &Error) {
+    assert_eq!(error.kind(), ErrorKind::InvalidInput);
+    assert!(!format!("{error} {error:?}").contains(char::is_control), "{error:#?}");
+}
+
+#[test]
+fn a_mutated_url_is_refused_or_shown_as_the_same_store() {
+    fuzz::run(|random| {
+        let valid = random.pick(URLS);
+        StoreUrl::parse(valid).unwrap();
+        let text = random.mutate_text(valid);
+        let url = match StoreUrl::parse(&text) {
+            Ok(url) => url,
+            Err(error) => return assert_is_a_refusal_in_one_line(&error),
+        };
+        let again = StoreUrl::parse(&url.to_string()).unwrap_or_else(|error| panic!("{text:?}: {error}"));
+        assert_eq!((again.scheme(), again.hosts(), again.path()), (url.scheme(), url.hosts(), url.path()));
+    });
+}
+
+#[test]
+fn any_escaped_secret_is_read_back_and_not_shown() {
+    fuzz::run(|random| {
+        let secret = random.text();
+        let escaped = utf8_percent_encode(&secret, NON_ALPHANUMERIC);
+        let url = StoreUrl::parse(&format!("redis://app:{escaped}@h?key={escaped}")).unwrap();
+        assert_eq!((url.password().map(Secret::expose), url.option("key")), (Some(&*secret), Some(&*secret)));
+        assert_eq!(url.to_string(), "redis://app:***@h?key=***");
+    });
+}
+
+#[test]
+fn a_duration_is_the_sum_of_its_parts_and_a_mutated_one_is_read_or_refused() {
+    let units = [("d", 86_400_000), ("hours", 3_600_000), ("m", 60_000), ("Sec", 1_000), ("ms", 1)];
+    fuzz::run(|random| {
+        let (mut text, mut sum) = (String::new(), Duration::ZERO);
+        let first = random.below(units.len());
+        for (unit, millis) in units.into_iter().skip(first).step_by(1 + random.below(4)) {
+            let (whole, part) = (random.below(1_000), if random.flag() { random.below(1_000) } else { 0 });
+            let number = if part == 0 { whole.to_string() } else { format!("{whole}.{part:03}") };
+            text += &[&*number, random.pick(&["", " "]), unit, random.pick(&["", " "])].concat();
+            sum += Duration::from_micros((whole * 1_000 + part) as u64 * millis);
+        }
+        assert_eq!(setting::duration(&text).unwrap(), sum, "{text}");
+        if let Err(error) = setting::duration(&random.mutate_text(&text)) {
+            assert_is_a_refusal_in_one_line(&error);
+        }
+    });
+}
