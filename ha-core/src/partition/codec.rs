@@ -124,7 +124,7 @@ impl<'a> Reader<'a> {
         let mut body = Self(self.bytes()?);
         let mut set = Vec::new();
         match form {
-            2 => body.bits(&mut set)?,
+            2 => body.bits(&mut set, *left)?,
             0 | 1 => {
                 let mut next = 0_u32;
                 while !body.is_empty() {
@@ -143,7 +143,7 @@ impl<'a> Reader<'a> {
         set.last().is_none_or(|last| *last < limit).then_some(set)
     }
 
-    fn bits(&mut self, set: &mut Vec<u32>) -> Option<()> {
+    fn bits(&mut self, set: &mut Vec<u32>, most: usize) -> Option<()> {
         if self.is_empty() {
             return Some(());
         }
@@ -152,6 +152,9 @@ impl<'a> Reader<'a> {
             let bits = (0..8).filter(|bit| byte & 1 << bit != 0);
             for bit in bits {
                 set.push(first.checked_add(at.checked_mul(8)?)?.checked_add(bit)?);
+            }
+            if set.len() > most {
+                return None;
             }
         }
         self.0 = &[];
@@ -215,5 +218,19 @@ mod tests {
             None,
             "a run that would not fit into memory"
         );
+    }
+
+    #[test]
+    fn a_long_bitmap_is_refused_before_it_is_unpacked() {
+        if crate::fuzz::passed_with_limits() {
+            return;
+        }
+        // Unpacked, it takes 2 GiB.
+        let mut bitmap = vec![0xff; 64 << 20];
+        bitmap[0] = 0;
+        let mut writer = Writer::default();
+        writer.number(2);
+        writer.bytes(&bitmap);
+        assert_eq!(Reader::new(&writer.finish()).set(1_000, &mut 1_000), None);
     }
 }

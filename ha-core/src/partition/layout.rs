@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use tokio::sync::Notify;
 
-use super::records::{Assigned, Keys, PlanRecord, decode_plan};
+use super::records::{Assigned, Budget, Keys, PlanRecord, decode_plan};
 use crate::coordinator::{Context, Driver, Engine, Hub, Input, Lifetime, Machine, Output};
 use crate::group::MemberRecord;
 use crate::names::Name;
@@ -135,12 +135,13 @@ impl Atlas {
         }
         let plan = self.plan.get(&self.keys.plan).and_then(|entry| decode_plan(entry).ok());
         let before = std::mem::take(&mut self.shares);
+        let mut budget = Budget::default();
         self.shares = self
             .assigned
             .entries()
             .filter_map(|entry| {
                 // What is not written by us is nobody's.
-                let record = Assigned::decode(entry).ok()?;
+                let record = budget.assigned(entry).ok()?;
                 let mid = entry.key().name();
                 let known = before.get(mid).filter(|share| share.record == record);
                 let share = known.cloned().or_else(|| {

@@ -76,3 +76,21 @@ fn owners_are_told_with_the_moves_of_their_step_whichever_watch_is_late() {
     let second = told(&mut atlas, PLAN, shown(keys.plan.clone(), 6, plan(6, 1)));
     assert_eq!((second[0].moves(), second[0].counts()["a"]), (1, 2));
 }
+
+#[test]
+fn many_short_records_do_not_unpack_to_gigabytes_in_an_observer() {
+    if crate::fuzz::passed_with_limits() {
+        return;
+    }
+    let keys = Keys::new(&Name::parse("p").unwrap());
+    let mut atlas = atlas(&keys);
+    let (value, revision) = (assigned(5, &Vec::from_iter(0..1 << 20)), Revision::new(5));
+    let record = |member| {
+        let key = keys.assigned.key(Name::internal(format!("s-{member}")));
+        Entry::new(Stamp::new(key, revision, revision, Bytes::new()), value.clone(), None)
+    };
+    let entries = (0..1_000).map(record).collect();
+    told(&mut atlas, ASSIGNED, WatchEvent::Snapshot { entries, revision, lineage: Lineage::default() });
+    let layouts = told(&mut atlas, PLAN, shown(keys.plan.clone(), 5, plan(5, 0)));
+    assert_eq!(layouts[0].counts()["a"], 32 << 20);
+}

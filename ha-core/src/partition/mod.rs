@@ -7,6 +7,8 @@ mod assignor;
 pub(crate) mod codec;
 mod crew;
 mod driver;
+#[cfg(test)]
+mod fuzz_test;
 mod layout;
 mod options;
 mod owned;

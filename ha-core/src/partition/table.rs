@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::records::{
-    Assigned, Granted, Keys, MAX_PARTITIONS, PlanRecord, Revoked, decode_plan, encode_plan,
+    Assigned, Budget, Granted, Keys, MAX_PARTITIONS, PlanRecord, Revoked, decode_plan, encode_plan,
 };
 use crate::error::{Error, ErrorKind};
 use crate::group::MemberRecord;
@@ -70,8 +70,9 @@ impl Table {
             touched: BTreeSet::new(),
             resized: false,
         };
+        let mut budget = Budget::default();
         for entry in entries {
-            let record = Assigned::decode(entry)?;
+            let record = budget.assigned(entry)?;
             if plan.is_none() {
                 // An administrator deleted it: there are as many partitions as somebody has.
                 table.grow(record.count());
@@ -169,7 +170,7 @@ impl Table {
         self.free(partition);
         let moves = |before: usize| !self.holders[before].is_same_node(&self.holders[holder]);
         if before.is_some_and(|before| before != holder && moves(before)) {
-            self.record.moves += 1;
+            self.record.moves = self.record.moves.saturating_add(1);
         }
         self.touch(holder);
         self.holders[holder].parts.insert(partition);
@@ -308,7 +309,7 @@ pub(super) struct Step {
 
 #[cfg(test)]
 mod tests {
-    use super::Table;
+    use super::{MAX_PARTITIONS, Table};
     use crate::error::ErrorKind;
     use crate::names::{Key, Name};
     use crate::partition::records::{Assigned, Granted, Keys, PlanRecord, Revoked, encode_plan};
@@ -396,5 +397,26 @@ mod tests {
         assert_eq!(table.record.moves, 0);
         table.grant(1, holders[2]);
         assert_eq!(table.record.moves, 1);
+    }
+
+    #[test]
+    fn a_plan_whose_next_token_would_wrap_or_that_has_too_many_partitions_is_corrupt() {
+        for plan in [plan(u64::MAX, 4), plan(5, u32::MAX)] {
+            let loaded = Table::load(Some(&plan), &[], Revision::new(9));
+            assert_eq!(loaded.map(drop).unwrap_err().kind(), ErrorKind::Corrupt);
+        }
+    }
+
+    #[test]
+    fn many_short_records_that_unpack_to_gigabytes_are_corrupt() {
+        if crate::fuzz::passed_with_limits() {
+            return;
+        }
+        let value = Assigned { standby: (0..MAX_PARTITIONS).collect(), ..Assigned::default() }.encode();
+        let key = |member| keys().assigned.key(Name::internal(format!("m-{member}")));
+        let entries: Vec<_> =
+            (0..1_000).map(|member| Entry::new(stamp(key(member), 8), value.clone(), None)).collect();
+        let loaded = Table::load(Some(&plan(5, 4)), &entries, Revision::new(9));
+        assert_eq!(loaded.map(drop).unwrap_err().kind(), ErrorKind::Corrupt);
     }
 }

@@ -8,7 +8,7 @@ use super::{Asked, Assignor, Delivery, Goal, Outputs};
 use crate::coordinator::Output;
 use crate::names::Name;
 use crate::partition::options::DrainPolicy;
-use crate::partition::records::{Ack, Keys};
+use crate::partition::records::{Ack, Budget, Keys};
 use crate::partition::table::{Slot, Table};
 use crate::runtime::Instant;
 use crate::spi::{Stamp, Txn};
@@ -53,7 +53,9 @@ struct Known {
 impl Known {
     fn new(assignor: &Assignor, table: &Table) -> Self {
         let presence = table.holders.iter().map(|holder| assignor.presence(&holder.mid)).collect();
-        let acks = table.holders.iter().map(|holder| assignor.ack(&holder.mid)).collect();
+        let mut budget = Budget::default();
+        let entry = |mid: &Name| assignor.acks.get(&assignor.keys.acks.key(mid.clone()));
+        let acks = table.holders.iter().map(|holder| budget.ack(entry(&holder.mid)?)).collect();
         Self { presence, acks }
     }
 
@@ -115,7 +117,8 @@ impl Assignor {
 
     /// There are as many partitions as the member wants who wants most.
     fn resize(&self, table: &mut Table) {
-        let wanted = self.acks.entries().filter_map(Ack::decode).map(|ack| ack.count).max();
+        let mut budget = Budget::default();
+        let wanted = self.acks.entries().filter_map(|entry| budget.ack(entry)).map(|ack| ack.count).max();
         wanted.into_iter().for_each(|count| table.grow(count));
     }
 

@@ -1,0 +1,87 @@
+//! Fuzz targets for sets of partitions, and for the records that hold them.
+
+use super::codec::{Reader, Writer};
+use super::records::{Ack, Assigned, Granted, PlanRecord, Revoked, decode_plan, encode_plan};
+use super::table::Table;
+use crate::fuzz::{self, Random, entry};
+use crate::spi::Revision;
+
+/// Above each partition of [`set`].
+const LIMIT: u32 = 20_000;
+
+/// A run, a dense set or a sparse one: each has another shortest form.
+fn set(random: &mut Random) -> Vec<u32> {
+    let (mut last, gap) = (random.below(1_000), random.pick(&[1, 3, 300]));
+    random.list(40, |random| {
+        last += 1 + random.below(gap);
+        last as u32 - 1
+    })
+}
+
+#[test]
+fn a_set_is_read_back_and_a_mutated_one_is_ordered_and_within_its_budget() {
+    fuzz::run(|random| {
+        let (set, mut writer) = (set(random), Writer::default());
+        writer.set(&set);
+        let bytes = writer.finish();
+        assert_eq!(Reader::new(&bytes).set(LIMIT, &mut set.len()), Some(set));
+        let budget = random.below(80);
+        let mut left = budget;
+        if let Some(read) = Reader::new(&random.mutate(&bytes)).set(LIMIT, &mut left) {
+            assert!(read.is_sorted_by(|a, b| a < b) && read.iter().all(|at| *at < LIMIT), "{read:?}");
+            assert_eq!(read.len() + left, budget);
+        }
+    });
+}
+
+#[test]
+fn an_assignment_is_read_back_also_after_a_mutation() {
+    fuzz::run(|random| {
+        let record = Assigned {
+            seq: random.number(),
+            profile: random.bytes(),
+            hold_ms: random.number(),
+            drain_ms: random.number(),
+            evicted: random.flag(),
+            granted: random.list(3, |random| Granted { token: random.number(), set: set(random) }),
+            revoked: random.list(3, |random| Revoked { rseq: random.number(), set: set(random) }),
+            standby: set(random),
+        };
+        let mutated = Assigned::decode(&entry(random.mutate(&record.encode())));
+        for record in [record].into_iter().chain(mutated) {
+            assert_eq!(Assigned::decode(&entry(record.encode())).unwrap(), record);
+        }
+    });
+}
+
+#[test]
+fn an_acknowledgement_is_read_back_also_after_a_mutation() {
+    fuzz::run(|random| {
+        let ack = Ack {
+            seq: random.number(),
+            except: set(random),
+            void: set(random),
+            returns_ms: random.number(),
+            count: random.number() as u32,
+            replaces: random.text(),
+        };
+        let mutated = Ack::decode(&entry(random.mutate(&ack.encode())));
+        for ack in [ack].into_iter().chain(mutated) {
+            assert_eq!(Ack::decode(&entry(ack.encode())), Some(ack));
+        }
+    });
+}
+
+#[test]
+fn a_plan_is_read_back_and_a_mutated_one_is_refused_or_has_a_larger_next_token() {
+    fuzz::run(|random| {
+        let plan =
+            PlanRecord { seq: random.number() >> 1, count: random.below(10) as u32, moves: random.number() };
+        let bytes = encode_plan(&plan);
+        assert_eq!(decode_plan(&entry(bytes.clone())).unwrap(), plan);
+        if let Ok(table) = Table::load(Some(&entry(random.mutate(&bytes))), &[], Revision::new(1)) {
+            assert!(table.next_seq() > table.record.seq);
+            assert_eq!(table.slots().len(), table.record.count as usize);
+        }
+    });
+}
