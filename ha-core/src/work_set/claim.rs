@@ -254,7 +254,7 @@ impl<T> Claim<T> {
     /// # Cancel safety
     /// It goes on in the background.
     pub async fn fail(self, reason: impl fmt::Display) -> Result<Settled, Error> {
-        self.give_up("fail item", Verdict::Fail(shorten(&reason.to_string()))).await
+        self.give_up("fail item", Verdict::Fail(shorten(&format!("{reason:#}")))).await
     }
 
     /// Says that it will never work: the item is a dead letter at once, with this reason.
@@ -265,7 +265,7 @@ impl<T> Claim<T> {
     /// # Cancel safety
     /// As [`fail`](Self::fail).
     pub async fn bury(self, reason: impl fmt::Display) -> Result<Settled, Error> {
-        self.give_up("bury item", Verdict::Bury(shorten(&reason.to_string()))).await
+        self.give_up("bury item", Verdict::Bury(shorten(&format!("{reason:#}")))).await
     }
 
     /// Gives the item back for others, at once and without counting a failure.

@@ -5,10 +5,14 @@
 mod batch;
 mod claim;
 mod driver;
+#[cfg(test)]
+mod fuzz_test;
 mod inspect;
 mod item;
 mod lists;
 mod options;
+#[cfg(test)]
+mod reasons_test;
 mod records;
 pub(crate) mod report;
 pub(crate) mod slots;

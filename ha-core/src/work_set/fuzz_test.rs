@@ -1,0 +1,70 @@
+//! Fuzz targets for the records of work-sets.
+
+use std::fmt::Debug;
+
+use bytes::Bytes;
+
+use super::lists::{Bundle, List, Part};
+use super::records::{Record, Stage, Tally, Worker};
+use crate::fuzz::{self, Random};
+use crate::names::Name;
+
+fn name(random: &mut Random) -> Name {
+    Name::parse(&random.text()).unwrap()
+}
+
+/// Checks that `value` is read back, and so is the value that a mutated copy decodes to.
+fn round_trip<T: Debug + PartialEq>(
+    random: &mut Random,
+    value: T,
+    encode: fn(&T) -> Bytes,
+    decode: fn(&[u8]) -> Option<T>,
+) {
+    let mutated = decode(&random.mutate(&encode(&value)));
+    for value in [value].into_iter().chain(mutated) {
+        assert_eq!(decode(&encode(&value)), Some(value));
+    }
+}
+
+#[test]
+fn an_item_is_read_back_also_after_a_mutation() {
+    fuzz::run(|random| {
+        let (stage, list) = match random.below(3) {
+            0 => (Stage::Open { due: random.number() }, Some(name(random))),
+            1 => (Stage::Done { at: random.number(), token: random.number() }, None),
+            _ => (Stage::Dead { at: random.number() }, None),
+        };
+        let record = Record {
+            stage,
+            list,
+            claims: random.number() as u32,
+            failures: random.number() as u32,
+            abandons: random.number() as u32,
+            reason: random.text(),
+            ..Record::ready(random.number() as i8, 0, random.bytes().into())
+        };
+        let decode = |bytes: &[u8]| Record::decode(&Bytes::copy_from_slice(bytes));
+        round_trip(random, record, |record| record.encode(record.list.as_ref()), decode);
+    });
+}
+
+#[test]
+fn lists_are_read_back_also_after_a_mutation() {
+    fuzz::run(|random| {
+        let list = List { bytes: random.number(), ids: random.list(8, name) };
+        assert_eq!(List::measure(&list.encode()), Some((list.bytes, list.ids.len())));
+        round_trip(random, list, List::encode, List::decode);
+        let parts = random.list(3, |random| Part { list: name(random), ids: random.list(4, name) });
+        round_trip(random, Bundle { parts }, Bundle::encode, Bundle::decode);
+    });
+}
+
+#[test]
+fn workers_and_tallies_are_read_back_also_after_a_mutation() {
+    fuzz::run(|random| {
+        let worker = Worker { claims: random.flag(), due: random.number() };
+        round_trip(random, worker, |worker| worker.encode(), Worker::decode);
+        let [ready, claimed, done, dead] = [(); 4].map(|()| random.number().cast_signed());
+        round_trip(random, Tally { ready, claimed, done, dead }, |tally| tally.encode(), Tally::decode);
+    });
+}
