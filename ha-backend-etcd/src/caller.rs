@@ -61,12 +61,13 @@ impl Caller {
         F: Future<Output = Result<T, Failure>> + Send,
     {
         let (number, connection) = member.connection(lane)?;
+        let at_member = |failure: Failure| failure.at(member.address());
         if !connection.is_logged_in() {
-            Box::pin(self.log_in(member, &connection, limit)).await?;
+            Box::pin(self.log_in(member, &connection, limit)).await.map_err(at_member)?;
         }
         // The futures of requests are large.
         let answer = within(&*self.runtime, limit, Box::pin(request(connection))).await;
-        let result = answer.unwrap_or_else(|| {
+        let result = answer.map(|result| result.map_err(at_member)).unwrap_or_else(|| {
             // It may be half open: then it would swallow whatever comes next.
             member.leave(lane, number);
             let address = member.address();

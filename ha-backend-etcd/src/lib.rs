@@ -30,7 +30,7 @@
 //! * **Renewals** have a connection of their own, are sent to another member when one does not answer, and count only while
 //!   the record is there.
 //! * **Watches** share one stream. Each begins now and is read at the same time; after a gap it begins anew.
-//! * **A store that went back** (a restored backup) is noticed by its revision: all grants are given up, and none are made until nobody
+//! * **A store that went back** (a restored backup) is noticed by its revision: all grants are given up, and none are made until no holder
 //!   can believe in a forgotten one.
 //!
 //! The README of the crate lists the settings, the permissions that a user needs, and the defects of servers that are worked around.

@@ -56,6 +56,25 @@ impl Failure {
         Self { kind, source: None, text: text.to_string() }
     }
 
+    /// A failed login of `user`. A proxy may repeat the request in its answer, with the password. So only
+    /// the code of the answer is kept, and those words of it that are known here.
+    pub(super) fn of_login(user: &str, status: Status) -> Self {
+        // An answer has no source. A connection that failed has one.
+        if std::error::Error::source(&status).is_some() {
+            return status.into();
+        }
+        let (code, message) = (status.code(), status.message());
+        let known =
+            TEXTS.iter().map(|(_, text, _)| *text).find(|text| !text.is_empty() && message.contains(text));
+        let said = known.map_or_else(|| format!("status {code:?}"), str::to_owned);
+        Self::new(of_status(code, message), format_args!("the login of {user:?} is refused: {said}"))
+    }
+
+    /// The same, with the address of the member in front.
+    pub(crate) fn at(self, member: &str) -> Self {
+        Self { text: format!("{member}: {}", self.text), ..self }
+    }
+
     /// The same for somebody else whose transaction was in the request.
     pub(crate) fn duplicate(&self) -> Self {
         Self { kind: self.kind, source: None, text: self.text.clone() }

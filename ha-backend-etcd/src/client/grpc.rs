@@ -3,6 +3,7 @@
 use std::fmt;
 use std::marker::PhantomData;
 
+use bytes::Buf;
 use futures_core::Stream;
 use http::uri::PathAndQuery;
 use prost::Message;
@@ -11,6 +12,8 @@ use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::Channel;
 use tonic::{Request, Status, Streaming};
+
+use super::budget;
 
 /// What one answer may measure: a page of the longest values.
 const ANSWER_BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -35,8 +38,8 @@ pub async fn call<M: Method>(
     token: Option<AsciiMetadataValue>,
 ) -> Result<M::Answer, Status> {
     let mut client = ready(channel).await?;
-    let answer = client.unary(request(message, token), path::<M>(), Prost::<M>(PhantomData)).await?;
-    Ok(answer.into_inner())
+    let answer = client.unary(request(message, token.clone()), path::<M>(), Prost::<M>(PhantomData)).await;
+    Ok(answer.map_err(|status| without(token, status))?.into_inner())
 }
 
 /// Opens a stream of `messages`. Returns once the server has begun to answer, which it does after the first message.
@@ -49,8 +52,20 @@ pub async fn stream<M: Method>(
     token: Option<AsciiMetadataValue>,
 ) -> Result<Streaming<M::Answer>, Status> {
     let mut client = ready(channel).await?;
-    let answers = client.streaming(request(messages, token), path::<M>(), Prost::<M>(PhantomData)).await?;
-    Ok(answers.into_inner())
+    let answers =
+        client.streaming(request(messages, token.clone()), path::<M>(), Prost::<M>(PhantomData)).await;
+    Ok(answers.map_err(|status| without(token, status))?.into_inner())
+}
+
+/// A refusal without the token, which a proxy may repeat in its text or among its headers.
+fn without(token: Option<AsciiMetadataValue>, status: Status) -> Status {
+    let is_answer = std::error::Error::source(&status).is_none();
+    match token.as_ref().and_then(|token| token.to_str().ok()) {
+        Some(token) if is_answer && !token.is_empty() => {
+            Status::new(status.code(), status.message().replace(token, "***"))
+        }
+        _ => status,
+    }
 }
 
 async fn ready(channel: &Channel) -> Result<Grpc<Channel>, Status> {
@@ -114,6 +129,10 @@ impl<M: Method> Decoder for Prost<M> {
     type Error = Status;
 
     fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<M::Answer>, Status> {
-        M::Answer::decode(from).map(Some).map_err(|error| Status::internal(error.to_string()))
+        let answer = from.copy_to_bytes(from.remaining());
+        if !budget::allows::<M>(&answer) {
+            return Err(Status::internal("the answer has more parts than etcd sends, or is malformed"));
+        }
+        M::Answer::decode(answer).map(Some).map_err(|error| Status::internal(error.to_string()))
     }
 }

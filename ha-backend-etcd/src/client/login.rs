@@ -238,7 +238,7 @@ async fn ask(
     member: &Channel,
 ) -> Result<AuthenticateResponse, Failure> {
     let message = AuthenticateRequest { name: user.clone(), password: password.expose().to_owned() };
-    Ok(grpc::call(member, message, None).await?)
+    grpc::call(member, message, None).await.map_err(|status| Failure::of_login(user, status))
 }
 
 /// The token as it is sent.

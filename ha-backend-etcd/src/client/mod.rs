@@ -3,10 +3,13 @@
 //! [`messages`] has etcd's messages and [`grpc`] sends them. Nothing outside this folder names either, or a type of
 //! `tonic`; only tests and benchmarks do, to say what the backend never says.
 
+mod budget;
 mod connection;
 mod connector;
 mod convert;
 mod failure;
+#[cfg(test)]
+mod fuzz_test;
 pub mod grpc;
 mod login;
 pub mod messages;

@@ -4,9 +4,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use ha_backend_etcd::client::grpc;
+use ha_backend_etcd::client::messages::RangeRequest;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::{Address, Call, Fate, Gateway, Process, Program, Proxy};
-use ha_core::Coordinator;
+use ha_core::{Coordinator, Error};
+use tonic::transport::Channel;
 
 use super::{Test, site, wire};
 
@@ -14,6 +17,10 @@ pub(crate) const TESTS: &[Test] = &[
     ("proxies::locks_are_free_again_though_each_commit_is_sent_twice", twice),
     ("proxies::a_member_without_a_leader_is_left_for_another_one_behind_the_same_address", no_leader),
     ("proxies::whoever_waits_behind_a_proxy_of_etcd_is_woken", proxy_of_etcd),
+    ("proxies::a_refused_login_names_member_and_user_and_repeats_no_password", repeated_password),
+    ("proxies::a_refused_request_repeats_no_token", repeated_token),
+    ("proxies::an_answer_of_millions_of_empty_keys_is_not_decoded", empty_keys),
+    ("proxies::a_connection_that_fails_is_named_by_its_address", failed_connection),
 ];
 
 async fn node(url: &str, name: &str) -> Coordinator {
@@ -96,4 +103,57 @@ fn proxy_of_etcd() {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
     });
+}
+
+fn refusal(url: &str, patience: Duration) -> Error {
+    let builder = Coordinator::builder(site::connect(url)).node("node").connect_timeout(patience);
+    site::runtime().block_on(builder.connect()).unwrap_err()
+}
+
+fn repeated_password() {
+    let etcd = site::start(Etcd::builder());
+    // Permission denied is final. Unavailable is tried again until the connect timeout.
+    for code in [7, 14] {
+        let proxy = Gateway::start(etcd.member(0).client_address(), move |call: &Call<'_>| {
+            let is_login = call.path.ends_with("/Authenticate");
+            if is_login { Fate::Refuse(code, "no route for name=app password=trustno1") } else { Fate::Pass }
+        });
+        let error = refusal(&format!("etcd://app:trustno1@{}", proxy.address()), site::TTL);
+        let shown = format!("{error} {error:?} {error:#?}");
+        assert!(!shown.contains("trustno1"), "{shown}");
+        assert!(shown.contains(&format!("{}: the login of \"app\"", proxy.address())), "{shown}");
+    }
+}
+
+fn repeated_token() {
+    let etcd = site::start(Etcd::builder());
+    let refuse = |_: &Call<'_>| Fate::Refuse(16, "token trustno1.7 has expired");
+    let proxy = Gateway::start(etcd.member(0).client_address(), refuse);
+    site::runtime().block_on(async {
+        let channel = Channel::from_shared(format!("http://{}", proxy.address())).unwrap().connect_lazy();
+        let answer = grpc::call(&channel, RangeRequest::default(), "trustno1.7".parse().ok());
+        let status = tokio::time::timeout(site::LONG, answer).await.unwrap().unwrap_err();
+        assert_eq!(status.message(), "token *** has expired");
+    });
+}
+
+fn empty_keys() {
+    let etcd = site::start(Etcd::builder());
+    // Field 2, without content: 5 MB on the wire, and 180 MB in memory.
+    let answer = Fate::Answer(b"\x12\0".repeat(2_500_000).into());
+    let proxy = Gateway::start(etcd.member(0).client_address(), move |_: &Call<'_>| answer.clone());
+    site::runtime().block_on(async {
+        let endpoint = Channel::from_shared(format!("http://{}", proxy.address())).unwrap();
+        let channel = endpoint.connect().await.unwrap();
+        let answer = tokio::time::timeout(site::LONG, grpc::call(&channel, RangeRequest::default(), None));
+        let status = answer.await.unwrap().map(|page| page.kvs.len()).unwrap_err();
+        assert!(status.message().contains("more parts"), "{status}");
+    });
+}
+
+fn failed_connection() {
+    let etcd = site::start(Etcd::builder());
+    etcd.member(0).kill();
+    let error = refusal(&site::url(&etcd), site::TTL).to_string();
+    assert!(error.contains(&etcd.member(0).client_address().to_string()), "{error}");
 }

@@ -1,0 +1,111 @@
+//! Bounds the memory that an answer takes once it is decoded.
+//!
+//! An empty entry of a list has two bytes on the wire and about eighty in memory, and `prost` has no
+//! limit for their number. So the entries of a long answer are counted before it is decoded.
+
+use super::grpc::Method;
+use super::messages::{RangeRequest, TxnRequest, WatchRequest};
+
+/// The most keys, events and results in one answer. A page has a thousand keys, and the end of a
+/// session has an event for each entry that it owned.
+const PARTS_MAX: usize = 1 << 21;
+
+/// The deepest answer to this backend has a read in a transaction in a transaction: five levels.
+const DEPTH_MAX: usize = 16;
+
+/// The messages that have lists, or lead to them.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Shape {
+    Range,
+    Txn,
+    Operation,
+    Watch,
+    /// A message without lists.
+    Flat,
+}
+
+impl Shape {
+    /// The shape of the message in the field with this number, if that counts as a part.
+    fn part(self, field: usize) -> Option<Self> {
+        match (self, field) {
+            (Self::Range, 2) | (Self::Watch, 11) => Some(Self::Flat),
+            (Self::Txn, 3) => Some(Self::Operation),
+            (Self::Operation, 1) => Some(Self::Range),
+            (Self::Operation, 4) => Some(Self::Txn),
+            _ => None,
+        }
+    }
+}
+
+/// Whether `answer`, to a message of type `M`, may be decoded.
+pub(super) fn allows<M: Method>(answer: &[u8]) -> bool {
+    // Each part has two bytes at least.
+    if answer.len() <= 2 * PARTS_MAX {
+        return true;
+    }
+    let shape = match M::PATH {
+        RangeRequest::PATH => Shape::Range,
+        TxnRequest::PATH => Shape::Txn,
+        WatchRequest::PATH => Shape::Watch,
+        _ => Shape::Flat,
+    };
+    parts(answer, shape, 0).is_some()
+}
+
+/// Counts the parts of `message`. `None` if it has too many, or is malformed.
+pub(super) fn parts(mut message: &[u8], shape: Shape, depth: usize) -> Option<usize> {
+    if matches!(shape, Shape::Flat) {
+        return Some(0);
+    }
+    let mut count = 0;
+    while !message.is_empty() {
+        let key = varint(&mut message)?;
+        // The lowest bits are the wire type of protobuf.
+        let length = match key & 7 {
+            0 => 1 + message.iter().position(|byte| *byte < 0x80)?,
+            1 => 8,
+            2 => varint(&mut message)?,
+            5 => 4,
+            _ => return None,
+        };
+        let value = message.split_off(..length)?;
+        if let Some(inner) = shape.part(key >> 3) {
+            if depth == DEPTH_MAX {
+                return None;
+            }
+            count += 1 + parts(value, inner, depth + 1)?;
+        }
+        if count > PARTS_MAX {
+            return None;
+        }
+    }
+    Some(count)
+}
+
+fn varint(bytes: &mut &[u8]) -> Option<usize> {
+    prost::decode_length_delimiter(bytes).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use prost::Message;
+
+    use super::{PARTS_MAX, RangeRequest, TxnRequest, WatchRequest, allows};
+    use crate::client::messages::{Event, KeyValue, RangeResponse, ResponseOp, TxnResponse, WatchResponse};
+
+    #[test]
+    fn millions_of_events_or_results_are_refused() {
+        // Protobuf joins the lists of messages that follow each other.
+        let event = WatchResponse { events: vec![Event::default()], ..WatchResponse::default() };
+        assert!(!allows::<WatchRequest>(&event.encode_to_vec().repeat(PARTS_MAX + 1)));
+        let result = TxnResponse { responses: vec![ResponseOp::default()], ..TxnResponse::default() };
+        assert!(!allows::<TxnRequest>(&result.encode_to_vec().repeat(PARTS_MAX + 1)));
+    }
+
+    #[test]
+    fn a_page_of_the_longest_values_is_allowed() {
+        let kv = KeyValue { value: b"\x12\0".repeat(32 * 1024), ..KeyValue::default() };
+        let page = RangeResponse { header: None, kvs: vec![kv], more: true };
+        assert!(allows::<RangeRequest>(&page.encode_to_vec().repeat(1_000)));
+    }
+}
