@@ -159,7 +159,7 @@ impl RedisConfig {
     /// still leads to the same server. With [`Acks::None`] the answer of a server is enough.
     ///
     /// # Errors
-    /// `InvalidInput` for [`Acks::All`] with one server: nobody says which replicas could take over. Name a number there.
+    /// `InvalidInput` for [`Acks::All`] with one server: no sentinel says which replicas could take over. Name a number there.
     pub fn acks(mut self, acks: Acks) -> Result<Self, Error> {
         if acks == Acks::All && !self.site.has_failover() {
             return Err(invalid(
@@ -208,7 +208,7 @@ impl RedisConfig {
     /// Grants at once in a namespace that is not there, and that this process has not seen before.
     ///
     /// Without it the first grants of a new namespace wait for as long as after a loss, since a server that was emptied looks the same as a new one. Who says
-    /// so takes care that nobody empties a server (`FLUSHALL`, a restart without persistence) while services run.
+    /// so takes care that nothing empties a server (`FLUSHALL`, a restart without persistence) while services run.
     pub fn trust_first_use(mut self) -> Self {
         self.trusts_first_use = true;
         self

@@ -180,6 +180,14 @@ impl Failure {
         Self { kind, text: format!("the server refuses the login: {said}"), ..self }
     }
 
+    /// The same, with the server and the user in front if it is a matter of the login or of rights.
+    pub(crate) fn of_user(self, user: &str, server: &impl fmt::Display) -> Self {
+        if self.kind != FailureKind::Denied {
+            return self;
+        }
+        Self { text: format!("as {user:?} at {server}: {}", self.text), ..self }
+    }
+
     /// The same, of a connection on which no request was sent yet.
     pub(crate) fn before_any_request(mut self) -> Self {
         if matches!(self.kind, FailureKind::Unknown | FailureKind::Corrupt) {

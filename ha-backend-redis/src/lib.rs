@@ -25,17 +25,17 @@
 //! # How it keeps the contract
 //!
 //! * **Each request is a script**, one atomic step on the server, over the same four keys of the namespace. It checks everything before it writes anything.
-//! * **Sessions have deadlines of our own**, by the clock of the server. Whoever comes first after one ends the session, and every idle process has a timer for it.
+//! * **Sessions have deadlines of our own**, by the clock of the server. The first request after a deadline ends the session, and every idle process has a timer for it.
 //! * **A commit whose answer is lost** is killed first (the epoch of the session is raised, which kills every copy), then looked for, then sent again. So it is done
 //!   once or never, and the caller knows which.
 //! * **Watches** follow one stream, whose records each name the one before, so that a gap shows. After a gap everything is read anew.
-//! * **A server that may have forgotten something** (restarted, replaced, emptied, restored) is noticed by every script: nothing is granted until nobody can believe in a forgotten
+//! * **A server that may have forgotten something** (restarted, replaced, emptied, restored) is noticed by every script: nothing is granted until no holder can believe in a forgotten
 //!   grant, and no session ends by its deadline meanwhile.
 //!
 //! # Not promised
 //!
 //! Redis acknowledges what it can forget. One server keeps its grants apart as long as its clock is slewed and not stepped forwards; a clock that is stepped forwards ends
-//! sessions early. A primary that is cut off from its replicas goes on serving whoever reaches it. Fence what matters: see [`ha_core::store`].
+//! sessions early. A primary that is cut off from its replicas goes on serving the processes that reach it. Fence what matters: see [`ha_core::store`].
 
 mod acks;
 mod alarm;
@@ -50,7 +50,7 @@ mod failure;
 mod follow;
 mod from_url;
 #[cfg(test)]
-mod garbage_test;
+mod fuzz_test;
 mod history;
 mod hub;
 mod keys;

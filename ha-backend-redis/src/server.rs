@@ -117,7 +117,9 @@ impl Server {
         let security = self.security()?;
         let connection = self.reach(&place.address, security, place.connection()).await?;
         let greeted = self.in_time(&place.address, self.config.timeout, self.greet(&connection)).await;
-        let (nature, loaded) = greeted.map_err(Failure::before_any_request)?;
+        let user = self.config.login.as_ref().and_then(|login| login.user.as_deref()).unwrap_or("default");
+        let (nature, loaded) =
+            greeted.map_err(|failure| failure.of_user(user, &place.address).before_any_request())?;
         if !nature.is_primary {
             return Err(Failure::new(FailureKind::Elsewhere, "this server is not the primary"));
         }

@@ -85,6 +85,7 @@ async fn a_server_that_repeats_the_login_brings_no_password_into_an_error() {
     let error = open(&RedisBackend::new(config), TTL).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Denied, "{error}");
     assert!(!format!("{error} {error:?}").contains("trustno1"), "{error}");
+    assert!(error.to_string().contains("as \"app\" at 127."), "{error}");
 }
 
 #[tokio::test]

@@ -1,0 +1,122 @@
+//! Fuzz targets for RESP, and for the answers of scripts, sentinels and nodes of a cluster.
+
+use bytes::BytesMut;
+use ha_core::fuzz::{self, Random};
+use ha_core::spi::Collection;
+
+use crate::answer::Answer;
+use crate::record::Record;
+use crate::resp::{Decoder, Reply, encode_count, encode_part};
+use crate::site::Address;
+use crate::topology::{cluster, sentinel};
+
+/// Answers of each kind, as servers give them.
+fn answers() -> [Vec<u8>; 4] {
+    let number = |number: u64| format!("{number:016}");
+    let times = [1_000, 9, 5, 3_000, 0].map(number).concat();
+    let entry = format!("{}{}{}value", number(7), number(8), "-".repeat(24));
+    let page = format!("K{times}1000000001{:04}{:06}a{entry}", 1, entry.len());
+    let record = format!("{}P\0\x04\0\x03\x01\x01cnxyzS{}G", number(7), number(2_000));
+    let text = |text: &str| format!("${}\r\n{text}\r\n", text.len());
+    let log =
+        format!("*1\r\n*2\r\n{}*1\r\n*2\r\n{}*2\r\n{}{}", text("log"), text("9-0"), text("x"), text(&record));
+    let master = ["ip", "::1", "port", "6379", "flags", "master", "config-epoch", "7"].map(text).concat();
+    let counts = ["num-slaves", "2", "num-other-sentinels", "4"].map(text).concat();
+    let sentinel = format!("*12\r\n{master}{counts}");
+    let nodes = text("aa 10.0.0.1:6379@16379,redis1 myself,master - 0 0 3 connected 0-16383\n");
+    let cluster = format!("*1\r\n*3\r\n:0\r\n:16383\r\n*3\r\n{}:6379\r\n{}{nodes}", text("?"), text("aa"));
+    [text(&page), log, sentinel, cluster].map(String::into_bytes)
+}
+
+/// What is read of it until it is refused, in pieces of this size.
+fn read(wire: &[u8], size: usize) -> (Vec<Reply>, bool) {
+    let (mut decoder, mut bytes, mut replies) = (Decoder::default(), BytesMut::new(), Vec::new());
+    for piece in wire.chunks(size) {
+        bytes.extend_from_slice(piece);
+        loop {
+            match decoder.next(&mut bytes) {
+                Ok(Some(reply)) => replies.push(reply),
+                Ok(None) => break,
+                Err(_) => return (replies, true),
+            }
+        }
+    }
+    (replies, false)
+}
+
+/// Appends a random reply to `wire`, and returns it.
+fn write(random: &mut Random, depth: usize, wire: &mut Vec<u8>) -> Reply {
+    match random.below(if depth == 0 { 4 } else { 7 }) {
+        0 => {
+            wire.extend(random.pick(&[b"$-1\r\n", b"*-1\r\n"]));
+            Reply::Nil
+        }
+        1 => {
+            let number = random.number().cast_signed();
+            wire.extend(format!(":{number}\r\n").bytes());
+            Reply::Number(number)
+        }
+        2 => {
+            let text = random.text().replace('\n', "");
+            wire.extend(format!("-{text}\r\n").bytes());
+            Reply::Error(text)
+        }
+        3 => {
+            let bytes = random.bytes();
+            encode_part(wire, &bytes);
+            Reply::Text(bytes.into())
+        }
+        _ => {
+            let count = random.below(5);
+            encode_count(wire, count);
+            Reply::List((0..count).map(|_| write(random, depth - 1, wire)).collect())
+        }
+    }
+}
+
+#[test]
+fn replies_are_read_back_and_the_pieces_in_which_they_arrive_make_no_difference() {
+    fuzz::run(|random| {
+        let mut wire = Vec::new();
+        let replies = random.list(3, |random| write(random, 4, &mut wire));
+        assert_eq!(read(&wire, 1 + random.below(40)), (replies, false));
+        let mutated = random.mutate(&wire);
+        assert_eq!(read(&mutated, 1 + random.below(40)), read(&mutated, usize::MAX));
+    });
+}
+
+/// Whether each parser understands `replies`, in the order of [`answers`].
+fn understood(replies: &[Reply]) -> [bool; 4] {
+    let Some(first) = replies.first() else { return [false; 4] };
+    let collection = Collection::parse(&["c"]).unwrap();
+    let asked = Address::Tcp { host: "seed".to_owned(), port: 7000 };
+    [
+        Answer::parse(first.clone()).and_then(|answer| answer.page(&collection)).is_ok(),
+        Record::parse_all(first.clone()).is_ok(),
+        sentinel::testimony(first, &Reply::Nil).is_ok(),
+        cluster::testimony(&asked, 0, first, replies.get(1).unwrap_or(&Reply::Nil)).is_ok(),
+    ]
+}
+
+/// Changes one text or number. Most changes of the bytes on the wire do not get past RESP.
+fn mutate_within(random: &mut Random, replies: &mut [Reply]) {
+    match &mut replies[random.below(replies.len())] {
+        Reply::List(inner) => mutate_within(random, inner),
+        Reply::Text(text) => *text = random.mutate(text).into(),
+        other => *other = Reply::Number(random.number().cast_signed()),
+    }
+}
+
+#[test]
+fn mutated_answers_are_read_or_refused_without_a_panic() {
+    let answers = answers();
+    fuzz::run(|random| {
+        for (kind, wire) in answers.iter().enumerate() {
+            let (mut replies, _) = read(wire, usize::MAX);
+            assert!(understood(&replies)[kind], "answer {kind}");
+            mutate_within(random, &mut replies);
+            understood(&replies);
+            understood(&read(&random.mutate(wire), usize::MAX).0);
+        }
+    });
+}
