@@ -67,7 +67,7 @@ impl Client {
     /// Reads a node, if there is one.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn read(&self, path: &str) -> Result<Option<Node>, Error> {
         let node = self.0.get(path).await.map_err(told)?;
         Ok(node.map(|node| Node {
@@ -80,7 +80,7 @@ impl Client {
     /// Writes to a node. Returns the transaction.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn write(&self, path: &str) -> Result<u64, Error> {
         /// In any version.
         const ANY: i32 = -1;
@@ -90,7 +90,7 @@ impl Client {
     /// Creates a node, unless it exists.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn create(&self, path: &str, data: &[u8]) -> Result<(), Error> {
         self.create_as(path, data, Life::Persistent).await.map(drop)
     }
@@ -98,7 +98,7 @@ impl Client {
     /// Creates a node that goes with the session, unless it exists.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn own(&self, path: &str) -> Result<(), Error> {
         self.create_as(path, b"", Life::Ephemeral).await.map(drop)
     }
@@ -106,7 +106,7 @@ impl Client {
     /// Creates a node that goes with the session, with a number behind its name; returns its path.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn own_in_order(&self, path: &str) -> Result<String, Error> {
         self.create_as(path, b"", Life::EphemeralInOrder).await
     }
@@ -121,7 +121,7 @@ impl Client {
     /// Deletes a node.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn delete(&self, path: &str) -> Result<(), Error> {
         self.0.delete(path).await.map_err(told)
     }
@@ -129,7 +129,7 @@ impl Client {
     /// The names of the children, in any order.
     ///
     /// # Errors
-    /// Whatever the server says against it, also that there is no such node.
+    /// If the server refuses it, also because there is no such node.
     pub async fn children(&self, path: &str) -> Result<Vec<String>, Error> {
         let children = self.0.children(path).await.map_err(told)?;
         children.map(|children| children.names).ok_or_else(|| {
@@ -140,7 +140,7 @@ impl Client {
     /// Whether there is such a node, to the server that it is connected to.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn exists(&self, path: &str) -> Result<bool, Error> {
         self.0.get(path).await.map(|node| node.is_some()).map_err(told)
     }
@@ -148,7 +148,7 @@ impl Client {
     /// Lets the server that it is connected to catch up.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn sync(&self, path: &str) -> Result<(), Error> {
         self.0.sync(path).await.map_err(told)
     }
@@ -156,7 +156,7 @@ impl Client {
     /// Watches a node, if there is one.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn watch(&self, path: &str) -> Result<Option<Watcher>, Error> {
         let (node, watcher) = self.0.watch_node(path).await.map_err(told)?;
         Ok(node.map(|_| Watcher(watcher)))
@@ -165,7 +165,7 @@ impl Client {
     /// Lets everybody do this with a node, and nothing else.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn permit(&self, path: &str, rights: i32) -> Result<(), Error> {
         self.0.permit(path, rights).await.map_err(told)
     }
@@ -173,7 +173,7 @@ impl Client {
     /// Checks that a node is there, and writes to it, in one transaction.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn check_and_write(&self, path: &str) -> Result<(), Error> {
         let path = path.to_owned();
         let check = Step::Check { path: path.clone(), version: None };
@@ -183,7 +183,7 @@ impl Client {
     /// Creates all of these nodes in one transaction.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn create_all(&self, paths: &[String], data: &[u8]) -> Result<(), Error> {
         self.create_each(paths.iter().map(|path| (path.clone(), data.to_vec(), false))).await
     }
@@ -192,7 +192,7 @@ impl Client {
     /// the session.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn create_each(
         &self,
         nodes: impl IntoIterator<Item = (String, Vec<u8>, bool)>,
@@ -208,7 +208,7 @@ impl Client {
     /// Writes to all of these nodes, which are in this version, in one transaction.
     ///
     /// # Errors
-    /// Whatever the server says against it.
+    /// If the server refuses it.
     pub async fn write_all(&self, paths: &[String], data: &[u8], version: i32) -> Result<(), Error> {
         let set =
             |path: &String| Step::Set { path: path.clone(), data: data.to_vec(), version: Some(version) };

@@ -74,6 +74,11 @@ impl Failure {
         self
     }
 
+    /// The same, with the place where it happened in front.
+    pub(super) fn at(self, place: &str) -> Self {
+        Self { text: format!("{place}: {}", self.text), ..self }
+    }
+
     /// Whether the request was certainly not done, and never will be.
     pub(crate) fn is_not_applied(&self) -> bool {
         !matches!(self.kind, FailureKind::Unknown | FailureKind::Ended)

@@ -11,6 +11,8 @@
 
 mod connection;
 mod failure;
+#[cfg(test)]
+mod fuzz_test;
 mod jute;
 mod sasl;
 mod servers;

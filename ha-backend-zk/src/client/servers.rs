@@ -201,7 +201,11 @@ impl Servers {
             Ok(Ok(line)) => Ok(line),
             Ok(Err(Obstacle::Over)) => Err(Refusal::Over),
             Ok(Err(Obstacle::Refused(failure))) if failure.kind == FailureKind::Denied => {
-                Err(Refusal::Failed(failure))
+                let place = match &self.settings.login {
+                    Login::Nobody => format!("at {server}"),
+                    Login::Digest(user, _) | Login::Sasl(user, _) => format!("as {user:?} at {server}"),
+                };
+                Err(Refusal::Failed(failure.at(&place)))
             }
             Ok(Err(Obstacle::Refused(failure))) => Err(Refusal::Failed(not_sent(&server, failure))),
             Ok(Err(Obstacle::Broken(error))) => Err(Refusal::Failed(not_sent(&server, error))),

@@ -45,9 +45,10 @@ async fn works(url: &str) {
 }
 
 /// Is not let in, and the message does not give the password away.
-async fn is_denied(url: &str) {
+async fn is_denied(url: &str) -> String {
     let error = refused(connect(url).await.map(drop), ErrorKind::Denied);
     assert!(!error.to_string().contains("secret"), "{error}");
+    error.to_string()
 }
 
 fn digest() {
@@ -202,7 +203,8 @@ fn sasl() {
     let zookeeper = start(with_sasl(&folder));
     site::runtime().block_on(async {
         works(&url(&zookeeper, "app:secret@", "?auth=sasl")).await;
-        is_denied(&url(&zookeeper, "app:secret-of-another@", "?auth=sasl")).await;
+        let said = is_denied(&url(&zookeeper, "app:secret-of-another@", "?auth=sasl")).await;
+        assert!(said.contains("as \"app\" at 127."), "{said}");
         is_denied(&url(&zookeeper, "other:secret@", "?auth=sasl")).await;
         is_denied(&url(&zookeeper, "", "")).await;
         works(&url(&zookeeper, "app:secret@", "?auth=sasl")).await;
