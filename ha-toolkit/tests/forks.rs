@@ -3,17 +3,19 @@
 
 use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Mutex;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::sleep;
 use std::time::Duration;
 
 use fork::Fork;
 use ha::{Coordinator, ErrorKind, LossReason, Standing};
+use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::zookeeper::ZooKeeper;
 use ha_conformance::servers::{Folder, or_skip};
 
 /// Short enough to see that the parent still renews.
-const TTL: Duration = Duration::from_secs(2);
+const TTL: Duration = Duration::from_secs(3);
 const PATIENCE: Duration = Duration::from_secs(20);
 
 fn wait<T>(future: impl Future<Output = T>) -> T {
@@ -24,9 +26,14 @@ fn connect(node: &str, url: &str) -> Coordinator {
     wait(ha::builder().node(node).ttl(TTL).connect(url)).unwrap()
 }
 
+/// Lets the tests of this file run one after the other. A child can only end if no other thread had a
+/// lock of the C library when it was forked.
+fn alone() -> MutexGuard<'static, ()> {
+    static ALONE: Mutex<()> = Mutex::new(());
+    ALONE.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 /// Does `work` in a child of this process. Panics unless it succeeds.
-///
-/// A child can only end if no other thread had a lock of the C library when it was forked. So the tests of this file run one after the other.
 fn in_child(work: impl FnOnce()) {
     match fork::fork().unwrap() {
         Fork::Parent(child) => {
@@ -50,8 +57,6 @@ fn in_child(work: impl FnOnce()) {
 
 /// Forks while a lock is held. The child loses it and cannot harm it; the parent keeps it.
 fn a_child_leaves_its_parent_alone(url: &str, connects_anew: bool) {
-    static ALONE: Mutex<()> = Mutex::new(());
-    let _alone = ALONE.lock().unwrap();
     let parent = connect("parent", url);
     let (kept, free) = (parent.mutex("kept").unwrap(), parent.mutex("free").unwrap());
     let guard = wait(kept.acquire_timeout(PATIENCE)).unwrap();
@@ -97,19 +102,36 @@ fn a_child_leaves_its_parent_alone(url: &str, connects_anew: bool) {
 
 #[test]
 fn a_child_leaves_its_parent_alone_in_memory() {
+    let _alone = alone();
     a_child_leaves_its_parent_alone("memory:forks", true);
 }
 
 #[test]
 fn a_child_leaves_its_parent_alone_on_a_file() {
+    let _alone = alone();
     let folder = Folder::new("forks");
     // SQLite cannot use in a child what its parent has open.
     a_child_leaves_its_parent_alone(&format!("local://{}/ha.db", folder.path().display()), false);
 }
 
 #[test]
-fn a_child_leaves_its_parent_alone_on_a_server() {
+fn a_child_leaves_its_parent_alone_on_redis() {
+    let _alone = alone();
     let Some(redis) = or_skip(Redis::builder().start()) else { return };
     let address = redis.server(0).address();
     a_child_leaves_its_parent_alone(&format!("redis://{address}?first_use=grant"), true);
+}
+
+#[test]
+fn a_child_leaves_its_parent_alone_on_etcd() {
+    let _alone = alone();
+    let Some(etcd) = or_skip(Etcd::builder().start()) else { return };
+    a_child_leaves_its_parent_alone(&format!("etcd://{}", etcd.member(0).client_address()), true);
+}
+
+#[test]
+fn a_child_leaves_its_parent_alone_on_zookeeper() {
+    let _alone = alone();
+    let Some(zookeeper) = or_skip(ZooKeeper::builder().start()) else { return };
+    a_child_leaves_its_parent_alone(&format!("zk://{}/forks", zookeeper.addresses().join(",")), true);
 }
