@@ -1,5 +1,5 @@
 //! Notifiers: one of them looks for executions that have ended and schedules a notification for each; it dies in the middle, and a backup goes on. All of them send. What cannot be
-//! delivered is tried again later; what cannot be delivered at all is put aside, until somebody has mended what was wrong.
+//! delivered is tried again later; what cannot be delivered at all is put aside, until an operator has mended what was wrong.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-/// Why the platform could not be run or verified, in words for whoever started it.
+/// Why the platform could not be run or verified, in words for the person who started it.
 #[derive(Debug)]
 pub struct Failure(String);
 

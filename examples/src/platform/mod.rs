@@ -44,6 +44,7 @@ use ha_core::runtime::{Runtime, TokioRuntime};
 use clock::Clock;
 use inputs::Inputs;
 use narrator::Narrator;
+use process::Programs;
 use records::RunRecord;
 use resource::Resource;
 use site::{CONSOLE, INTAKE, NODES, Site, TRACKERS};
@@ -104,6 +105,7 @@ async fn play(
     record_run(options, &inputs, &store, folder)?;
     let site = Site {
         store,
+        programs: Arc::new(Programs::new(options.beside.clone())?),
         namespace: format!("platform-{run}"),
         folder: folder.to_owned(),
         runtime,

@@ -28,7 +28,7 @@ pub(super) struct Node {
 impl Node {
     /// Starts a node.
     pub(super) fn start(site: &Site, name: &'static str) -> Result<Self, Failure> {
-        let (process, output) = Process::start(NODE)?;
+        let (process, output) = Process::start(&site.programs, NODE)?;
         process.say(&ToNode::Live(Box::new(errand(site, name))));
         let freeze = Arc::default();
         let (end, ended) = oneshot::channel();

@@ -33,6 +33,7 @@ Usage: platform [OPTIONS]
                     how much later than usual a take-over may be, since servers of the store are lost meanwhile: 0 to 60, default 0
   --data FOLDER     where timers.json and sensors.json are; default: the shipped ones
   --output FOLDER   where to write the output files; default: a new folder for temporary files
+  --beside PROGRAM  start every second process from PROGRAM, the platform of another release
   --verify FOLDER   run nothing: verify the output files of an earlier run
   --sabotage KIND   plant a defect, to see the verification fail:
                       open-gate     the resource ignores fencing tokens
@@ -78,6 +79,8 @@ pub struct Options {
     pub data: PathBuf,
     /// Where to write the output files.
     pub output: Option<PathBuf>,
+    /// The platform of another release, which every second process runs, as in a rolling upgrade.
+    pub beside: Option<PathBuf>,
     /// The defect to plant.
     pub sabotage: Option<Sabotage>,
 }
@@ -104,6 +107,7 @@ impl Default for Options {
             patience: Duration::ZERO,
             data: PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/data")),
             output: None,
+            beside: None,
             sabotage: None,
         }
     }
@@ -129,6 +133,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, Fai
             "--patience" => options.patience = seconds("--patience", &value()?, 0.0..=60.0)?,
             "--data" => options.data = value()?.into(),
             "--output" => options.output = Some(value()?.into()),
+            "--beside" => options.beside = Some(value()?.into()),
             "--verify" => verify = Some(value()?.into()),
             "--sabotage" => options.sabotage = Some(sabotage(&value()?)?),
             NODE => return Ok(Command::Node),

@@ -1,7 +1,9 @@
 //! The operating-system process of one node or tracker: killed, stopped and continued with signals.
 
 use std::io::Write as _;
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rustix::process::{Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, kill_process, prlimit, waitid};
@@ -20,13 +22,12 @@ struct Inner {
 }
 
 impl Process {
-    /// Starts this very program with the argument of its role, and returns what it says.
-    pub(super) fn start(role: &str) -> Result<(Self, ChildStdout), Failure> {
-        let failed = |error| Failure::new(format!("cannot start a process: {error}"));
-        let program = std::env::current_exe().map_err(failed)?;
+    /// Starts the next of `programs` with the argument of its role, and returns what it says.
+    pub(super) fn start(programs: &Programs, role: &str) -> Result<(Self, ChildStdout), Failure> {
+        let program = programs.next();
         let mut command = Command::new(program);
         command.arg(role).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = command.spawn().map_err(failed)?;
+        let mut child = command.spawn().map_err(|error| Failure::at("start", program, error))?;
         let (input, output) = (child.stdin.take(), child.stdout.take());
         let output = output.ok_or_else(|| Failure::new("a process was started without its output"))?;
         Ok((Self(Arc::new(Mutex::new(Inner { child, input }))), output))
@@ -94,5 +95,38 @@ impl Process {
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// What the processes run: this program, in turns with that of another release if there is one.
+#[derive(Debug)]
+pub(super) struct Programs {
+    paths: Vec<PathBuf>,
+    started: AtomicUsize,
+}
+
+impl Programs {
+    pub(super) fn new(beside: Option<PathBuf>) -> Result<Self, Failure> {
+        let failed = |error| Failure::new(format!("cannot find this program: {error}"));
+        let own = std::env::current_exe().map_err(failed)?;
+        Ok(Self { paths: beside.into_iter().chain([own]).collect(), started: AtomicUsize::new(0) })
+    }
+
+    fn next(&self) -> &Path {
+        &self.paths[self.started.fetch_add(1, Ordering::Relaxed) % self.paths.len()]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::Programs;
+
+    #[test]
+    fn every_second_process_runs_the_other_release() {
+        let (own, other) = (std::env::current_exe().unwrap(), Path::new("other"));
+        let programs = Programs::new(Some(other.into())).unwrap();
+        assert_eq!([(); 4].map(|()| programs.next()), [other, &own, other, &own]);
     }
 }

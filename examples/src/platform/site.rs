@@ -10,6 +10,7 @@ use ha_core::{Coordinator, Error};
 use super::clock::Clock;
 use super::inputs::Inputs;
 use super::options::Sabotage;
+use super::process::Programs;
 use super::resource::Resource;
 use super::store::Store;
 use super::timeline::Timeline;
@@ -31,6 +32,7 @@ pub(super) const INTAKE: &str = "intake";
 #[derive(Clone, Debug)]
 pub(super) struct Site {
     pub(super) store: Store,
+    pub(super) programs: Arc<Programs>,
     /// Keeps the entries of this run apart from those of others in the same store.
     pub(super) namespace: String,
     /// Where the output files are.

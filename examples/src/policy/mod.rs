@@ -38,7 +38,7 @@ pub struct Options {
     pub schedulers: usize,
     /// How many of them are killed, one after the other.
     pub kills: u32,
-    /// A planted defect, which the judgement has to find: nobody asks for a permit.
+    /// A planted defect, which the judgement has to find: no scheduler asks for a permit.
     pub unbounded: bool,
 }
 

@@ -7,6 +7,9 @@ use std::time::Duration;
 use ha_conformance::servers::{Folder, Process};
 use serde_json::Value;
 
+/// The variable by which `cargo xtask soak upgrade` names the platform of an earlier release.
+const BESIDE: &str = "HA_TEST_BESIDE";
+
 /// How long each server is gone.
 const GONE: Duration = Duration::from_secs(1);
 
@@ -38,6 +41,8 @@ pub(crate) fn passes_its_verification(url: &str, pace: Pace, kill: impl Fn(usize
     let Pace { ttl, together, patience } = pace;
     let (ttl, patience, output) = (ttl.to_string(), patience.to_string(), output.to_str().unwrap());
     let arguments = ["--json", "--url", url, "--ttl", &ttl, "--patience", &patience, "--output", output];
+    let beside = std::env::var(BESIDE).ok();
+    let arguments = arguments.into_iter().chain(beside.iter().flat_map(|program| ["--beside", program]));
     let mut platform = Process::start("platform", Path::new(env!("CARGO_BIN_EXE_platform")), arguments, &log);
     let (mut killed, mut took) = (0, Duration::ZERO);
     while platform.is_running() {

@@ -34,7 +34,7 @@ impl Crew {
         let (say, said) = mpsc::unbounded_channel();
         let mut trackers = Vec::new();
         for (place, name) in TRACKERS.into_iter().enumerate() {
-            let (process, output) = Process::start(TRACKER)?;
+            let (process, output) = Process::start(&site.programs, TRACKER)?;
             process.say(&ToTracker::Track(Box::new(errand(site, name))));
             let (timeline, say, child) = (site.timeline.clone(), say.clone(), process.clone());
             std::thread::spawn(move || {

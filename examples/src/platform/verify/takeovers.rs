@@ -31,7 +31,7 @@ pub struct TakeOver {
     pub after: Option<Duration>,
     /// After how long it has to.
     pub bound: Duration,
-    /// Whether nobody had to wait for a session to expire.
+    /// Whether no node had to wait for a session to expire.
     pub planned: bool,
 }
 
