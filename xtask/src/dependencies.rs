@@ -1,11 +1,12 @@
-//! What may stand in a dependency tree: the core knows no server, and one binary gets one TLS provider.
+//! What may stand in a dependency tree: the core knows no server, the toolkit brings one TLS provider,
+//! and every licence is permissive.
 
 use std::collections::BTreeSet;
 
-use crate::command;
 use crate::failure::Failure;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
+use crate::{command, licences};
 
 /// A backend's business; the core is used without any of them.
 const CLIENT_LIBRARIES: &[&str] = &["prost", "redis", "rusqlite", "tonic"];
@@ -19,7 +20,10 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     let core = packages(&core);
     no_client_library(&core)?;
 
-    let everything = tree(workspace, &["--workspace"])?;
+    licences::check(&tree(workspace, &["--workspace", "--format", licences::FORMAT])?)?;
+
+    // A test brings a second provider on purpose, as a service may.
+    let everything = tree(workspace, &["--workspace", "--edges", "no-dev"])?;
     let everything = packages(&everything);
     one_tls_provider(&everything)?;
     println!("ha-core: {} packages, no client library; workspace: {} packages", core.len(), everything.len());

@@ -18,12 +18,15 @@ mod dependencies;
 mod examples;
 mod failure;
 mod fix;
+mod licences;
 mod manifest;
 mod package;
+mod release;
 mod second_try;
 mod setup;
 mod silence;
 mod sim;
+mod soak;
 mod stage;
 mod suite;
 mod tidy;
@@ -39,6 +42,11 @@ cargo xtask <command>
   bench [--check]     measures; with --check, a figure that misses its target is a failure
   package             packs the crates, and runs the platform and the program of the README from the packages alone
   soak burst          asks for 50,000 locks in one instant, on each backend
+  audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
+  release             what must pass before a release, beside ci: audit, package, soak upgrade, soak fuzz
+  soak fuzz [seconds] runs the fuzz targets with new seeds, by default for ten minutes
+  soak upgrade [store ..]
+                      runs the platform with processes of the last release and of this tree: local, etcd, zk, redis
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more
   help                this text
@@ -67,6 +75,14 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
         ["bench", "--check"] => bench::run(&Workspace::load()?, true),
         ["package"] => package::run(&Workspace::load()?),
         ["soak", "burst"] => suite::soak_burst(&Workspace::load()?),
+        ["audit", arguments @ ..] => release::audit(&Workspace::load()?, arguments),
+        ["release"] => release::run(&Workspace::load()?),
+        ["soak", "fuzz"] => soak::fuzz(&Workspace::load()?, soak::FUZZ_SECONDS),
+        ["soak", "fuzz", seconds] => {
+            let seconds = seconds.parse().map_err(Failure::because("read the number of seconds"))?;
+            soak::fuzz(&Workspace::load()?, seconds)
+        }
+        ["soak", "upgrade", stores @ ..] => soak::upgrade(&Workspace::load()?, stores),
         ["soak", "local"] => suite::soak_local(&Workspace::load()?),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),
         ["help" | "--help" | "-h"] => {

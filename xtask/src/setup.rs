@@ -138,8 +138,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     let mut is_new = false;
     let has_java = java_is_here(&workspace.target().join("tools"));
     for tool in SERVERS.iter().filter(|tool| has_java || !matches!(tool.program, Program::Java(_))) {
-        let places = [tool.launcher(workspace), PathBuf::from(tool.name)];
-        if let Some(found) = places.iter().find(|place| tool.runs_from(place)) {
+        if let Some(found) = tool.find(workspace) {
             println!("{} is here: {}", tool.name, found.display());
             continue;
         }
@@ -152,7 +151,28 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(if is_new { Verdict::Passed } else { Verdict::Skipped("everything is here".to_owned()) })
 }
 
+/// Finds or unpacks `protoc`, which only the build of an earlier release needs.
+pub(crate) fn protoc(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    let tool = Tool {
+        name: "protoc",
+        package: "protobuf-compiler",
+        libraries: &["libproto"],
+        releases: &[],
+        program: Program::Binary("usr/bin/protoc"),
+        version: &["--version"],
+    };
+    if let Some(found) = tool.find(workspace) {
+        return Ok(found);
+    }
+    get(workspace, &tool).map_err(Failure::because("unpack protoc (or install it by hand)"))?;
+    Ok(tool.launcher(workspace))
+}
+
 impl Tool {
+    fn find(&self, workspace: &Workspace) -> Option<PathBuf> {
+        [self.launcher(workspace), PathBuf::from(self.name)].into_iter().find(|place| self.runs_from(place))
+    }
+
     fn launcher(&self, workspace: &Workspace) -> PathBuf {
         workspace.target().join("tools/bin").join(self.name)
     }
