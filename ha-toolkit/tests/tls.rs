@@ -1,4 +1,4 @@
-//! A process with all backends, which reaches its stores over TLS. Two libraries that bring different cryptography, and each expect to be the only one, show only here.
+//! A service that reaches all kinds of servers over TLS, and also uses rustls with `ring`.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::path::Path;
@@ -17,7 +17,9 @@ async fn connect(url: String, ca: &Path) -> Coordinator {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_process_reaches_all_kinds_of_servers_over_tls_at_once() {
+async fn one_process_reaches_all_kinds_of_servers_over_tls_beside_ring() {
+    let by_default = std::panic::catch_unwind(rustls::ClientConfig::builder);
+    assert!(by_default.is_err(), "rustls chooses a provider by itself, so this build has only one");
     let Some(authority) = or_skip(Authority::new()) else { return };
     let ca = authority.certificate();
     let file = |name: &str| ca.with_file_name(name).display().to_string();
@@ -57,6 +59,7 @@ async fn one_process_reaches_all_kinds_of_servers_over_tls_at_once() {
         connect(format!("zks://{zookeeper_at}?{known}&"), &ca).await,
         connect(format!("rediss://{redis_at}:6380?first_use=grant&domain=redis&"), &ca).await,
     ];
+    rustls::crypto::ring::default_provider().install_default().expect("the default is left to the service");
     let mut held = Vec::new();
     for node in &nodes {
         held.push(node.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap());
