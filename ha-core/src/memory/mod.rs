@@ -78,6 +78,8 @@ impl MemoryBackend {
 
     /// The store `name` of this process: made when it is first asked for, and kept until the process ends.
     ///
+    /// Each version of this crate in one program has stores of its own, which do not exclude each other.
+    ///
     /// # Errors
     /// `InvalidInput` if `name` is not a [`Name`].
     pub fn named(name: &str) -> Result<Self, Error> {
