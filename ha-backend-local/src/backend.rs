@@ -32,7 +32,7 @@ impl LocalBackend {
         Self { config }
     }
 
-    /// The process that is in the middle of a transaction of this store just now, if another one is: for as long as it is *stopped* there, nobody
+    /// The process that is in the middle of a transaction of this store just now, if another one is: for as long as it is *stopped* there, no process
     /// can commit. Zero is a process of another pid namespace.
     ///
     /// # Errors

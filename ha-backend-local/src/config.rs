@@ -17,7 +17,7 @@ pub struct LocalConfig {
     pub(crate) durability: Durability,
 }
 
-/// What a loss of power may take back. Killed processes take nothing back, whatever is chosen.
+/// What a loss of power may take back. Killed processes take nothing back, with either choice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Durability {

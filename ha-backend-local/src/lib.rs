@@ -25,10 +25,10 @@
 //! * **A commit is a transaction of SQLite**, done by the one thread of the process that writes, together with what waits besides it. It is done or not when it is
 //!   answered: nothing can arrive late.
 //! * **Who writes passes a gate**, a lock that belongs to the process and that the kernel takes away when it dies. A process that is *stopped* inside keeps
-//!   everybody from committing until it is continued or killed; the error names it. Nobody's session ends for that:
+//!   everybody from committing until it is continued or killed; the error names it. No session ends for that:
 //! * **Proofs of life are outside of the database**, in a small file for each session, and need no lock.
-//! * **A death is noticed at once**: the kernel tells (a pidfd), whatever the process has left behind. A stopped process loses its session after its ttl.
-//! * **Changes are heard**, not polled for: whoever commits writes to a file that the others watch.
+//! * **A death is noticed at once**: the kernel tells (a pidfd), also if the process has left children behind. A stopped process loses its session after its ttl.
+//! * **Changes are heard**, not polled for: a process that commits writes to a file that the others watch.
 //! * **A boot ends all sessions** and raises the revision, so that no token is given twice although a loss of power forgets the last commits.
 //!
 //! # Not promised

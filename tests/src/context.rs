@@ -132,7 +132,7 @@ impl Context {
         (self.ttl * CALM).clamp(capabilities.ttl_min, capabilities.ttl_max)
     }
 
-    /// A session of another process with the short ttl, renewed by nobody but the case.
+    /// A session of another process with the short ttl, renewed only by the case.
     pub async fn mortal_session(&self) -> Arc<dyn Session> {
         let (node, backend) = self.connect();
         self.open(&*backend, self.request(node.as_str()).with_ttl(self.ttl)).await
@@ -212,7 +212,7 @@ impl Context {
         }
     }
 
-    /// Lets `future` try for `time`; it must not end. For "nobody gets it while it is held".
+    /// Lets `future` try for `time`; it must not end. For "no waiter gets it while it is held".
     pub async fn not_within<T: fmt::Debug>(
         &self,
         what: &str,

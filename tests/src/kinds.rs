@@ -82,7 +82,7 @@ pub async fn commit(session: &dyn Session, kind: &str, txn: Txn) -> Committed {
 /// Commits each kind several times. Each time `lose` has the reply of the next commit lost, and `is_lost` tells whether one was.
 ///
 /// # Panics
-/// If a commit fails, is done otherwise than it says, or nobody can be told of its doubt.
+/// If a commit fails, is done otherwise than it says, or its doubt cannot be reported.
 pub async fn survive_lost_replies(session: &dyn Session, lose: impl Fn(), is_lost: impl Fn() -> bool) {
     for (number, kind) in KINDS.into_iter().cycle().take(3 * KINDS.len()).enumerate() {
         let name = format!("lost-{number}");

@@ -95,7 +95,7 @@ pub trait Processes: Send + Sync + fmt::Debug + 'static {
 /// first thread has ended before the others is not. One that has ended and is not reaped by its parent yet is not gone either.
 ///
 /// # Not promised
-/// Two copies of one running virtual machine have the same boot and the same processes. Whoever copies running machines gives their nodes other names.
+/// Two copies of one running virtual machine have the same boot and the same processes. If you copy running machines, give their nodes other names.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct LocalProcesses {}

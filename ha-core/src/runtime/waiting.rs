@@ -40,7 +40,7 @@ impl Backoff {
         Self { next: shortest, longest }
     }
 
-    /// Between attempts that somebody waits for: from 20 ms up to half a second.
+    /// Between attempts that a caller waits for: from 20 ms up to half a second.
     #[must_use]
     pub fn urgent() -> Self {
         Self::new(Duration::from_millis(20), Duration::from_millis(500))

@@ -53,7 +53,7 @@ pub struct Capabilities {
     pub remembers_names: bool,
     /// Whether [`Session::end`](super::Session::end) works.
     pub ends_sessions: bool,
-    /// Whether [`Session::collections`](super::Session::collections) works. Without it nobody can list what there is, and everything else works.
+    /// Whether [`Session::collections`](super::Session::collections) works. Without it no process can list what there is, and everything else works.
     pub lists_collections: bool,
     /// Whether a commit is usually done when its future was polled once, or on its way to the store, on any thread, and that takes no longer than some ten microseconds, and one for each
     /// entry. The core then polls it once on the thread of the caller, and only what is not done by then on its I/O thread.

@@ -8,7 +8,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::spi::{Lineage, Revision};
 
-/// Where a page of [`CollectionNames`] goes on. Its bytes mean something to the backend that made them, and to nobody else.
+/// Where a page of [`CollectionNames`] goes on. Its bytes mean something only to the backend that made them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Cursor(Bytes);
 

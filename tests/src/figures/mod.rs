@@ -5,7 +5,7 @@
 //!
 //! | part | what it measures |
 //! |---|---|
-//! | `uncontended` | a mutex that nobody else wants |
+//! | `uncontended` | a mutex that no other process wants |
 //! | `many` | 64 mutexes at once, on one session |
 //! | `hand_over` | a leader resigns and the next one leads; a mutex goes from holder to holder |
 //! | `contended` | 16 processes want the same mutex |
@@ -58,7 +58,7 @@ pub trait Subject: 'static {
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Targets {
-    /// A mutex that nobody else wants: the time in relation to the client library.
+    /// A mutex that no other process wants: the time in relation to the client library.
     pub uncontended: Option<&'static str>,
     /// 64 mutexes at once: the rate in relation to the client library.
     pub many: Option<&'static str>,
@@ -95,7 +95,7 @@ impl Targets {
 
 /// The client library alone, doing what a recipe at least has to do.
 pub trait Raw: Sized + Send + Sync + 'static {
-    /// What hears that it is somebody else's turn.
+    /// What hears that it is another process's turn.
     type Turn: Send;
 
     /// A client as a process would have it that uses no library above it.
@@ -104,7 +104,7 @@ pub trait Raw: Sized + Send + Sync + 'static {
     /// Makes what a queue needs before it is used.
     fn prepare(&self, queue: &str) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Takes a place in a queue that nobody else is in, sees that it is the first, and leaves.
+    /// Takes a place in a queue that no other process is in, sees that it is the first, and leaves.
     fn pair(&self, queue: &str) -> impl Future<Output = Result<(), Failure>> + Send;
 
     /// Waits for its turn in a queue, and leaves.
@@ -122,7 +122,7 @@ pub trait Raw: Sized + Send + Sync + 'static {
     /// Creates items in one step.
     fn add(&self, names: &[String], value: &[u8]) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Claims items that nobody has claimed, in one step, and completes them in another one.
+    /// Claims items that no worker has claimed, in one step, and completes them in another one.
     fn claim_and_complete(
         &self,
         names: &[String],

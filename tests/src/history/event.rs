@@ -18,7 +18,7 @@ pub enum Event {
     Started,
     /// The process ended in good order, after it gave up everything.
     Stopped,
-    /// The process was killed. Whatever it held, waited for or observed is over for it.
+    /// The process was killed. All that it held, waited for or observed is over for it.
     Crashed,
     /// The process stopped running, or its machine was suspended; it knows nothing of it.
     Frozen,
@@ -172,7 +172,7 @@ pub enum Event {
         /// What it was told.
         answer: Addition,
     },
-    /// The process wants an item to be forgotten, in whatever state it is: from now on it may be gone.
+    /// The process wants an item to be forgotten, in any state: from now on it may be gone.
     Removing {
         /// The item.
         item: String,
@@ -200,7 +200,7 @@ pub enum Event {
         /// What it was told.
         answer: Settlement,
     },
-    /// The store applied a commit that changes an item. Whoever records one of these records all of that item.
+    /// The store applied a commit that changes an item. A history with one of these has all of that item.
     Filed {
         /// The item, with its set.
         item: String,
@@ -275,7 +275,7 @@ pub enum Event {
         /// What the caller was told.
         outcome: Outcome,
     },
-    /// The store's own log: a commit was applied. Whoever records one of these records all, from the empty store on.
+    /// The store's own log: a commit was applied. A history with one of these has all, from the empty store on.
     Committed {
         /// The revision of the commit.
         revision: u64,
@@ -346,6 +346,6 @@ pub enum Event {
 }
 
 impl Event {
-    /// The kind of a [`Event::Fault`] in which the store answers nobody, because it has no quorum.
+    /// The kind of a [`Event::Fault`] in which the store answers no request, because it has no quorum.
     pub const OUTAGE: &'static str = "outage";
 }

@@ -5,7 +5,7 @@
 //! known about the run. As a file it is one JSON object per line, so that several processes write files of their own, which
 //! [`History::merge`] puts together.
 //!
-//! Whoever records keeps to these rules:
+//! A recorder keeps to these rules:
 //! * `at` is the instant at which the event took effect for the party that it is about, not the one at which it was written down.
 //! * A process is a node and an incarnation. `call`, `grant`, `observer`, `watcher` and `watch` are numbered per process and never reused by it; `op`
 //!   and `fault` are unique in the whole history.

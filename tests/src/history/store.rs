@@ -23,7 +23,7 @@ impl Key {
 
 /// One state of one incarnation of an entry, with its value.
 ///
-/// Values are numbers here: whoever tests a store writes numbers, each once per key.
+/// Values are numbers here: a test of a store writes numbers, each once per key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]

@@ -15,7 +15,7 @@ pub enum Recipe {
     Shared,
     /// A partition of a group. One that may be moved by force, because what it writes to refuses smaller tokens, is recorded as one share of several.
     Partition,
-    /// A claim of an item of a work-set. The call is for the set, `jobs`, the grant is of an item, `jobs/7`. Whoever asks for the completion does not believe in it any more.
+    /// A claim of an item of a work-set. The call is for the set, `jobs`, the grant is of an item, `jobs/7`. A worker that asks for the completion does not believe in it any more.
     Claim,
     /// A slot. The call is for any of the slots, `desks`, the grant is of one, `desks/0`.
     Slot,
@@ -56,7 +56,7 @@ pub enum SessionEnd {
 pub enum Sight {
     /// Nothing, for now.
     Unknown,
-    /// Nobody leads.
+    /// No node leads.
     Vacant,
     /// This node leads.
     Leader {

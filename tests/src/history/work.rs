@@ -12,7 +12,7 @@ pub enum Stage {
         /// From this instant on, by the wall clocks; 0: at once.
         from: u64,
     },
-    /// Somebody has claimed it.
+    /// A worker has claimed it.
     Claimed,
     /// It is done.
     Done,
@@ -33,7 +33,7 @@ pub enum Verdict {
     Fail,
     /// It never will.
     Bury,
-    /// Somebody else may have it.
+    /// Another worker may have it.
     Release,
     /// The claim is to have more time.
     Extend,
@@ -48,24 +48,24 @@ pub enum Settlement {
     Applied,
     /// The item is not this claim's any more, and nothing was changed.
     Stale,
-    /// Nor is it, and somebody completed it.
+    /// Nor is it, and a worker completed it.
     Done {
         /// The token of the claim that did.
         token: u64,
     },
     /// Nothing was done.
     Failed,
-    /// Nobody knows.
+    /// The outcome is unknown.
     Unknown,
 }
 
-/// What whoever adds an item is told.
+/// The answer to a process that adds an item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Addition {
     /// It is new.
     New,
-    /// It was there before, in whatever state.
+    /// It was there before, in any state.
     Known,
 }

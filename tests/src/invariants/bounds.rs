@@ -14,7 +14,7 @@ pub struct Bounds {
     pub expiry_slack: u64,
     /// How late a loss may be noticed on a process that runs.
     pub loss_notice: u64,
-    /// How long a healthy system may take to give what is free to somebody who waits for it, and to show a change to those who watch:
+    /// How long a healthy system may take to give what is free to a process that waits for it, and to show a change to those who watch:
     /// a ttl, the election of a server, and 2 s.
     pub recovery: u64,
     /// How long a change of a group may take to be in the views of healthy watchers.

@@ -11,7 +11,7 @@ use crate::clock::Stopwatch;
 const FREE_WITHIN: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// An address of this machine's loopback network that nobody else uses.
+/// An address of this machine's loopback network that no other test uses.
 ///
 /// The network is 127.0.0.0/8, so that each server has an address of its own and its usual ports on it. A port that is picked on 127.0.0.1
 /// does not stay free while its server is down: it can become the near end of any connection on the machine.

@@ -66,7 +66,7 @@ async fn end(nodes: [Coordinator; 2]) {
 /// Drops the acquiring of a lock so many times before it ends, each time at another poll.
 ///
 /// # Panics
-/// If somebody else does not get the lock after that.
+/// If another node does not get the lock after that.
 pub async fn acquires(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
     let nodes = nodes(connect).await;
     let [mutex, others] = nodes.each_ref().map(|node| node.mutex("m").unwrap());
@@ -90,7 +90,7 @@ pub async fn acquires(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
 /// Drops a campaign so many times before it ends, each time at another poll.
 ///
 /// # Panics
-/// If nobody else can lead after that.
+/// If no other node can lead after that.
 pub async fn campaigns(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
     let nodes = nodes(connect).await;
     let [election, others] = nodes.each_ref().map(|node| node.election("e").unwrap());

@@ -1,7 +1,7 @@
 //! Real servers for tests: started, broken and ended by the test that needs them.
 //!
 //! Nothing is installed and no service of the machine is touched. A server is a child process with a folder and an address of its own, so that
-//! tests run side by side. Whatever happens to the test, also `kill -9`, its servers die and their folders go; the folder of a test that failed
+//! tests run side by side. However the test ends, also by `kill -9`, its servers die and their folders go; the folder of a test that failed
 //! stays, and the message says where.
 //!
 //! | file | what it offers |

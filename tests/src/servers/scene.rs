@@ -88,7 +88,7 @@ impl Scene {
         self.recorder.record(Event::Phase { phase: Phase::Liveness });
     }
 
-    /// Looks through `backend` for places and records that somebody still has in the locks and elections of this run, once all holders have ended. What is there after
+    /// Looks through `backend` for places and records that a session still has in the locks and elections of this run, once all holders have ended. What is there after
     /// `patience` is recorded, and judged as a ghost. What is left while its session lives each holder looks for itself.
     ///
     /// # Panics

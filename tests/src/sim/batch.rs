@@ -48,7 +48,7 @@ pub struct Outcome {
     pub failed: Vec<Report>,
     /// What should have happened and never did.
     pub missing: Vec<Counter>,
-    /// A digest of all runs, whatever the order in which they ended.
+    /// A digest of all runs, independent of the order in which they ended.
     pub digest: u64,
 }
 

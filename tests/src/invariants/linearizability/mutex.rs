@@ -11,7 +11,7 @@ pub enum MutexOperation {
         /// The token.
         token: u64,
     },
-    /// The holder with this token let go, or lost it to an expiry, which nobody is told of. A release of what is no longer held
+    /// The holder with this token let go, or lost it to an expiry, which no process is told of. A release of what is no longer held
     /// changes nothing.
     Release {
         /// The token.

@@ -60,7 +60,7 @@ impl Etcd {
 
     /// The index of the member that says it leads, once one does.
     ///
-    /// A leader that is stopped answers nobody, so this is the one that the others have elected.
+    /// A leader that is stopped answers no request, so this is the one that the others have elected.
     ///
     /// # Panics
     /// If there is none for 60 s.

@@ -26,11 +26,11 @@ pub enum Fate {
     LoseRequest,
     /// It arrives; from now on its client hears nothing more on this stream.
     LoseReply,
-    /// It arrives so much later, whatever its client thinks by then.
+    /// It arrives so much later, also if its client has given up by then.
     Delay(Duration),
     /// Each part of its answer is so much late, behind the one before: the head, each message, the end.
     DelayReply(Duration),
-    /// It arrives once the gate is open, whatever its client thinks by then.
+    /// It arrives once the gate is open, also if its client has given up by then.
     Hold(Gate),
     /// It does not arrive; the client is told this gRPC status.
     Refuse(u16, &'static str),

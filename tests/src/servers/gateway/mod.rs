@@ -32,7 +32,7 @@ type Rule = Arc<dyn Fn(&Call<'_>) -> Fate + Send + Sync>;
 
 /// A way to a gRPC server without TLS, for one client or several.
 ///
-/// A request that was let through once is carried out whatever becomes of its client: nobody takes a packet back. When the connection to
+/// A request that was let through once is carried out also if its client is gone: a packet cannot be taken back. When the connection to
 /// the server breaks, so does the client's. To break the client's connections, put a [`Proxy`](super::Proxy) in front.
 pub struct Gateway {
     address: SocketAddr,

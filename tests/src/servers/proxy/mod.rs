@@ -76,7 +76,7 @@ impl Proxy {
     /// A way to `server` that begins at `address`, where several ways share an address and each has the port of its server.
     ///
     /// # Panics
-    /// If somebody listens there already.
+    /// If another program listens there already.
     #[must_use]
     pub fn start_at(address: SocketAddr, server: SocketAddr) -> Self {
         let shared = Arc::new(Shared {
@@ -161,7 +161,7 @@ impl Proxy {
     /// Everything gets through again.
     ///
     /// # Panics
-    /// If somebody else listens on the address by now.
+    /// If another program listens on the address by now.
     pub fn heal(&self) {
         let mut is_spoiled = false;
         self.tell(|conduct| is_spoiled = conduct.heal());

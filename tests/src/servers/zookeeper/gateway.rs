@@ -18,11 +18,11 @@ pub enum Fate {
     LoseRequest,
     /// It is done, and the connection breaks in front of its answer.
     LoseReply,
-    /// It arrives so much later, whatever becomes of the client meanwhile.
+    /// It arrives so much later, also if the client is gone by then.
     Delay(Duration),
     /// It arrives once the gate is open, and so does everything behind it.
     Hold(Gate),
-    /// It never arrives, nor does anything behind it, and nothing is answered any more. The connection stays open, whatever the server does with its end.
+    /// It never arrives, nor does anything behind it, and nothing is answered any more. The connection stays open, also if the server closes its end.
     Silence,
 }
 

@@ -66,7 +66,7 @@ impl ZooKeeper {
 
     /// The index of the member that says it leads, once one does. A server that is alone leads.
     ///
-    /// A leader that is stopped answers nobody, so this is the one that the others have elected.
+    /// A leader that is stopped answers no request, so this is the one that the others have elected.
     ///
     /// # Panics
     /// If there is none for 60 s.
@@ -87,7 +87,7 @@ impl ZooKeeper {
     /// neither side notices before its time is up.
     ///
     /// What the members say about elections still gets through where the one with the larger number has called back, which they do past the
-    /// proxies; nobody follows a leader by that.
+    /// proxies; no member follows a leader by that.
     ///
     /// # Panics
     /// If the ensemble is not [separable](ZooKeeperBuilder::separable).
