@@ -19,6 +19,18 @@ pub(crate) enum Status {
     Fenced,
     /// A session has this id.
     Taken,
+    /// The mailbox is gone.
+    Gone,
+}
+
+/// What a renewal or a look says of the caller's mailbox.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kept {
+    /// It stays, and its closed watches are taken off.
+    Done,
+    /// It is there, and the server refuses to write.
+    Refused,
+    Gone,
 }
 
 /// An answer.
@@ -57,6 +69,7 @@ impl Answer {
             Some(b'L') => Status::Lost,
             Some(b'F') => Status::Fenced,
             Some(b'T') => Status::Taken,
+            Some(b'G') => Status::Gone,
             _ => return Err(strange("it does not say how it ended")),
         };
         let (now, revision) = (rest.number(16)?, rest.number(16)?);
@@ -73,7 +86,16 @@ impl Answer {
     /// How many replicas follow the server, as a renewal tells.
     pub(crate) fn replicas(&self) -> usize {
         let told = std::str::from_utf8(&self.rest.0).ok();
-        told.and_then(|told| told.strip_prefix("connected_slaves:")?.parse().ok()).unwrap_or(0)
+        told.and_then(|told| told.split_once("connected_slaves:")?.1.parse().ok()).unwrap_or(0)
+    }
+
+    /// What became of the mailbox, as a renewal or a look tells.
+    pub(crate) fn kept(&self) -> Kept {
+        match self.rest.0.first() {
+            Some(b'K') => Kept::Done,
+            Some(b'R') => Kept::Refused,
+            _ => Kept::Gone,
+        }
     }
 
     /// Whether the session that was opened is the first one of its namespace, as far as the server knows.
@@ -156,11 +178,11 @@ impl Cursor {
         Ok(number)
     }
 
-    /// A number of two bytes.
-    pub(crate) fn short(&mut self) -> Result<u64, Failure> {
+    /// A text behind two bytes of length.
+    pub(crate) fn sized(&mut self) -> Result<Bytes, Failure> {
         let [high, low] = self.0.first_chunk().copied().ok_or_else(too_short)?;
         self.0.advance(2);
-        Ok(u64::from(u16::from_be_bytes([high, low])))
+        self.take(u64::from(u16::from_be_bytes([high, low])))
     }
 
     pub(crate) fn take(&mut self, length: u64) -> Result<Bytes, Failure> {

@@ -47,7 +47,7 @@ impl RedisBackend {
     fn known(&self, namespace: &Name) -> Known {
         let begin = || {
             let layout = Layout::new(&self.config.prefix, namespace);
-            let topology = Arc::new(Topology::new(&self.config, layout.log()));
+            let topology = Arc::new(Topology::new(&self.config, layout.state()));
             Known { history: Arc::default(), topology }
         };
         lock(&self.namespaces).entry(namespace.clone()).or_insert_with(begin).clone()
@@ -108,7 +108,7 @@ pub(crate) fn capabilities() -> &'static Capabilities {
         // A server that was replaced, and does not know it yet, answers what it knows.
         capabilities.linearizable_reads = false;
         capabilities.survives_failover = false;
-        // Of long values the log does not, but what says that a lock was released is short.
+        // Of long values a mailbox does not, but what says that a lock was released is short.
         capabilities.watches_tell_values = true;
         capabilities.takes = true;
         // Whoever asks for a commit writes it to the connection.

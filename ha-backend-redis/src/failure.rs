@@ -51,9 +51,18 @@ const SERVICE: &str =
 const DATABASE: &str = "choose another database in the url, such as redis://host/0";
 const PLACES: &str = "raise its maxclients, or close connections of others; it is tried again";
 
+/// What scripts answer while sessions of an earlier format are in the namespace.
+const UPGRADE: &str = "UPGRADE";
+
 /// What errors of a server begin with. Redis 6 wraps those of a script in a sentence of its own, where they stand behind a
 /// hyphen.
 const CODES: &[Known] = &[
+    // First, since it names nodes, and a name can look like another code.
+    (
+        UPGRADE,
+        FailureKind::Refused,
+        "the two releases cannot share a namespace; stop or upgrade those processes, and keep the prefix",
+    ),
     ("NOTMASTER", FailureKind::Elsewhere, PRIMARY),
     ("READONLY", FailureKind::Elsewhere, PRIMARY),
     ("LOADING", FailureKind::Elsewhere, "the server is starting; try again"),
@@ -149,6 +158,11 @@ impl Failure {
     /// Whether the server itself has said it.
     pub(crate) fn is_answer(&self) -> bool {
         self.said.is_some()
+    }
+
+    /// Whether sessions of an earlier format are in the way.
+    pub(crate) fn awaits_upgrade(&self) -> bool {
+        self.said == Some(UPGRADE)
     }
 
     /// What an error reply says.

@@ -1,8 +1,9 @@
-//! Follows the log of the namespace, for all watches of a session.
+//! Reads the mailbox of a session, for all its watches.
 //!
-//! One connection waits for records. A log that was cut, deleted or set back tells nothing by itself; so between two waits the server is asked how it stands, unless a renewal has just told it and nothing is
-//! missing. Each record names the revision before it, so that a gap shows. After one, and in another history, every target is read anew. While nothing is watched the log is of no use to anybody here, and only
-//! the question remains.
+//! One connection waits for records. They are numbered, so a gap shows. A mailbox that was emptied
+//! or deleted is merely silent, so the server is asked about it between two waits, unless a renewal
+//! has just done that. After a gap, and in another history, the session makes a new mailbox and
+//! reads every target again. After a broken connection it reads on where it was.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,10 +11,10 @@ use std::time::Duration;
 use ha_core::runtime::{Backoff, Instant, within};
 use ha_core::spi::WatchTarget;
 
-use crate::answer::{Status, strange};
-use crate::failure::Failure;
-use crate::hub::{Taken, WatchId};
-use crate::keys::{self, digits};
+use crate::answer::{Answer, Status, strange};
+use crate::failure::{Failure, FailureKind};
+use crate::hub::{Position, Reading, Taken, Upkeep, WatchId};
+use crate::keys::{self, RECORD_ID, digits};
 use crate::link::Link;
 use crate::over::Why;
 use crate::record::Record;
@@ -21,48 +22,45 @@ use crate::scripts::{Call, Script};
 use crate::server::Live;
 use crate::wire::patience;
 
-/// How long one reading of the log waits for records. Also how late a cut log is noticed.
+/// How long one reading of the mailbox waits for records.
 const WAIT: Duration = Duration::from_secs(3);
 
-/// After so many readings in a row with nothing watched here, the log is not read any more: each record would cost the server a wake-up of this process. A new watch begins anew.
-const QUIET_READINGS: u32 = 32;
+/// The server is asked about the mailbox when the last answer is this old: after every silent wait,
+/// also if the server's timer is a little early.
+const CHECK_AFTER: Duration = WAIT.saturating_sub(Duration::from_millis(10));
+
+/// A new session with a shorter ttl is announced to all mailboxes. Other sessions need no word:
+/// each process learns the next deadline from some answer within two waits.
+pub(crate) const ANNOUNCED_TTL: Duration = Duration::from_secs(2 * WAIT.as_secs() + 1);
 
 /// The most records of one answer.
 const RECORDS: &str = "512";
 
-/// No page is as large: a whole collection in one step.
-const EVERYTHING: &str = "1000000000";
-
-/// Up to where the log was read.
-#[derive(Clone, Copy, Debug)]
-struct Position {
-    generation: u64,
-    revision: u64,
-}
-
-/// Follows the log until the session is over.
+/// Reads the mailbox until the session is over.
 pub(crate) async fn follow(link: Arc<Link>) {
-    let mut position = None;
+    let mut reader = Reader { link: Arc::clone(&link), serial: 0, has_read: false, pace: Pace::default() };
     let mut backoff = Backoff::urgent();
     let mut failures = 0_u32;
     loop {
-        let mut has_worked = false;
-        let failure = tokio::select! {
+        let ended = tokio::select! {
             biased;
             () = link.over.wait() => return,
-            failure = follow_on_one_connection(&link, &mut position, &mut has_worked) => failure,
+            ended = reader.on_one_connection() => ended,
         };
-        if has_worked {
+        let Err(failure) = ended else {
+            failures = 0;
+            continue;
+        };
+        if std::mem::take(&mut reader.has_read) {
             (failures, backoff) = (0, Backoff::urgent());
         }
         failures += 1;
-        tracing::debug!(session = %link.id, %failure, "the log cannot be followed");
+        tracing::debug!(session = %link.id, %failure, "the mailbox cannot be read");
         if failures == 1 {
             // A connection that breaks is nothing to speak of, if the next one goes on where it was.
             continue;
         }
-        position = None;
-        if failures == 2 {
+        if failures == 2 || link.hub.position().is_some() {
             link.hub.interrupt();
         }
         tokio::select! {
@@ -73,155 +71,214 @@ pub(crate) async fn follow(link: Arc<Link>) {
     }
 }
 
-/// Returns when the connection is of no use any more.
-async fn follow_on_one_connection(
-    link: &Arc<Link>,
-    position: &mut Option<Position>,
-    has_worked: &mut bool,
-) -> Failure {
-    let live = match link.server.connect().await {
-        Ok(live) => live,
-        Err(failure) => return failure,
-    };
-    let mut waiting = link.now();
-    loop {
-        let stands = match position.filter(|at| *has_worked && at.is_latest(link, waiting)) {
-            Some(at) => at,
-            None => match look(link, &live).await {
-                Ok(stands) => stands,
-                Err(failure) => return failure,
-            },
-        };
-        let is_continued = position
-            .is_some_and(|known| known.generation == stands.generation && known.revision <= stands.revision);
-        if !is_continued {
-            begin(link, position, stands);
-        }
-        while let Some(at) = position.as_mut() {
-            if link.hub.rests(QUIET_READINGS) {
-                *position = None;
-                *has_worked = true;
-                within(&**link.runtime(), WAIT, link.hub.awake()).await;
-                break;
-            }
-            waiting = link.now();
-            let records = match read(link, &live, at.revision).await {
-                Ok(records) => records,
-                Err(failure) => return failure,
+struct Reader {
+    link: Arc<Link>,
+    /// Of the latest attempt to make a mailbox.
+    serial: u32,
+    /// A reading was answered since the last failure.
+    has_read: bool,
+    pace: Pace,
+}
+
+impl Reader {
+    /// Returns when the connection is of no use any more: it has failed, or it waits for a mailbox
+    /// that is gone.
+    async fn on_one_connection(&mut self) -> Result<(), Failure> {
+        let link = Arc::clone(&self.link);
+        let live = link.server.connect().await?;
+        // It may lead to another server, whose records do not continue ours.
+        self.look(&live).await?;
+        loop {
+            let Some(position) = link.hub.position() else {
+                self.listen(&live).await?;
+                continue;
             };
-            *has_worked = true;
-            if records.is_empty() {
-                if at.revision < stands.revision {
-                    // What lay between is not in the log any more.
-                    *position = None;
-                }
-                break;
+            let records = tokio::select! {
+                biased;
+                records = self.read(&live, position) => records?,
+                () = link.hub.lost(position.serial) => return Ok(()),
+            };
+            self.has_read = true;
+            records.iter().for_each(|record| self.tell(position.serial, record));
+            if self.pace.is_due(&records, link.now()) {
+                within(&**link.runtime(), Pace::PAUSE, link.hub.watches_an_entry()).await;
             }
-            if !records.into_iter().all(|record| tell(link, at, &record)) {
-                *position = None;
+            if link.hub.position().is_some_and(|at| at.checked + CHECK_AFTER <= link.now()) {
+                self.look(&live).await?;
             }
         }
     }
-}
 
-impl Position {
-    /// Whether somebody was told since then how the namespace stands, and that was nothing later.
-    fn is_latest(self, link: &Link, since: Instant) -> bool {
-        let told = link.history.told_since(since);
-        told.is_some_and(|(generation, revision)| generation == self.generation && revision <= self.revision)
+    /// Makes a new mailbox, and has every target read.
+    async fn listen(&mut self, live: &Live) -> Result<(), Failure> {
+        self.serial = self.serial.wrapping_add(1);
+        let link = &self.link;
+        let call = Call::new(Script::Listen, link.session()).with(keys::mailbox(&link.id, self.serial));
+        let answer = self.ask(live, &call).await?;
+        for id in link.hub.follow(answer.generation, self.serial, link.now()) {
+            link.spawn("redis-target", read_target(Arc::clone(link), id));
+        }
+        Ok(())
+    }
+
+    /// Asks how the namespace and the mailbox stand, if there is a mailbox.
+    async fn look(&self, live: &Live) -> Result<(), Failure> {
+        let mut call = Call::new(Script::Look, self.link.session());
+        if let Some(upkeep) = add_upkeep(&self.link, &mut call) {
+            let answer = self.ask(live, &call).await?;
+            self.link.hub.kept(&upkeep, answer.kept(), self.link.now());
+        }
+        Ok(())
+    }
+
+    async fn ask(&self, live: &Live, call: &Call) -> Result<Answer, Failure> {
+        let answer = self.link.call_on(live, call, self.link.server.config.timeout).await?;
+        match answer.status {
+            Status::Done => Ok(answer),
+            Status::Lost => {
+                self.link.end(Why::Lost);
+                Err(strange("the session is over"))
+            }
+            _ => Err(strange("it refuses the newest mailbox")),
+        }
+    }
+
+    async fn read(&self, live: &Live, position: Position) -> Result<Vec<Record>, Failure> {
+        let server = &self.link.server;
+        let stream = server.layout.stream(&keys::mailbox(&self.link.id, position.serial));
+        let (wait, after) = (WAIT.as_millis().to_string(), format!("{RECORD_ID}{}", position.read));
+        let parts =
+            ["XREAD", "COUNT", RECORDS, "BLOCK", &wait, "STREAMS", &stream, &after].map(str::as_bytes);
+        Record::parse_all(server.send(live, &parts, patience(WAIT, server.config.timeout)).await?)
+    }
+
+    fn tell(&self, serial: u32, record: &Record) {
+        let link = &self.link;
+        if record.ends_session {
+            link.end(Why::Lost);
+        }
+        if let Some(ttl) = record.opened {
+            link.alarm.not_after(link.now() + ttl);
+        }
+        link.hub.tell(serial, record);
     }
 }
 
-/// How the namespace stands.
-async fn look(link: &Link, live: &Live) -> Result<Position, Failure> {
-    let call = Call::new(Script::Look, link.session());
-    let answer = link.call_on(live, &call, link.server.config.timeout).await?;
-    if answer.status == Status::Lost {
-        link.end(Why::Lost);
-        return Err(strange("the session is over"));
-    }
-    Ok(Position { generation: answer.generation, revision: answer.revision })
+/// Slows a reader down that is woken again and again together with many others.
+///
+/// Waking a process costs the server more than filling its mailbox, and after a pause one answer
+/// has many records. A process that watches a single entry may be next for a lock, and never pauses.
+#[derive(Debug, Default)]
+struct Pace {
+    /// When the counting began.
+    since: Option<Instant>,
+    answers: u32,
 }
 
-/// Nothing is known of what was before: every target is read.
-fn begin(link: &Arc<Link>, position: &mut Option<Position>, stands: Position) {
-    *position = Some(stands);
-    for id in link.hub.follow(stands.generation, stands.revision) {
-        link.spawn("redis-target", read_target(Arc::clone(link), id));
+impl Pace {
+    /// So many answers within the window are followed by a pause.
+    const ANSWERS: u32 = 5;
+    const WINDOW: Duration = Duration::from_millis(100);
+    const PAUSE: Duration = Duration::from_millis(20);
+
+    /// Counts an answer. Returns whether to pause before the next reading.
+    fn is_due(&mut self, records: &[Record], now: Instant) -> bool {
+        if records.is_empty() || !records.iter().all(|record| record.is_broadcast) {
+            return false;
+        }
+        if self.since.is_none_or(|since| since + Self::WINDOW <= now) {
+            *self = Self { since: Some(now), answers: 0 };
+        }
+        self.answers += 1;
+        self.answers >= Self::ANSWERS
     }
 }
 
-/// Tells the watches of a record. False if it does not continue what was read before.
-fn tell(link: &Link, at: &mut Position, record: &Record) -> bool {
-    if record.before != at.revision || record.begins_history {
-        return false;
-    }
-    at.revision = record.revision;
-    if record.ended.as_deref() == Some(link.id.as_str().as_bytes()) {
-        link.end(Why::Lost);
-        return true;
-    }
-    if let Some(ttl) = record.opened {
-        link.alarm.not_after(link.now() + ttl);
-    }
-    link.hub.tell(&record.changes, &record.crowded, at.generation, record.revision);
-    true
+/// Lets a renewal or a look care for the mailbox too, if there is one. The hub needs the answer.
+pub(crate) fn add_upkeep(link: &Link, call: &mut Call) -> Option<Upkeep> {
+    let upkeep = link.hub.upkeep()?;
+    call.add(keys::mailbox(&link.id, upkeep.position.serial));
+    call.add(upkeep.position.read.to_string());
+    call.add(numbers(&upkeep.closed));
+    Some(upkeep)
 }
 
-async fn read(link: &Link, live: &Live, after: u64) -> Result<Vec<Record>, Failure> {
-    let wait = WAIT.as_millis().to_string();
-    let after = format!("{}-0", digits(after));
-    let parts: [&[u8]; 8] = [
-        b"XREAD",
-        b"COUNT",
-        RECORDS.as_bytes(),
-        b"BLOCK",
-        wait.as_bytes(),
-        b"STREAMS",
-        link.server.layout.log().as_bytes(),
-        after.as_bytes(),
-    ];
-    let reply = link.server.send(live, &parts, patience(WAIT, link.server.config.timeout)).await?;
-    Record::parse_all(reply)
-}
-
-/// Reads how the target of a watch stands, until the watch has it or the log is not followed any more.
+/// Lists a watch and reads its target, until the watch has it or there is no mailbox any more.
 pub(crate) async fn read_target(link: Arc<Link>, id: WatchId) {
     let mut backoff = Backoff::urgent();
-    while let Some(target) = link.hub.target(id) {
+    let mut was_refused = false;
+    while let Some(reading) = link.hub.reading(id) {
         let result = tokio::select! {
             biased;
             () = link.over.wait() => return,
-            result = put_target(&link, id, &target) => result,
+            result = put_target(&link, &reading) => result,
         };
         match result {
             Ok(Taken::Again) => {}
-            Ok(Taken::Done | Taken::Later) => return,
+            Ok(Taken::Done) => return,
             Err(failure) => {
                 tracing::debug!(session = %link.id, %failure, "cannot read what is watched");
+                // The reader of the mailbox does not notice a server that only refuses to write.
+                if failure.kind == FailureKind::Refused && !std::mem::replace(&mut was_refused, true) {
+                    link.hub.interrupt_one(id);
+                }
+                link.hub.failed(reading);
                 backoff.wait(&**link.runtime()).await;
             }
         }
     }
 }
 
-async fn put_target(link: &Link, id: WatchId, target: &WatchTarget) -> Result<Taken, Failure> {
-    let (order, collection, bound) = match target {
-        WatchTarget::Entry(key) => ("key", key.collection(), key.name().as_str()),
-        WatchTarget::Collection(collection) => ("name", collection, ""),
+async fn put_target(link: &Link, reading: &Reading) -> Result<Taken, Failure> {
+    let (collection, name) = match &*reading.target {
+        WatchTarget::Entry(key) => (key.collection(), key.name().as_str()),
+        WatchTarget::Collection(collection) => (collection, ""),
         _ => return Ok(Taken::Done),
     };
-    let call = Call::new(Script::Read, link.session());
-    let call = call.with(order).with(keys::place(collection)).with(bound).with(EVERYTHING);
+    let call = Call::new(Script::Watch, link.session())
+        .with(keys::mailbox(&link.id, reading.serial))
+        .with(digits(reading.id))
+        .with(keys::place(collection))
+        .with(name)
+        .with(numbers(&reading.closed));
     let answer = link.call(&link.requests, &call).await?;
     if answer.status == Status::Lost {
         link.end(Why::Lost);
         return Ok(Taken::Done);
+    }
+    if answer.status == Status::Gone {
+        link.hub.lose(reading.serial);
+        return Ok(Taken::Again);
     }
     let entries = answer.page(collection)?.entries;
     let lineage = link.lineage();
     if lineage.generation() != answer.generation {
         return Ok(Taken::Again);
     }
-    Ok(link.hub.put(id, entries, answer.revision, lineage))
+    Ok(link.hub.put(reading, entries, answer.revision, lineage))
+}
+
+/// Watches, as one argument of a script.
+fn numbers(watches: &[WatchId]) -> String {
+    watches.iter().copied().map(digits).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use ha_core::runtime::Instant;
+
+    use super::Pace;
+    use crate::record::Record;
+
+    #[test]
+    fn a_reader_pauses_only_if_it_is_woken_often_and_with_many_others() {
+        let pauses = |is_broadcast, millis: u64| {
+            let (mut pace, records) = (Pace::default(), [Record { is_broadcast, ..Record::default() }]);
+            let at = |step| Instant::from_start(Duration::from_millis(step * millis));
+            (0..10).filter(|step| pace.is_due(&records, at(*step))).count()
+        };
+        assert_eq!([pauses(true, 1), pauses(true, 30), pauses(false, 1)], [6, 0, 0]);
+    }
 }

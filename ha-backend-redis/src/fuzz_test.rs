@@ -16,16 +16,16 @@ fn answers() -> [Vec<u8>; 4] {
     let times = [1_000, 9, 5, 3_000, 0].map(number).concat();
     let entry = format!("{}{}{}value", number(7), number(8), "-".repeat(24));
     let page = format!("K{times}1000000001{:04}{:06}a{entry}", 1, entry.len());
-    let record = format!("{}P\0\x04\0\x03\x01\x01cnxyzS{}G", number(7), number(2_000));
+    let record = format!("{}P\0\x04\x01\x01cn\0\x03xyzS{}G", number(7), number(2_000));
     let text = |text: &str| format!("${}\r\n{text}\r\n", text.len());
-    let log =
-        format!("*1\r\n*2\r\n{}*1\r\n*2\r\n{}*2\r\n{}{}", text("log"), text("9-0"), text("x"), text(&record));
+    let id = text("9000000000000000-9");
+    let mail = format!("*1\r\n*2\r\n{}*1\r\n*2\r\n{}*2\r\n{}{}", text("to"), id, text("x"), text(&record));
     let master = ["ip", "::1", "port", "6379", "flags", "master", "config-epoch", "7"].map(text).concat();
     let counts = ["num-slaves", "2", "num-other-sentinels", "4"].map(text).concat();
     let sentinel = format!("*12\r\n{master}{counts}");
     let nodes = text("aa 10.0.0.1:6379@16379,redis1 myself,master - 0 0 3 connected 0-16383\n");
     let cluster = format!("*1\r\n*3\r\n:0\r\n:16383\r\n*3\r\n{}:6379\r\n{}{nodes}", text("?"), text("aa"));
-    [text(&page), log, sentinel, cluster].map(String::into_bytes)
+    [text(&page), mail, sentinel, cluster].map(String::into_bytes)
 }
 
 /// What is read of it until it is refused, in pieces of this size.

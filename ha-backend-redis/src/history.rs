@@ -24,8 +24,6 @@ struct State {
     revision: u64,
     hold_until: Option<Instant>,
     hold: Duration,
-    /// When the latest answer came.
-    told: Option<Instant>,
 }
 
 /// An answer of a history that is over: of a server that was cut off, or that took its time.
@@ -45,12 +43,6 @@ impl History {
         Known { generation, revision, hold: micros(hold), replicas: 0, checked: 0 }
     }
 
-    /// How the namespace stood by an answer that came since then: generation and revision.
-    pub(crate) fn told_since(&self, since: Instant) -> Option<(u64, u64)> {
-        let state = lock(&self.0);
-        state.told.filter(|told| *told >= since).map(|_| (state.generation, state.revision))
-    }
-
     /// Learns from an answer that is received now, and tells the history that it belongs to.
     pub(crate) fn learn(&self, answer: &Answer, now: Instant) -> Result<Lineage, Outdated> {
         let mut state = lock(&self.0);
@@ -61,7 +53,6 @@ impl History {
         let known = state.hold_until.filter(|_| answer.generation == state.generation);
         // The same instant, told again later, seems later by what the answers took.
         state.hold_until = until.map(|until| known.map_or(until, |known| known.min(until)));
-        state.told = Some(now);
         state.generation = answer.generation;
         state.revision = state.revision.max(answer.revision);
         Ok(state.lineage(now))

@@ -1,23 +1,29 @@
 //! The watches of one session: what each has still to be told.
 //!
-//! Two sources meet here. The log tells what changes, in order; a reading tells how a target stands. A reading counts for a watch if it is as new as the place
-//! from which on the log is followed. What went by meanwhile and is not in it is added, and what the log tells later and is in it is left out. So a view never
-//! goes back, nothing is missed between the two, and a reading of what changes all the time comes to an end.
+//! Two sources meet here. The mailbox tells what changes, in order; a reading tells how a target
+//! stands. A reading counts if it has listed the watch for the present mailbox. Newer changes that
+//! overtook it are added, and older ones that arrive later are left out. So a view never goes back,
+//! nothing is missed between the two, and a reading of what changes all the time comes to an end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 
+use ha_core::runtime::Instant;
 use ha_core::spi::{Change, Collection, Entry, Lineage, Name, Revision, WatchEvent, WatchTarget};
 use tokio::sync::Notify;
 
+use crate::answer::Kept;
 use crate::keys;
-use crate::record::Changed;
+use crate::record::{Changed, Record};
 use crate::sync::lock;
 use crate::untold::Untold;
 
 /// So much that goes by during a reading is kept. With more, the target is read again.
 const MEANWHILE_MAX: usize = 4_096;
+
+/// So many closed watches are taken off by one request. Each takes the server up to four commands.
+const CLOSED_MAX: usize = 256;
 
 /// The number of a watch in its session, never used again.
 pub(crate) type WatchId = u64;
@@ -26,8 +32,8 @@ pub(crate) type WatchId = u64;
 #[derive(Debug, Default)]
 pub(crate) struct Hub {
     state: Mutex<State>,
-    /// There is a watch again, after a while without any.
-    awaken: Notify,
+    mailbox_lost: Notify,
+    entry_watched: Notify,
 }
 
 #[derive(Debug, Default)]
@@ -37,11 +43,44 @@ struct State {
     /// By place, and by name where one entry is watched.
     by_target: BTreeMap<Spot, Vec<WatchId>>,
     lineage: Lineage,
-    /// The revision from which on the log is followed without a gap; `None` while it is not followed.
-    followed_from: Option<u64>,
-    /// Nobody watches anything, as was seen so often in a row.
-    quiet: u32,
+    /// `None` until the reader has made one, and after a gap.
+    mailbox: Option<Mailbox>,
     is_over: bool,
+}
+
+#[derive(Debug)]
+struct Mailbox {
+    position: Position,
+    /// Watches that have ended, and that the server may still list.
+    closed: BTreeSet<WatchId>,
+}
+
+/// Which mailbox is read, and how far.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Position {
+    pub(crate) serial: u32,
+    /// The number of the last record that was read.
+    pub(crate) read: u64,
+    /// When the server last said that the mailbox is there.
+    pub(crate) checked: Instant,
+}
+
+/// What a renewal or a look tells the server about the mailbox.
+#[derive(Debug)]
+pub(crate) struct Upkeep {
+    pub(crate) position: Position,
+    pub(crate) closed: Vec<WatchId>,
+}
+
+/// One attempt to list a watch and to read its target.
+#[derive(Debug)]
+pub(crate) struct Reading {
+    pub(crate) id: WatchId,
+    pub(crate) target: Arc<WatchTarget>,
+    /// Of the mailbox.
+    pub(crate) serial: u32,
+    /// Other watches, which the same request takes off.
+    pub(crate) closed: Vec<WatchId>,
 }
 
 type Spot = (Vec<u8>, Option<Name>);
@@ -67,14 +106,12 @@ struct Watch {
 pub(crate) enum Taken {
     /// The watch has it, or there is no such watch any more.
     Done,
-    /// It is older than what went by: it has to be read again.
+    /// It is older than what went by, or its mailbox is gone: it has to be read again.
     Again,
-    /// The log is not followed: all targets will be read once it is.
-    Later,
 }
 
 impl Hub {
-    /// Opens a watch. True if its target is to be read now; otherwise that is done once the log is followed.
+    /// Opens a watch. True if its target is to be read now; otherwise that is done once there is a mailbox.
     pub(crate) fn open(&self, target: WatchTarget) -> (WatchId, bool) {
         let mut state = lock(&self.state);
         state.opened += 1;
@@ -88,7 +125,7 @@ impl Hub {
             _ => (Vec::new(), None),
         };
         state.by_target.entry(spot.clone()).or_default().push(id);
-        let is_reading = state.followed_from.is_some();
+        let (is_reading, is_entry) = (state.mailbox.is_some(), spot.1.is_some());
         let watch = Watch {
             target: Arc::new(target),
             spot,
@@ -100,15 +137,14 @@ impl Hub {
             waker: None,
         };
         state.watches.insert(id, watch);
-        state.quiet = 0;
         drop(state);
-        if !is_reading {
-            self.awaken.notify_one();
+        if is_entry {
+            self.entry_watched.notify_waiters();
         }
         (id, is_reading)
     }
 
-    /// Ends a watch.
+    /// Ends a watch. The server hears of it with a later request.
     pub(crate) fn close(&self, id: WatchId) {
         let watch = lock(&self.state).remove(id);
         wake(watch.and_then(|watch| watch.waker));
@@ -128,7 +164,7 @@ impl Hub {
     /// The next item of a watch; `None` once it has ended. The flag says whether its target has to be read.
     pub(crate) fn poll(&self, id: WatchId, waker: &Waker) -> (Poll<Option<WatchEvent>>, bool) {
         let mut state = lock(&self.state);
-        let is_followed = state.followed_from.is_some();
+        let is_followed = state.mailbox.is_some();
         let Some(watch) = state.watches.get_mut(&id) else { return (Poll::Ready(None), false) };
         if let Some(event) = watch.untold.next() {
             return (Poll::Ready(Some(event)), false);
@@ -143,7 +179,7 @@ impl Hub {
     }
 
     /// What an answer belongs to. A generation that is newer than the one before is told to every watch, and everything is to be read anew: the task that
-    /// follows the log begins again by it.
+    /// reads the mailbox begins again by it.
     pub(crate) fn belongs_to(&self, lineage: Lineage) {
         let wakers: Vec<Waker> = {
             let mut state = lock(&self.state);
@@ -155,19 +191,22 @@ impl Hub {
             if lineage.generation() == before || before == 0 {
                 return;
             }
-            state.followed_from = None;
+            state.mailbox = None;
             state.for_each(|watch| watch.untold.begin_history(lineage))
         };
+        self.mailbox_lost.notify_one();
         wake(wakers);
     }
 
-    /// The log is followed from `revision` of `generation` on. Returns the watches whose targets are to be read now.
-    pub(crate) fn follow(&self, generation: u64, revision: u64) -> Vec<WatchId> {
+    /// A mailbox was made in `generation`. Returns the watches whose targets are to be read now.
+    pub(crate) fn follow(&self, generation: u64, serial: u32, now: Instant) -> Vec<WatchId> {
         let mut state = lock(&self.state);
         if state.lineage.generation() != generation {
             return Vec::new();
         }
-        state.followed_from = Some(revision);
+        // The first record makes the stream, and tells nothing.
+        let position = Position { serial, read: 1, checked: now };
+        state.mailbox = Some(Mailbox { position, closed: BTreeSet::new() });
         let mut to_read = Vec::new();
         for (id, watch) in &mut state.watches {
             watch.begin_reading();
@@ -179,50 +218,110 @@ impl Hub {
         to_read
     }
 
-    /// Whether the log is of no use to anybody here, since nothing is watched and was not at the last `often` calls. Then it is not followed any more.
-    pub(crate) fn rests(&self, often: u32) -> bool {
-        let mut state = lock(&self.state);
-        if !state.watches.is_empty() {
-            return false;
-        }
-        state.quiet = state.quiet.saturating_add(1);
-        if state.quiet > often {
-            state.followed_from = None;
-        }
-        state.quiet > often
+    /// Where to read on; `None` if a new mailbox is needed.
+    pub(crate) fn position(&self) -> Option<Position> {
+        lock(&self.state).mailbox.as_ref().map(|mailbox| mailbox.position)
     }
 
-    /// Waits until there is a watch again.
-    pub(crate) async fn awake(&self) {
-        self.awaken.notified().await;
+    /// What to tell the server about the mailbox, if there is one.
+    pub(crate) fn upkeep(&self) -> Option<Upkeep> {
+        let state = lock(&self.state);
+        let Mailbox { position, closed } = state.mailbox.as_ref()?;
+        Some(Upkeep { position: *position, closed: closed.iter().copied().take(CLOSED_MAX).collect() })
+    }
+
+    /// Takes the server's answer to that.
+    pub(crate) fn kept(&self, upkeep: &Upkeep, kept: Kept, now: Instant) {
+        if kept == Kept::Gone {
+            return self.lose(upkeep.position.serial);
+        }
+        let mut state = lock(&self.state);
+        let Some(mailbox) = state.mailbox(upkeep.position.serial) else { return };
+        mailbox.position.checked = now;
+        if kept == Kept::Done {
+            for id in &upkeep.closed {
+                mailbox.closed.remove(id);
+            }
+        }
+    }
+
+    /// The server does not fill this mailbox any more.
+    pub(crate) fn lose(&self, serial: u32) {
+        lock(&self.state).mailbox.take_if(|mailbox| mailbox.position.serial == serial);
+        self.mailbox_lost.notify_one();
+    }
+
+    /// Waits until this mailbox is not the present one.
+    pub(crate) async fn lost(&self, serial: u32) {
+        while self.position().is_some_and(|position| position.serial == serial) {
+            self.mailbox_lost.notified().await;
+        }
+    }
+
+    /// Waits until a single entry is watched.
+    pub(crate) async fn watches_an_entry(&self) {
+        let opened = self.entry_watched.notified();
+        if lock(&self.state).by_target.keys().all(|(_, name)| name.is_none()) {
+            opened.await;
+        }
     }
 
     /// Nobody knows what happens now.
     pub(crate) fn interrupt(&self) {
         let wakers = {
             let mut state = lock(&self.state);
-            state.followed_from = None;
+            state.mailbox = None;
             state.for_each(|watch| watch.untold.interrupt())
         };
         wake(wakers);
     }
 
-    /// What a task is to read for a watch; `None` if it has ended.
-    pub(crate) fn target(&self, id: WatchId) -> Option<Arc<WatchTarget>> {
-        lock(&self.state).watches.get(&id).map(|watch| Arc::clone(&watch.target))
+    /// The target of one watch cannot be read for now.
+    pub(crate) fn interrupt_one(&self, id: WatchId) {
+        let waker = lock(&self.state).watches.get_mut(&id).and_then(|watch| {
+            watch.untold.interrupt();
+            watch.waker.take()
+        });
+        wake(waker);
+    }
+
+    /// What the task of a watch is to ask for. `None` ends the task: the watch has ended, or it is
+    /// read once there is a mailbox again.
+    pub(crate) fn reading(&self, id: WatchId) -> Option<Reading> {
+        let state = &mut *lock(&self.state);
+        let Some(watch) = state.watches.get_mut(&id) else {
+            state.unlist([id]);
+            return None;
+        };
+        let Some(mailbox) = &mut state.mailbox else {
+            watch.is_reading = false;
+            return None;
+        };
+        let closed = std::iter::from_fn(|| mailbox.closed.pop_first()).take(CLOSED_MAX).collect();
+        Some(Reading { id, target: Arc::clone(&watch.target), serial: mailbox.position.serial, closed })
+    }
+
+    /// A reading has no answer, so another request has to take its closed watches off.
+    pub(crate) fn failed(&self, reading: Reading) {
+        lock(&self.state).unlist(reading.closed);
     }
 
     /// How the target of a watch stood at `revision`.
-    pub(crate) fn put(&self, id: WatchId, entries: Vec<Entry>, revision: u64, lineage: Lineage) -> Taken {
+    pub(crate) fn put(
+        &self,
+        reading: &Reading,
+        entries: Vec<Entry>,
+        revision: u64,
+        lineage: Lineage,
+    ) -> Taken {
         let waker = {
             let mut state = lock(&self.state);
-            let (followed_from, current) = (state.followed_from, state.lineage.generation());
-            let Some(watch) = state.watches.get_mut(&id) else { return Taken::Done };
-            let Some(from) = followed_from else {
-                watch.is_reading = false;
-                return Taken::Later;
+            let (is_listed, current) = (state.mailbox(reading.serial).is_some(), state.lineage.generation());
+            let Some(watch) = state.watches.get_mut(&reading.id) else {
+                state.unlist([reading.id]);
+                return Taken::Done;
             };
-            if lineage.generation() != current || revision < from.max(watch.missed) {
+            if !is_listed || lineage.generation() != current || revision < watch.missed {
                 return Taken::Again;
             }
             (watch.is_reading, watch.complete) = (false, revision);
@@ -238,25 +337,29 @@ impl Hub {
         Taken::Done
     }
 
-    /// The log tells what was changed at `revision` of `generation`, and in which places there was too much to tell.
-    pub(crate) fn tell(&self, changes: &[Changed], crowded: &[Vec<u8>], generation: u64, revision: u64) {
+    /// Tells the watches of a record of a mailbox. One that does not continue the record before ends the mailbox.
+    pub(crate) fn tell(&self, serial: u32, record: &Record) {
+        let revision = record.revision;
         let (wakers, unreadable) = {
             let mut state = lock(&self.state);
-            if state.lineage.generation() != generation {
+            let Some(mailbox) = state.mailbox(serial) else { return };
+            if record.number != mailbox.position.read + 1 || record.begins_history {
+                state.mailbox = None;
                 return;
             }
+            mailbox.position.read = record.number;
             let mut told = Vec::new();
             let mut unreadable = false;
-            for change in changes {
+            for change in &record.changes {
                 unreadable |= !state.note(change, revision, &mut told);
             }
-            for place in crowded {
+            for place in &record.crowded {
                 state.crowd(place, revision, &mut told);
             }
             (told, unreadable)
         };
         if unreadable {
-            tracing::error!(revision, "the log tells of an entry that nobody could have written");
+            tracing::error!(revision, "the mailbox tells of an entry that nobody could have written");
         }
         wake(wakers);
     }
@@ -268,6 +371,18 @@ impl Hub {
 }
 
 impl State {
+    /// The mailbox, if it still is this one.
+    fn mailbox(&mut self, serial: u32) -> Option<&mut Mailbox> {
+        self.mailbox.as_mut().filter(|mailbox| mailbox.position.serial == serial)
+    }
+
+    /// Has later requests take these watches off. A new mailbox begins without any.
+    fn unlist(&mut self, ids: impl IntoIterator<Item = WatchId>) {
+        if let Some(mailbox) = &mut self.mailbox {
+            mailbox.closed.extend(ids);
+        }
+    }
+
     /// Does something to every watch. Returns who is to be woken.
     fn for_each(&mut self, mut act: impl FnMut(&mut Watch)) -> Vec<Waker> {
         let watches = self.watches.values_mut();
@@ -309,6 +424,10 @@ impl State {
 
     fn remove(&mut self, id: WatchId) -> Option<Watch> {
         let watch = self.watches.remove(&id)?;
+        // Otherwise its task does that: a renewal could overtake the request that lists the watch.
+        if !watch.is_reading {
+            self.unlist([id]);
+        }
         if let Some(ids) = self.by_target.get_mut(&watch.spot) {
             ids.retain(|other| *other != id);
             if ids.is_empty() {
@@ -327,7 +446,7 @@ impl Watch {
         self.missed = 0;
     }
 
-    /// A change that the log tells; `None` if it is too long for the log.
+    /// A change that the mailbox tells; `None` if it is too long for the mailbox.
     fn note(&mut self, change: Option<Change>, revision: u64, lineage: Lineage) {
         match change {
             Some(change) if self.is_reading && self.meanwhile.len() < MEANWHILE_MAX => {

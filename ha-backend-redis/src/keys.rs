@@ -1,63 +1,74 @@
 //! How a namespace is kept on the server.
 //!
-//! Four keys with one hash tag, none with a time to live, so that every script declares the same keys and a policy of evicting what expires cannot touch
-//! them. For the namespace `st2` below the prefix `ha`:
+//! All keys have one hash tag. None has a time to live, so a policy of evicting what expires cannot
+//! touch them. Every script declares the first four. For the namespace `st2` below the prefix `ha`:
 //!
 //! ```text
 //! ha:{st2}:state      hash    all that is read by name, so that one command reads and one writes whatever a transaction needs
 //! ha:{st2}:deadlines  zset    session -> when it ends, in microseconds of the server's clock
 //! ha:{st2}:index      zset    all scores 0: what is read in an order
-//! ha:{st2}:log        stream  <revision>-0 -> x: the revision before (16 digits), and what changed
+//! ha:{st2}:mailboxes  zset    mailbox -> when it is deleted, unless its owner asks for it
+//! ha:{st2}:to:<mailbox>  stream  numbered records; x: a revision (16 digits), and what changed
 //!
 //! fields of the state
-//! head                        generation, gate, grace (16 digits each), lineage (54), longest ttl (16), run of the server (40), format
+//! head                        generation, gate, grace (16 digits each), lineage (54), longest ttl (16), run of the server (40), format, a notice for earlier releases
 //! revision                    the latest
 //! kept                        the index has the member that never goes
 //! s<session>                  epoch, ttl (16 digits each), how many slots it has used (4), node
 //! o<session><slot>            a slot, what the session did last, in case nobody heard: operation, revision (16 digits each)
+//! w<place>                    the collection, or an entry of it, is watched
 //! <key>                       an entry: created, modified (16 digits each), owner (24 characters), value
 //!
-//! members of the deadlines and of the index
+//! members of each sorted set
 //! !                           never goes: a key without it was evicted or deleted by itself
 //!
 //! members of the index
 //! N<key>                      for listing by name
 //! A<place><created><name>     for listing by age
 //! O<session><key>             what vanishes with a session
+//! V<mailbox>                  the mailbox has received every change of its watches
+//! V<mailbox><watch><target>   the watches of a mailbox
+//! W<target>\xff<mailbox><watch>  the watches of a target
 //! ```
+//!
+//! A *mailbox* is named by the id of its session or observer and a serial number (8 hexadecimal
+//! digits). A *watch* is a number (16 digits). Its *target* is a key, or the place of a collection.
 //!
 //! The *key* of an entry is its place and its name. The *place* is the collection: the number of its segments, then each with a byte of length. No two places
 //! meet, and none is the beginning of another. The number is small, so that no key looks like another field.
 //!
 //! The *gate* is the time up to which nothing happens by itself: no session ends, and no hold.
 
-use ha_core::spi::{Collection, Key, Name};
+use ha_core::spi::{Collection, Key, Name, SessionId};
 
 /// What this release writes and reads.
-pub(crate) const FORMAT: &str = "2";
+pub(crate) const FORMAT: &str = "3";
+
+/// What the id of a record begins with; its number follows. It is a time that never comes. A server
+/// whose clock is behind the last id of a stream counts on from it, so the numbers have no gaps.
+pub(crate) const RECORD_ID: &str = "9000000000000000-";
 
 /// What stands in the place of an owner in a persistent entry. No session is called so.
 pub(crate) const NOBODY: &[u8] = b"------------------------";
 
-/// How long what is stored of an entry is before its value.
-pub(crate) const ENTRY_BYTES: usize = 32 + SESSION_BYTES;
-
 /// How long the id of a session is.
 pub(crate) const SESSION_BYTES: usize = 24;
 
-const PARTS: [&str; 4] = ["state", "deadlines", "index", "log"];
+const PARTS: [&str; 4] = ["state", "deadlines", "index", "mailboxes"];
 
 /// The keys of a namespace, in the order in which scripts know them.
 #[derive(Clone, Debug)]
 pub(crate) struct Layout {
     keys: [String; PARTS.len()],
+    /// What all keys begin with.
+    start: String,
 }
 
 impl Layout {
     /// The keys of `namespace` below `prefix`.
     pub(crate) fn new(prefix: &str, namespace: &Name) -> Self {
-        let namespace = escape(namespace.as_str());
-        Self { keys: PARTS.map(|part| format!("{prefix}:{{{namespace}}}:{part}")) }
+        let start = format!("{prefix}:{{{}}}:", escape(namespace.as_str()));
+        Self { keys: PARTS.map(|part| format!("{start}{part}")), start }
     }
 
     /// All keys.
@@ -80,10 +91,15 @@ impl Layout {
         &self.keys[2]
     }
 
-    /// The stream of changes.
-    pub(crate) fn log(&self) -> &str {
-        &self.keys[PARTS.len() - 1]
+    /// The records of a mailbox.
+    pub(crate) fn stream(&self, mailbox: &str) -> String {
+        format!("{}to:{mailbox}", self.start)
     }
+}
+
+/// The name of a mailbox.
+pub(crate) fn mailbox(owner: &SessionId, serial: u32) -> String {
+    format!("{}{serial:08x}", owner.as_str())
 }
 
 /// Where the entries of a collection are.
@@ -170,7 +186,7 @@ mod tests {
         for key in layout.keys() {
             assert!(key.starts_with("ha:{a%7d%7bb%25%c3%a4}:"), "{key}");
         }
-        assert_eq!(layout.log(), "ha:{a%7d%7bb%25%c3%a4}:log");
+        assert_eq!(layout.stream("m"), "ha:{a%7d%7bb%25%c3%a4}:to:m");
     }
 
     #[test]

@@ -24,11 +24,12 @@
 //!
 //! # How it keeps the contract
 //!
-//! * **Each request is a script**, one atomic step on the server, over the same four keys of the namespace. It checks everything before it writes anything.
+//! * **Each request is a script**, one atomic step on the server, over the keys of the namespace. It checks everything before it writes anything.
 //! * **Sessions have deadlines of our own**, by the clock of the server. The first request after a deadline ends the session, and every idle process has a timer for it.
 //! * **A commit whose answer is lost** is killed first (the epoch of the session is raised, which kills every copy), then looked for, then sent again. So it is done
 //!   once or never, and the caller knows which.
-//! * **Watches** follow one stream, whose records each name the one before, so that a gap shows. After a gap everything is read anew.
+//! * **A commit reaches only the processes that watch what it changed.** Each session reads a mailbox of its
+//!   own, whose records are numbered, so that a gap shows. After a gap everything is read anew.
 //! * **A server that may have forgotten something** (restarted, replaced, emptied, restored) is noticed by every script: nothing is granted until no holder can believe in a forgotten
 //!   grant, and no session ends by its deadline meanwhile.
 //!

@@ -7,6 +7,7 @@ use ha_core::Error;
 use ha_core::runtime::Backoff;
 use ha_core::spi::{SessionId, SessionRequest};
 
+use crate::acks::Acks;
 use crate::alarm;
 use crate::answer::{Answer, Status};
 use crate::clock::micros;
@@ -53,7 +54,12 @@ pub(crate) async fn open(
         if !failure.is_transient() || request.runtime.now() >= give_up {
             return Err(failure.into_error(OPERATION));
         }
+        let awaits_upgrade = failure.awaits_upgrade();
         request.attempt_failed(failure.into_error(OPERATION));
+        if awaits_upgrade {
+            // The next attempt tells what is still in the way.
+            end_dead_sessions(&link).await.ok();
+        }
         backoff.wait(&*request.runtime).await;
     }
 }
@@ -74,6 +80,18 @@ async fn attempt(link: &Link, request: &SessionRequest) -> Result<(), Failure> {
         return Err(Failure::new(FailureKind::Refused, "a session has the same id by chance"));
     }
     tell_of_hold(link, &answer, request);
+    Ok(())
+}
+
+/// Ends the sessions of an earlier format whose time is up, also while a replica is missing. No
+/// process of that format may be left to do it.
+async fn end_dead_sessions(link: &Link) -> Result<(), Failure> {
+    let server = &link.server;
+    let live = link.requests.live(server).await?;
+    if server.config.acks == Acks::All && server.vouch(live.place()).await {
+        let look = Call::new(Script::Look, None).excusing_replicas();
+        link.call_on(&live, &look, server.config.timeout).await?;
+    }
     Ok(())
 }
 
@@ -117,28 +135,29 @@ async fn check_place(link: Arc<Link>) {
 /// in the middle has done the half of its work.
 async fn check_rights(link: &Link, live: &Live) -> Result<(), Failure> {
     let layout = &link.server.layout;
-    let [state, deadlines, index, log] =
-        [layout.state(), layout.deadlines(), layout.index(), layout.log()].map(str::as_bytes);
-    let mut commands: Vec<Vec<&[u8]>> = vec![vec![b"XREAD", b"COUNT", b"1", b"STREAMS", log, b"$"]];
-    if link.ttl.is_some() {
-        // They change nothing.
-        commands.extend([
-            vec![&b"HGET"[..], state, b"-"],
-            vec![b"HDEL", state, b"-"],
-            vec![b"ZREM", index, b"-"],
-            vec![b"ZSCORE", index, b"-"],
-            vec![b"ZRANGE", deadlines, b"0", b"0"],
-            vec![b"ZRANGEBYSCORE", deadlines, b"1", b"0"],
-            vec![b"ZRANGEBYLEX", index, b"(-", b"(-"],
-            vec![b"ZREVRANGEBYLEX", index, b"(-", b"(-"],
-            vec![b"XTRIM", log, b"MAXLEN", b"~", b"1000000000"],
-        ]);
-    }
-    for answer in link.server.send_all(live, &commands).await? {
-        match answer {
-            // The script says more about keys that are not ours.
-            Err(failure) if failure.kind != FailureKind::Incompatible => return Err(failure),
-            _ => {}
+    let stream = layout.stream("-");
+    let [state, deadlines, index, stream] =
+        [layout.state(), layout.deadlines(), layout.index(), &stream].map(str::as_bytes);
+    // They change nothing.
+    let commands = [
+        vec![&b"HGET"[..], state, b"-"],
+        vec![b"HDEL", state, b"-"],
+        vec![b"ZREM", index, b"-"],
+        vec![b"ZSCORE", index, b"-"],
+        vec![b"ZRANGE", deadlines, b"0", b"0"],
+        vec![b"ZRANGEBYSCORE", deadlines, b"1", b"0"],
+        vec![b"ZRANGEBYLEX", index, b"(-", b"(-"],
+        vec![b"ZREVRANGEBYLEX", index, b"(-", b"(-"],
+        vec![b"XREAD", b"COUNT", b"1", b"STREAMS", stream, b"$"],
+        vec![b"XADD", stream, b"NOMKSTREAM", b"*", b"x", b""],
+        vec![b"XTRIM", stream, b"MINID", b"0"],
+        vec![b"DEL", stream],
+    ];
+    for failure in link.server.send_all(live, &commands).await?.into_iter().filter_map(Result::err) {
+        // These say nothing about rights. The script meets them too if they matter, and says more.
+        if !matches!(failure.kind, FailureKind::Incompatible | FailureKind::Refused | FailureKind::Elsewhere)
+        {
+            return Err(failure);
         }
     }
     Ok(())

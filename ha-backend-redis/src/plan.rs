@@ -11,7 +11,7 @@ use ha_core::{Error, ErrorKind};
 use crate::answer::PageFound;
 use crate::keys::{self, push_digits};
 use crate::link::page_arguments;
-use crate::scripts::{Call, LOGGED_BYTES, Script};
+use crate::scripts::{Call, Script};
 use crate::take::{self, Chosen};
 
 /// A transaction on its way.
@@ -63,15 +63,13 @@ pub(crate) struct Step {
     condition: Condition,
     change: Change,
     stamp: Option<Stamp>,
-    /// How long what is stored will be.
-    stored: usize,
     told: Told,
 }
 
-/// With more changes in one collection, the log only tells that there were many: whoever watches it reads it.
+/// With more changes in one collection, its watchers are only told that there were many, and read it.
 const TOLD_MAX: usize = 16;
 
-/// How the log tells a change, as the script knows it.
+/// How watchers are told of a change, as the script knows it.
 #[derive(Clone, Copy, Debug)]
 enum Told {
     ByItself = 0,
@@ -177,7 +175,7 @@ impl Plan {
             order && read.collection == *step.key.collection()
         };
         match (step.change, self.txn.reads()) {
-            (Change::Own, [read]) if step.stored <= LOGGED_BYTES && is_beginning(read) => Shape::Create,
+            (Change::Own, [read]) if is_beginning(read) => Shape::Create,
             (Change::Delete, []) => Shape::Delete,
             _ => Shape::Unusual,
         }
@@ -187,7 +185,7 @@ impl Plan {
     pub(crate) fn add_to(&self, call: &mut Call, slot: u32, mut field: impl FnMut(&Step) -> usize) {
         let (operations, reads) = (self.txn.operations().len(), self.txn.reads().len());
         let values = self.txn.operations().iter().filter_map(value).count();
-        let mut line = Vec::with_capacity(46 + 42 * self.steps.len());
+        let mut line = Vec::with_capacity(46 + 38 * self.steps.len());
         push_digits(&mut line, u64::from(slot), 4);
         push_digits(&mut line, self.operation, 16);
         [self.guards, operations, reads, values + 4 * reads]
@@ -268,22 +266,20 @@ impl Step {
     }
 
     fn of_operation(operation: &Operation) -> Option<Self> {
-        let mut step = match operation {
+        Some(match operation {
             Operation::Create { key, owned: true, .. } => Self::new(key, Condition::Absent, Change::Own),
             Operation::Create { key, .. } => Self::new(key, Condition::Absent, Change::Keep),
             Operation::Update { stamp, .. } => Self::stamped(stamp, Condition::Unchanged, Change::Update),
             Operation::Delete { stamp } => Self::stamped(stamp, Condition::Held, Change::Delete),
             _ => return None,
-        };
-        step.stored = value(operation).map_or(0, |value| keys::ENTRY_BYTES + value.len());
-        Some(step)
+        })
     }
 
     fn new(key: &Key, condition: Condition, change: Change) -> Self {
         let (mut name, key) = (keys::place(key.collection()), key.clone());
         let place = name.len();
         name.extend_from_slice(key.name().as_str().as_bytes());
-        Self { key, name, place, condition, change, stamp: None, stored: 0, told: Told::ByItself }
+        Self { key, name, place, condition, change, stamp: None, told: Told::ByItself }
     }
 
     fn stamped(stamp: &Stamp, condition: Condition, change: Change) -> Self {
@@ -301,9 +297,7 @@ impl Step {
         let (created, modified) =
             revisions.map_or((0, 0), |(created, modified)| (created.as_u64(), modified.as_u64()));
         line.extend([self.condition as u8, self.change as u8 + self.told as u8]);
-        [field, self.place, self.name.len(), self.stored]
-            .into_iter()
-            .for_each(|number| line.extend(short(number)));
+        [field, self.place].into_iter().for_each(|number| line.extend(short(number)));
         push_digits(line, created, 16);
         push_digits(line, modified, 16);
     }

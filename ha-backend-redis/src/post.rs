@@ -201,6 +201,7 @@ fn decided<'a>(
             let epoch = answer.epoch()?;
             return Ok(plans.map(|_| Ok(Decided::Fenced(epoch))).collect());
         }
+        Status::Gone => return Err(strange("a commit names no mailbox")),
         Status::Lost | Status::Taken => return Ok(plans.map(|_| Ok(Decided::Over)).collect()),
     }
     let mut rest = answer.rest.clone();

@@ -1,4 +1,4 @@
-//! Records of the log, as scripts write them: what was changed in one step.
+//! Records of a mailbox, as scripts write them: what one step has changed of all that is watched.
 
 use std::time::Duration;
 
@@ -7,22 +7,24 @@ use ha_core::spi::{Change, Collection, Name};
 
 use crate::answer::{Cursor, digits, entry, name, stamp, strange};
 use crate::failure::Failure;
-use crate::keys::{SESSION_BYTES, place_bytes};
+use crate::keys::{RECORD_ID, place_bytes};
 use crate::resp::Reply;
 
-/// A record of the log.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A record of a mailbox.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Record {
+    /// One more than that of the record before, unless some are missing.
+    pub(crate) number: u64,
     pub(crate) revision: u64,
-    /// The revision before. Another one than that of the record before shows that some are missing.
-    pub(crate) before: u64,
     pub(crate) changes: Vec<Changed>,
     /// The places of collections of which too much was changed to be told.
     pub(crate) crowded: Vec<Vec<u8>>,
     /// A session was opened that may end as soon as this.
     pub(crate) opened: Option<Duration>,
-    /// The session that this ended.
-    pub(crate) ended: Option<Bytes>,
+    /// Many other mailboxes got the same.
+    pub(crate) is_broadcast: bool,
+    /// The session that reads it is over.
+    pub(crate) ends_session: bool,
     /// A new history began.
     pub(crate) begins_history: bool,
 }
@@ -39,7 +41,7 @@ pub(crate) struct Changed {
 enum What {
     /// It is stored like this.
     Put(Bytes),
-    /// It was written, and is too long for the log.
+    /// It was written, and is too long for the mailbox.
     Long,
     /// The incarnation that was created then is gone.
     Removed(u64),
@@ -64,13 +66,13 @@ impl Record {
         let streams = match reply {
             Reply::Nil => return Ok(Vec::new()),
             Reply::List(streams) => streams,
-            _ => return Err(strange("the log is no list")),
+            _ => return Err(strange("the mailbox is no list")),
         };
         let Some(Reply::List(stream)) = streams.into_iter().next() else {
-            return Err(strange("the log is missing"));
+            return Err(strange("the mailbox is missing"));
         };
         let Some(Reply::List(records)) = stream.into_iter().nth(1) else {
-            return Err(strange("the records of the log are missing"));
+            return Err(strange("the records of the mailbox are missing"));
         };
         records.iter().map(Self::parse).collect()
     }
@@ -84,16 +86,9 @@ impl Record {
             return Err(strange("a record has other fields"));
         };
         let mut rest = Cursor(text.clone());
-        let end = id.iter().position(|byte| *byte == b'-').unwrap_or(id.len());
-        let mut record = Self {
-            revision: digits(&id[..end])?,
-            before: rest.number(16)?,
-            changes: Vec::new(),
-            crowded: Vec::new(),
-            opened: None,
-            ended: None,
-            begins_history: false,
-        };
+        let number =
+            id.strip_prefix(RECORD_ID.as_bytes()).ok_or_else(|| strange("a record has no number"))?;
+        let mut record = Self { number: digits(number)?, revision: rest.number(16)?, ..Self::default() };
         while let Some(kind) = rest.kind() {
             record.part(kind, &mut rest)?;
         }
@@ -103,34 +98,20 @@ impl Record {
     fn part(&mut self, kind: u8, rest: &mut Cursor) -> Result<(), Failure> {
         match kind {
             b'G' => self.begins_history = true,
-            b'E' => self.ended = Some(rest.take(SESSION_BYTES as u64)?),
+            b'E' => self.ends_session = true,
+            b'B' => self.is_broadcast = true,
             b'S' => self.opened = Some(Duration::from_micros(rest.number(16)?)),
-            b'P' => {
-                let (key, stored) = (rest.short()?, rest.short()?);
-                let key = rest.take(key)?;
-                let stored = rest.take(stored)?;
-                self.changed(&key, What::Put(stored))?;
-            }
-            b'R' => {
-                let (key, _) = (rest.short()?, rest.short()?);
-                self.changed(&rest.take(key)?, What::Long)?;
-            }
-            b'D' => {
-                let (key, _) = (rest.short()?, rest.short()?);
-                let key = rest.take(key)?;
-                self.changed(&key, What::Removed(rest.number(16)?))?;
-            }
-            b'M' => {
-                let place = rest.short()?;
-                self.crowded.push(rest.take(place)?.to_vec());
-            }
-            _ => return Err(strange("the log tells of something unknown")),
+            b'P' => self.changed(&rest.sized()?, What::Put(rest.sized()?))?,
+            b'R' => self.changed(&rest.sized()?, What::Long)?,
+            b'D' => self.changed(&rest.sized()?, What::Removed(rest.number(16)?))?,
+            b'M' => self.crowded.push(rest.sized()?.to_vec()),
+            _ => return Err(strange("the mailbox tells of something unknown")),
         }
         Ok(())
     }
 
     fn changed(&mut self, key: &[u8], what: What) -> Result<(), Failure> {
-        let at = place_bytes(key).ok_or_else(|| strange("the log tells of a key that is none"))?;
+        let at = place_bytes(key).ok_or_else(|| strange("the mailbox tells of a key that is none"))?;
         let (place, found) = key.split_at(at);
         self.changes.push(Changed { place: place.to_vec(), name: name(found)?, what });
         Ok(())
@@ -150,18 +131,18 @@ mod tests {
     fn answer(changes: &[u8]) -> Reply {
         let told = [b"0000000000000007", changes].concat();
         let fields = Reply::List(vec![text(b"x"), text(&told)]);
-        let record = Reply::List(vec![text(b"9-0"), fields]);
-        Reply::List(vec![Reply::List(vec![text(b"log"), Reply::List(vec![record])])])
+        let record = Reply::List(vec![text(b"9000000000000000-9"), fields]);
+        Reply::List(vec![Reply::List(vec![text(b"to"), Reply::List(vec![record])])])
     }
 
     #[test]
     fn a_record_tells_what_one_step_has_changed() {
-        let changes = b"E0123456789abcdef01234567P\0\x04\0\x03\x01\x01cnxyzR\0\x04\xff\xff\x01\x01cm\
-            D\0\x04\0\0\x01\x01co0000000000000005M\0\x03\x01\x01dS0000000002000000G";
+        let changes = b"EBP\0\x04\x01\x01cn\0\x03xyzR\0\x04\x01\x01cm\
+            D\0\x04\x01\x01co0000000000000005M\0\x03\x01\x01dS0000000002000000G";
         let records = Record::parse_all(answer(changes)).unwrap();
         let [record] = &records[..] else { panic!("{records:?}") };
-        assert_eq!((record.revision, record.before), (9, 7));
-        assert_eq!(record.ended.as_deref(), Some(&b"0123456789abcdef01234567"[..]));
+        assert_eq!((record.number, record.revision), (9, 7));
+        assert!(record.ends_session && record.is_broadcast);
         assert_eq!((record.opened, record.begins_history), (Some(Duration::from_secs(2)), true));
         let found: Vec<_> = record.changes.iter().map(|one| (one.name.as_str(), one.what.clone())).collect();
         let expected = [("n", What::Put("xyz".into())), ("m", What::Long), ("o", What::Removed(5))];
@@ -175,11 +156,11 @@ mod tests {
         for changes in [
             &b"X"[..],
             b"P",
-            b"P\0\x04\0\x09\x01\x01cnxyz",
-            b"D\0\x01\0\0\x000000000000000005",
+            b"P\0\x04\x01\x01cn\0\x09xyz",
+            b"D\0\x01\x000000000000000005",
             b"M\0\x05a",
             b"S12",
-            b"Eshort",
+            b"R\0",
         ] {
             Record::parse_all(answer(changes)).expect_err(&format!("{changes:?}"));
         }

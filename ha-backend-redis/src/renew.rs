@@ -5,6 +5,7 @@ use ha_core::spi::Renewal;
 
 use crate::answer::Status;
 use crate::clock::micros;
+use crate::follow::add_upkeep;
 use crate::link::{Ended, Link};
 use crate::over::Why;
 use crate::scripts::{Call, Script};
@@ -20,7 +21,8 @@ impl Link {
     /// A copy that arrives late puts the end of the session off, by a ttl at most, and proves nothing to anybody.
     pub(crate) async fn renew(&self) -> Result<Renewal, Error> {
         let ttl = self.require_ttl(OPERATION)?;
-        let call = Call::new(Script::Renew, self.session()).with(micros(ttl).to_string());
+        let mut call = Call::new(Script::Renew, self.session()).with(micros(ttl).to_string());
+        let upkeep = add_upkeep(self, &mut call);
         let limit = self.server.config.timeout.min(ttl / 4);
         let mut attempt = 1;
         loop {
@@ -30,7 +32,10 @@ impl Link {
             };
             self.over.check(OPERATION)?;
             match answered {
-                Ok(answer) if answer.status == Status::Done => return Ok(Renewal::new(self.lineage())),
+                Ok(answer) if answer.status == Status::Done => {
+                    upkeep.inspect(|upkeep| self.hub.kept(upkeep, answer.kept(), self.now()));
+                    return Ok(Renewal::new(self.lineage()));
+                }
                 Ok(_) => {
                     let Ended(why) = self.end(Why::Lost);
                     return Err(why.error(OPERATION));

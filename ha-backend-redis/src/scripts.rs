@@ -1,9 +1,13 @@
 //! The scripts that run on the server. Each is one atomic step.
 
+use std::sync::LazyLock;
+
 use ha_core::spi::{SessionId, Stamp};
 
+use crate::clock::micros;
 use crate::config::RedisConfig;
-use crate::keys::{self, FORMAT, Layout, digits, push_digits};
+use crate::follow::ANNOUNCED_TTL;
+use crate::keys::{self, FORMAT, Layout, RECORD_ID, digits, push_digits};
 use crate::resp;
 
 /// A script.
@@ -12,6 +16,8 @@ pub(crate) enum Script {
     Open,
     Renew,
     Look,
+    Listen,
+    Watch,
     Attach,
     Trace,
     Commit,
@@ -25,6 +31,8 @@ pub(crate) enum Script {
 
 const BEGIN: &str = include_str!("scripts/begin.lua");
 const PLAIN: &str = include_str!("scripts/plain.lua");
+const MAILBOX: &str = include_str!("scripts/mailbox.lua");
+const UPKEEP: &str = include_str!("scripts/upkeep.lua");
 const PROLOGUE: &str = include_str!("scripts/prologue.lua");
 const PAGE: &str = include_str!("scripts/page.lua");
 const COMMIT: &str = include_str!("scripts/commit.lua");
@@ -32,10 +40,12 @@ const COMMIT: &str = include_str!("scripts/commit.lua");
 const WITHOUT_TAKE: &str = "local choose, take_chosen";
 
 impl Script {
-    pub(crate) const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 13] = [
         Self::Open,
         Self::Renew,
         Self::Look,
+        Self::Listen,
+        Self::Watch,
         Self::Attach,
         Self::Trace,
         Self::Commit,
@@ -47,11 +57,20 @@ impl Script {
     ];
 
     /// What the server runs.
-    pub(crate) fn source(self) -> String {
+    pub(crate) fn source(self) -> &'static str {
+        static SOURCES: LazyLock<[String; Script::ALL.len()]> =
+            LazyLock::new(|| Script::ALL.map(Script::assemble));
+        &SOURCES[self.index()]
+    }
+
+    /// Joins its parts. Each connection loads all scripts, so comments and indentation are left out.
+    fn assemble(self) -> String {
         let (is_thorough, parts): (bool, &[&str]) = match self {
             Self::Open => (true, &[include_str!("scripts/open.lua")]),
-            Self::Renew => (true, &[include_str!("scripts/renew.lua")]),
-            Self::Look => (true, &[include_str!("scripts/look.lua")]),
+            Self::Renew => (true, &[UPKEEP, include_str!("scripts/renew.lua")]),
+            Self::Look => (true, &[UPKEEP, include_str!("scripts/look.lua")]),
+            Self::Listen => (true, &[UPKEEP, include_str!("scripts/listen.lua")]),
+            Self::Watch => (false, &[PAGE, include_str!("scripts/watch.lua")]),
             Self::Attach => (true, &[include_str!("scripts/attach.lua")]),
             Self::Trace => (true, &[include_str!("scripts/trace.lua")]),
             Self::Commit => (false, &[PAGE, WITHOUT_TAKE, COMMIT]),
@@ -59,22 +78,26 @@ impl Script {
             Self::Undo => (true, &[include_str!("scripts/undo.lua")]),
             Self::Read => (false, &[PAGE, include_str!("scripts/read.lua")]),
             Self::Names => (false, &[include_str!("scripts/names.lua")]),
-            Self::End => (true, &[include_str!("scripts/end.lua")]),
+            Self::End => (true, &[UPKEEP, include_str!("scripts/end.lua")]),
         };
         let short_way = if self == Self::Commit { PLAIN } else { "" };
-        let constants = format!(
-            "local IS_THOROUGH, CHECKED_FOR, LOGGED_BYTES = {is_thorough}, {CHECKED_FOR}, {LOGGED_BYTES}"
+        let mut source = format!(
+            "-- {self:?}\nlocal IS_THOROUGH, CHECKED_FOR, ANNOUNCED_TTL, RECORD_ID = \
+             {is_thorough}, {CHECKED_FOR}, {}, '{RECORD_ID}'\n",
+            micros(ANNOUNCED_TTL)
         );
-        [&constants, BEGIN, short_way, PROLOGUE, &parts.join("\n")].join("\n")
+        for part in [BEGIN, short_way, MAILBOX, PROLOGUE].iter().chain(parts) {
+            for line in part.lines().map(str::trim_start).filter(|line| !line.starts_with("--")) {
+                source.extend([line, "\n"]);
+            }
+        }
+        source
     }
 
     fn index(self) -> usize {
         Self::ALL.iter().position(|script| *script == self).unwrap_or_default()
     }
 }
-
-/// Longer entries are not in the log: who watches them reads them.
-pub(crate) const LOGGED_BYTES: usize = 4096;
 
 /// For how long it need not be looked up again whether the server was a replica for a while, for a plain commit, in microseconds.
 const CHECKED_FOR: u64 = 100_000;
@@ -208,7 +231,7 @@ mod tests {
     use super::Script;
 
     #[test]
-    fn scripts_name_no_key_of_their_own_and_write_numbers_as_they_are() {
+    fn scripts_call_in_one_way_and_write_numbers_as_they_are() {
         for script in Script::ALL {
             let source = script.source();
             assert!(!source.contains("tostring("), "{script:?}: a large number would lose digits");

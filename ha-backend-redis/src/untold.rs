@@ -19,7 +19,7 @@ pub(crate) struct Untold {
 enum View {
     /// The target is to be read, or is being read.
     Wanted,
-    /// So much that it was forgotten, or something too long for the log: the target is to be read once somebody asks.
+    /// So much that it was forgotten, or something too long for a mailbox: the target is to be read once somebody asks.
     Forgotten,
     /// The state of the whole target.
     Snapshot(BTreeMap<Name, Entry>, Revision, Lineage),

@@ -83,16 +83,19 @@ async fn a_right_that_is_missing_is_named_at_once_and_one_that_is_taken_away_hid
     let runtime = Arc::new(TokioRuntime::current().unwrap());
     let request = SessionRequest::observer(name("rights"), name("node"), runtime).with_ttl(LONG);
     let session = backend.open_session(request).await.unwrap();
-    // One script in a hundred trims the log, after it has done everything else.
-    server.tell(&["ACL", "SETUSER", "app", "-xtrim"]);
+    // A script reads back after it has done everything else.
+    server.tell(&["ACL", "SETUSER", "app", "-zrevrangebylex"]);
     let collection = Collection::parse(&["c"]).unwrap();
-    let mut done = 0;
-    for at in 0..300 {
-        let key = collection.key(name(&at.to_string()));
-        done += usize::from(session.commit(Txn::new().create(key, "")).await.is_ok());
+    let txn = Txn::new().create(collection.key(name("a")), "").read_back(collection.clone(), Page::newest(1));
+    let mut commit = session.commit(txn);
+    while session.doubts() == 0 {
+        let early = tokio::time::timeout(Duration::from_millis(20), &mut commit).await;
+        assert!(early.is_err(), "the script was refused in the middle: {early:?}");
     }
+    server.tell(&["ACL", "SETUSER", "app", "+zrevrangebylex"]);
+    assert!(commit.await.unwrap().is_committed());
     let listing = session.list(&collection, Page::by_name(1_000)).await.unwrap();
-    assert_eq!(listing.entries().len(), done, "some are there that were said not to be done");
+    assert_eq!(listing.entries().len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

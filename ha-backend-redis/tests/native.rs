@@ -6,8 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
+use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::or_skip;
 use ha_conformance::servers::redis::Redis;
+use ha_conformance::verbs::Verbs;
 use ha_core::election::Observation;
 use ha_core::runtime::{Runtime as _, TokioRuntime};
 use ha_core::spi::{
@@ -119,44 +121,6 @@ async fn sessions_go_on_and_the_dead_vanish_though_the_deadlines_are_deleted() {
         tokio::time::sleep(TTL / 20).await;
     }
     assert_eq!(left, 1, "what the dead one owned stays for ever");
-}
-
-/// How a process of the first release renews its session.
-const FIRST_RELEASE: &str = include_str!("support/first_release.lua");
-
-#[tokio::test]
-async fn a_namespace_of_the_first_release_goes_on_also_while_processes_of_it_run() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
-    let server = redis.server(0);
-    let backend = RedisBackend::new(config(&redis).trust_first_use());
-    let (session, other) = (open(&backend).await.unwrap(), open(&backend).await.unwrap());
-    let before = session.commit(own("a", "")).await.unwrap().committed().unwrap();
-    session.commit(Txn::new().create(key("kept"), "")).await.unwrap().committed().unwrap();
-    // So it was left by a process that knew nothing of what marks a key as whole.
-    server.tell(&["ZREM", "ha:{native}:index", "!"]);
-    server.tell(&["ZREM", "ha:{native}:deadlines", "!"]);
-    server.tell(&["HDEL", "ha:{native}:state", "kept"]);
-    let keys = ["state", "deadlines", "index", "log"].map(|part| format!("ha:{{native}}:{part}"));
-    let (known, ttl) = (format!("{:064}0002", 0), TTL.as_micros().to_string());
-    for at in 0..40 {
-        for row in [&session, &other].map(|one| format!("s{}", one.id())) {
-            let mut renew = vec!["EVAL", FIRST_RELEASE, "4"];
-            renew.extend(keys.iter().map(String::as_str));
-            renew.extend([known.as_str(), "1", &row, &ttl]);
-            assert!(server.tell(&renew)[0].starts_with('K'), "a session is over");
-        }
-        // For longer than anything lives that is not renewed, only processes of the first release do so.
-        if !(10..25).contains(&at) {
-            let renewal = session.renew().await.unwrap();
-            assert_eq!(renewal.lineage.generation(), before.lineage.generation());
-        }
-        tokio::time::sleep(TTL / 10).await;
-    }
-    let listing = session.list(&collection(), Page::by_name(10)).await.unwrap();
-    assert_eq!(listing.entries().len(), 2);
-    // What marks a key is there again.
-    server.tell(&["DEL", "ha:{native}:index"]);
-    assert_eq!(session.commit(own("b", "")).await.unwrap_err().kind(), ErrorKind::SessionLost);
 }
 
 #[tokio::test]
@@ -288,7 +252,7 @@ async fn a_lock_is_released_on_a_thread_without_a_runtime_though_the_connection_
 }
 
 #[tokio::test]
-async fn an_idle_process_renews_its_session_and_reads_the_log_once_in_a_while_however_much_it_watches() {
+async fn an_idle_process_renews_its_session_and_reads_its_mailbox_once_in_a_while_however_much_it_watches() {
     let Some(redis) = or_skip(Redis::builder().start()) else { return };
     let backend = Arc::new(RedisBackend::new(config(&redis).trust_first_use()));
     // It renews its session every second.
@@ -299,15 +263,63 @@ async fn an_idle_process_renews_its_session_and_reads_the_log_once_in_a_while_ho
     while watching.iter().any(|one| one.current() != Observation::Vacant) {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    let before = ["evalsha", "xread"].map(|command| calls(&redis, command));
+    let before = [calls(&redis, "evalsha"), readings(&redis)];
     tokio::time::sleep(Duration::from_secs(10)).await;
-    let now = ["evalsha", "xread"].map(|command| calls(&redis, command));
+    let now = [calls(&redis, "evalsha"), readings(&redis)];
     assert!(now[0] - before[0] <= 11 && now[1] - before[1] <= 4, "{before:?}, then {now:?}");
+}
+
+#[tokio::test]
+async fn commits_wake_no_process_that_watches_something_else() {
+    const IDLE: usize = 50;
+    let Some(redis) = or_skip(Redis::builder().without_persistence().start()) else { return };
+    let backend = RedisBackend::new(config(&redis).trust_first_use());
+    let runtime = Arc::new(TokioRuntime::current().unwrap());
+    let name = |text| Name::parse(text).unwrap();
+    let request = SessionRequest::observer(name("native"), name("node"), runtime.clone());
+    let mut idle = Vec::new();
+    for _ in 0..IDLE {
+        let observer = backend.open_session(request.clone()).await.unwrap();
+        idle.push((Mirror::open(&*observer, WatchTarget::Collection(collection())).await, observer));
+    }
+    let session = backend.open_session(request.with_ttl(TTL * 100)).await.unwrap();
+    let (started, before) = (runtime.now(), readings(&redis));
+    let elsewhere = Collection::parse(&["elsewhere"]).unwrap().key(name("a"));
+    for _ in 0..500 {
+        session.apply(Txn::new().delete(session.put(&elsewhere, "").await)).await;
+    }
+    // Each one reads again after three seconds of silence.
+    let woken = readings(&redis) - before;
+    let waits = usize::try_from(runtime.now().saturating_since(started).as_secs() / 3 + 2).unwrap();
+    assert!(woken <= (IDLE + 1) * waits, "{woken} readings in {waits} waits");
+
+    // All of them hear of what they do watch: of a burst, and of more than is copied for each.
+    for number in 0..20 {
+        session.put(&key(&number.to_string()), "").await;
+    }
+    for (view, _) in &mut idle {
+        tokio::time::timeout(TTL * 10, view.until(|view| view.entries().len() == 20)).await.unwrap();
+    }
+    session
+        .apply(["x", "y", "z"].iter().fold(Txn::new(), |txn, name| txn.create(key(name), vec![0; 4_000])))
+        .await;
+    for (view, _) in &mut idle {
+        tokio::time::timeout(TTL * 10, view.until(|view| view.entries().len() == 23)).await.unwrap();
+    }
+}
+
+/// How often processes have waited for records. A script that reads a mailbox trims it too.
+fn readings(redis: &Redis) -> usize {
+    let lines = redis.server(0).tell(&["INFO", "commandstats"]);
+    calls_in(&lines, "xread") - calls_in(&lines, "xtrim")
 }
 
 /// How often the server has run a command; for scripts `evalsha`.
 fn calls(redis: &Redis, command: &str) -> usize {
-    let lines = redis.server(0).tell(&["INFO", "commandstats"]);
+    calls_in(&redis.server(0).tell(&["INFO", "commandstats"]), command)
+}
+
+fn calls_in(lines: &[String], command: &str) -> usize {
     let begin = format!("cmdstat_{command}:calls=");
     let calls = lines.iter().flat_map(|text| text.lines()).find_map(|line| line.strip_prefix(&begin));
     calls.and_then(|rest| rest.split(',').next()).unwrap().parse().unwrap()
@@ -325,7 +337,7 @@ async fn a_server_that_evicts_any_key_is_refused_unless_that_is_accepted() {
 }
 
 #[tokio::test]
-async fn a_watch_tells_of_values_that_are_too_long_for_the_log_and_goes_on_when_the_log_is_gone() {
+async fn a_watch_tells_of_values_that_are_too_long_for_a_mailbox_and_goes_on_when_the_mailbox_is_gone() {
     let Some(redis) = or_skip(Redis::builder().start()) else { return };
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     let mut watch = session.watch(WatchTarget::Collection(collection()));
@@ -335,15 +347,18 @@ async fn a_watch_tells_of_values_that_are_too_long_for_the_log_and_goes_on_when_
     wait_for(&mut watch, &mut view, &["long"]).await;
     session.commit(own("short", "")).await.unwrap().committed().unwrap();
     wait_for(&mut watch, &mut view, &["long", "short"]).await;
-    redis.server(0).tell(&["DEL", "ha:{native}:log"]);
+    let mailbox = redis.server(0).tell(&["KEYS", "ha:{native}:to:*"]).remove(0);
+    redis.server(0).tell(&["DEL", &mailbox]);
     session.commit(own("later", "")).await.unwrap().committed().unwrap();
+    // Its answer says that the mailbox is gone.
+    session.renew().await.unwrap();
     wait_for(&mut watch, &mut view, &["later", "long", "short"]).await;
 }
 
 /// Follows a watch until the collection is exactly this.
 ///
 /// # Panics
-/// If it is not within 20 s: some ten times as long as a gap in the log takes to be noticed.
+/// If it is not within 20 s: some ten times as long as a missing mailbox takes to be noticed.
 async fn wait_for(watch: &mut WatchStream, view: &mut View, names: &[&str]) {
     while !view.as_ref().is_some_and(|view| view.iter().eq(names.iter())) {
         let event = tokio::time::timeout(Duration::from_secs(20), watch.next()).await;

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
+use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::or_skip;
 use ha_conformance::servers::redis::{Member, Redis};
 use ha_core::ErrorKind;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{
-    Backend, Collection, Key, Lineage, Name, Naming, Page, Session, SessionRequest, Stamp, Txn,
+    Backend, Collection, Key, Lineage, Name, Naming, Page, Session, SessionRequest, Stamp, Txn, WatchTarget,
 };
 
 /// For how long the way is open after the server has been looked at.
@@ -24,6 +25,8 @@ async fn open(server: &Member, namespace: &str) -> (Arc<dyn Session>, Lineage) {
     let request = SessionRequest::observer(name(namespace), name("node"), runtime);
     let backend = RedisBackend::new(config.trust_first_use());
     let session = backend.open_session(request.with_ttl(Duration::from_secs(20))).await.unwrap();
+    // By then it has its mailbox. The renewal takes the watch off again.
+    drop(Mirror::open(&*session, WatchTarget::Entry(place("any"))).await);
     let lineage = session.renew().await.unwrap().lineage;
     (session, lineage)
 }
@@ -82,7 +85,6 @@ fn stored(server: &Member, namespace: &str, session: &dyn Session) -> Vec<String
     let mut all: Vec<String> = fields.collect();
     all.sort_unstable();
     all.extend(ask(&["ZRANGE", &key("index"), "0", "-1"]));
-    all.extend(ask(&["XRANGE", &key("log"), "-", "+"]));
     let revisions: BTreeSet<String> = all.iter().flat_map(|text| numbers(text)).collect();
     for text in &mut all {
         for (count, revision) in revisions.iter().enumerate() {
@@ -129,6 +131,26 @@ async fn it_leaves_what_the_long_way_does() {
         }
     }
     panic!("it was never taken");
+}
+
+#[tokio::test]
+async fn it_hides_nothing_from_a_watcher() {
+    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let (session, lineage) = open(redis.server(0), "n").await;
+    for target in [WatchTarget::Entry(place("a")), WatchTarget::Collection(queue("a"))] {
+        let mut view = Mirror::open(&*session, target).await;
+        let mut shows = async |count| {
+            let shown = view.until(|view| view.entries().len() == count);
+            tokio::time::timeout(Duration::from_secs(10), shown).await.expect("it was not told");
+        };
+        for _ in 0..20 {
+            let mut done = session.commit(take("a", lineage)).await.unwrap().committed().unwrap();
+            shows(1).await;
+            let release = Txn::new().delete(done.stamps.remove(0).unwrap()).asked_in(lineage);
+            assert!(session.commit(release).await.unwrap().is_committed());
+            shows(0).await;
+        }
+    }
 }
 
 #[tokio::test]

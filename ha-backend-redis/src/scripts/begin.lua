@@ -1,10 +1,8 @@
--- What every script begins with: what it was asked, what time it is, and what it reads of the state. The keys are the same four for all scripts (see `keys.rs`).
+-- What every script begins with: what it was asked, what time it is, and what it reads of the state. All scripts declare the same four keys (see `keys.rs`).
 --
 -- Revisions and times in microseconds are texts of 16 digits, which compare like numbers.
-local STATE, DEADLINES, INDEX, LOG = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
--- So many records of the log are kept, and some more.
-local LOGGED_RECORDS = 10000
--- A member of the index and of the deadlines that never goes. Without it the key was evicted or deleted by itself: an index
+local STATE, DEADLINES, INDEX, MAILBOXES = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
+-- A member of each sorted set that never goes. Without it the key was evicted or deleted by itself: an index
 -- that is not there would look as if nothing was held. In the index it stands in front of all others.
 local KEPT = '!'
 

@@ -2,15 +2,15 @@
 -- itself, sees what those before it did, and has a revision of its own. They are written together in the end.
 --
 -- Each is a line and its further arguments. The line: slot (4 digits), operation (16 digits), how many guards, operations, reads and further arguments there are (2 bytes each),
--- whether it grants (1 byte), the history in which it was asked for (16 digits), whether it is plain (1 byte, see `plain.lua`), and then guards and operations, 42 bytes each: condition, operation, key (2 bytes: which argument), length of its
--- place (2 bytes), tag for the log (4 bytes), created and modified (16 digits each).
+-- whether it grants (1 byte), the history in which it was asked for (16 digits), whether it is plain (1 byte, see `plain.lua`), and then guards and operations, 38 bytes each: condition, operation, key (2 bytes: which argument), length of its
+-- place (2 bytes), created and modified (16 digits each).
 local row = state[3]
 if not row then return answer('L') end
 if take() ~= sub(row, 1, 16) then return answer('F', sub(row, 1, 16)) end
 
 local ABSENT, HELD, UNCHANGED = 0, 2, 3
 local KEEP, OWN, UPDATE, DELETE = 1, 2, 3, 4
--- Added to operations that are some of many in their place: the log says only that much was changed there, with the first of them.
+-- Added to operations that are some of many in their place: watchers are only told that much was changed there, with the first of them.
 local CROWDED, SILENT = 16, 32
 -- Looked up for each of many steps.
 local byte = string.byte
@@ -22,14 +22,14 @@ local generation = sub(head, 1, 16)
 local function refused(line, count)
     local failed
     for number = 0, count - 1 do
-        local at = 47 + 42 * number
+        local at = 47 + 38 * number
         local condition, _, high, low = byte(line, at, at + 3)
         local entry, is_satisfied = state[high * 256 + low]
         if condition == UNCHANGED then
             -- To find it there is faster than to cut it out.
-            is_satisfied = entry and find(line, sub(entry, 1, 32), at + 10, true) == at + 10
+            is_satisfied = entry and find(line, sub(entry, 1, 32), at + 6, true) == at + 6
         elseif condition == HELD then
-            is_satisfied = entry and find(line, sub(entry, 1, 16), at + 10, true) == at + 10
+            is_satisfied = entry and find(line, sub(entry, 1, 16), at + 6, true) == at + 6
         elseif condition == ABSENT then
             is_satisfied = not entry
         else
@@ -42,10 +42,10 @@ local function refused(line, count)
     return failed and failed .. '.'
 end
 
--- What is written in the end: fields of the state, members of the index, and what the log says.
-local fields, added, changes = {'revision', revision}, {'ZADD', INDEX}, {''}
+-- What is written in the end: fields of the state, members of the index, and what watchers are told.
+local fields, added, changes = {'revision', revision}, {'ZADD', INDEX}, {}
 local gone, removed, reading
-local first, told
+local is_changed, told
 -- What the script answers; the first place is for how that begins.
 local results = {''}
 
@@ -69,24 +69,19 @@ for number = 1, tonumber(take()) do
         if choose then told, places = choose() end
         if operations > 0 or told then
             result = advance()
-            first = first or before
+            is_changed = true
             local slot, count = sub(line, 1, 4), #fields
             if slot > used then used = slot end
             fields[count + 1], fields[count + 2] = slots .. slot, sub(line, 5, 20) .. result
         else
             result = revision
         end
-        for at = 47 + 42 * guards, 46 + 42 * (guards + operations), 42 do
+        for at = 47 + 38 * guards, 46 + 38 * (guards + operations), 38 do
             local operation, high, low, long, short = byte(line, at + 1, at + 5)
             local index, place = high * 256 + low, long * 256 + short
             local key, entry = ARGV[index], state[index]
-            local is_told = operation < CROWDED
-            if operation >= SILENT then
-                operation = operation - SILENT
-            elseif not is_told then
-                operation = operation - CROWDED
-                changes[#changes + 1] = 'M' .. sub(line, at + 4, at + 5) .. sub(key, 1, place)
-            end
+            local is_told, is_silent = operation < CROWDED, operation >= SILENT
+            operation = operation % CROWDED
             if operation == DELETE then
                 gone, removed = gone or {'HDEL', STATE}, removed or {'ZREM', INDEX}
                 local created, count = sub(entry, 1, 16), #removed
@@ -94,11 +89,7 @@ for number = 1, tonumber(take()) do
                 removed[count + 1] = 'N' .. key
                 removed[count + 2] = 'A' .. sub(key, 1, place) .. created .. sub(key, place + 1)
                 removed[count + 3] = 'O' .. sub(entry, 33, 56) .. key
-                if is_told then
-                    local last = #changes
-                    changes[last + 1], changes[last + 2], changes[last + 3] = 'D' .. sub(line, at + 6, at + 9), key, created
-                end
-                state[index] = false
+                state[index], entry = false, created
             else
                 values = values + 1
                 if operation == UPDATE then
@@ -116,12 +107,11 @@ for number = 1, tonumber(take()) do
                 local count = #fields
                 fields[count + 1], fields[count + 2] = key, entry
                 state[index] = entry
-                if is_told then
-                    fresh[key] = entry
-                    local last, is_logged = #changes, #entry <= LOGGED_BYTES
-                    changes[last + 1], changes[last + 2] = (is_logged and 'P' or 'R') .. sub(line, at + 6, at + 9), key
-                    if is_logged then changes[last + 3] = entry end
-                end
+                if is_told then fresh[key] = entry end
+            end
+            if not is_silent then
+                local last = #changes
+                changes[last + 1], changes[last + 2], changes[last + 3] = sub(key, 1, place), key, is_told and entry
             end
         end
         if reads > 0 then
@@ -134,8 +124,9 @@ for number = 1, tonumber(take()) do
     results[number + 1] = result
 end
 
-if first then
-    before, fields[2] = first, revision
+if is_changed then
+    local mail = address(changes)
+    fields[2] = revision
     if used > sub(row, 33, 36) then
         fields[#fields + 1] = ARGV[3]
         fields[#fields + 1] = sub(row, 1, 32) .. used .. sub(row, 37)
@@ -149,7 +140,7 @@ if first then
     end
     call('HSET', STATE, unpack(fields))
     if added[3] then call(unpack(added)) end
-    log(changes)
+    deliver(mail)
 end
 if reading then
     for _, from in ipairs(reading) do

@@ -1,2 +1,3 @@
--- How the store stands. What comes before has done what there was to do.
-return answer((state[3] or ARGV[3] == 's') and 'K' or 'L')
+-- How the store stands, and the caller's mailbox. What comes before has ended the sessions that were due.
+if not state[3] and ARGV[3] ~= 's' then return answer('L') end
+return answer('K', upkeep())

@@ -4,7 +4,7 @@ if session == '' then return answer('K') end
 if state[3] then return answer('T') end
 call('HSET', STATE, 's' .. session, digits(1) .. digits(ttl) .. '0000' .. node, 'revision', advance())
 call('ZADD', DEADLINES, digits(tonumber(now) + ttl), session)
--- Who watches learns when to look whether it is over.
-log({'', 'S' .. digits(ttl)})
+-- It may be over before the other processes ask again, so they are told when to look.
+if ttl < ANNOUNCED_TTL then broadcast('S' .. digits(ttl)) end
 settle(ttl)
 return answer('K', is_new and 'new')

@@ -15,7 +15,7 @@ repeat
     -- The first revision is the time, and each one behind it is one more.
     local result, done, stem, last = now, {now}
     -- Lists begin with room for what one transaction needs: one that grows is copied.
-    local fields, changes, creations, deletions = {'revision', nil, nil, nil, nil, nil}, {revision, nil, nil, nil, nil}, 0, 0
+    local fields, marks, creations, deletions = {'revision', nil, nil, nil, nil, nil}, {nil}, 0, 0
     local added, pages, gone, removed, places
     for number = 1, count do
         local line = ARGV[at]
@@ -34,9 +34,9 @@ repeat
             result = stem .. string.char(last)
             done[number] = result
         end
-        local from, change = 2 * (number + creations), 4 * number
+        local from = 2 * (number + creations)
         fields[from + 1], fields[from + 2] = 'o' .. session .. slot, sub(line, 5, 20) .. result
-        changes[change - 1], changes[change] = sub(line, 53, 56), key
+        marks[number] = 'w' .. sub(key, 1, length)
         if shape == CREATE then
             -- The last member up to the end of the collection: of another one, if this one is empty. There is none if the index is gone.
             local nearest = not entry and not (places and places[place])
@@ -48,7 +48,6 @@ repeat
             end
             entry = result .. result .. session .. ARGV[at + 1]
             fields[from + 3], fields[from + 4] = key, entry
-            changes[change - 2], changes[change + 1] = 'P', entry
             added, pages = added or {'ZADD', INDEX, nil, nil, nil, nil, nil, nil}, pages or {nil, nil, nil}
             local member, page = 6 * creations, 3 * creations
             added[member + 3], added[member + 4] = '0', 'N' .. key
@@ -60,8 +59,7 @@ repeat
             at = at + 6
         else
             local created = entry and sub(entry, 1, 16)
-            if not entry or find(line, created, 57, true) ~= 57 then count = 0 break end
-            changes[change - 2], changes[change + 1] = 'D', created
+            if not entry or find(line, created, 53, true) ~= 53 then count = 0 break end
             gone, removed = gone or {'HDEL', STATE, nil}, removed or {'ZREM', INDEX, nil, nil, nil}
             local member = 3 * deletions
             gone[deletions + 3] = key
@@ -72,6 +70,12 @@ repeat
         end
     end
     if count == 0 then break end
+    -- The long way tells watchers.
+    marks = call('HMGET', STATE, unpack(marks))
+    for number = 1, count do
+        if marks[number] then count = 0 end
+    end
+    if count == 0 then break end
 
     fields[2] = result
     if gone then
@@ -80,7 +84,5 @@ repeat
     end
     call('HSET', STATE, unpack(fields, 1, 2 * (1 + count + creations)))
     if added then call(unpack(added)) end
-    call('XADD', LOG, result .. '-0', 'x', concat(changes))
-    if sub(result, -2) == '00' then call('XTRIM', LOG, 'MAXLEN', '~', LOGGED_RECORDS) end
     return 'K' .. now .. result .. sub(head, 1, 48) .. 'D' .. concat(done, 'D') .. (pages and concat(pages) or '')
 until true

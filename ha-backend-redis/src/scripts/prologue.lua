@@ -17,12 +17,10 @@ local function take()
     taken = taken + 1
     return ARGV[taken]
 end
-local function digits(number) return string.format('%016.0f', number) end
 
 -- Begins the next revision.
-local before, stem
+local stem
 local function advance()
-    before = revision
     local last = string.byte(revision, 16)
     if now > revision then
         revision, stem = now, nil
@@ -36,16 +34,8 @@ local function advance()
     return revision
 end
 
--- Logs what was done since the revision `before`, for which the first place of `changes` is free.
-local function log(changes)
-    changes[1] = before
-    call('XADD', LOG, revision .. '-0', 'x', concat(changes))
-    -- One time in a hundred.
-    if sub(revision, -2) == '00' then call('XTRIM', LOG, 'MAXLEN', '~', LOGGED_RECORDS) end
-end
-
 -- What the long branch leaves to the rest of a script.
-local is_holding, is_new, finish, delete, tag, place_of, settle = false, not head
+local is_holding, is_new, finish, delete, settle, mailbox_of, broadcast = false, not head
 
 if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > sub(head, 1, 16)
     or sub(known, 17, 32) > revision or not find(replication, 'role:master', 1, true)
@@ -57,9 +47,14 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
     local known_generation, known_revision = sub(known, 1, 16), sub(known, 17, 32)
     local hold, trusts_first_use = tonumber(sub(known, 33, 48)), sub(known, 65, 65) == '1'
     local replicas, format = tonumber(sub(known, 66, 67)), sub(known, 68)
-    if head and sub(head, 159) ~= format then return redis.error_reply('LAYOUT ' .. sub(head, 159)) end
+    -- Format 2 has a common log in the place of mailboxes, and is the same otherwise.
+    local stored_format = head and string.match(head, '^%d*', 159) or format
+    local is_earlier = stored_format == '2'
+    if stored_format ~= format and not is_earlier then return redis.error_reply('LAYOUT ' .. sub(head, 159)) end
+    -- A release that refuses a format shows the rest of the head in its error.
+    local NOTICE = ' (a newer release has upgraded this namespace: upgrade this process, and keep its prefix)'
     -- What somebody else has put there is not ours to delete. A state of ours has a head.
-    for at, expected in ipairs({head and 'hash' or 'none', 'zset', 'zset', 'stream'}) do
+    for at, expected in ipairs({head and 'hash' or 'none', 'zset', 'zset', 'zset'}) do
         local found = call('TYPE', KEYS[at]).ok
         if found ~= 'none' and found ~= expected then return redis.error_reply('LAYOUT ' .. found .. ' in ' .. KEYS[at]) end
     end
@@ -87,24 +82,25 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
     local is_other = head and not find(lineage, 'master_replid:%w')
         and string.match(call('INFO', 'server'), 'run_id:(%w+)') ~= string.match(run, '%w+')
 
-    function place_of(key)
-        local at = 2
-        for _ = 1, string.byte(key, 1) do at = at + 1 + string.byte(key, at) end
-        return at - 1
+    -- The mailbox of a session or an observer. Each has one at most.
+    function mailbox_of(owner)
+        local member = starting('V' .. owner, '1')[1]
+        return member and sub(member, 2, 33)
     end
 
-    -- What stands before a change in the log: how long the key and what is stored are.
-    function tag(key, stored)
-        local length = stored and #stored or 0
-        return string.char(math.floor(#key / 256), #key % 256, math.floor(length / 256), length % 256)
+    function broadcast(text)
+        for _, mailbox in ipairs(call('ZRANGE', MAILBOXES, '0', '-1')) do
+            if mailbox ~= KEPT then send(mailbox, text) end
+        end
     end
 
-    -- Deletes the entry at `key`, as it was read. Returns what the log says about it.
-    function delete(key, entry)
+    -- Deletes the entry at `key`, as it was read, and adds that to `changes`.
+    function delete(key, entry, changes)
         local place, created, owner = place_of(key), sub(entry, 1, 16), sub(entry, 33, 56)
         call('HDEL', STATE, key)
         call('ZREM', INDEX, 'N' .. key, 'A' .. sub(key, 1, place) .. created .. sub(key, place + 1), 'O' .. owner .. key)
-        return 'D' .. tag(key) .. key .. created
+        local last = #changes
+        changes[last + 1], changes[last + 2], changes[last + 3] = sub(key, 1, place), key, created
     end
 
     -- Ends a session. Returns how much it owned; nothing of a session that is not there. Begins with a deletion, which is possible
@@ -120,17 +116,22 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
             call('HDEL', STATE, 'o' .. session .. string.format('%04d', slot))
         end
         local owned = call('ZRANGEBYLEX', INDEX, '[O' .. session, '(O' .. session .. '\255')
-        -- First: whoever had it is told that it is over, not that somebody deleted what it owned.
-        local changes = {'', 'E' .. session}
+        local changes = {}
         for _, member in ipairs(owned) do
             local key = sub(member, 26)
             local entry = call('HGET', STATE, key)
-            if entry then changes[#changes + 1] = delete(key, entry) end
+            if entry then delete(key, entry, changes) end
         end
-        -- Also if it owned nothing: whoever watches in it is told by that.
         advance()
         call('HSET', STATE, 'revision', revision)
-        log(changes)
+        -- Its process is told that the session is over, and not that its entries were deleted. The
+        -- stream stays until it is due, so that the process can read that.
+        local mailbox = mailbox_of(session)
+        if mailbox then
+            send(mailbox, 'E')
+            unlist(mailbox)
+        end
+        deliver(address(changes))
         return #owned
     end
 
@@ -143,7 +144,7 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
             gate = first[1] and first[1] ~= KEPT and digits(first[2]) or ALWAYS
         end
         local settled = generation .. gate .. digits(grace) .. lineage .. digits(longest)
-            .. string.format('%-40s', run) .. format
+            .. string.format('%-40s', run) .. (is_earlier and stored_format or format .. NOTICE)
         if settled ~= head then
             call('HDEL', STATE, 'head')
             call('HSET', STATE, 'head', settled)
@@ -157,7 +158,20 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         grace = ends
         call('HDEL', STATE, 'revision')
         call('HSET', STATE, 'revision', revision)
-        log({'', 'G'})
+        broadcast('G')
+    end
+
+    -- The namespace is new, or this key alone is gone. The index has the mailboxes that are in use.
+    if not call('ZSCORE', MAILBOXES, KEPT) then
+        call('ZREM', MAILBOXES, '-')
+        local after = '[V'
+        while true do
+            local member = call('ZRANGEBYLEX', INDEX, after, '(W', 'LIMIT', '0', '1')[1]
+            if not member then break end
+            call('ZADD', MAILBOXES, digits(clock + MAILBOX_TTL), sub(member, 2, 33))
+            after = '(' .. sub(member, 1, 33) .. '\255'
+        end
+        call('ZADD', MAILBOXES, FAR, KEPT)
     end
 
     if not is_whole or is_other or lineage ~= known_lineage or known_generation > generation or known_revision > revision then
@@ -174,7 +188,8 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         if known_generation > revision then revision = known_generation end
         if not is_whole then
             -- Used for the first time, or emptied. The rest of a namespace without its head or its index has no meaning.
-            call('DEL', STATE, DEADLINES, INDEX, LOG)
+            -- The mailboxes stay until they are due: their readers have to hear of the new history.
+            call('DEL', STATE, DEADLINES, INDEX)
             is_kept = false
             local is_first = not head and trusts_first_use and known_generation == NEVER
             begin_history(is_first and 0 or clock + believed)
@@ -225,13 +240,31 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         return count >= replicas
     end
 
-    if not is_holding then
+    -- While a process of format 2 lives, it ends the dead sessions itself: the others wait for its log.
+    local living = is_earlier and call('ZRANGEBYSCORE', DEADLINES, '(' .. now, '(' .. FAR, 'LIMIT', '0', '1')[1]
+    if not is_holding and not living then
         local budget = REAPED_MAX
         while budget > 0 do
             local over = call('ZRANGEBYSCORE', DEADLINES, '-inf', now, 'LIMIT', 0, 1)
             if not over[1] or (budget == REAPED_MAX and not is_followed()) then break end
             budget = budget - 1 - finish(over[1])
         end
+    end
+    -- The format is raised when no session of format 2 is left. Until then the caller is refused.
+    if is_earlier then
+        local NAMED_MAX = 5
+        local sessions, named = call('ZRANGEBYSCORE', DEADLINES, '-inf', '(' .. FAR), {}
+        for at = 1, math.min(#sessions, NAMED_MAX) do
+            local node = sub(call('HGET', STATE, 's' .. sessions[at]) or '', 37)
+            named[at] = string.gsub(node .. ' (session ' .. sessions[at] .. ')', '%c', ' ')
+        end
+        if named[1] then
+            settle()
+            local more = #sessions > NAMED_MAX and ' and ' .. (#sessions - NAMED_MAX) .. ' more' or ''
+            return redis.error_reply('UPGRADE waits for processes of an earlier release: ' .. concat(named, ', ') .. more)
+        end
+        redis.pcall('DEL', sub(STATE, 1, -6) .. 'log')
+        is_earlier = false
     end
     settle()
     state = call('HMGET', STATE, 'head', 'revision', unpack(ARGV, 3, 2 + ARGV[2]))

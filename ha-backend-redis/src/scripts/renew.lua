@@ -13,4 +13,4 @@ for _, late in ipairs(call('ZRANGEBYSCORE', DEADLINES, '(' .. latest, '+inf', 'L
     if late ~= KEPT then call('ZADD', DEADLINES, latest, late) end
 end
 settle()
-return answer('K', string.match(replication, 'connected_slaves:%d+'))
+return answer('K', upkeep() .. (string.match(replication, 'connected_slaves:%d+') or ''))

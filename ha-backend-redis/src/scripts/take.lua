@@ -132,30 +132,24 @@ end
 -- Writes what was chosen.
 local function take_chosen(told, places, changes)
     local fields, added, gone, removed = {}, {}, {}, {}
-    local function tag(length) return char(floor(length / 256), length % 256) end
     for at = 2, #told, 4 do
         local collection, key, before, value = told[at], told[at + 1], told[at + 2], told[at + 3]
+        local stored
         if value then
-            local stored = before and sub(before, 1, 16) .. revision .. sub(before, OWNER, VALUE - 1) .. value
+            stored = before and sub(before, 1, 16) .. revision .. sub(before, OWNER, VALUE - 1) .. value
                 or revision .. revision .. NOBODY .. value
             fields[#fields + 1] = key
             fields[#fields + 1] = stored
-            if #stored > LOGGED_BYTES then
-                changes[#changes + 1] = 'R' .. tag(#key) .. tag(0) .. key
-            else
-                changes[#changes + 1] = 'P' .. tag(#key) .. tag(#stored) .. key .. stored
-            end
         end
+        local last = #changes
+        changes[last + 1], changes[last + 2], changes[last + 3] = sub(key, 1, places[collection]), key, stored or sub(before, 1, 16)
         if not value or not before then
             local created, members = before and sub(before, 1, 16) or revision, value and added or removed
             for _, member in ipairs({'N' .. key, 'A' .. sub(key, 1, places[collection]) .. created .. sub(key, places[collection] + 1)}) do
                 if value then members[#members + 1] = '0' end
                 members[#members + 1] = member
             end
-            if not value then
-                gone[#gone + 1] = key
-                changes[#changes + 1] = 'D' .. tag(#key) .. tag(0) .. key .. created
-            end
+            if not value then gone[#gone + 1] = key end
         end
     end
     if fields[1] then call('HSET', STATE, unpack(fields)) end

@@ -114,7 +114,7 @@ async fn site() -> ([Sentinel; 3], Server, Arc<Topology>) {
 fn asking(config: RedisConfig) -> (Server, Arc<Topology>) {
     let config = Arc::new(config.timeout(Duration::from_millis(400)).unwrap());
     let layout = Layout::new("ha", &Name::parse("n").unwrap());
-    let topology = Arc::new(Topology::new(&config, layout.log()));
+    let topology = Arc::new(Topology::new(&config, layout.state()));
     let runtime = Arc::new(TokioRuntime::current().unwrap());
     (Server::new(config, layout, runtime, Arc::clone(&topology)).unwrap(), topology)
 }

@@ -8,6 +8,7 @@ mod deployments;
 mod dropped;
 #[path = "../support/gateway.rs"]
 mod gateway;
+mod mailboxes;
 mod refusals;
 mod released;
 #[path = "../support/servers.rs"]
@@ -33,8 +34,15 @@ fn main() -> ExitCode {
     }
     let mut arguments = Arguments::from_args();
     arguments.test_threads = Some(arguments.test_threads.map_or(THREADS, |threads| threads.min(THREADS)));
-    let tests =
-        [turns::TESTS, commits::TESTS, dropped::TESTS, refusals::TESTS, tokens::TESTS, released::TESTS];
+    let tests = [
+        turns::TESTS,
+        commits::TESTS,
+        dropped::TESTS,
+        refusals::TESTS,
+        tokens::TESTS,
+        released::TESTS,
+        mailboxes::TESTS,
+    ];
     let plain = tests.into_iter().flatten().map(|&(name, test)| trial(name, &PROGRAMS, test));
     let cells = deployments::cells().map(|cell| trial(cell.name(), &PROGRAMS, move || cell.test()));
     let readme = Trial::test("deployments::the_readme_says_what_is_tested", || {

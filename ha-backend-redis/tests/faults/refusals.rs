@@ -10,6 +10,7 @@ use ha_core::spi::{Change, Naming, Txn, WatchEvent, WatchStream, WatchTarget};
 use ha_core::{Coordinator, Effect, ErrorKind};
 
 use crate::gateway::{Fate, Kind};
+use crate::mailboxes::stream;
 use crate::servers::{Ways, connect};
 use crate::site::{self, LONG, TTL, Test};
 
@@ -17,7 +18,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("refusals::a_full_server_takes_nothing_from_holders_and_says_that_it_is_full", full),
     ("refusals::a_server_that_is_made_a_replica_for_a_moment_costs_no_grant", read_only),
     ("refusals::a_server_that_wants_a_password_from_now_on_says_so", locked),
-    ("refusals::a_log_that_is_trimmed_hides_nothing_from_who_watches", trimmed),
+    ("refusals::a_mailbox_that_is_trimmed_hides_nothing_from_who_watches", trimmed),
     ("refusals::what_somebody_else_has_in_the_place_of_a_namespace_is_left_alone", foreign),
 ];
 
@@ -91,7 +92,7 @@ fn locked() {
     });
 }
 
-/// The log is read again only after this.
+/// The mailbox is read again only after this.
 const READ_LATE: Duration = Duration::from_secs(1);
 
 fn trimmed() {
@@ -101,7 +102,7 @@ fn trimmed() {
     let ways = {
         let is_late = Arc::clone(&is_late);
         Ways::to(&servers, move |kind| match kind {
-            Kind::Log if is_late.load(Ordering::SeqCst) => Fate::Delay(READ_LATE),
+            Kind::Mailbox if is_late.load(Ordering::SeqCst) => Fate::Delay(READ_LATE),
             _ => Fate::Pass,
         })
     };
@@ -116,7 +117,7 @@ fn trimmed() {
             until_told(&mut watch, first).await;
             // By now it reads on, which the server hears too late.
             create(hidden).await;
-            server.tell(&["XTRIM", "ha:{faults}:log", "MAXLEN", "0"]);
+            server.tell(&["XTRIM", &stream(server, &*watching).unwrap(), "MAXLEN", "0"]);
             if let Some(last) = last {
                 create(last).await;
             }
@@ -156,7 +157,7 @@ fn foreign() {
     let server = servers.primary_of(site::NAMESPACE);
     site::runtime().block_on(async {
         for (part, command) in
-            [("state", &["HSET", "a", "1"][..]), ("index", &["SET", "1"]), ("log", &["SADD", "1"])]
+            [("state", &["HSET", "a", "1"][..]), ("index", &["SET", "1"]), ("mailboxes", &["SADD", "1"])]
         {
             let theirs = format!("ha:{{faults}}:{part}");
             let mut put = command.to_vec();

@@ -1,20 +1,35 @@
-//! A namespace as commit 7cf2303 left it, with processes that held and waited, is opened and used.
+//! A namespace as commit 7cf2303 left it, with processes that held and waited, is upgraded and used.
+
+use std::time::Duration;
 
 use ha_conformance::released::{self, Scene, text};
-use ha_conformance::servers::redis::Member;
+use ha_conformance::servers::redis::{Member, Redis};
+use ha_conformance::verbs::refused;
+use ha_core::{Coordinator, Error, ErrorKind};
 
-use crate::servers::connect;
-use crate::site::{Test, one, runtime};
+use crate::servers::{Deployment, Servers, connect};
+use crate::site::{LONG, Test, one, runtime, start};
 
 const COMMANDS: &str = include_str!("../../../tests/released/7cf2303/redis.txt");
 const ENTRIES: &str = include_str!("../../../tests/released/7cf2303/redis.entries");
+/// How a process of that commit renews its session.
+const RENEW: &str = include_str!("../support/first_release.lua");
+
+/// The nodes of the dump and their sessions.
+const SESSIONS: [(&str, &str); 3] = [
+    ("box-1", "1ea8697fb01ac8cd225999e4"),
+    ("box-2", "972a4543d2a9e174bc60caf3"),
+    ("box-3", "8d0d8d03232dade88893710e"),
+];
 
 pub(crate) const TESTS: &[Test] = &[
-    ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", side_by_side),
+    ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", upgrade),
+    ("released::a_process_that_waits_upgrades_though_a_replica_is_missing", without_a_replica),
+    ("released::a_server_that_may_have_forgotten_renewals_is_not_upgraded_during_its_hold", during_a_hold),
     ("released::a_namespace_with_every_recipe_in_use_can_be_dumped", dump),
 ];
 
-/// The keys of the namespace, and what makes them again.
+/// The keys of the namespace, and what makes them again. Only format 2 has a log; mailboxes hold no data.
 const PARTS: [(&str, &str, &[&str]); 4] = [
     ("state", "HSET", &["HGETALL"]),
     ("deadlines", "ZADD", &["ZRANGE", "0", "-1"]),
@@ -38,10 +53,84 @@ const ASK: &str = "local function write(answer)
 end
 return write(redis.call(unpack(ARGV)))";
 
-fn side_by_side() {
+fn upgrade() {
     let servers = one();
-    load(servers.primary_of(released::NAMESPACE));
-    runtime().block_on(released::judge(|| connect(&servers.url()), ENTRIES));
+    let server = servers.primary_of(released::NAMESPACE);
+    load(server);
+    runtime().block_on(async {
+        let revision = || server.tell(&["HGET", "ha:{platform}:state", "revision"]);
+        let before = revision();
+        // The living end it themselves, since they tell each other by their log.
+        expire(server, &SESSIONS[2..]);
+        is_kept_waiting(&servers).await;
+        assert_eq!(revision(), before, "something was changed that the log does not tell");
+        assert!(renew(server).starts_with('K'), "the earlier release cannot go on");
+
+        expire(server, &SESSIONS);
+        released::judge_without_sessions(|| connect(&servers.url()), ENTRIES).await;
+        let refusal = renew(server);
+        assert!(refusal.starts_with("LAYOUT 3") && refusal.contains("upgrade this process"), "{refusal}");
+        assert_eq!(server.tell(&["EXISTS", "ha:{platform}:log"]), ["0"]);
+    });
+}
+
+fn without_a_replica() {
+    let servers = start(Deployment::Sentinels, Redis::builder().down_after(LONG));
+    let Servers::Watched(redis) = &servers else { panic!("there are sentinels") };
+    let server = servers.primary_of(released::NAMESPACE);
+    load(server);
+    redis.server(2).kill();
+    runtime().block_on(async {
+        let dying = async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            expire(server, &SESSIONS);
+        };
+        tokio::join!(node(&servers, LONG), dying).0.unwrap().shutdown(LONG).await.unwrap();
+    });
+}
+
+fn during_a_hold() {
+    let servers = one();
+    let server = servers.primary_of(released::NAMESPACE);
+    load(server);
+    expire(server, &SESSIONS);
+    // No server listens there, so that it keeps what it has.
+    server.tell(&["REPLICAOF", "127.0.0.1", "1"]);
+    server.tell(&["REPLICAOF", "NO", "ONE"]);
+    runtime().block_on(is_kept_waiting(&servers));
+    assert!(renew(server).starts_with('K'), "the earlier release cannot go on");
+}
+
+async fn node(servers: &Servers, patience: Duration) -> Result<Coordinator, Error> {
+    let builder = Coordinator::builder(connect(&servers.url())).namespace(released::NAMESPACE);
+    builder.node("new").connect_timeout(patience).connect().await
+}
+
+/// A new process gives up, and names all sessions of the dump.
+async fn is_kept_waiting(servers: &Servers) {
+    let error = refused(node(servers, Duration::from_secs(3)).await.map(drop), ErrorKind::Unavailable);
+    for (node, session) in SESSIONS {
+        assert!(error.to_string().contains(&format!("{node} (session {session})")), "{error}");
+    }
+}
+
+/// Lets the ttl of these sessions have passed.
+fn expire(server: &Member, sessions: &[(&str, &str)]) {
+    for (_, session) in sessions {
+        server.tell(&["ZADD", "ha:{platform}:deadlines", "XX", "1", session]);
+    }
+}
+
+/// The answer or the error that the first process of the dump gets for a renewal.
+fn renew(server: &Member) -> String {
+    let script = format!("local said = (function()\n{RENEW}\nend)() return said.err or said");
+    let keys = PARTS.map(|(part, ..)| format!("ha:{{platform}}:{part}"));
+    let (known, row) = (format!("{:064}0002", 0), format!("s{}", SESSIONS[0].1));
+    let ttl = released::TTL.as_micros().to_string();
+    let mut command = vec!["EVAL", &script, "4"];
+    command.extend(keys.iter().map(String::as_str));
+    command.extend([known.as_str(), "1", &row, &ttl]);
+    server.tell(&command).remove(0)
 }
 
 /// Loads the dump as if this server had always had it: its sessions live for a ttl from now on, and

@@ -8,11 +8,12 @@ use std::time::Duration;
 use ha_conformance::servers::redis::Member;
 use ha_core::spi::Name;
 
-const PARTS: [&str; 4] = ["state", "deadlines", "index", "log"];
+const PARTS: [&str; 4] = ["state", "deadlines", "index", "mailboxes"];
 const KEEP: &str =
     "for key = 1, 4 do redis.call('DEL', KEYS[key + 4]) redis.call('COPY', KEYS[key], KEYS[key + 4]) end";
 const BACK: &str = include_str!("forget.lua");
 const BEGIN: &str = include_str!("../../src/scripts/begin.lua");
+const MAILBOX: &str = include_str!("../../src/scripts/mailbox.lua");
 const PROLOGUE: &str = include_str!("../../src/scripts/prologue.lua");
 /// Until when grants are held back: as long as was asked for, not as long as the longest ttl.
 const HOLD: &str =
@@ -25,7 +26,8 @@ pub(crate) fn record(server: &Member, namespace: &Name) {
 
 /// Goes back to what was kept of `namespace`, or to nothing, and holds grants back for `hold`.
 pub(crate) fn forget(server: &Member, namespace: &Name, hold: Duration) {
-    let (script, hold) = ([BACK, BEGIN, PROLOGUE, HOLD].join("\n"), format!("{:016}", hold.as_micros()));
+    let (script, hold) =
+        ([BACK, BEGIN, MAILBOX, PROLOGUE, HOLD].join("\n"), format!("{:016}", hold.as_micros()));
     tell(server, &script, namespace, &["", "1", "s", &hold]);
 }
 

@@ -16,8 +16,12 @@ pub(crate) enum Kind {
     /// A commit in which the server chooses what is taken.
     Take,
     Renewal,
-    /// A reading of the log that waits.
-    Log,
+    /// Makes a mailbox.
+    Listen,
+    /// Lists a watch and reads its target.
+    Watch,
+    /// A reading of a mailbox that waits.
+    Mailbox,
     Other,
 }
 
@@ -30,10 +34,14 @@ pub(crate) enum Fate {
     Delay(Duration),
 }
 
-/// What stands in the scripts that faults are about. A take is a commit as well.
-const COMMIT: &[u8] = b"-- A transaction:";
-const TAKE: &[u8] = b"-- What a worker takes";
-const RENEWAL: &[u8] = b"-- A proof of life.";
+/// The first lines of the scripts that faults are about.
+const SCRIPTS: [(&[u8], Kind); 5] = [
+    (b"-- Commit\n", Kind::Commit),
+    (b"-- Take\n", Kind::Take),
+    (b"-- Renew\n", Kind::Renewal),
+    (b"-- Listen\n", Kind::Listen),
+    (b"-- Watch\n", Kind::Watch),
+];
 
 /// A way to a server, until this is dropped. Connections that are open last longer.
 #[derive(Debug)]
@@ -191,9 +199,7 @@ impl Names {
     /// Asks the server under which name it knows a script that is being loaded.
     fn learn(&self, server: SocketAddr, parts: &[&[u8]]) {
         let [b"SCRIPT", b"LOAD", source] = parts else { return };
-        let has = |with: &[u8]| source.windows(with.len()).any(|window| window == with);
-        let kinds = [(TAKE, Kind::Take), (COMMIT, Kind::Commit), (RENEWAL, Kind::Renewal)];
-        let Some((_, kind)) = kinds.into_iter().find(|(with, _)| has(with)) else { return };
+        let Some((_, kind)) = SCRIPTS.into_iter().find(|(line, _)| source.starts_with(line)) else { return };
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.iter().any(|(_, other)| *other == kind) {
             return;
@@ -209,7 +215,7 @@ impl Names {
 
     fn kind(&self, parts: &[&[u8]]) -> Kind {
         if parts.first() == Some(&&b"XREAD"[..]) && parts.contains(&&b"BLOCK"[..]) {
-            return Kind::Log;
+            return Kind::Mailbox;
         }
         let [b"EVALSHA", name, ..] = parts else { return Kind::Other };
         let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -161,7 +161,7 @@ impl Node {
         lock(&self.faults)
     }
 
-    /// Keeps the node from following the log for so long that it gives up its place there. One connection that breaks is no interruption.
+    /// Keeps the node from reading its mailbox for so long that it gives up its place there. One connection that breaks is no interruption.
     async fn interrupt(&self) {
         let tried = self.connections() + 5;
         let loading = "-LOADING Redis is loading the dataset in memory\r\n";

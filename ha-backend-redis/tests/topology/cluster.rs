@@ -3,9 +3,12 @@
 use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
+use ha_conformance::kinds::collection;
+use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::redis::{Member, Redis, RedisCluster};
 use ha_conformance::servers::{Authority, or_skip};
 use ha_core::StoreUrl;
+use ha_core::spi::WatchTarget;
 
 use super::{lineage, names, open, own, renewed_after, until};
 
@@ -69,6 +72,26 @@ async fn the_only_session_is_renewed_while_its_slot_is_on_its_way_and_nothing_is
     assert_eq!(names(&session).await, ["a"]);
     session.close().await.unwrap();
     assert!(names(&open(&backend, TTL).await.unwrap()).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_mailbox_that_moves_ahead_of_its_namespace_fails_no_request_and_hides_nothing() {
+    let Some(cluster) = or_skip(Redis::builder().start_cluster(2)) else { return };
+    let session = open(&RedisBackend::new(site(&cluster)), TTL).await.unwrap();
+    let mut view = Mirror::open(&*session, WatchTarget::Collection(collection())).await;
+    let first = cluster.primary_of(KEY);
+    let (from, to) = (cluster.server(first), cluster.server(1 - first));
+    let slot = from.tell(&["CLUSTER", "KEYSLOT", KEY]).remove(0);
+    let id = |server: &Member| server.tell(&["CLUSTER", "MYID"]).remove(0);
+    to.tell(&["CLUSTER", "SETSLOT", &slot, "IMPORTING", &id(from)]);
+    from.tell(&["CLUSTER", "SETSLOT", &slot, "MIGRATING", &id(to)]);
+    let mailbox = from.tell(&["KEYS", "ha:{many}:to:*"]).remove(0);
+    let (host, port) = (to.address().ip().to_string(), to.address().port().to_string());
+    from.tell(&["MIGRATE", &host, &port, &mailbox, "0", "10000"]);
+    own(&session, "a").await.unwrap();
+    session.renew().await.unwrap();
+    cluster.move_slot_of(KEY, 1 - first);
+    tokio::time::timeout(TTL, view.until(|view| view.entries().len() == 1)).await.unwrap();
 }
 
 #[tokio::test]
