@@ -2,10 +2,11 @@
 
 mod on_servers;
 
+use std::path::Path;
 use std::time::Duration;
 
-use ha_conformance::servers::or_skip;
 use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::{Folder, Process, or_skip};
 
 /// Sooner a sentinel takes the new primary for dead as well, while it connects to it.
 const DOWN_AFTER: Duration = Duration::from_secs(2);
@@ -33,4 +34,49 @@ fn the_platform_passes_its_verification_while_primaries_of_its_store_are_replace
         },
         |server| redis.server(server).start(),
     );
+}
+
+#[tokio::test]
+#[ignore = "needs the platform of the last release, which `cargo xtask soak upgrade redis` builds"]
+async fn a_namespace_is_upgraded_once_the_last_release_has_left_it_and_refuses_that_release() {
+    let released = std::env::var(on_servers::BESIDE).unwrap();
+    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let (server, folder) = (redis.server(0), Folder::new("upgrade"));
+    let url = format!("redis://{}?first_use=grant", server.address());
+    let log = |name: &str| folder.path().join(format!("{name}.log"));
+    let said = |name| std::fs::read_to_string(log(name)).unwrap();
+    let start = |name: &str, program: &str, more: &[&str]| {
+        let output = folder.path().join(name);
+        let arguments = ["--json", "--url", &url, "--output", output.to_str().unwrap()];
+        Process::start(name, Path::new(program), arguments.iter().chain(more), &log(name))
+    };
+
+    let mut old = start("old", &released, &[]);
+    let deadlines = || server.tell(&["KEYS", "ha:{platform-*}:deadlines"]).pop();
+    until("sessions", || deadlines().is_some_and(|key| server.tell(&["ZRANGE", &key, "0", "-1"]).len() > 2));
+    let key = deadlines().unwrap();
+    let builder = || ha::builder().namespace(key.split(['{', '}']).nth(1).unwrap()).node("new");
+    let error = builder().connect_timeout(Duration::from_secs(2)).connect(&url).await.unwrap_err();
+    assert!(error.to_string().contains("processes of an earlier release"), "{error}");
+    // It tries all the while, and the old processes do not notice.
+    let node = builder().connect_timeout(LONG).connect(&url).await.unwrap();
+    node.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap().release().await.unwrap();
+    until("the end of the old platform", || !old.is_running());
+    assert!(said("old").contains(r#""verdict":"passed""#), "{}", old.log_tail());
+
+    // Its console is the first in its namespace, so the old nodes meet the new format.
+    let _mixed = start("mixed", env!("CARGO_BIN_EXE_platform"), &["--beside", &released]);
+    until("the refusal of an old node", || said("mixed").contains("upgrade this process"));
+}
+
+/// Longer than the platform takes on one server.
+const LONG: Duration = Duration::from_secs(120);
+
+fn until(what: &str, mut is_so: impl FnMut() -> bool) {
+    const STEPS: u32 = 2_400;
+    let has_come = (0..STEPS).any(|_| {
+        std::thread::sleep(LONG / STEPS);
+        is_so()
+    });
+    assert!(has_come, "not within {LONG:?}: {what}");
 }

@@ -55,6 +55,10 @@ pub(crate) fn upgrade(workspace: &Workspace, stores: &[&str]) -> Result<(), Fail
     }
     for server in servers {
         let mut test = workspace.cargo_on_all(&["test", "--test", &format!("{server}_platform")]);
+        if server == "redis" {
+            // The last release has another format there, so its own test expects one after the other.
+            test.args(["--", "--ignored"]);
+        }
         command::run(test.env("HA_TEST_BESIDE", &released).env("HA_TEST_REQUIRE", "1"))?;
     }
     println!("\npassed on {}, beside {}", stores.join(", "), released.display());

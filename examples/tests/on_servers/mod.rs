@@ -8,7 +8,7 @@ use ha_conformance::servers::{Folder, Process};
 use serde_json::Value;
 
 /// The variable by which `cargo xtask soak upgrade` names the platform of an earlier release.
-const BESIDE: &str = "HA_TEST_BESIDE";
+pub(crate) const BESIDE: &str = "HA_TEST_BESIDE";
 
 /// How long each server is gone.
 const GONE: Duration = Duration::from_secs(1);
