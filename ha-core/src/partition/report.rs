@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::records::{Assigned, Keys, MAX_PARTITIONS, decode_plan};
+use super::records::{Budget, Keys, decode_plan};
 use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member, MemberRecord};
@@ -51,9 +51,9 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
     }
     let assignor =
         election::report::read(reading, Kind::Partitions, name).await?.and_then(|info| info.leader);
-    let (mut owners, mut taken) = (Vec::new(), BTreeSet::new());
+    let (mut owners, mut taken, mut budget) = (Vec::new(), BTreeSet::new(), Budget::default());
     for entry in reading.all(&keys.assigned).await? {
-        let record = Assigned::decode(&entry)?;
+        let record = budget.assigned(&entry)?;
         let member: MemberRecord = serde_json::from_slice(&record.profile).map_err(|error| {
             Error::new(ErrorKind::Corrupt, "inspect partitions")
                 .on(entry.key())
@@ -72,7 +72,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
         owners.push(Assignment { node: member.node().into(), assigned, revoking, standby: record.standby });
     }
     owners.sort_by(|one, other| one.node.cmp(&other.node));
-    let count = plan.map_or(0, |plan| plan.count.min(MAX_PARTITIONS));
+    let count = plan.map_or(0, |plan| plan.count);
     let unassigned = (0..count).filter(|partition| !taken.contains(partition)).collect();
     Ok(Some(PartitionsInfo { count, assignor, members: members.unwrap_or_default(), owners, unassigned }))
 }
