@@ -26,7 +26,7 @@ const YIELD: Duration = Duration::from_millis(2);
 const DOWN_AFTER: Duration = Duration::from_secs(15);
 
 /// What needs linearizable reads, or watches of touches: here they tell what was written.
-const IGNORED: usize = 3;
+const IGNORED: usize = 4;
 
 /// What the suite runs on, and the program of the servers.
 const SITES: [(&str, &str, Deployment); 4] = [
