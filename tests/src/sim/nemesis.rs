@@ -85,6 +85,9 @@ impl Cluster {
                 if self.plan.misled {
                     self.mislead(&life, span);
                 }
+                if self.plan.leader_blinded {
+                    self.blind_leader(span);
+                }
                 faults.forget(NAMESPACE, commits, self.plan.ttl);
                 self.recorder.forgot(faults.generation(NAMESPACE), revision);
                 self.file_anew();
@@ -121,6 +124,25 @@ impl Cluster {
         self.recorder.forgot(faults.generation(NAMESPACE), revision);
         self.file_anew();
         self.later(self.plan.ttl, move |cluster| cluster.recorder.healed(fault));
+    }
+
+    /// Leaves the leader only its renewals: it cannot look what the store forgot.
+    fn blind_leader(self: &Arc<Self>, span: Duration) {
+        let memory = self.server.memory();
+        let mut entries =
+            self.collections.iter().flat_map(|collection| memory.entries(NAMESPACE, collection));
+        let leader = entries.find(|entry| entry.key().name().as_str() == "leader");
+        let Some(owner) = leader.and_then(|entry| entry.owner().cloned()) else {
+            return;
+        };
+        let lives = self.lives().clone();
+        if let Some(life) =
+            lives.iter().find(|life| memory.faults().sessions(NAMESPACE, &life.name).contains(&owner))
+        {
+            self.counters.add(Counter::CutData);
+            life.link.cut_data();
+            self.heal_cut_after(life, span);
+        }
     }
 
     /// Lets a node go on talking to the primary that a failover is about to replace.
@@ -162,6 +184,10 @@ impl Cluster {
         if counter == Counter::CutData {
             life.link.cut_data();
         }
+        self.heal_cut_after(life, span);
+    }
+
+    fn heal_cut_after(self: &Arc<Self>, life: &Life, span: Duration) {
         let fault = self.recorder.fault("cut", Some(&life.name));
         let life = life.clone();
         self.later(span, move |cluster| {

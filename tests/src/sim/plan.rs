@@ -39,6 +39,8 @@ pub(super) struct Plan {
     pub(super) last_act: Option<LastAct>,
     /// Whether a node goes on talking to the old primary after a failover.
     pub(super) misled: bool,
+    /// Whether, after a failover, only the renewals of the leader reach the store.
+    pub(super) leader_blinded: bool,
     /// Whether nothing goes wrong, where the program wants to see that, too.
     pub(super) fair: bool,
 }
@@ -136,6 +138,7 @@ impl Plan {
                 .then(|| LastAct { step: random.between(1, 16), times: random.between(1, 6) }),
             fair: random.chance(100),
             misled: random.chance(500),
+            leader_blinded: false,
         };
         plan.faults.extend(choose(random, FaultKind::LATER));
         plan

@@ -179,6 +179,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         // Those who come and go show how little moves only where nothing else happens.
         plan = plan.without_faults_if_fair();
     }
+    plan.leader_blinded = subject == Subject::Election && !plan.misled && seed.is_multiple_of(2);
     let program = match subject {
         Subject::Mutex => mutex::program(),
         Subject::Election => election::program(),
