@@ -52,6 +52,12 @@ impl Workspace {
     pub(crate) fn cargo<I: IntoIterator<Item: AsRef<OsStr>>>(&self, arguments: I) -> Command {
         let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         command.current_dir(&self.root).args(arguments);
+        // `cargo run` has set these for xtask. The build script of `ring` watches them, so a change
+        // between `cargo test` and `cargo xtask` would compile all that depends on it again.
+        let is_of_xtask = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_of_xtask)) {
+            command.env_remove(name);
+        }
         command
     }
 
