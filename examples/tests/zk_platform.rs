@@ -8,13 +8,16 @@ use ha_conformance::servers::zookeeper::ZooKeeper;
 /// A grant is valid for half of the ttl here, and the loss of the leader takes a second of that on a busy machine.
 const PACE: on_servers::Pace = on_servers::Pace { ttl: 4, together: 4, patience: 8 };
 
+/// On a busy machine, processes of 7cf2303 lose a session of 4 s while the servers elect a leader.
+const PACE_OF_UPGRADE: on_servers::Pace = on_servers::Pace { ttl: 8, together: 8, patience: 16 };
+
 #[test]
 fn the_platform_passes_its_verification_while_servers_of_its_store_are_killed() {
     let Some(zookeeper) = or_skip(ZooKeeper::builder().members(3).start()) else { return };
     let url = format!("zk://{}/platform", zookeeper.addresses().join(","));
     on_servers::passes_its_verification(
         &url,
-        PACE,
+        if std::env::var_os(on_servers::BESIDE).is_some() { PACE_OF_UPGRADE } else { PACE },
         |member| zookeeper.member(member).kill(),
         |member| zookeeper.member(member).start(),
     );
