@@ -48,7 +48,7 @@ async fn a_namespace_is_upgraded_once_the_last_release_has_left_it_and_refuses_t
     let start = |name: &str, program: &str, more: &[&str]| {
         let output = folder.path().join(name);
         let arguments = ["--json", "--url", &url, "--output", output.to_str().unwrap()];
-        Process::start(name, Path::new(program), arguments.iter().chain(more), &log(name))
+        Process::start(name, Path::new(program), arguments.iter().chain(more), log(name))
     };
 
     let mut old = start("old", &released, &[]);
