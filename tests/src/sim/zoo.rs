@@ -146,12 +146,14 @@ impl Defect {
     pub(super) fn caught_before(self) -> Option<(Subject, u64)> {
         let Self::Core(bug) = self else { return None };
         match bug {
-            Bug::WithdrawnWhileGranted | Bug::UnwantedLeadershipKept => Some((Subject::Election, 677)),
-            Bug::ResignsWhatItSees => Some((Subject::Election, 2_952)),
-            Bug::EvictedUnheard => Some((Subject::Partitions, 466)),
+            Bug::WithdrawnWhileGranted | Bug::UnwantedLeadershipKept => Some((Subject::Election, 93)),
+            Bug::ResignsWhatItSees => Some((Subject::Election, 1_529)),
+            Bug::EvictedUnheard => Some((Subject::Partitions, 561)),
             Bug::OwnersForgotten => Some((Subject::Partitions, 283)),
-            Bug::DeadlineFromReply => Some((Subject::Shared, 416)),
-            Bug::WatchEndIgnored => Some((Subject::Election, 190)),
+            Bug::DeadlineFromReply => Some((Subject::Election, 323)),
+            Bug::WatchEndIgnored => Some((Subject::Election, 715)),
+            Bug::UpdateOvertaken => Some((Subject::Group, 765)),
+            Bug::WithdrawnWishObeyed => Some((Subject::Steering, 72)),
             _ => None,
         }
     }
