@@ -119,7 +119,8 @@ fn in_zone(
     found.timestamp().as_millisecond().try_into().ok().map(Timestamp::from_millis)
 }
 
-#[cfg(all(test, feature = "cron"))]
+#[cfg(test)]
+#[cfg(feature = "cron")]
 mod tests {
     use super::*;
 
