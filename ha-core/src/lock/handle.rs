@@ -115,7 +115,7 @@ impl Handle {
             let answer = ports.answer_to(waiter);
             let answer = if held_here && patience != Patience::None {
                 // For whoever looks for a task that waits for itself.
-                let lock = self.name();
+                let lock = Visible(self.name());
                 let span = tracing::warn_span!("waiting for a lock that this process holds", %lock);
                 answer.instrument(span).await
             } else {

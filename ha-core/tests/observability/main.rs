@@ -79,7 +79,11 @@ async fn assert_names_forge_no_line(traced: &Traced) {
     let name = "x\nERROR all is lost \u{1b}[2J";
     let builder = Coordinator::builder(Arc::new(MemoryBackend::new())).namespace("platform").node("box-1");
     let node = builder.connect().await.unwrap();
-    node.mutex(name).unwrap().acquire().await.unwrap().release().await.unwrap();
+    let mutex = node.mutex(name).unwrap();
+    let held = mutex.acquire().await.unwrap();
+    // A task that waits for its own process has a span of its own.
+    mutex.acquire_timeout(Duration::from_millis(10)).await.unwrap_err();
+    held.release().await.unwrap();
     node.election(name).unwrap().campaign().await.unwrap().resign().await.unwrap();
     drop(node.group(name).unwrap().join(Profile::default()).await.unwrap());
     assert!(node.work_set::<u8>(name).unwrap().add(name, &1).await.unwrap().is_new());
