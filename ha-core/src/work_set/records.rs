@@ -270,24 +270,26 @@ pub(super) struct Tally {
 }
 
 impl Tally {
+    /// Saturates, because the numbers come from the store.
     pub(super) fn add(&mut self, other: Self) {
-        self.ready += other.ready;
-        self.claimed += other.claimed;
-        self.done += other.done;
-        self.dead += other.dead;
+        self.ready = self.ready.saturating_add(other.ready);
+        self.claimed = self.claimed.saturating_add(other.claimed);
+        self.done = self.done.saturating_add(other.done);
+        self.dead = self.dead.saturating_add(other.dead);
     }
 
     /// Counts items that go from one state to another.
     pub(super) fn step(&mut self, items: usize, from: Option<Counted>, to: Option<Counted>) {
         let items = i64::try_from(items).unwrap_or(i64::MAX);
         for (state, by) in [(from, -items), (to, items)] {
-            match state {
-                Some(Counted::Ready) => self.ready += by,
-                Some(Counted::Claimed) => self.claimed += by,
-                Some(Counted::Done) => self.done += by,
-                Some(Counted::Dead) => self.dead += by,
-                None => {}
-            }
+            let count = match state {
+                Some(Counted::Ready) => &mut self.ready,
+                Some(Counted::Claimed) => &mut self.claimed,
+                Some(Counted::Done) => &mut self.done,
+                Some(Counted::Dead) => &mut self.dead,
+                None => continue,
+            };
+            *count = count.saturating_add(by);
         }
     }
 

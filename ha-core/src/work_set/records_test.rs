@@ -50,6 +50,15 @@ fn tallies_are_laid_out_as_the_contract_says() {
 }
 
 #[test]
+fn stored_tallies_of_any_size_are_summed_without_wrapping() {
+    let extreme = Tally { ready: i64::MAX, claimed: i64::MIN, done: i64::MAX, dead: i64::MIN };
+    let mut sum = extreme;
+    sum.add(extreme);
+    sum.step(1, Some(Counted::Claimed), Some(Counted::Done));
+    assert_eq!(sum, extreme);
+}
+
+#[test]
 fn an_item_is_claimed_from_the_list_that_it_names_and_from_no_other() {
     let record = Record::ready(0, 0, Bytes::from_static(b"p"));
     let (list, other) = (name("a"), name("b"));

@@ -57,12 +57,13 @@ pub(super) fn choose(candidates: &mut VecDeque<Candidate>, wanted: usize, limits
             let is_left = missing <= wanted / 4 && candidate.items > missing;
             // Each list is changed, and each item is read.
             let steps = chosen.len() + 1 + (items + candidate.items).min(wanted);
-            let has_room = steps <= limits.steps && bytes + candidate.bytes <= limits.bytes as u64;
+            let has_room =
+                steps <= limits.steps && bytes.saturating_add(candidate.bytes) <= limits.bytes as u64;
             chosen.is_empty() || !is_left && has_room
         };
         let Some(candidate) = pop_if(candidates, fits) else { break };
         items += candidate.items;
-        bytes += candidate.bytes;
+        bytes = bytes.saturating_add(candidate.bytes);
         chosen.push(candidate);
     }
     chosen
@@ -85,7 +86,7 @@ pub(super) fn pick(mut draft: Draft<'_>, chosen: &[Candidate], mut wanted: usize
         let (taken, rest) = ids.split_at(ids.len().min(wanted));
         wanted -= taken.len();
         // About as many for each of them.
-        let bytes = bytes * rest.len() as u64 / ids.len().max(1) as u64;
+        let bytes = bytes.saturating_mul(rest.len() as u64) / ids.len().max(1) as u64;
         draft.shorten(stamp, List { bytes, ids: rest.to_vec() }.rest());
         if !taken.is_empty() {
             bundle.parts.push(Part { list: stamp.key().name().clone(), ids: taken.to_vec() });
@@ -194,5 +195,18 @@ impl Choice for Choosing {
     fn named(&self, record: &[u8]) -> Vec<Key> {
         let bundle = Bundle::decode(record).unwrap_or_default();
         bundle.items().map(|(_, id)| self.keys.items.key(id.clone())).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stored_list_that_tells_of_endless_payloads_is_taken_alone() {
+        let list = List { bytes: u64::MAX, ids: vec![Name::internal("item")] };
+        let candidate = Candidate::of(&crate::fuzz::entry(list.encode()), false, true);
+        let limits = Limits { steps: 100, reads: 100, bytes: 1_000 };
+        assert_eq!(choose(&mut [candidate.clone(), candidate].into(), 2, limits).len(), 1);
     }
 }
