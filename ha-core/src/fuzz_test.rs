@@ -1,10 +1,11 @@
-//! Fuzz targets for settings: URLs and durations.
+//! Fuzz targets for what people pass as text: URLs, durations, fences and cron expressions.
 
 use std::time::Duration;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
-use crate::{Error, ErrorKind, Secret, StoreUrl, fuzz, setting};
+use crate::spi::{Collection, Guard, Name, Revision, Stamp};
+use crate::{Error, ErrorKind, Fence, Secret, StoreUrl, fuzz, setting};
 
 const URLS: &[&str] = &[
     "memory:name",
@@ -63,6 +64,38 @@ fn a_duration_is_the_sum_of_its_parts_and_a_mutated_one_is_read_or_refused() {
         assert_eq!(setting::duration(&text).unwrap(), sum, "{text}");
         if let Err(error) = setting::duration(&random.mutate_text(&text)) {
             assert_is_a_refusal_in_one_line(&error);
+        }
+    });
+}
+
+#[test]
+fn a_fence_is_read_back_and_a_mutated_one_is_refused_or_guards_something() {
+    let guard = |random: &mut fuzz::Random| {
+        let key = Collection::parse(&["lock", &random.text()]).unwrap().key(Name::internal(random.text()));
+        let (created, modified) = (Revision::new(random.number()), Revision::new(random.number()));
+        let stamp = Stamp::new(key, created, modified, random.bytes().into());
+        if random.flag() { Guard::Held(stamp) } else { Guard::Unchanged(stamp) }
+    };
+    fuzz::run(|random| {
+        let fence = Fence(vec![guard(random)]).and(Fence(random.list(3, guard)));
+        assert_eq!(fence.to_string().parse::<Fence>().unwrap(), fence);
+        match random.mutate_text(&fence.to_string()).parse::<Fence>() {
+            Ok(mutated) => assert!(!mutated.0.is_empty()),
+            Err(error) => assert_is_a_refusal_in_one_line(&error),
+        }
+    });
+}
+
+#[test]
+#[cfg(feature = "cron")]
+fn a_mutated_cron_expression_is_refused_or_its_next_time_is_later() {
+    let now = crate::Timestamp::from_millis(1_800_000_000_000);
+    fuzz::run(|random| {
+        let valid = random.pick(&["30 2 * * mon-fri", "*/15 0-6,22 1 jan-jun *", "5 4 3 L * *", "@daily"]);
+        let text = random.mutate_text(valid);
+        match crate::job::Schedule::cron(&text, "UTC") {
+            Ok(schedule) => assert!(schedule.next_after(now).is_none_or(|next| next > now), "{text:?}"),
+            Err(error) => assert_is_a_refusal_in_one_line(&error),
         }
     });
 }
