@@ -9,6 +9,7 @@ use ha_conformance::servers::zookeeper::{Member, ZooKeeper, ZooKeeperBuilder};
 use ha_conformance::servers::{Authority, Folder};
 use ha_conformance::verbs::{Verbs, refused};
 use ha_core::spi::{Naming, Session, Txn};
+use ha_core::steer::Answer;
 use ha_core::{Coordinator, Effect, Error, ErrorKind};
 
 use super::Test;
@@ -17,6 +18,7 @@ use super::site;
 pub(crate) const TESTS: &[Test] = &[
     ("security::what_a_user_made_is_denied_to_everybody_else", digest),
     ("security::a_collection_whose_permissions_were_taken_away_is_denied_and_the_session_goes_on", revoked),
+    ("security::an_observer_that_may_only_read_sees_everything_and_is_denied_wishes", reader),
     ("security::a_server_that_insists_on_a_login_denies_those_without", enforced),
     ("security::a_server_that_insists_on_sasl_ends_the_session_of_a_dead_process", insisted_on_sasl),
     ("security::servers_that_ask_for_certificates_get_them", certificates),
@@ -94,6 +96,30 @@ fn revoked() {
         tokio::time::timeout(Duration::from_secs(10), hears).await.unwrap();
         assert!(session.read(&key("denied")).await.is_some());
         session.close().await.unwrap();
+    });
+}
+
+fn reader() {
+    let zookeeper = start(ZooKeeper::builder());
+    let url = url(&zookeeper, "", "");
+    site::runtime().block_on(async {
+        let node = connect(&url).await.unwrap();
+        assert_eq!(node.steer().drain("node").await.unwrap(), Answer::Done);
+        node.shutdown(Duration::from_secs(10)).await.unwrap();
+        let operator = Client::connect(&zookeeper.addresses(), site::LONG).await.unwrap();
+        let mut paths = vec!["/faults".to_owned()];
+        while let Some(path) = paths.pop() {
+            // The server removes empty containers at any time.
+            if operator.permit(&path, raw::READ).await.is_ok() {
+                let children = operator.children(&path).await.unwrap_or_default();
+                paths.extend(children.iter().map(|child| format!("{path}/{child}")));
+            }
+        }
+
+        let guest = Coordinator::builder(site::connect(&url)).namespace(site::NAMESPACE).observer();
+        let guest = guest.connect().await.unwrap();
+        refused(guest.steer().undrain("node").await, ErrorKind::Denied);
+        assert!(guest.inspect().node("node").await.unwrap().found.unwrap().drained);
     });
 }
 
