@@ -26,6 +26,8 @@ pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     let folder = Folder::new()?;
     let packages = unpack(workspace, &folder.0)?;
     write_workspace(workspace, &folder.0, &packages)?;
+    // The programs below use few of the packages. A file that another one lacks shows only here.
+    command::run(cargo_in(workspace, &folder.0).args(["check", "--workspace", "--all-features"]))?;
     // The folder of the workspace has most of what these are built from.
     let mut build = cargo_in(workspace, &folder.0);
     build.args(["build", "--package", SERVICE, "--package", "ha-examples"]);
