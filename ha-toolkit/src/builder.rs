@@ -116,6 +116,7 @@ impl Builder {
     /// Opens the first session on the store at `url`, such as `memory:` or `memory:name`; [`StoreUrl`] lists what a URL can say.
     ///
     /// All coordinators of a process that name the same memory store share it; `memory:` alone is `memory:default`.
+    /// Two versions of this crate in one program have separate memory stores.
     ///
     /// # Errors
     /// `InvalidInput` for a malformed URL, an unknown scheme or option, a bad name or ttl; `Unsupported` for a scheme whose backend this

@@ -181,6 +181,10 @@ impl Grant {
     /// Commit it by [`store().commit(..)`](crate::store::Store::commit) of a coordinator of the same namespace in the same store. What is
     /// checked is the entry behind the grant: it is there until the grant is released or its session is over, so the fence
     /// can hold for a moment after the grant was lost here, but never once another holder has it.
+    ///
+    /// # Not promised
+    /// The fence of a [partition](crate::partition::Partitions#not-promised) checks only its member.
+    /// It still holds after that partition has moved to another member.
     pub fn fence(&self, txn: Txn) -> Txn {
         let (guard, other) = self.0.fence.clone();
         other.into_iter().fold(txn.guard(guard), Txn::guard)

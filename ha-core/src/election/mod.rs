@@ -201,6 +201,22 @@ impl Election {
     /// What `work` has spawned must watch [`Grant::cancellation`]. Work that keeps its thread busy cannot be dropped: that is
     /// reported as an overrun. If `work` panics, leadership is resigned and the panic goes on.
     ///
+    /// ```
+    /// # use std::sync::Arc;
+    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+    /// # async fn send(_: Arc<Vec<&str>>, _: ha_core::Grant) {}
+    /// let (election, recipients) = (node.election("reports")?, Arc::new(vec!["ops"]));
+    ///
+    /// // The task owns the election, and each term gets a clone of the state.
+    /// let task = tokio::spawn(async move { election.run(|grant| send(recipients.clone(), grant)).await });
+    /// task.await??;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
     /// # Errors
     /// As [`campaign`](Self::campaign). After a shutdown: `Closed`, with the work ended.
     ///

@@ -94,6 +94,8 @@ impl Job {
     }
 
     /// Leaves out a time that cannot be begun within `lateness`. Default: it is begun however late.
+    ///
+    /// The node decides before it records the run. A slow answer of the store adds to the lateness.
     pub fn skip_if_late(self, lateness: Duration) -> Self {
         Self { lateness, ..self }
     }

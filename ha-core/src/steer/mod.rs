@@ -68,7 +68,9 @@ const GRACE: Duration = Duration::from_secs(5);
 ///
 /// # Cancel safety
 /// Dropping the future withdraws a wish to hand over or to let go, unless the holder has accepted
-/// it. A drain or a pause that was stored stays.
+/// it. A drain or a pause that was stored stays. After a dropped future or an
+/// [`Answer::Unknown`], the write of a drain, a pause or their undoing can still be on its way. It may
+/// take effect after your next call.
 #[derive(Clone, Debug)]
 #[must_use = "it does nothing until a wish is made"]
 pub struct Steering {

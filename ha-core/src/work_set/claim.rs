@@ -246,6 +246,8 @@ impl<T> Claim<T> {
 
     /// Says that it did not work this time. The item comes again after its [back-off](super::Retry), or is a dead letter after too many failures.
     ///
+    /// `reason` is stored in its alternate form (`{:#}`), so an error of `anyhow` keeps its causes.
+    ///
     /// A broken connection does not lose it: it is repeated until it is done or the session, and the claim with it, is over. The grant ends at once.
     ///
     /// # Errors

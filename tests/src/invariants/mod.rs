@@ -10,7 +10,7 @@
 //! | L2 | a fenced resource accepts no write with a smaller token than one that it has accepted, and a counter under the lock loses no increment | R3 |
 //! | L3 | the spans in which two grants of a lock are believed in do not overlap | R1, R2, G22, G25 |
 //! | L4 | the loss of a lock is noticed within the bound after the instant up to which it was valid, or after the thaw of its process | R1, R2 |
-//! | L5 | after the last disturbance a healthy waiter gets a free lock within the bound; callers of one process are served in order, and nobody is overtaken again and again | R5, R9, R10 |
+//! | L5 | after the last disturbance a healthy waiter gets a free lock within the bound; callers of one process are served in order, and no caller is overtaken again and again | R5, R9, R10 |
 //! | L6 | a caller that gave up is granted nothing, no caller is granted twice, and nothing of either stays in the queue for longer than its session can live on | R4, R5, G22 |
 //! | L7 | a release or renewal with a stale token changes nothing: no ended grant becomes valid again, no entry of another node is touched, no holder's entry is deleted before it let go | R3, G5, G23, G27 |
 //! | L8 | the grants and releases of a lock could have happened one after the other on a mutex with growing tokens | R1, R3, G1 |
@@ -22,7 +22,7 @@
 //! | E3 | leadership that was resigned or lost does not return: its belief ends before the resignation is answered, no later renewal extends it, and no campaign is won twice | R4, R7 |
 //! | E4 | an observer is told growing terms, each with the one node that has it, and in the end the newest | R9, G31, G32, G34 |
 //! | E5 | the loss of leadership is noticed within the bound after the instant up to which it was valid, or after the thaw of its process | R1, R2 |
-//! | E6 | after the last disturbance a healthy candidate leads within the bound if nobody does, and while the store answers nobody no campaign that began meanwhile is won | R7, R9, R10 |
+//! | E6 | after the last disturbance a healthy candidate leads within the bound if no node does, and while the store answers no node, no campaign that began meanwhile is won | R7, R9, R10 |
 //! | E7 | a campaign that was given up is not won, and no candidate or leader entry of a node that does not stand stays for longer than its session can live on | R4, R5, G22, G27 |
 //! | E8 | once the run is calm and the bound has passed, no healthy leader loses leadership unless it gives it up itself | R1, R6, G25 |
 //! | M1 | the numbers of the views of a watcher grow, by one for each change, which is about one member; what is told first, and after a gap, is the whole view | G126 |
@@ -32,21 +32,21 @@
 //! | M5 | each life of a node is a larger incarnation than all before it, one incarnation is one life, and no watcher is shown an earlier one after a later one | R3, G6, G121 |
 //! | M6 | once the run is calm, every healthy watcher sees a healthy member within a second of its joining, and as long as it stays; a healthy process that wants to join has joined within the bound | R9, G120, G123 |
 //! | M7 | no watcher is shown an older state of a member after a newer one, and once the run is calm every healthy watcher sees within a second what a member was told is stored | R9, G120, G124 |
-//! | P1 | at every instant at most one member believes that it owns a partition that is not moved by force, with a larger token than every earlier one; and nobody gets a token that somebody else has got | R1, R2, R3, G170 |
+//! | P1 | at every instant at most one member believes that it owns a partition that is not moved by force, with a larger token than every earlier one; and no two members get the same token | R1, R2, R3, G170 |
 //! | P2 | after the last disturbance every partition has an owner within the bound, if a healthy member would own it | R7, R9, G170, G173, G174 |
 //! | P3 | a grant of a partition that was given up or lost is not believed in again, none is given after its member had gone, and a loss is noticed within the bound | R1, R2, R4, G172, G182 |
 //! | P4 | when nothing has been disturbed for twice the bound, the numbers of partitions that two healthy members of a group own differ by at most one | G171 |
 //! | P5 | one member that comes or goes moves at most one partition more than its share, and none between two others | G171, G175 |
 //! | P6 | when nothing has been disturbed for twice the bound, no healthy member loses a partition or is given one that another healthy member had | G171, G175 |
-//! | P7 | whatever changes what members are assigned is committed by the one who is elected to assign at that instant, and a number that it gives the plan is larger than every one before it | R11, G174 |
+//! | P7 | each change of the assignments is committed by the member that is elected to assign at that instant, and a number that it gives the plan is larger than every one before it | R11, G174 |
 //! | W1 | an item is completed only under the claim that it is in, what is done is not claimed, changed or completed again until it is forgotten, and of its completions one is accepted | G190, G194, G202 |
-//! | W2 | an item that is new to whoever added it was begun once for it, and it is there, done within the retention or not done, until it has been done for that long or somebody asked to forget it | G191, G202 |
-//! | W3 | at every instant at most one worker believes in its claim of an item, with a larger token and a later attempt than every earlier one; an item is claimed only when it is ready and its time has come, and nobody takes it back while its holder believes in it | R1, R2, R3, G192, G193, G196 |
-//! | W4 | a settlement that was applied changed the item from the very claim to what it says, one that is stale or failed did not complete it, and a result that somebody else stored is that of the claim it names | G190, G193, G194 |
+//! | W2 | an item that is new to the process that added it was begun once for it, and it is there, done within the retention or not done, until it has been done for that long or a caller asked to forget it | G191, G202 |
+//! | W3 | at every instant at most one worker believes in its claim of an item, with a larger token and a later attempt than every earlier one; an item is claimed only when it is ready and its time has come, and no worker takes it back while its holder believes in it | R1, R2, R3, G192, G193, G196 |
+//! | W4 | a settlement that was applied changed the item from the very claim to what it says, one that is stale or failed did not complete it, and a result that another worker stored is that of the claim it names | G190, G193, G194 |
 //! | W5 | a claim that was settled or lost is not believed in again, none is given to a caller that had gone or twice to one, and a loss is noticed within the bound | R1, R2, R4, G199 |
-//! | W6 | after the last disturbance an item whose time has come, or whose claim nobody believes in any more, is taken up within the bound, if a healthy worker wants items | R7, R9, G192, G195, G196, G200 |
+//! | W6 | after the last disturbance an item whose time has come, or whose claim no worker believes in any more, is taken up within the bound, if a healthy worker wants items | R7, R9, G192, G195, G196, G200 |
 //! | S1 | at every instant at most one process believes that it holds a slot, with a larger token than every earlier one; what was given up or lost is not believed in again, and a loss is noticed within the bound | R1, R2, R3, R4, G210, G212 |
-//! | S2 | after the last disturbance a slot that nobody holds is given within the bound to a healthy process that wants one, if it was ever held | R7, R9, R10, G210, G212 |
+//! | S2 | after the last disturbance a free slot is given within the bound to a healthy process that wants one, if it was ever held | R7, R9, R10, G210, G212 |
 //! | V1 | a watch shows committed states only and misses none silently: what its revision covers was told, or a later state was, and a gap ends with a snapshot | G30, G31, G32, G33 |
 //! | V3 | a watch never goes back, neither in its revision nor in the state of an entry, and does not begin before what its session had seen | G33, G34 |
 //! | K1 | the requests on each entry could have happened one after the other, each between its call and its answer | G1, G2, G3, G14 |
