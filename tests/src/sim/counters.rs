@@ -106,9 +106,9 @@ counters! {
     Revoked = "partitions revoked",
     /// A member left of its own accord.
     MemberLeft = "members that left",
-    /// Whoever assigned crashed right after its first step.
+    /// The assignor crashed right after its first step.
     LastActFirst = "assignors that crashed right after their first step",
-    /// Whoever assigned crashed right after another step.
+    /// The assignor crashed right after another step.
     LastAct = "assignors that crashed right after a later step",
     /// A member announced its restart.
     Announced = "restarts announced",
@@ -145,7 +145,7 @@ counters! {
 }
 
 impl Counter {
-    /// What happens whatever the nodes do.
+    /// What happens with every program of the nodes.
     pub(super) const COMMON: &'static [Self] = &[
         Self::LostRequest,
         Self::LostReply,
