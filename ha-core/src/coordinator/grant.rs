@@ -137,6 +137,23 @@ impl Grant {
         self.is_valid().then(|| self.0.life.valid_until())
     }
 
+    /// Until when no other holder can get it without a further renewal; `None` if one may have it now.
+    ///
+    /// This is [`valid_until`](Self::valid_until), with one difference. A leadership, lock, slot or
+    /// job that was lost to a hand-over, a request or a drain stays reserved while you keep its guard,
+    /// and renewals still move the instant. So work can take its time to end in good order. The answer
+    /// means nothing once the guard is dropped.
+    #[must_use]
+    pub fn reserved_until(&self) -> Option<Instant> {
+        let waits_for_holder = match self.reason() {
+            None | Some(LossReason::Requested | LossReason::Drained) => true,
+            // A partition is revoked first. Once it counts as handed over, another node may have it.
+            Some(LossReason::Transferred) => self.kind() != "partition",
+            Some(_) => false,
+        };
+        (waits_for_holder && self.0.life.is_valid()).then(|| self.0.life.valid_until())
+    }
+
     /// How certain the grant is right now.
     #[must_use]
     pub fn standing(&self) -> Standing {

@@ -214,7 +214,7 @@ async fn a_shutdown_names_what_it_waits_for(cx: Context) {
     assert!(!left.is_zero() && left < a.granted_ttl().unwrap());
     let error = refused(a.shutdown(Duration::ZERO).await, ErrorKind::Timeout);
     assert!(error.to_string().contains("(mutex \"deploy\")"), "{error}");
-    assert_eq!(guard.valid_until(), None);
+    assert_eq!((guard.valid_until(), guard.reserved_until()), (None, None));
 }
 
 async fn a_fence_as_text_guards_the_writes_of_another_process(cx: Context) {

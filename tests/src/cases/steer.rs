@@ -51,6 +51,7 @@ async fn a_leader_hands_over_to_the_named_node_or_the_next_once_its_work_has_end
         let holder = async {
             assert_eq!(leading.lost().await, LossReason::Transferred);
             cx.not_within("the work has not ended", cx.ttl() / 4, &mut successor).await;
+            assert!(leading.valid_until().is_none() && leading.reserved_until().is_some());
             drop(leading);
         };
         assert_eq!(tokio::join!(steering.hand_over("e", to), holder).0.unwrap(), Answer::Done);
