@@ -7,6 +7,7 @@ const BEFORE_VERIFY: &[Stage] = &[Stage::new("setup", 3, setup::run)];
 pub(crate) const AFTER_VERIFY: &[Stage] = &[
     Stage::new("sim", 10, sim::stage).beside_others(),
     Stage::new("examples", 3, examples::run),
+    Stage::new("hactl", 6, suite::hactl),
     Stage::new("local", 3, suite::local),
     Stage::new("etcd", 7, suite::etcd),
     Stage::new("zk", 7, suite::zk),

@@ -47,6 +47,7 @@ cargo xtask <command>
   soak fuzz [seconds] runs the fuzz targets with new seeds, by default for ten minutes
   soak upgrade [store ..]
                       runs the platform with processes of the last release and of this tree: local, etcd, zk, redis
+  soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more
   help                this text
@@ -83,6 +84,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
             soak::fuzz(&Workspace::load()?, seconds)
         }
         ["soak", "upgrade", stores @ ..] => soak::upgrade(&Workspace::load()?, stores),
+        ["soak", "hactl"] => suite::soak_hactl(&Workspace::load()?),
         ["soak", "local"] => suite::soak_local(&Workspace::load()?),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),
         ["help" | "--help" | "-h"] => {

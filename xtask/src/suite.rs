@@ -14,7 +14,7 @@ use crate::workspace::Workspace;
 const THREADS: &str = "10";
 
 /// How the integration tests begin that have a stage of their own, on files and real servers.
-const WITH_STAGES: [&str; 4] = ["local_", "etcd_", "redis_", "zk_"];
+const WITH_STAGES: [&str; 5] = ["hactl_", "local_", "etcd_", "redis_", "zk_"];
 
 /// The launchers of real servers have their tests in the stages of these servers.
 const WITHOUT_SERVERS: [&str; 2] = ["--filterset", "not (package(ha-conformance) and test(/^servers::/))"];
@@ -27,6 +27,10 @@ const SERVER_THREADS: &str = "16";
 
 /// On a file a case waits as much as on a server, and takes more of the machine.
 const LOCAL_THREADS: &str = "14";
+
+/// The test target that starts `hactl`. Each of its scenarios brings several processes.
+const HACTL: &str = "hactl_scenarios";
+const HACTL_THREADS: &str = "8";
 
 /// The names of the test targets that run on a file.
 const LOCAL: &str = "local_*";
@@ -90,6 +94,20 @@ fn changed_first(workspace: &Workspace) -> Result<Option<PathBuf>, Failure> {
     let text = format!("[[profile.default.overrides]]\nfilter = '{filter}'\npriority = 50\n");
     fs::write(&file, text).map_err(Failure::because(format!("write {}", file.display())))?;
     Ok(Some(file))
+}
+
+/// The scenarios of `hactl`, a few rounds of each.
+pub(crate) fn hactl(workspace: &Workspace) -> Result<Verdict, Failure> {
+    second_try::run(workspace, &[HACTL], HACTL_THREADS)?;
+    Ok(Verdict::Passed)
+}
+
+/// The same with the full counts.
+pub(crate) fn soak_hactl(workspace: &Workspace) -> Result<(), Failure> {
+    crate::setup::run(workspace)?;
+    let mut soak = workspace.cargo_on_all(&["test"]);
+    soak.args(["--test", HACTL, "--", "--nocapture", "--test-threads", HACTL_THREADS]);
+    command::run(soak.env("HA_SOAK", "1").env("HA_TEST_REQUIRE", "1"))
 }
 
 /// All that runs on a file: in one process for each set of cases, since nextest would start one for each case. Built as for [`tests`], as all that follows.

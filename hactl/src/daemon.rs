@@ -1,0 +1,254 @@
+//! What the commands that keep running share: signals, the session, the guard, and the way out.
+
+use std::future::pending;
+use std::process::ExitCode;
+
+use futures_util::future::select_all;
+use ha::Coordinator;
+use rustix::process::{Resource, Rlimit, Signal};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::{broadcast, watch};
+
+use crate::failure::{Cause, Failure, Result};
+use crate::guard::{Ended, Guard, Reason, Status};
+use crate::settings::{self, Role, Settings};
+use crate::systemd;
+
+/// SIGTERM and SIGINT ask for a stop. The others go to the command.
+const CAUGHT: [Signal; 8] = [
+    Signal::TERM,
+    Signal::INT,
+    Signal::HUP,
+    Signal::QUIT,
+    Signal::USR1,
+    Signal::USR2,
+    Signal::WINCH,
+    Signal::ALARM,
+];
+
+/// How `hactl` ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Exit {
+    Code(u8),
+    Signal(i32),
+    /// By the Ctrl-C that the command alone has got.
+    Interrupt,
+}
+
+impl Exit {
+    pub(crate) const SUCCESS: Self = Self::Code(0);
+
+    /// As a command has ended.
+    pub(crate) fn like(ended: Ended) -> Result<Self> {
+        match (ended.reason, ended.status) {
+            (Reason::Interrupt, _) => Ok(Self::Interrupt),
+            (_, Some(Status::Exited(code))) => Ok(Self::Code(code)),
+            (_, Some(Status::Signaled(signal))) => Ok(Self::Signal(signal)),
+            (_, None) => {
+                Err(Failure::new(Cause::Own, "the keeper of the command died, so the command was killed"))
+            }
+        }
+    }
+
+    /// Dies by the same signal as the command, so that a shell or systemd sees what it would see without `hactl`.
+    pub(crate) fn take(self) -> ExitCode {
+        let signal = match self {
+            Self::Code(code) => return ExitCode::from(code),
+            Self::Signal(signal) => signal,
+            Self::Interrupt => {
+                // Without `hactl`, Ctrl-C would have reached the calling script too.
+                rustix::process::kill_current_process_group(Signal::INT).ok();
+                Signal::INT.as_raw()
+            }
+        };
+        // No second core dump over that of the command.
+        rustix::process::setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) }).ok();
+        signal_hook::low_level::emulate_default_handler(signal).ok();
+        ExitCode::from(u8::try_from(128 + signal).unwrap_or(u8::MAX))
+    }
+}
+
+impl std::fmt::Display for Exit {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Code(code) => write!(f, "exit code {code}"),
+            Self::Signal(signal) => write!(f, "signal {signal}"),
+            Self::Interrupt => f.write_str("Ctrl-C"),
+        }
+    }
+}
+
+/// How a task is told to stop, and of signals for its command.
+#[derive(Clone, Debug)]
+pub(crate) struct Control {
+    wish: watch::Sender<Wish>,
+    signals: broadcast::Sender<Signal>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Wish {
+    stop: Option<Signal>,
+    kill: bool,
+}
+
+impl Control {
+    pub(crate) fn new() -> Self {
+        Self { wish: watch::Sender::default(), signals: broadcast::Sender::new(32) }
+    }
+
+    pub(crate) fn stop(&self, signal: Signal) {
+        self.wish.send_modify(|wish| wish.stop = wish.stop.or(Some(signal)));
+    }
+
+    pub(crate) fn kill(&self) {
+        self.stop(Signal::TERM);
+        self.wish.send_modify(|wish| wish.kill = true);
+    }
+
+    /// Without a listener the signal is dropped.
+    pub(crate) fn forward(&self, signal: Signal) {
+        self.signals.send(signal).ok();
+    }
+
+    pub(crate) fn has_listener(&self) -> bool {
+        self.signals.receiver_count() > 0
+    }
+
+    /// The signal that has asked for a stop.
+    pub(crate) fn stop_signal(&self) -> Option<Signal> {
+        self.wish.borrow().stop
+    }
+
+    pub(crate) async fn stopped(&self) -> Signal {
+        until(&self.wish, |wish| wish.stop.is_some()).await;
+        self.stop_signal().unwrap_or(Signal::TERM)
+    }
+
+    pub(crate) async fn killed(&self) {
+        until(&self.wish, |wish| wish.kill).await;
+    }
+
+    pub(crate) fn signals(&self) -> broadcast::Receiver<Signal> {
+        self.signals.subscribe()
+    }
+
+    /// `None` if a stop comes first.
+    pub(crate) async fn unless_stopped<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        tokio::select! {
+            biased;
+            _ = self.stopped() => None,
+            output = work => Some(output),
+        }
+    }
+
+    /// A control that the signals of this process act on.
+    pub(crate) fn of_process() -> Result<Self> {
+        let control = Self::new();
+        for caught in CAUGHT {
+            let mut arrivals =
+                signal(SignalKind::from_raw(caught.as_raw())).map_err(Failure::own("catch signals"))?;
+            let control = control.clone();
+            tokio::spawn(async move {
+                while arrivals.recv().await.is_some() {
+                    control.caught(caught);
+                }
+            });
+        }
+        Ok(control)
+    }
+
+    fn caught(&self, signal: Signal) {
+        match signal {
+            Signal::TERM | Signal::INT if self.stop_signal().is_some() => self.kill(),
+            Signal::TERM | Signal::INT => self.stop(signal),
+            Signal::QUIT if !self.has_listener() => self.stop(signal),
+            _ => self.forward(signal),
+        }
+    }
+}
+
+/// Waits until the value is as wanted.
+pub(crate) async fn until<T>(value: &watch::Sender<T>, wanted: impl FnMut(&T) -> bool) {
+    drop(value.subscribe().wait_for(wanted).await);
+}
+
+/// The output of the first future that ends. Without futures it waits for ever.
+pub(crate) async fn first<F: Future>(futures: impl IntoIterator<Item = F>) -> F::Output {
+    let futures: Vec<_> = futures.into_iter().map(Box::pin).collect();
+    if futures.is_empty() { pending().await } else { select_all(futures).await.0 }
+}
+
+/// Runs `background` for as long as `work` takes.
+pub(crate) async fn beside<T>(work: impl Future<Output = T>, background: impl Future) -> T {
+    let background = async {
+        background.await;
+        pending().await
+    };
+    tokio::select! {
+        biased;
+        output = background => output,
+        output = work => output,
+    }
+}
+
+/// A session that is held on behalf of a guard.
+#[derive(Clone, Debug)]
+pub(crate) struct Daemon {
+    pub(crate) settings: Settings,
+    pub(crate) node: Coordinator,
+    pub(crate) guard: Guard,
+}
+
+/// How a [`Daemon`] starts.
+#[derive(Debug)]
+pub(crate) struct Startup {
+    /// The last part of its node name.
+    pub(crate) task: String,
+    pub(crate) pass_password: bool,
+    /// Whether it waits for the store beyond the connect timeout.
+    pub(crate) is_patient: bool,
+}
+
+impl Daemon {
+    /// Starts the guard, connects, does `work`, and ends both. `work` is never dropped half way,
+    /// because its grants must outlive its commands.
+    pub(crate) async fn run(
+        settings: Settings,
+        startup: Startup,
+        work: impl AsyncFnOnce(&Self, &Control) -> Result<Exit>,
+    ) -> Result<Exit> {
+        let guard = Guard::start(&settings, startup.pass_password)?;
+        let control = Control::of_process()?;
+        let role = Role::Node { task: startup.task, guard: Some(guard.pid()) };
+        let session = async {
+            let connect = async {
+                if startup.is_patient {
+                    settings.connect_patiently(&role).await
+                } else {
+                    Ok(settings.connect(&role).await?)
+                }
+            };
+            let Some(node) = control.unless_stopped(connect).await.transpose()? else {
+                return Ok(Exit::Signal(control.stopped().await.as_raw()));
+            };
+            // A standby is ready too. Otherwise its unit would never finish starting.
+            systemd::ready();
+            let daemon = Self { settings: settings.clone(), node, guard: guard.clone() };
+            let exit = work(&daemon, &control).await;
+            settings::leave(&daemon.node).await;
+            exit
+        };
+        let mourn = async {
+            guard.gone().await;
+            control.kill();
+        };
+        let chores = async { tokio::join!(mourn, guard.reap_orphans(), systemd::feed_watchdog()) };
+        let exit = beside(Box::pin(session), chores).await;
+        let has_died = guard.is_gone();
+        guard.dismiss().await;
+        if has_died {
+            return Err(Failure::new(Cause::Own, "the guard process died, so every command was killed"));
+        }
+        exit
+    }
+}

@@ -1,0 +1,180 @@
+//! The keeper process: starts one command, and kills its tree in time. One thread, no network.
+
+use std::fs::File;
+use std::io::{self, BufReader};
+use std::os::fd::OwnedFd;
+use std::time::Duration;
+
+use nix::sys::signalfd::SignalFd;
+use rustix::process::{Pid, Signal, WaitStatus, getpid, kill_process_group, test_kill_process_group};
+use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
+
+use super::cgroup::Cgroup;
+use super::protocol::{Deadlines, Ended, Launch, Nanos, Order, Reason, Received, Report, Socket, Status};
+use super::shim::Steps;
+use super::terminal::Terminal;
+use super::tree::{self, Left, ignore};
+use crate::clock;
+
+/// How often a keeper looks at what no signal tells: the terminal, and the rest of a process group.
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+
+struct Keeper {
+    /// The id of the command, and of its process group.
+    command: Pid,
+    deadlines: Deadlines,
+    /// When a stop that `hactl` has ordered ends in a kill.
+    dead_by: Nanos,
+    /// Set once a stop has begun.
+    reason: Option<Reason>,
+    /// Whether the rest of the group may finish its stop after the command.
+    waits_for_group: bool,
+    status: Option<Status>,
+    terminal: Option<Terminal>,
+}
+
+pub(super) fn run() -> io::Result<()> {
+    let children = tree::supervise(c"ha-keeper")?;
+    let hactl = Socket::from_parent()?;
+    let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
+    let timer = rustix::time::timerfd_create(TimerfdClockId::Boottime, flags)?;
+    let Received::Message(deadlines, files) = hactl.receive::<Deadlines>() else { return Ok(()) };
+    if clock::now() >= deadlines.stop.into() {
+        return hactl.send(&Report::Ended(Ended { status: None, reason: Reason::Deadline }), &[]);
+    }
+    let cgroup = Cgroup::create();
+    let mut keeper = Keeper::start(deadlines, files, cgroup.is_some())?;
+    let watched = keeper.watch(&hactl, &children, &timer);
+    cgroup.iter().for_each(Cgroup::kill);
+    let ended = keeper.finish(watched.as_ref().map_or(Reason::Abandoned, |reason| *reason));
+    drop(cgroup);
+    ignore(hactl.send(&Report::Ended(ended), &[]));
+    watched.map(drop)
+}
+
+impl Keeper {
+    fn start(deadlines: Deadlines, files: Vec<OwnedFd>, has_cgroup: bool) -> io::Result<Self> {
+        let Ok([launch, input, output, errors]) = <[OwnedFd; 4]>::try_from(files) else {
+            return Err(io::Error::other("the streams of the command did not arrive; too many open files?"));
+        };
+        let launch: Launch = serde_json::from_reader(BufReader::new(File::from(launch)))?;
+        let terminal = launch.terminal_of.and_then(|group| Terminal::open(group, &input, &output));
+        let steps = Steps {
+            keeper: getpid().as_raw_pid(),
+            latest: deadlines.kill,
+            enters_cgroup: has_cgroup,
+            takes_terminal: terminal.as_ref().is_some_and(Terminal::is_lent),
+        };
+        let mut shim = super::myself(super::SHIM);
+        shim.arg(serde_json::to_string(&steps)?).arg(launch.program).args(launch.arguments);
+        // Our copies of the streams close with `shim`, so that the reader of a pipe sees its end.
+        let command = shim.envs(launch.environment).stdin(input).stdout(output).stderr(errors).spawn()?;
+        Ok(Self {
+            command: Pid::from_child(&command),
+            deadlines,
+            dead_by: clock::never().into(),
+            reason: None,
+            waits_for_group: false,
+            status: None,
+            terminal,
+        })
+    }
+
+    /// Returns when it is time to kill what is left.
+    fn watch(&mut self, hactl: &Socket, children: &SignalFd, timer: &OwnedFd) -> io::Result<Reason> {
+        loop {
+            // The clock comes first: after a thaw, a message from before it must revive nothing.
+            let now = Nanos::from(clock::now());
+            if now >= self.deadlines.kill.min(self.dead_by) {
+                return Ok(self.reason.unwrap_or(Reason::Deadline));
+            }
+            ignore(children.read_signal());
+            let left = tree::reap_some(|child, status| self.changed(child, status));
+            let group_stops = self.waits_for_group && test_kill_process_group(self.command).is_ok();
+            if self.status.is_some() && !group_stops {
+                return Ok(self.reason.unwrap_or(Reason::Itself));
+            }
+            if now >= self.deadlines.stop {
+                self.stop(self.deadlines.signal, Reason::Deadline);
+            }
+            let is_looking = self.terminal.as_mut().is_some_and(|terminal| terminal.offer(self.command));
+            match hactl.receive() {
+                Received::Message(order, _) => self.obey(order),
+                Received::Closed => return Ok(Reason::Abandoned),
+                Received::Nothing if left == Left::MoreToReap => {}
+                Received::Nothing => {
+                    self.set(timer)?;
+                    let at_most = (is_looking || group_stops).then_some(LOOK_EVERY);
+                    super::process::wait(&[hactl, children, timer], at_most);
+                }
+            }
+        }
+    }
+
+    fn set(&self, timer: &OwnedFd) -> io::Result<()> {
+        let kill = self.deadlines.kill.min(self.dead_by);
+        let next = if self.reason.is_some() { kill } else { kill.min(self.deadlines.stop) };
+        let it_value = Timespec::try_from(Duration::from_nanos(next.0)).map_err(io::Error::other)?;
+        let once = Itimerspec { it_interval: Timespec::default(), it_value };
+        rustix::time::timerfd_settime(timer, TimerfdTimerFlags::ABSTIME, &once)?;
+        Ok(())
+    }
+
+    fn obey(&mut self, order: Order) {
+        match order {
+            // A renewal that comes too late neither undoes the stop nor prolongs it.
+            Order::Extend(deadlines) if self.reason == Some(Reason::Deadline) => {
+                self.deadlines.kill = self.deadlines.kill.min(deadlines.kill);
+            }
+            Order::Extend(deadlines) => self.deadlines = deadlines,
+            Order::Signal(signal) => self.signal(signal),
+            Order::Stop { signal, kill } => {
+                self.dead_by = self.dead_by.min(kill);
+                self.stop(signal, Reason::Asked);
+            }
+        }
+    }
+
+    fn stop(&mut self, signal: i32, reason: Reason) {
+        if self.reason.is_none() {
+            self.reason = Some(reason);
+            // The background jobs of a shell script ignore SIGINT.
+            self.waits_for_group = signal != Signal::INT.as_raw();
+            self.signal(signal);
+            // A stopped command could not react.
+            self.signal(Signal::CONT.as_raw());
+        }
+    }
+
+    fn signal(&self, signal: i32) {
+        if let Some(signal) = Signal::from_named_raw(signal) {
+            ignore(kill_process_group(self.command, signal));
+        }
+    }
+
+    fn changed(&mut self, child: Pid, status: WaitStatus) {
+        if child != self.command {
+            return;
+        }
+        if let Some(signal) = status.stopping_signal() {
+            self.terminal.iter_mut().for_each(|terminal| terminal.stopped(child, signal));
+        } else if let Some(signal) = status.terminating_signal() {
+            self.status = Some(Status::Signaled(signal));
+        } else {
+            self.status = status.exit_status().and_then(|code| code.try_into().ok()).map(Status::Exited);
+        }
+    }
+
+    fn finish(mut self, reason: Reason) -> Ended {
+        let terminal = self.terminal.take();
+        if self.status.is_none() {
+            self.signal(Signal::KILL.as_raw());
+        }
+        tree::kill_all(|child, status| self.changed(child, status));
+        let was_killed = matches!(self.status, Some(Status::Signaled(_)));
+        let had_terminal = terminal.is_some_and(|terminal| terminal.take_back(was_killed));
+        let by_keyboard = had_terminal && self.status == Some(Status::Signaled(Signal::INT.as_raw()));
+        let reason = if reason == Reason::Itself && by_keyboard { Reason::Interrupt } else { reason };
+        Ended { status: self.status, reason }
+    }
+}

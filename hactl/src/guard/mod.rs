@@ -1,0 +1,370 @@
+//! Commands that die in time, whichever process fails.
+//!
+//! ```text
+//! hactl ── ha-guard ─┬─ ha-keeper ── command ── its descendants
+//!                    └─ ha-keeper ── another command, a hook, a check
+//! ```
+//!
+//! All three are this program, started under another name, and each adopts the orphans below it.
+//!
+//! * A *keeper* has one command and its deadlines. It kills the whole tree at the deadline, when the
+//!   command ends, and when `hactl` is gone.
+//! * The *guard* outlives all keepers, and ends what a dead keeper has left. The session is held on
+//!   its behalf: only when its process id is free may a grant be freed before its ttl (rule R13).
+//! * `hactl` ends what a dead guard has left, and reaps the guard last.
+//!
+//! A stopped keeper or guard is continued by its parent at once.
+
+mod cgroup;
+mod keeper;
+mod process;
+mod protocol;
+mod shim;
+mod terminal;
+mod tree;
+
+use std::cell::Cell;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io;
+use std::os::fd::{AsFd, OwnedFd};
+use std::os::unix::process::CommandExt;
+use std::process::{Command, ExitCode, Stdio};
+use std::rc::Rc;
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
+use tokio::io::Interest;
+use tokio::net::UnixDatagram;
+use tokio::sync::watch;
+
+pub(crate) use protocol::{Deadlines, Ended, Reason, Status};
+
+use crate::clock::{self, Instant};
+use crate::command_line::CommandLine;
+use crate::failure::{Failure, Result};
+use crate::settings::Settings;
+use protocol::{Launch, Nanos, Order, Received, Report, Request, Socket};
+
+const GUARD: &str = "ha-guard";
+const KEEPER: &str = "ha-keeper";
+const SHIM: &str = "ha-shim";
+
+/// What `hactl` tells a command. A nested one does not pass on what its own parent has told it.
+const TOLD: [&str; 12] = [
+    "HA_TOKEN",
+    "HA_KIND",
+    "HA_NAME",
+    "HA_FENCE",
+    "HA_PREDECESSOR",
+    "HA_SLOT",
+    "HA_ITEM",
+    "HA_ATTEMPT",
+    "HA_DUE",
+    "HA_EVENT",
+    "HA_REASON",
+    "HA_REMAINING_MS",
+];
+
+/// How long a keeper may take to report a kill before the guard takes over.
+const KEEPER_PATIENCE: Duration = Duration::from_millis(100);
+
+/// Runs this process as guard, keeper or shim if it was started under that name.
+pub(crate) fn play_role() -> Option<ExitCode> {
+    let name = std::env::args_os().next()?;
+    let played = match name.to_str()? {
+        GUARD => process::run(),
+        KEEPER => keeper::run(),
+        SHIM => return Some(shim::run()),
+        _ => return None,
+    };
+    Some(played.map_or_else(
+        |error| {
+            eprintln!("{}: {error}", name.display());
+            ExitCode::from(125)
+        },
+        |()| ExitCode::SUCCESS,
+    ))
+}
+
+/// This program under another name, in a process group of its own. The path also works after an
+/// upgrade has replaced the file.
+fn myself(name: &str) -> Command {
+    let mut command = Command::new("/proc/self/exe");
+    command.arg0(name).process_group(0);
+    command
+}
+
+/// The guard process, as `hactl` sees it.
+#[derive(Clone, Debug)]
+pub(crate) struct Guard(Rc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    pid: Pid,
+    socket: Socket,
+    commands: Cell<u64>,
+    /// True once the guard is dead, and all below it too.
+    gone: watch::Receiver<bool>,
+}
+
+/// A command to start.
+#[derive(Debug)]
+pub(crate) struct Start<'a> {
+    pub(crate) line: &'a CommandLine,
+    pub(crate) environment: Vec<(&'static str, OsString)>,
+    /// Standard input, output and error.
+    pub(crate) streams: [OwnedFd; 3],
+    /// Whether it may take the terminal.
+    pub(crate) interactive: bool,
+}
+
+impl<'a> Start<'a> {
+    /// A command with the streams and the terminal of `hactl`.
+    pub(crate) fn main(line: &'a CommandLine) -> Result<Self> {
+        let streams = [copy(io::stdin())?, copy(io::stdout())?, copy(io::stderr())?];
+        Ok(Self { line, environment: Vec::new(), streams, interactive: true })
+    }
+
+    /// A command without input, whose output goes to the log.
+    pub(crate) fn background(line: &'a CommandLine) -> Result<Self> {
+        let streams = [nothing()?, copy(io::stderr())?, copy(io::stderr())?];
+        Ok(Self { line, environment: Vec::new(), streams, interactive: false })
+    }
+
+    /// A command whose output is dropped.
+    pub(crate) fn silent(line: &'a CommandLine) -> Result<Self> {
+        Ok(Self { streams: [nothing()?, nothing()?, nothing()?], ..Self::background(line)? })
+    }
+}
+
+fn copy(stream: impl AsFd) -> Result<OwnedFd> {
+    stream.as_fd().try_clone_to_owned().map_err(Failure::own("pass on a standard stream"))
+}
+
+fn nothing() -> Result<OwnedFd> {
+    let null = File::options().read(true).write(true).open("/dev/null");
+    Ok(null.map_err(Failure::own("open /dev/null"))?.into())
+}
+
+/// A file in memory that reads as `bytes`.
+pub(crate) fn input(bytes: &[u8]) -> Result<OwnedFd> {
+    protocol::memory_file(bytes).map_err(Failure::own("prepare the input of a command"))
+}
+
+impl Guard {
+    /// Starts the guard. Call it before signals are caught, so that commands ignore what `hactl` was
+    /// told to ignore.
+    pub(crate) fn start(settings: &Settings, pass_password: bool) -> Result<Self> {
+        let start = || -> io::Result<Self> {
+            tree::adopt_orphans()?;
+            let (socket, theirs) = Socket::pair()?;
+            let mut guard = myself(GUARD);
+            guard.stdin(OwnedFd::from(theirs)).stdout(Stdio::null());
+            settings.pass_on(&mut guard, pass_password);
+            for variable in TOLD {
+                guard.env_remove(variable);
+            }
+            let pid = Pid::from_child(&guard.spawn()?);
+            let (tell, gone) = watch::channel(false);
+            std::thread::Builder::new().name("guard".into()).spawn(move || {
+                outlive(pid);
+                tell.send_replace(true);
+            })?;
+            Ok(Self(Rc::new(Shared { pid, socket, commands: Cell::new(0), gone })))
+        };
+        start().map_err(Failure::own("start the guard process (is /proc mounted?)"))
+    }
+
+    pub(crate) fn pid(&self) -> u32 {
+        self.0.pid.as_raw_pid().unsigned_abs()
+    }
+
+    /// Waits until the guard is dead, and with it every command.
+    pub(crate) async fn gone(&self) {
+        drop(self.0.gone.clone().wait_for(|gone| *gone).await);
+    }
+
+    pub(crate) fn is_gone(&self) -> bool {
+        *self.0.gone.borrow()
+    }
+
+    /// Ends the guard with all commands, and frees its process id.
+    pub(crate) async fn dismiss(&self) {
+        self.0.socket.close();
+        self.gone().await;
+        tree::reap(self.0.pid);
+    }
+
+    /// Reaps the orphans that came to `hactl`, such as a daemon that a reload has started.
+    pub(crate) async fn reap_orphans(&self) {
+        let Ok(mut ended) = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::child()) else {
+            return;
+        };
+        while ended.recv().await.is_some() {
+            let mut dead = tree::children();
+            dead.retain(|child| *child != self.0.pid && tree::is_zombie(*child));
+            // A child that a task waits for is reaped by that task meanwhile.
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            dead.into_iter().for_each(tree::reap);
+        }
+    }
+
+    /// Starts a command, unless its deadline has passed.
+    pub(crate) fn spawn(&self, start: Start<'_>, deadlines: Deadlines) -> Result<Child> {
+        let id = self.0.commands.replace(self.0.commands.get() + 1);
+        let line = start.line;
+        let spawn = || -> io::Result<Child> {
+            let launch = Launch {
+                program: line.program.clone(),
+                arguments: line.arguments.clone(),
+                environment: start
+                    .environment
+                    .into_iter()
+                    .map(|(name, value)| (name.into(), value))
+                    .collect(),
+                terminal_of: start.interactive.then(|| rustix::process::getpgrp().as_raw_pid()),
+            };
+            let launch = protocol::memory_file(&serde_json::to_vec(&launch)?)?;
+            let [input, output, errors] = &start.streams;
+            let (socket, theirs) = Socket::pair()?;
+            socket.send(&deadlines, &[launch.as_fd(), input.as_fd(), output.as_fd(), errors.as_fd()])?;
+            let readiness = std::os::unix::net::UnixDatagram::from(socket.as_fd().try_clone_to_owned()?);
+            readiness.set_nonblocking(true)?;
+            let readiness = UnixDatagram::from_std(readiness)?;
+            self.0.socket.send(&Request::Keep(id), &[theirs.as_fd()])?;
+            Ok(Child {
+                guard: self.clone(),
+                id,
+                socket,
+                readiness,
+                deadlines,
+                dead_by: clock::never(),
+                warnings: 0,
+            })
+        };
+        spawn().map_err(Failure::own(format!("start {:?}", line.program)))
+    }
+}
+
+/// Keeps the guard running until it dies, then ends all that it has left. The guard is not reaped.
+fn outlive(guard: Pid) {
+    let change = WaitIdOptions::EXITED | WaitIdOptions::STOPPED | WaitIdOptions::NOWAIT;
+    loop {
+        match waitid(WaitId::Pid(guard), change) {
+            Ok(Some(status)) if status.stopped() => tree::ignore(kill_process(guard, Signal::CONT)),
+            // A guard that exits in good order has left nothing.
+            Ok(Some(status)) if status.exit_status() == Some(0) => return,
+            Err(rustix::io::Errno::INTR) => {}
+            _ => break,
+        }
+    }
+    while !tree::kill_children(|child| child == guard).is_empty() {
+        tree::children().into_iter().filter(|child| *child != guard).for_each(tree::reap);
+        std::thread::sleep(Duration::from_millis(1));
+    }
+}
+
+/// A running command. Dropping it kills the command in the background.
+#[derive(Debug)]
+pub(crate) struct Child {
+    guard: Guard,
+    id: u64,
+    socket: Socket,
+    /// The same socket, as the runtime knows it.
+    readiness: UnixDatagram,
+    deadlines: Deadlines,
+    /// When it has to be dead because it was told to stop.
+    dead_by: Instant,
+    warnings: u32,
+}
+
+impl Child {
+    /// Replaces the deadlines. One that has passed stays passed.
+    pub(crate) fn extend(&mut self, deadlines: Deadlines) {
+        if deadlines != self.deadlines && clock::now() < self.deadlines.kill.into() {
+            self.deadlines = deadlines;
+            self.order(&Order::Extend(deadlines));
+        }
+    }
+
+    /// Sends a signal to the process group of the command.
+    pub(crate) fn signal(&self, signal: Signal) {
+        self.order(&Order::Signal(signal.as_raw()));
+    }
+
+    /// Sends `signal` unless a stop has begun, and kills what is left after `grace`.
+    pub(crate) fn stop(&mut self, signal: Signal, grace: Duration) {
+        self.dead_by = self.dead_by.min(clock::now() + grace);
+        self.order(&Order::Stop { signal: signal.as_raw(), kill: Nanos::from(self.dead_by) });
+    }
+
+    pub(crate) fn kill(&mut self) {
+        self.stop(Signal::KILL, Duration::ZERO);
+    }
+
+    /// Waits until neither the command nor any descendant runs.
+    ///
+    /// It waits for ever for a process that cannot be killed, so the caller releases nothing. It can
+    /// be dropped and called again.
+    pub(crate) async fn wait(&mut self) -> Ended {
+        loop {
+            let due = self.dead_by.min(self.deadlines.kill.into());
+            let overdue = due + KEEPER_PATIENCE + Duration::from_secs(5) * self.warnings;
+            tokio::select! {
+                biased;
+                report = self.next_report() => return match report {
+                    Report::Ended(ended) => ended,
+                    Report::Empty => self.without_report(),
+                },
+                () = self.guard.gone() => return self.without_report(),
+                () = clock::sleep_until(overdue) => self.abandon(),
+            }
+        }
+    }
+
+    fn without_report(&self) -> Ended {
+        if self.warnings == 0 {
+            return Ended { status: None, reason: Reason::Abandoned };
+        }
+        // The keeper was too slow, so the guard has done the kill that was due.
+        let reason =
+            if self.dead_by <= self.deadlines.kill.into() { Reason::Asked } else { Reason::Deadline };
+        Ended { status: Some(Status::Signaled(Signal::KILL.as_raw())), reason }
+    }
+
+    /// A closed socket proves nothing about the command, so this waits on.
+    async fn next_report(&self) -> Report {
+        let receive = || match self.socket.receive() {
+            Received::Message(report, _) => Ok(report),
+            Received::Nothing => Err(io::ErrorKind::WouldBlock.into()),
+            Received::Closed => Err(io::ErrorKind::UnexpectedEof.into()),
+        };
+        match self.readiness.async_io(Interest::READABLE, receive).await {
+            Ok(report) => report,
+            Err(_closed) => std::future::pending().await,
+        }
+    }
+
+    fn abandon(&mut self) {
+        tree::ignore(self.guard.0.socket.send(&Request::Abandon(self.id), &[]));
+        if self.warnings > 0 {
+            tracing::error!(
+                "a process of the command cannot be killed, so nothing is released; \
+                 it belongs to another user or hangs in the kernel"
+            );
+        }
+        self.warnings += 1;
+    }
+
+    /// An order that is lost only lets the command die earlier, or by the hand of the guard.
+    fn order(&self, order: &Order) {
+        tree::ignore(self.socket.send(order, &[]));
+    }
+}
+
+impl Drop for Child {
+    fn drop(&mut self) {
+        self.socket.close();
+    }
+}

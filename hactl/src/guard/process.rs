@@ -1,0 +1,109 @@
+//! The guard process: starts keepers, and ends only when nothing runs below it.
+
+use std::io;
+use std::os::fd::{AsFd, OwnedFd};
+use std::time::Duration;
+
+use nix::sys::signalfd::SignalFd;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::process::{Pid, Signal, WaitStatus, kill_process};
+
+use super::cgroup::Cgroup;
+use super::protocol::{Received, Report, Request, Socket};
+use super::tree::{self, Left, ignore};
+use crate::clock;
+
+/// When `hactl` is gone, keepers get this long to end their commands and restore the terminal.
+const LAST_WORDS: Duration = Duration::from_millis(50);
+
+struct Keeper {
+    id: u64,
+    pid: Pid,
+    /// A copy of the keeper's end, to speak in its place.
+    socket: Socket,
+}
+
+#[derive(Default)]
+struct Keepers {
+    running: Vec<Keeper>,
+    /// The sockets of keepers that are gone, whose orphans may still run.
+    orphaned: Vec<Socket>,
+    cgroups: Vec<Cgroup>,
+}
+
+pub(super) fn run() -> io::Result<()> {
+    let children = tree::supervise(c"ha-guard")?;
+    let hactl = Socket::from_parent()?;
+    let mut keepers = Keepers::default();
+    loop {
+        let is_tidy = keepers.tidy(&children);
+        match hactl.receive() {
+            Received::Message(Request::Keep(id), files) => {
+                files.into_iter().for_each(|it| keepers.keep(id, it))
+            }
+            Received::Message(Request::Abandon(id), _) => keepers.abandon(id),
+            Received::Nothing => wait(&[&hactl, &children], (!is_tidy).then_some(Duration::from_millis(1))),
+            Received::Closed => break,
+        }
+    }
+    let last = clock::now() + LAST_WORDS;
+    while !keepers.running.is_empty() && clock::now() < last {
+        wait(&[&children], Some(last.saturating_since(clock::now())));
+        keepers.tidy(&children);
+    }
+    tree::kill_all(|child, status| keepers.changed(child, status));
+    Ok(())
+}
+
+/// Waits until one of `sources` can be read.
+pub(super) fn wait(sources: &[&dyn AsFd], at_most: Option<Duration>) {
+    let mut sources: Vec<PollFd<'_>> =
+        sources.iter().map(|source| PollFd::from_borrowed_fd(source.as_fd(), PollFlags::IN)).collect();
+    ignore(poll(&mut sources, at_most.and_then(|time| Timespec::try_from(time).ok()).as_ref()));
+}
+
+impl Keepers {
+    fn keep(&mut self, id: u64, socket: OwnedFd) {
+        match socket.try_clone().and_then(|copy| super::myself(super::KEEPER).stdin(copy).spawn()) {
+            Ok(keeper) => {
+                self.running.push(Keeper { id, pid: Pid::from_child(&keeper), socket: socket.into() })
+            }
+            Err(error) => {
+                eprintln!("ha-guard: cannot start a keeper: {error}");
+                self.orphaned.push(socket.into());
+            }
+        }
+    }
+
+    fn abandon(&self, id: u64) {
+        for keeper in self.running.iter().filter(|keeper| keeper.id == id) {
+            ignore(kill_process(keeper.pid, Signal::KILL));
+        }
+    }
+
+    /// Reaps, and kills every child that is no keeper. True if there was none.
+    fn tidy(&mut self, children: &SignalFd) -> bool {
+        ignore(children.read_signal());
+        let left = tree::reap_some(|child, status| self.changed(child, status));
+        let strays = tree::kill_children(|child| self.running.iter().any(|keeper| keeper.pid == child));
+        if !strays.is_empty() {
+            return false;
+        }
+        self.cgroups.clear();
+        for socket in self.orphaned.drain(..) {
+            ignore(socket.send(&Report::Empty, &[]));
+        }
+        left != Left::MoreToReap
+    }
+
+    fn changed(&mut self, child: Pid, status: WaitStatus) {
+        let Some(at) = self.running.iter().position(|keeper| keeper.pid == child) else { return };
+        if status.stopped() {
+            return ignore(kill_process(child, Signal::CONT));
+        }
+        self.orphaned.push(self.running.swap_remove(at).socket);
+        if status.exit_status() != Some(0) {
+            self.cgroups.extend(Cgroup::of(child).inspect(Cgroup::kill));
+        }
+    }
+}

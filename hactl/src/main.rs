@@ -1,0 +1,37 @@
+//! High availability for programs that cannot link a library. `README.md` is the manual.
+//!
+//! | folder | what it does |
+//! |---|---|
+//! | `run` | holds a grant, and runs a command for as long as it is held |
+//! | `guard` | the processes that kill a command in time, also when `hactl` is dead or frozen |
+//! | `vip` | holds a virtual address |
+//! | `render` | writes files from the store, and reloads a service |
+//! | `operate` | the commands of operators |
+
+mod cli;
+mod clock;
+mod command_line;
+mod daemon;
+mod failure;
+mod guard;
+mod operate;
+mod output;
+mod render;
+mod run;
+mod serve;
+mod settings;
+mod source;
+mod systemd;
+mod vip;
+
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    // Unwinding would drop grants, and so release them while their commands still run.
+    let report = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        report(panic);
+        std::process::abort();
+    }));
+    guard::play_role().unwrap_or_else(cli::run)
+}

@@ -1,0 +1,132 @@
+//! `hactl bench`: what this store, on this network, makes of three things that matter.
+
+use std::process::Stdio;
+use std::time::Duration;
+
+use ha::lock::{Mutex, MutexGuard};
+use ha::spi::Txn;
+use serde_json::json;
+
+use super::Operator;
+use crate::clock;
+use crate::failure::{Cause, Failure, Result};
+use crate::output::Table;
+use crate::settings::{self, Role};
+
+/// The collection that commits go to. Its entry is deleted again.
+const COLLECTION: &str = "hactl-bench";
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    /// How many commits and hand-overs are timed
+    #[arg(long, value_name = "COUNT", default_value_t = 200, value_parser = clap::value_parser!(u16).range(1..))]
+    rounds: u16,
+    /// How many holders are killed; each takes up to a ttl
+    #[arg(long, value_name = "COUNT", default_value_t = 3)]
+    fail_overs: u16,
+}
+
+pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
+    let lock = operator.node.mutex(&format!("{COLLECTION}/{}", operator.node.node()))?;
+    let figures = [
+        ("commit", commits(operator, options.rounds.into()).await?),
+        ("hand-over", hand_overs(operator, &lock, options.rounds).await?),
+        ("fail-over", fail_overs(operator, &lock, options.fail_overs).await?),
+    ];
+    let (mut table, mut object) = (Table::new(&["WHAT", "ROUNDS", "MEDIAN", "99TH PERCENTILE"]), json!({}));
+    for (what, mut times) in figures.into_iter().filter(|(_, times)| !times.is_empty()) {
+        times.sort();
+        let [median, p99] = [50, 99].map(|percent| times[(times.len() * percent).div_ceil(100) - 1]);
+        table.row(&[&what, &times.len(), &format_args!("{median:.2?}"), &format_args!("{p99:.2?}")]);
+        let [median, p99] = [median, p99].map(|time| time.as_secs_f64() * 1_000.0);
+        object[what.replace('-', "_")] = json!({ "rounds": times.len(), "median_ms": median, "p99_ms": p99 });
+    }
+    operator.show(object, table)
+}
+
+/// Times `count` writes of one small entry.
+pub(super) async fn commits(operator: &Operator, count: usize) -> Result<Vec<Duration>> {
+    let entries = operator.node.store().collection(COLLECTION)?;
+    let mut stamp =
+        operator.settings.read(entries.get(operator.node.node())).await?.map(|it| it.stamp().clone());
+    let mut times = Vec::new();
+    for _ in 0..count {
+        let txn = match stamp {
+            Some(stamp) => Txn::new().update(stamp, "x"),
+            None => Txn::new().create(entries.key(operator.node.node())?, "x"),
+        };
+        let began = clock::now();
+        let committed = operator.settings.write(entries.store().commit(txn)).await?.committed();
+        times.push(clock::now().saturating_since(began));
+        stamp = committed.and_then(|mut committed| committed.stamps.pop().flatten());
+    }
+    if let Some(stamp) = stamp {
+        drop(operator.settings.write(entries.delete(&stamp)).await?);
+    }
+    Ok(times)
+}
+
+/// From the start of a release until a waiter in another session holds the lock.
+async fn hand_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Vec<Duration>> {
+    let other = operator.settings.connect(&Role::passing("hactl-waiter")).await?;
+    let (locks, mut times) = ([other.mutex(lock.name())?, lock.clone()], Vec::new());
+    let mut held = lock.acquire().await?;
+    for waiter in locks.iter().cycle().take(rounds.into()) {
+        let time;
+        (held, time) = take_over(operator, waiter, async { drop(held) }).await?;
+        times.push(time);
+    }
+    held.release().await?;
+    settings::leave(&other).await;
+    Ok(times)
+}
+
+/// From `kill -9` of a holding `hactl` until a waiter holds the lock.
+async fn fail_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Vec<Duration>> {
+    let mut times = Vec::new();
+    for _ in 0..rounds {
+        let mut command = tokio::process::Command::new("/proc/self/exe");
+        command.args(["run", "--lock", lock.name()]);
+        operator.settings.pass_on(command.as_std_mut(), true);
+        let holder = command.stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true).spawn();
+        let holder = holder.map_err(Failure::own("start a holder"))?;
+        places(operator, lock, 1).await?;
+        let (held, time) = take_over(operator, lock, async { drop(holder) }).await?;
+        held.release().await?;
+        times.push(time);
+    }
+    Ok(times)
+}
+
+/// Queues behind the holder, lets `end` end it, and times the rest.
+async fn take_over(
+    operator: &Operator,
+    lock: &Mutex,
+    end: impl Future<Output = ()>,
+) -> Result<(MutexGuard, Duration)> {
+    let ended = async {
+        places(operator, lock, 2).await?;
+        let began = clock::now();
+        end.await;
+        Ok::<_, Failure>(began)
+    };
+    let granted = async { Ok((lock.acquire().await?, clock::now())) };
+    let (began, (held, granted)) = tokio::try_join!(ended, granted)?;
+    Ok((held, granted.saturating_since(began)))
+}
+
+/// Waits until the lock has so many holders and waiters.
+async fn places(operator: &Operator, lock: &Mutex, count: usize) -> Result<()> {
+    let limit = clock::now() + operator.settings.patience() * 2;
+    while clock::now() < limit {
+        let found = operator.settings.read(operator.node.inspect().lock(lock.name())).await?.found;
+        if found.is_some_and(|lock| lock.holders.len() + lock.waiters.len() == count) {
+            return Ok(());
+        }
+        tokio::time::sleep(Duration::from_millis(2)).await;
+    }
+    Err(Failure::new(
+        Cause::Unreachable,
+        "a process of the benchmark did not get its place; see `hactl doctor`",
+    ))
+}

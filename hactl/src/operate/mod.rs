@@ -1,0 +1,128 @@
+//! The commands of operators: look, steer, and use work-sets and the store from a script.
+
+mod bench;
+mod doctor;
+mod status;
+mod steer;
+mod store;
+mod watch;
+mod work_set;
+mod worker;
+
+use ha::Coordinator;
+use serde_json::json;
+
+use crate::daemon::Exit;
+use crate::failure::Result;
+use crate::output;
+use crate::settings::{self, Role, Settings};
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// Shows who holds what, and who waits
+    Status(status::Options),
+    /// Prints a leader, a group, a lock, entries or a work-set whenever it changes
+    Watch(watch::Options),
+    #[command(flatten)]
+    Steer(steer::Command),
+    /// Adds, shows and works on the items of a work-set
+    #[command(subcommand)]
+    WorkSet(work_set::Command),
+    /// Reads and writes small values
+    #[command(subcommand)]
+    Store(store::Command),
+    /// Checks the store, the settings and the rights, and says what to change
+    Doctor(doctor::Options),
+    /// Measures a commit, the hand-over of a lock and a fail-over on this store
+    Bench(bench::Options),
+    /// Keeps tokens growing after a backup was restored; restart all nodes afterwards
+    RaiseTokens {
+        /// What is added to every token: more than the store has ever handed out
+        base: u64,
+    },
+}
+
+impl Command {
+    pub(crate) async fn run(self, settings: Settings) -> Result<Exit> {
+        let done = match self {
+            Self::Status(options) => {
+                Operator::look(settings, async |it| status::run(it, &options).await).await
+            }
+            Self::Watch(options) => watch::run(settings, options).await,
+            Self::Steer(command) => Operator::look(settings, async |it| command.run(it).await).await,
+            Self::WorkSet(command) => return command.run(settings).await,
+            Self::Store(command) => command.run(settings).await,
+            Self::Doctor(options) => doctor::run(settings, options).await,
+            Self::Bench(options) => {
+                Operator::write(settings, async |it| bench::run(it, &options).await).await
+            }
+            Self::RaiseTokens { base } => {
+                Operator::write(settings, async |it| {
+                    let base = it.settings.write(it.node.raise_token_base(base)).await?;
+                    it.show(
+                        json!({ "base": base }),
+                        format_args!("tokens are above {base} in each new session"),
+                    )
+                })
+                .await
+            }
+        };
+        done.map(|()| Exit::SUCCESS)
+    }
+}
+
+/// The session of one command.
+#[derive(Debug)]
+struct Operator {
+    settings: Settings,
+    node: Coordinator,
+}
+
+impl Operator {
+    async fn look(settings: Settings, work: impl AsyncFnOnce(&Self) -> Result<()>) -> Result<()> {
+        Self::session(settings, Role::Observer, work).await
+    }
+
+    async fn write(settings: Settings, work: impl AsyncFnOnce(&Self) -> Result<()>) -> Result<()> {
+        Self::session(settings, Role::passing("hactl"), work).await
+    }
+
+    async fn session(
+        settings: Settings,
+        role: Role,
+        work: impl AsyncFnOnce(&Self) -> Result<()>,
+    ) -> Result<()> {
+        let operator = Self { node: settings.connect(&role).await?, settings };
+        let done = Box::pin(work(&operator)).await;
+        settings::leave(&operator.node).await;
+        done
+    }
+
+    fn show(&self, object: serde_json::Value, text: impl std::fmt::Display) -> Result<()> {
+        output::show(self.settings.flags.json, object, text)
+    }
+}
+
+/// Whether `node` is `machine` itself, or one of its processes.
+fn is_of(node: &str, machine: &str) -> bool {
+    node.strip_prefix(machine).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+/// Reads standard input, but not without end.
+fn read_input(most: usize) -> Result<Vec<u8>> {
+    use std::io::Read;
+
+    use crate::failure::Failure;
+
+    let mut bytes = Vec::new();
+    std::io::stdin()
+        .take(most as u64 + 1)
+        .read_to_end(&mut bytes)
+        .map_err(Failure::own("read standard input"))?;
+    if bytes.len() > most {
+        return Err(Failure::usage(format_args!(
+            "standard input has more than {most} bytes; store a reference instead"
+        )));
+    }
+    Ok(bytes)
+}

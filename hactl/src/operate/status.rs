@@ -1,0 +1,356 @@
+//! `hactl status`: the reports of the library as tables, or as they are.
+
+use futures_util::{StreamExt, stream};
+use ha::Timestamp;
+use ha::inspect::{
+    ElectionInfo, GroupInfo, Holder, JobInfo, Kind, LockInfo, NodeInfo, PartitionsInfo, Report, Role, Share,
+    SlotsInfo, WorkSetInfo,
+};
+use ha::steer::{Action, Wish};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::Operator;
+use crate::failure::{Cause, Failure, Result};
+use crate::output::{self, NONE, Table, or_none};
+use crate::settings;
+
+/// How many things are looked at together.
+const AT_ONCE: usize = 16;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    /// Default: all kinds
+    #[arg(ignore_case = true)]
+    kind: Option<Topic>,
+    /// Default: all of that kind
+    #[arg(value_parser = settings::name)]
+    name: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum Topic {
+    #[value(alias = "election")]
+    Elections,
+    #[value(alias = "lock")]
+    Locks,
+    #[value(alias = "slot")]
+    Slots,
+    #[value(alias = "job")]
+    Jobs,
+    #[value(alias = "group")]
+    Groups,
+    Partitions,
+    #[value(alias = "work-set")]
+    WorkSets,
+    #[value(alias = "node")]
+    Nodes,
+}
+
+/// All things of one kind, in the form that is wanted.
+#[derive(Debug)]
+struct Section {
+    key: &'static str,
+    table: Table,
+    objects: Vec<Value>,
+    count: usize,
+}
+
+/// A report that fills rows of a table.
+trait Rows: Serialize {
+    const KIND: Kind;
+    /// The field of the JSON document.
+    const KEY: &'static str;
+    const HEADINGS: &'static [&'static str];
+
+    fn rows(&self, name: &str, now: Timestamp, table: &mut Table);
+}
+
+pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
+    let topics =
+        options.kind.as_ref().map_or(<Topic as clap::ValueEnum>::value_variants(), std::slice::from_ref);
+    let mut sections = Vec::new();
+    for topic in topics {
+        sections.push(section(operator, *topic, options.name.as_deref()).await?);
+    }
+    if let Some(name) = options.name.as_ref().filter(|_| sections.iter().all(|it| it.count == 0)) {
+        let (key, namespace) = (sections[0].key.replace('_', "-"), operator.node.namespace());
+        let advice = format!("`hactl status {key}` lists what namespace {namespace:?} has");
+        return Err(Failure::new(Cause::No, format_args!("{name:?} is not there; {advice}")));
+    }
+    let wishes = operator.settings.read(operator.node.inspect().wishes()).await?;
+    let mut document = json!({ "as_of": output::json(&wishes.as_of), "wishes": output::json(&wishes.found) });
+    let mut tables = Vec::new();
+    for section in sections {
+        document[section.key] = section.objects.into();
+        tables.push(section.table);
+    }
+    tables.push(wish_table(&wishes));
+    let texts: Vec<String> = tables.iter().filter(|table| !table.is_empty()).map(Table::to_string).collect();
+    let nothing = format!("nothing is there in namespace {:?}", operator.node.namespace());
+    operator.show(document, if texts.is_empty() { nothing } else { texts.join("\n\n") })
+}
+
+async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Result<Section> {
+    let inspect = operator.node.inspect();
+    match topic {
+        Topic::Elections => gather(operator, name, async |it| inspect.election(it).await).await,
+        Topic::Locks => gather(operator, name, async |it| inspect.lock(it).await).await,
+        Topic::Slots => gather(operator, name, async |it| inspect.slots(it).await).await,
+        Topic::Jobs => gather(operator, name, async |it| inspect.job(it).await).await,
+        Topic::Groups => gather(operator, name, async |it| inspect.group(it).await).await,
+        Topic::Partitions => gather(operator, name, async |it| inspect.partitions(it).await).await,
+        Topic::WorkSets => gather(operator, name, async |it| inspect.work_set(it).await).await,
+        Topic::Nodes if name.is_some() => gather(operator, name, async |it| inspect.node(it).await).await,
+        // The details of one node take a look at every recipe, so a list of all has only the names.
+        Topic::Nodes => {
+            let (names, mut table) = (names(operator, Kind::Node).await?, Table::new(&["NODE"]));
+            names.iter().for_each(|name| table.row(&[name]));
+            let objects = names.iter().map(|name| json!({ "name": name })).collect();
+            Ok(Section { key: NodeInfo::KEY, table, objects, count: names.len() })
+        }
+    }
+}
+
+async fn gather<T: Rows>(
+    operator: &Operator,
+    name: Option<&str>,
+    look: impl AsyncFn(&str) -> std::result::Result<Report<Option<T>>, ha::Error>,
+) -> Result<Section> {
+    let names = match name {
+        Some(name) => vec![name.to_owned()],
+        None => names(operator, T::KIND).await?,
+    };
+    let mut section = Section { key: T::KEY, table: Table::new(T::HEADINGS), objects: Vec::new(), count: 0 };
+    let look = &look;
+    let looks = names.iter().map(|name| async move { (name, operator.settings.read(look(name)).await) });
+    let mut reports = stream::iter(looks).buffered(AT_ONCE);
+    while let Some((name, report)) = reports.next().await {
+        let report = report?;
+        let Some(found) = &report.found else { continue };
+        section.count += 1;
+        if operator.settings.flags.json {
+            let mut object = output::json(found);
+            (object["name"], object["as_of"]) = (name.as_str().into(), output::json(&report.as_of));
+            section.objects.push(object);
+        } else {
+            found.rows(name, report.as_of.time, &mut section.table);
+        }
+    }
+    Ok(section)
+}
+
+pub(super) async fn names(operator: &Operator, kind: Kind) -> Result<Vec<String>> {
+    let (mut pages, mut names) = (operator.node.inspect().names(kind), Vec::new());
+    while let Some(page) = operator.settings.read(pages.next()).await? {
+        names.extend(page.found);
+    }
+    names.sort();
+    Ok(names)
+}
+
+fn age(since: Option<Timestamp>, now: Timestamp) -> String {
+    since.map_or_else(|| "unknown".into(), |since| output::span(now.saturating_since(since)))
+}
+
+fn holder_row(table: &mut Table, name: &str, role: &str, holder: &Holder, now: Timestamp) {
+    let note = or_none(holder.note.as_ref());
+    table.row(&[&name, &role, &holder.node, &age(holder.since, now), &holder.token, &note]);
+}
+
+impl Rows for ElectionInfo {
+    const KIND: Kind = Kind::Election;
+    const KEY: &'static str = "elections";
+    const HEADINGS: &'static [&'static str] = &["ELECTION", "ROLE", "NODE", "SINCE", "TOKEN", "WHAT"];
+
+    fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
+        match &self.leader {
+            Some(leader) => holder_row(table, name, "leads", leader, now),
+            None => {
+                let last = self.last_term.as_ref().map_or_else(|| "unknown".into(), output::predecessor);
+                table.row(&[&name, &"vacant", &NONE, &NONE, &NONE, &format_args!("last term: {last}")]);
+            }
+        }
+        for it in &self.candidates {
+            table.row(&[
+                &name,
+                &"stands",
+                &it.node,
+                &age(it.since, now),
+                &NONE,
+                &format_args!("priority {}", it.priority),
+            ]);
+        }
+    }
+}
+
+impl Rows for LockInfo {
+    const KIND: Kind = Kind::Lock;
+    const KEY: &'static str = "locks";
+    const HEADINGS: &'static [&'static str] = &["LOCK", "ROLE", "NODE", "SINCE", "TOKEN", "WHAT"];
+
+    fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
+        for (role, places) in [("holds", &self.holders), ("waits", &self.waiters)] {
+            for place in places {
+                let role = match place.share {
+                    Share::Read => format!("{role} to read"),
+                    Share::Permits(count) => format!("{role} ({count})"),
+                    _ => role.to_owned(),
+                };
+                holder_row(table, name, &role, &place.holder, now);
+            }
+        }
+    }
+}
+
+impl Rows for SlotsInfo {
+    const KIND: Kind = Kind::Slots;
+    const KEY: &'static str = "slots";
+    const HEADINGS: &'static [&'static str] = &["SLOTS", "SLOT", "NODE", "SINCE", "TOKEN", "WHAT"];
+
+    fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
+        self.holders
+            .iter()
+            .for_each(|(slot, holder)| holder_row(table, name, &slot.to_string(), holder, now));
+    }
+}
+
+impl Rows for JobInfo {
+    const KIND: Kind = Kind::Job;
+    const KEY: &'static str = "jobs";
+    const HEADINGS: &'static [&'static str] = &["JOB", "LAST RUN", "ON", "STATE", "NEXT ON"];
+
+    fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
+        let (last, holder) = (self.last_run.as_ref(), self.holder.as_ref());
+        let state = last.map(|run| match run.finished {
+            Some(_) => "finished",
+            None if holder.is_some_and(|holder| holder.token == run.token) => "runs",
+            None => "cut short",
+        });
+        let (due, node) = (last.map(|run| output::time(run.due.as_millis())), last.map(|run| &run.node));
+        table.row(&[
+            &name,
+            &or_none(due),
+            &or_none(node),
+            &or_none(state),
+            &or_none(holder.map(|it| &it.node)),
+        ]);
+    }
+}
+
+impl Rows for GroupInfo {
+    const KIND: Kind = Kind::Group;
+    const KEY: &'static str = "groups";
+    const HEADINGS: &'static [&'static str] = &["GROUP", "NODE", "STATE", "ADDRESS", "LABELS"];
+
+    fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
+        for member in &self.members {
+            let state = match (member.is_available(), member.status) {
+                (true, _) => "ready",
+                (_, ha::group::Status::Drained) => "drained",
+                _ => "not ready",
+            };
+            let labels: Vec<String> =
+                member.labels.iter().map(|(name, value)| format!("{name}={value}")).collect();
+            table.row(&[&name, &member.node, &state, &or_none(member.address.as_ref()), &labels.join(" ")]);
+        }
+    }
+}
+
+impl Rows for PartitionsInfo {
+    const KIND: Kind = Kind::Partitions;
+    const KEY: &'static str = "partitions";
+    const HEADINGS: &'static [&'static str] = &["PARTITIONS", "NODE", "ASSIGNED", "REVOKING", "ROLE"];
+
+    fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
+        for owner in &self.owners {
+            let assigns = self.assignor.as_ref().is_some_and(|assignor| assignor.node == owner.node);
+            let assigned = format!("{} of {}", owner.assigned.len(), self.count);
+            table.row(&[
+                &name,
+                &owner.node,
+                &assigned,
+                &owner.revoking.len(),
+                &if assigns { "assigns" } else { NONE },
+            ]);
+        }
+        if !self.unassigned.is_empty() || self.owners.is_empty() {
+            table.row(&[
+                &name,
+                &NONE,
+                &format_args!("{} of {}", self.unassigned.len(), self.count),
+                &0,
+                &"unassigned",
+            ]);
+        }
+    }
+}
+
+impl Rows for WorkSetInfo {
+    const KIND: Kind = Kind::WorkSet;
+    const KEY: &'static str = "work_sets";
+    const HEADINGS: &'static [&'static str] =
+        &["WORK-SET", "READY", "CLAIMED", "DONE", "DEAD", "WORKERS", "STATE"];
+
+    fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
+        let (counts, state) = (&self.counts, if self.paused { "paused" } else { "open" });
+        table.row(&[
+            &name,
+            &counts.ready,
+            &counts.claimed,
+            &counts.done,
+            &counts.dead,
+            &self.workers.len(),
+            &state,
+        ]);
+    }
+}
+
+impl Rows for NodeInfo {
+    const KIND: Kind = Kind::Node;
+    const KEY: &'static str = "nodes";
+    const HEADINGS: &'static [&'static str] = &["NODE", "KIND", "NAME", "ROLE"];
+
+    fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
+        if self.drained {
+            table.row(&[&name, &"node", &NONE, &"drained"]);
+        }
+        for it in &self.processes {
+            table.row(&[
+                &it.node,
+                &"session",
+                &it.session,
+                &format_args!("connected for {}", age(it.since, now)),
+            ]);
+        }
+        for holding in &self.holdings {
+            let role = match &holding.role {
+                Role::Holds(token) => format!("holds with token {token}"),
+                Role::Waits => "waits".into(),
+                Role::Slot(slot, token) => format!("holds slot {slot} with token {token}"),
+                Role::Member { available: true } => "member".into(),
+                Role::Member { .. } => "member, not available".into(),
+                Role::Assigns => "assigns".into(),
+                Role::Owns(partitions) => format!("owns {}", partitions.len()),
+                Role::Claims(item) => format!("claims {item}"),
+                _ => "unknown".into(),
+            };
+            table.row(&[&holding.node, &holding.kind, &holding.name, &role]);
+        }
+    }
+}
+
+fn wish_table(wishes: &Report<Vec<Wish>>) -> Table {
+    let mut table = Table::new(&["WISH", "KIND", "NAME", "BY", "SINCE"]);
+    for wish in &wishes.found {
+        let action = match &wish.action {
+            Action::HandOver(node) => format!("transfer to {node}"),
+            Action::LetGo => "let go".into(),
+            Action::Drain => "drain".into(),
+            Action::Pause => "pause".into(),
+            _ => continue,
+        };
+        table.row(&[&action, &wish.kind, &wish.name, &wish.by, &age(Some(wish.since), wishes.as_of.time)]);
+    }
+    table
+}

@@ -1,0 +1,122 @@
+//! `hactl watch`: prints a state whenever it changes, or gives it to a command.
+
+use std::ffi::OsString;
+use std::process::Stdio;
+use std::time::Duration;
+
+use ha::spi::Visible;
+use serde_json::{Value, json};
+
+use crate::command_line::CommandLine;
+use crate::failure::{Cause, Failure, Result};
+use crate::settings::{Role, Settings, duration, name};
+use crate::source::{Alarm, Source};
+use crate::{guard, output};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    #[arg(ignore_case = true)]
+    kind: Kind,
+    /// Its name; for the store COLLECTION or COLLECTION/NAME
+    #[arg(value_parser = name)]
+    name: String,
+    /// How often it is read without a sign of change; default: 1s for locks and work-sets, else 10s
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    every: Option<Duration>,
+    /// Runs the command for each known state, which it gets as JSON on standard input
+    #[arg(long, requires = "command")]
+    exec: bool,
+    /// Slow runs skip states; the latest one always comes
+    #[arg(last = true, value_name = "COMMAND")]
+    command: Vec<OsString>,
+}
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum Kind {
+    #[value(alias = "election")]
+    Leader,
+    Group,
+    Lock,
+    Store,
+    WorkSet,
+}
+
+pub(super) async fn run(settings: Settings, options: Options) -> Result<()> {
+    let command = CommandLine::of(&options.command);
+    command.iter().try_for_each(CommandLine::check)?;
+    let source = source(options.kind, options.name);
+    let node = settings.connect(&Role::Observer).await?;
+    let mut alarm = source.watch(&node)?;
+    let every =
+        options.every.unwrap_or(Duration::from_secs(if matches!(alarm, Alarm::None) { 1 } else { 10 }));
+    let (mut shown, mut executed) = (None, None);
+    loop {
+        let state = match settings.read(source.read(&node)).await {
+            Err(failure) if failure.cause == Cause::Unreachable => None,
+            read => Some(read?),
+        };
+        if let Some(command) = &command {
+            if state.is_some() && state != executed {
+                execute(&settings, command, &object(&state)).await?;
+                executed.clone_from(&state);
+            }
+        } else if shown.as_ref() != Some(&state) {
+            let text = state.as_ref().map_or_else(|| "unknown".into(), |value| describe(&source, value));
+            output::show(settings.flags.json, object(&state), Visible(text))?;
+        }
+        let pause = if state.is_some() { every } else { every.min(Duration::from_secs(1)) };
+        shown = Some(state);
+        drop(tokio::time::timeout(pause, alarm.rings()).await);
+    }
+}
+
+fn source(kind: Kind, name: String) -> Source {
+    match kind {
+        Kind::Leader => Source::Leader(name),
+        Kind::Group => Source::Group(name),
+        Kind::Lock => Source::Lock(name),
+        Kind::WorkSet => Source::WorkSet(name),
+        Kind::Store => match name.split_once('/') {
+            Some((collection, name)) => Source::Entry { collection: collection.into(), name: name.into() },
+            None => Source::Collection(name),
+        },
+    }
+}
+
+fn object(state: &Option<Value>) -> Value {
+    output::versioned(json!({ "known": state.is_some(), "value": state }))
+}
+
+fn describe(source: &Source, value: &Value) -> String {
+    let word = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    let nodes = |list: &Value| {
+        let node =
+            |it: &Value| word(&it["node"]) + if it["available"] == false { " (not available)" } else { "" };
+        let nodes: Vec<String> = list.as_array().into_iter().flatten().map(node).collect();
+        if nodes.is_empty() { "none".into() } else { nodes.join(", ") }
+    };
+    match source {
+        _ if value.is_null() => "none".into(),
+        Source::Leader(_) => format!("{} with token {}", word(&value["node"]), value["token"]),
+        Source::Group(_) => nodes(value),
+        Source::Lock(_) => {
+            format!("holds: {}; waits: {}", nodes(&value["holders"]), nodes(&value["waiters"]))
+        }
+        Source::WorkSet(_) => ["ready", "claimed", "done", "dead"]
+            .map(|state| format!("{} {state}", value["counts"][state]))
+            .join(", "),
+        Source::Entry { .. } | Source::Collection(_) => word(value),
+    }
+}
+
+async fn execute(settings: &Settings, line: &CommandLine, state: &Value) -> Result<()> {
+    let input = guard::input(format!("{state}\n").as_bytes())?;
+    let mut command = tokio::process::Command::new(&line.program);
+    command.args(&line.arguments).stdin(Stdio::from(input));
+    settings.pass_on(command.as_std_mut(), false);
+    let status = command.status().await.map_err(Failure::own(format!("run {:?}", line.program)))?;
+    if !status.success() {
+        tracing::warn!("`{}` has failed ({status})", Visible(line));
+    }
+    Ok(())
+}

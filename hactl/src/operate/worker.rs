@@ -1,0 +1,212 @@
+//! `hactl work-set run`: one guarded command for each item.
+
+use std::cell::Cell;
+use std::ffi::OsString;
+use std::io::Write;
+use std::num::NonZeroU16;
+use std::os::fd::OwnedFd;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use ha::work_set::{Claim, Retry, WorkSet};
+use rustix::process::Signal;
+use serde_json::Value;
+use tokio::io::AsyncReadExt;
+use tokio::net::unix::pipe;
+
+use crate::command_line::CommandLine;
+use crate::daemon::{Control, Daemon, Exit, Startup, beside};
+use crate::failure::{Failure, Result};
+use crate::guard::{self, Ended, Reason, Start, Status};
+use crate::run::{Stopping, Tenure, Timing};
+use crate::settings::{Settings, duration, name};
+
+/// How much of the end of standard error is searched for the reason of a failure.
+const REASON_BYTES: usize = 4 * 1024;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    #[arg(value_name = "WORK-SET", value_parser = name)]
+    set: String,
+    /// How many commands run at once, 100 at most
+    #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=100))]
+    parallel: u16,
+    /// A command that takes longer is stopped, and has failed with the reason "timeout"
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    timeout: Option<Duration>,
+    /// With this exit code the item is a dead letter at once; may be repeated
+    #[arg(long, value_name = "CODE")]
+    bury_code: Vec<u8>,
+    /// After so many failures an item is a dead letter
+    #[arg(long, value_name = "COUNT", default_value = "18")]
+    max_failures: NonZeroU16,
+    /// The pause after the first failure; it doubles up to ten minutes
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "1s")]
+    backoff: Duration,
+    /// Exits once every item is done or dead
+    #[arg(long)]
+    until_drained: bool,
+    #[command(flatten)]
+    stopping: Stopping,
+    /// Leaves HA_PASSWORD in the environment of commands
+    #[arg(long, help_heading = "The command")]
+    pass_password: bool,
+    /// Exit code 0 completes the item, with standard output as its result if that is JSON
+    #[arg(last = true, required = true, value_name = "COMMAND")]
+    command: Vec<OsString>,
+}
+
+struct Worker<'a> {
+    daemon: &'a Daemon,
+    options: &'a Options,
+    control: &'a Control,
+    line: CommandLine,
+    timing: Timing,
+    work: WorkSet<Value>,
+}
+
+/// What becomes of an item.
+enum Verdict {
+    Done(Value),
+    Failed(String),
+    Buried(String),
+    /// It was not the fault of the item.
+    Interrupted,
+}
+
+pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
+    let line = CommandLine::of(&options.command).ok_or_else(|| Failure::usage("name a command behind --"))?;
+    line.check()?;
+    let task = format!("{:.40}/{}", options.set, std::process::id());
+    let startup = Startup { task, pass_password: options.pass_password, is_patient: false };
+    Daemon::run(settings, startup, async |daemon, control| {
+        let retry = Retry::default().max_failures(options.max_failures.get().into()).backoff(options.backoff);
+        let (work, timing) =
+            (daemon.node.work_set(&options.set)?.retry(retry), Timing::of(&daemon.node, &options.stopping)?);
+        let worker = Worker { daemon, options: &options, control, line, timing, work };
+        let drained = async {
+            if options.until_drained && worker.work.wait_drained().await.is_ok() {
+                control.stop(Signal::TERM);
+            }
+        };
+        // After a failure the other lanes end their commands before anything is released.
+        let lane = async |_| worker.lane().await.inspect_err(|_| control.stop(Signal::TERM));
+        let lanes = beside(join_all((0..options.parallel).map(lane)), drained).await;
+        lanes.into_iter().collect::<Result<()>>().map(|()| Exit::SUCCESS)
+    })
+    .await
+}
+
+impl Worker<'_> {
+    async fn lane(&self) -> Result<()> {
+        while let Some(claims) = self.control.unless_stopped(self.work.next(1)).await {
+            for claim in claims? {
+                let verdict = self.execute(&claim).await?;
+                if let Err(error) = settle(claim, verdict).await {
+                    tracing::warn!("{error}");
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn execute(&self, claim: &Claim<Value>) -> Result<Verdict> {
+        let mut tenure = Tenure::new("item", vec![claim.grant()], self.timing);
+        tenure.tell("HA_ITEM", claim.id());
+        tenure.tell("HA_ATTEMPT", claim.attempt());
+        let ((output, their_output), (errors, their_errors)) = (open_pipe()?, open_pipe()?);
+        let streams = [guard::input(format!("{}\n", claim.item()).as_bytes())?, their_output, their_errors];
+        let start = Start { line: &self.line, environment: Vec::new(), streams, interactive: false };
+        let is_overdue = Cell::new(false);
+        let stop = async {
+            tokio::select! {
+                biased;
+                _ = self.control.stopped() => {}
+                _ = claim.lost() => {}
+                () = tokio::time::sleep(self.options.timeout.unwrap_or(Duration::MAX)) => is_overdue.set(true),
+            }
+        };
+        let command = tenure.run(&self.daemon.guard, start, self.control, stop);
+        let (ended, output, errors) = tokio::join!(
+            command,
+            tail(output, WorkSet::<Value>::PAYLOAD_BYTES + 1, false),
+            tail(errors, REASON_BYTES, true)
+        );
+        let ended = ended?;
+        if is_overdue.get() {
+            return Ok(Verdict::Failed(format!(
+                "timeout after {:?}",
+                self.options.timeout.unwrap_or_default()
+            )));
+        }
+        Ok(self.judge(ended, &output, &errors))
+    }
+
+    fn judge(&self, ended: Ended, output: &[u8], errors: &[u8]) -> Verdict {
+        // A command that was told to stop may exit with 0 in the middle of its work.
+        if ended.reason != Reason::Itself {
+            return Verdict::Interrupted;
+        }
+        if ended.is_success() {
+            let fits = output.len() <= WorkSet::<Value>::PAYLOAD_BYTES;
+            return Verdict::Done(serde_json::from_slice(output).ok().filter(|_| fits).unwrap_or_default());
+        }
+        let errors = String::from_utf8_lossy(errors);
+        let said = errors.lines().map(str::trim).rfind(|line| !line.is_empty());
+        let reason = said.map_or_else(|| ended.to_string(), |line| format!("{line:.200} ({ended})"));
+        match ended.status {
+            Some(Status::Exited(code)) if self.options.bury_code.contains(&code) => Verdict::Buried(reason),
+            _ => Verdict::Failed(reason),
+        }
+    }
+}
+
+async fn settle(claim: Claim<Value>, verdict: Verdict) -> std::result::Result<(), ha::Error> {
+    let id = claim.id().to_owned();
+    let settled = match verdict {
+        Verdict::Done(mut result) => loop {
+            match claim.complete(&result).await {
+                // The work is done, so the item must not come again for the sake of its result.
+                Err(error) if error.kind() == ha::ErrorKind::TooLarge && !result.is_null() => {
+                    result = Value::Null
+                }
+                Err(error) if error.is_transient() && claim.is_valid() => {
+                    tokio::time::sleep(Duration::from_millis(200)).await;
+                }
+                settled => break settled,
+            }
+        },
+        Verdict::Failed(reason) => {
+            tracing::warn!("item {id:?} has failed: {reason:?}");
+            claim.fail(reason).await
+        }
+        Verdict::Buried(reason) => {
+            tracing::warn!("item {id:?} is a dead letter: {reason:?}");
+            claim.bury(reason).await
+        }
+        Verdict::Interrupted => claim.release().await,
+    };
+    if !settled?.is_applied() {
+        tracing::warn!("the claim of item {id:?} was lost, so another worker decides about it");
+    }
+    Ok(())
+}
+
+/// Our end, and that of the command.
+fn open_pipe() -> Result<(pipe::Receiver, OwnedFd)> {
+    let open = || pipe::pipe().and_then(|(sender, receiver)| Ok((receiver, sender.into_blocking_fd()?)));
+    open().map_err(Failure::own("open a pipe"))
+}
+
+/// Reads to the end, and keeps the last `most` bytes.
+async fn tail(mut pipe: pipe::Receiver, most: usize, is_logged: bool) -> Vec<u8> {
+    let (mut kept, mut buffer) = (Vec::new(), vec![0; 8 * 1024]);
+    while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
+        if is_logged {
+            std::io::stderr().write_all(&buffer[..length]).ok();
+        }
+        kept.extend(&buffer[..length]);
+        kept.drain(..kept.len().saturating_sub(most));
+    }
+    kept
+}

@@ -1,0 +1,142 @@
+//! Standard output: tables for people, JSON for machines.
+
+use std::fmt::{self, Display};
+use std::io::Write;
+use std::time::Duration;
+
+use ha::election::Predecessor;
+use ha::spi::Visible;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::failure::{Failure, Result};
+
+/// The version of every JSON document. Fields may be added without a new one.
+const FORMAT: u32 = 1;
+
+/// The fields of reports that hold a time.
+const TIMES: [&str; 6] = ["time", "since", "due", "began", "finished", "ended"];
+
+/// A cell without a value.
+pub(crate) const NONE: &str = "-";
+
+pub(crate) fn bytes(bytes: &[u8]) -> Result<()> {
+    let mut output = std::io::stdout().lock();
+    output.write_all(bytes).and_then(|()| output.flush()).map_err(Failure::own("write to standard output"))
+}
+
+pub(crate) fn line(text: impl Display) -> Result<()> {
+    bytes(format!("{text}\n").as_bytes())
+}
+
+/// Prints `object` in one line if JSON is wanted, and else `text`.
+pub(crate) fn show(as_json: bool, object: Value, text: impl Display) -> Result<()> {
+    if as_json { line(versioned(object)) } else { line(text) }
+}
+
+pub(crate) fn versioned(mut object: Value) -> Value {
+    object["format"] = FORMAT.into();
+    object
+}
+
+/// A report of the library as JSON, with its times in RFC 3339.
+pub(crate) fn json(report: &impl Serialize) -> Value {
+    fn convert(value: &mut Value) {
+        match value {
+            Value::Array(items) => items.iter_mut().for_each(convert),
+            Value::Object(fields) => fields.iter_mut().for_each(|(name, field)| match field.as_u64() {
+                Some(millis) if TIMES.contains(&name.as_str()) => *field = time(millis).into(),
+                _ => convert(field),
+            }),
+            _ => {}
+        }
+    }
+    let mut value = serde_json::to_value(report).unwrap_or_default();
+    convert(&mut value);
+    value
+}
+
+pub(crate) fn time(millis: u64) -> String {
+    let time = millis.try_into().ok().and_then(|millis| jiff::Timestamp::from_millisecond(millis).ok());
+    time.map_or_else(|| "unknown".into(), |time| time.to_string())
+}
+
+/// The two largest units, such as `3m 12s`.
+pub(crate) fn span(span: Duration) -> String {
+    match span.as_secs() {
+        seconds @ ..60 => format!("{seconds}s"),
+        seconds @ ..3_600 => format!("{}m {}s", seconds / 60, seconds % 60),
+        seconds @ ..86_400 => format!("{}h {}m", seconds / 3_600, seconds / 60 % 60),
+        seconds => format!("{}d {}h", seconds / 86_400, seconds / 3_600 % 24),
+    }
+}
+
+pub(crate) fn predecessor(predecessor: &Predecessor) -> String {
+    match predecessor {
+        Predecessor::First => "none".into(),
+        Predecessor::Released { node } => format!("released {node}"),
+        Predecessor::Vanished { node } => format!("vanished {node}"),
+        _ => "unknown".into(),
+    }
+}
+
+pub(crate) fn or_none(value: Option<impl Display>) -> String {
+    value.map_or_else(|| NONE.into(), |value| value.to_string())
+}
+
+/// Columns that line up. Stored text cannot break a row or steer the terminal.
+#[derive(Debug)]
+pub(crate) struct Table {
+    rows: Vec<Vec<String>>,
+}
+
+impl Table {
+    pub(crate) fn new(headings: &[&str]) -> Self {
+        Self { rows: vec![headings.iter().map(ToString::to_string).collect()] }
+    }
+
+    pub(crate) fn row(&mut self, cells: &[&dyn Display]) {
+        self.rows.push(cells.iter().map(|cell| Visible(cell).to_string()).collect());
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.rows.len() == 1
+    }
+}
+
+impl Display for Table {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let width = |column| {
+            self.rows.iter().filter_map(|row| row.get(column)).map(|it: &String| it.chars().count()).max()
+        };
+        let widths: Vec<usize> = (0..).map_while(width).collect();
+        for (number, row) in self.rows.iter().enumerate() {
+            let line: String =
+                row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}  ")).collect();
+            write!(f, "{}{}", if number == 0 { "" } else { "\n" }, line.trim_end())?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_text_stays_in_its_cell() {
+        let mut table = Table::new(&["NAME", "N"]);
+        table.row(&[&"a\nb\u{1b}", &1]);
+        assert_eq!(table.to_string(), "NAME        N\na\\nb\\u{1b}  1");
+    }
+
+    #[test]
+    fn times_become_text_and_tokens_stay_numbers() {
+        let report = serde_json::json!({ "holders": [{ "since": 1_500, "token": 7 }] });
+        assert_eq!(
+            json(&report).to_string(),
+            r#"{"holders":[{"since":"1970-01-01T00:00:01.5Z","token":7}]}"#
+        );
+        assert_eq!(span(Duration::from_secs(192)), "3m 12s");
+    }
+}

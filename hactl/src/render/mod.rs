@@ -1,0 +1,275 @@
+//! `hactl render`: keeps files as their templates say, and decides when a service is reloaded.
+
+mod file;
+mod options;
+mod pass;
+mod template;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use ha::lock::SemaphoreGuard;
+use rustix::process::Signal;
+use tokio::sync::watch;
+
+pub(crate) use options::Options;
+
+use crate::clock::{self, Backoff, Instant};
+use crate::daemon::{Control, Daemon, Exit, Startup, beside, first, until};
+use crate::failure::{Cause, Failure, Result};
+use crate::guard::Start;
+use crate::run::{Tenure, Timing};
+use crate::settings::{self, Role, Settings};
+use crate::source::{Alarm, Source};
+use crate::{serve, systemd};
+use pass::{Plan, Service};
+
+pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
+    let all = services(&settings, &options)?;
+    all.iter().try_for_each(Options::check)?;
+    if !options.command.is_empty() {
+        let task = format!("render/{}", std::process::id());
+        let startup = Startup { task, pass_password: options.pass_password, is_patient: true };
+        return Daemon::run(settings, startup, async |daemon, control| unit(daemon, &options, control).await)
+            .await;
+    }
+    let takes_turns = !options.dry_run && all.iter().any(|options| options.one_at_a_time.is_some());
+    let role = if takes_turns { Role::passing("render") } else { Role::Observer };
+    if !options.keeps_running() {
+        let node = settings.connect(&role).await?;
+        let done = once(
+            all.iter().map(|options| Service { settings: &settings, node: &node, options }),
+            options.dry_run,
+        )
+        .await;
+        settings::leave(&node).await;
+        return done.map(|()| Exit::SUCCESS);
+    }
+    let control = Control::of_process()?;
+    systemd::ready();
+    let work = async {
+        let Some(node) = control.unless_stopped(settings.connect_patiently(&role)).await.transpose()? else {
+            return Ok(Exit::SUCCESS);
+        };
+        let keep = async |options| {
+            let service = Service { settings: &settings, node: &node, options };
+            Renderer::new(service, &control).keep(&watch::Sender::new(false)).await;
+        };
+        join_all(all.iter().map(keep)).await;
+        settings::leave(&node).await;
+        Ok(Exit::SUCCESS)
+    };
+    beside(Box::pin(work), systemd::feed_watchdog()).await
+}
+
+/// Those of the command line, or else those of the file of settings.
+fn services(settings: &Settings, options: &Options) -> Result<Vec<Options>> {
+    if !options.files.is_empty() {
+        return Ok(vec![options.clone()]);
+    }
+    let tables = settings.file.as_deref().map(serve::read_renders).transpose()?.unwrap_or_default();
+    if tables.is_empty() || !options.command.is_empty() {
+        return Err(Failure::usage(
+            "no template is named; give TEMPLATE:FILE, or -c FILE with [[render]] tables",
+        ));
+    }
+    if options.keeps_running() && tables.iter().any(|table| !table.command.is_empty()) {
+        return Err(Failure::usage("a [[render]] table has a `command`; use `hactl serve` for that"));
+    }
+    Ok(tables)
+}
+
+async fn once(services: impl Iterator<Item = Service<'_>>, is_dry: bool) -> Result<()> {
+    let (mut failures, control) = (Vec::new(), Control::new());
+    for service in services {
+        let mut plan =
+            if is_dry { service.plan().await } else { Renderer::new(service, &control).pass().await };
+        if is_dry {
+            service.show(&mut plan).await?;
+        }
+        failures.extend(plan.failures);
+    }
+    let last = failures.pop();
+    failures.iter().for_each(|failure| tracing::error!("{failure}"));
+    last.map_or(Ok(()), Err)
+}
+
+/// Renders in the session of `daemon`, and runs the command once all files are there.
+pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) -> Result<Exit> {
+    let service = Service { settings: &daemon.settings, node: &daemon.node, options };
+    let (rendering, is_written) = (Control::new(), watch::Sender::new(false));
+    let command = async {
+        let Some(line) = options.line() else {
+            control.stopped().await;
+            return Ok(Exit::SUCCESS);
+        };
+        if control.unless_stopped(until(&is_written, |is_written| *is_written)).await.is_none() {
+            return Ok(Exit::Signal(control.stopped().await.as_raw()));
+        }
+        let tenure = Tenure::new("render", Vec::new(), Timing::of(&daemon.node, &options.stopping)?);
+        let stop = async {
+            control.stopped().await;
+        };
+        Exit::like(tenure.run(&daemon.guard, Start::main(&line)?, control, stop).await?)
+    };
+    let command = async {
+        let exit = command.await;
+        rendering.stop(Signal::TERM);
+        exit
+    };
+    let renderer =
+        Renderer { command: options.line().map(|_| control), ..Renderer::new(service, &rendering) };
+    tokio::join!(command, Box::pin(renderer.keep(&is_written))).0
+}
+
+#[derive(Debug)]
+struct Renderer<'a> {
+    service: Service<'a>,
+    control: &'a Control,
+    /// Where the signal for a reload goes.
+    command: Option<&'a Control>,
+    next_reload: Instant,
+    /// The service may run on other content than its files have.
+    owes_reload: bool,
+    alarms: BTreeMap<Source, Alarm>,
+}
+
+impl<'a> Renderer<'a> {
+    fn new(service: Service<'a>, control: &'a Control) -> Self {
+        // An earlier process may have died between a replacement and its reload.
+        let owes_reload = service.undo().inspect_err(|failure| tracing::error!("{failure}")).unwrap_or(true);
+        Self {
+            service,
+            control,
+            command: None,
+            next_reload: clock::now(),
+            owes_reload,
+            alarms: BTreeMap::new(),
+        }
+    }
+
+    /// Renders until it is told to stop. Sets `is_written` once all files are as their templates say.
+    async fn keep(mut self, is_written: &watch::Sender<bool>) {
+        let (mut backoff, mut told) = (Backoff::default(), BTreeSet::new());
+        while self.control.stop_signal().is_none() {
+            let plan = self.pass().await;
+            self.watch(plan.sources);
+            let failures: BTreeSet<String> = plan.failures.iter().map(Failure::to_string).collect();
+            failures.difference(&told).for_each(|failure| tracing::warn!("{failure}"));
+            systemd::status(failures.first().map_or("all files are current", String::as_str));
+            let retry = if failures.is_empty() {
+                is_written.send_replace(true);
+                backoff.reset();
+                Duration::MAX
+            } else if plan.failures.iter().any(|failure| failure.cause == Cause::Unreachable) {
+                Duration::from_secs(1)
+            } else {
+                backoff.next()
+            };
+            told = failures;
+            let control = self.control;
+            control.unless_stopped(self.next_change(retry)).await;
+        }
+    }
+
+    async fn pass(&mut self) -> Plan {
+        let Some(mut plan) = self.control.unless_stopped(self.service.plan()).await else {
+            return Plan::default();
+        };
+        if plan.changes.is_empty() && !self.owes_reload {
+            return plan;
+        }
+        let has_to_wait = clock::now() < self.next_reload || self.service.options.one_at_a_time.is_some();
+        let turn = match self.control.unless_stopped(self.turn()).await {
+            Some(Ok(turn)) => turn,
+            Some(Err(failure)) => {
+                plan.failures.push(failure);
+                return plan;
+            }
+            None => return plan,
+        };
+        if has_to_wait {
+            plan = self.service.plan().await;
+        }
+        if let Err(failure) = self.apply(&mut plan, turn.as_ref()).await {
+            plan.failures.push(failure);
+        }
+        plan
+    }
+
+    /// Waits until this node may reload.
+    async fn turn(&self) -> Result<Option<SemaphoreGuard>> {
+        clock::sleep_until(self.next_reload).await;
+        let Some((name, count)) = &self.service.options.one_at_a_time else { return Ok(None) };
+        Ok(Some(self.service.node.semaphore(name, *count)?.note("hactl render reloads")?.acquire().await?))
+    }
+
+    async fn apply(&mut self, plan: &mut Plan, turn: Option<&SemaphoreGuard>) -> Result<()> {
+        let service = self.service;
+        let has_replaced = match service.replace(plan).await {
+            Ok(has_replaced) => has_replaced,
+            Err(failure) => return service.undo().and(Err(failure)),
+        };
+        if !has_replaced && !self.owes_reload {
+            return Ok(());
+        }
+        let reloaded = tokio::select! {
+            biased;
+            reason = first(turn.map(|turn| turn.lost())) => {
+                Err(Failure::new(Cause::Unreachable, format_args!("the turn to reload is lost: {reason}")))
+            }
+            reloaded = self.reload() => reloaded,
+        };
+        self.next_reload = clock::now() + service.options.reload_every;
+        self.owes_reload = reloaded.is_err() && (service.options.keep || self.owes_reload);
+        match reloaded {
+            Ok(()) => service.confirm(),
+            Err(failure) if service.options.keep => Err(failure.at("the new files are kept")),
+            Err(failure) => service.undo().and(Err(failure.at("the new files are taken back"))),
+        }
+    }
+
+    async fn reload(&self) -> Result<()> {
+        let options = self.service.options;
+        match (options.reload(), self.command) {
+            // A command that has not started yet reads the files when it does.
+            (Some(_), Some(command)) if !command.has_listener() => Ok(()),
+            (Some(reload), _) => self.service.execute(&reload).await,
+            (None, command) => {
+                command.iter().for_each(|command| command.forward(options.signal.unwrap_or(Signal::HUP)));
+                Ok(())
+            }
+        }
+    }
+
+    /// Each new alarm rings once, which covers a change between the read and the start of its watch.
+    fn watch(&mut self, sources: BTreeSet<Source>) {
+        self.alarms.retain(|source, _| sources.contains(source));
+        for source in sources {
+            if !self.alarms.contains_key(&source)
+                && let Ok(alarm) = source.watch(self.service.node)
+            {
+                self.alarms.insert(source, alarm);
+            }
+        }
+    }
+
+    /// Waits until sources have changed and settled, until SIGHUP comes, or for `retry`.
+    async fn next_change(&mut self, retry: Duration) {
+        let mut signals = self.control.signals();
+        tokio::select! {
+            biased;
+            () = self.alarm() => {}
+            Ok(_) = signals.recv() => return,
+            () = tokio::time::sleep(retry) => return,
+        }
+        let settle = self.service.options.settle;
+        let quiet = async { while tokio::time::timeout(settle.quiet, self.alarm()).await.is_ok() {} };
+        drop(tokio::time::timeout(settle.latest, quiet).await);
+    }
+
+    async fn alarm(&mut self) {
+        first(self.alarms.values_mut().map(Alarm::rings)).await;
+    }
+}

@@ -1,0 +1,186 @@
+//! The flags of `hactl render`, which are also the fields of a `[[render]]` table.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::ArgGroup;
+use nix::unistd::{Group, User};
+use rustix::process::Signal;
+
+use super::file::Destination;
+use super::template::Template;
+use crate::command_line::CommandLine;
+use crate::failure::{Failure, Result};
+use crate::run::Stopping;
+use crate::settings::{duration, name, named_number};
+
+#[derive(Clone, Debug, clap::Args)]
+#[command(group(ArgGroup::new("how").args(["reload", "unit", "signal"])))]
+pub(crate) struct Options {
+    /// A template and its file, such as upstream.j2:/etc/nginx/conf.d/upstream.conf; default: the [[render]] tables
+    #[arg(value_name = "TEMPLATE:FILE", value_parser = pair)]
+    pub(super) files: Vec<Pair>,
+    /// Renders once and exits
+    #[arg(long, conflicts_with = "command")]
+    pub(super) once: bool,
+    /// Prints the difference to each file, and changes nothing
+    #[arg(long, conflicts_with = "command")]
+    pub(super) dry_run: bool,
+    /// Renders when nothing has changed for the first time, and after the second at the latest
+    #[arg(long, value_name = "QUIET[..LATEST]", value_parser = settle, default_value = "2s..10s")]
+    pub(super) settle: Settle,
+    /// Keeps the file while the group has fewer members; default: 1 for each group
+    #[arg(long, value_name = "GROUP=COUNT", value_parser = minimum)]
+    pub(super) min: Vec<(String, u32)>,
+    /// Lets a template that gives no text empty its file
+    #[arg(long)]
+    pub(super) allow_empty: bool,
+
+    /// Checks each new {file} before it is used; without {file}, checks all files in their places
+    #[arg(long, value_name = "COMMAND", help_heading = "Reloading")]
+    pub(super) verify: Option<CommandLine>,
+    /// Runs once after files have changed
+    #[arg(long, value_name = "COMMAND", help_heading = "Reloading")]
+    reload: Option<CommandLine>,
+    /// Reloads this unit of systemd, if it runs
+    #[arg(long, value_parser = name, help_heading = "Reloading")]
+    unit: Option<String>,
+    /// Sends this signal to the command; default with a command: HUP
+    #[arg(long, requires = "command", value_parser = crate::run::signal, help_heading = "Reloading")]
+    pub(super) signal: Option<Signal>,
+    /// The shortest time between two reloads
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "10s", help_heading = "Reloading")]
+    pub(super) reload_every: Duration,
+    /// A verification or a reload that takes longer has failed
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "1m", help_heading = "Reloading")]
+    pub(super) timeout: Duration,
+    /// Only one node with this name reloads at a time, or so many
+    #[arg(long, value_name = "NAME[=COUNT]", value_parser = turns, help_heading = "Reloading")]
+    pub(super) one_at_a_time: Option<(String, u32)>,
+    /// Keeps the new files when the reload fails
+    #[arg(long, help_heading = "Reloading")]
+    pub(super) keep: bool,
+
+    /// The owner of the files; default: as they are
+    #[arg(long, value_name = "USER[:GROUP]", value_parser = owner, help_heading = "Files")]
+    pub(super) owner: Option<Owner>,
+    /// The mode of the files, such as 0640; default: as they are
+    #[arg(long, value_parser = mode, help_heading = "Files")]
+    pub(super) mode: Option<u32>,
+    /// Writes into the file instead of replacing it, for a file that is mounted alone
+    #[arg(long, help_heading = "Files")]
+    pub(super) in_place: bool,
+    /// Keeps the previous content as FILE.bak
+    #[arg(long, help_heading = "Files")]
+    pub(super) backup: bool,
+
+    #[command(flatten)]
+    pub(super) stopping: Stopping,
+    /// Leaves HA_PASSWORD in the environment of commands
+    #[arg(long, help_heading = "The command")]
+    pub(super) pass_password: bool,
+    /// A program that starts once the files are written
+    #[arg(last = true, value_name = "COMMAND")]
+    pub(super) command: Vec<OsString>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Pair {
+    pub(super) template: PathBuf,
+    pub(super) file: PathBuf,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Settle {
+    pub(super) quiet: Duration,
+    pub(super) latest: Duration,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Owner {
+    pub(super) user: Option<u32>,
+    pub(super) group: Option<u32>,
+}
+
+impl Options {
+    /// Finds what is wrong before anything is changed.
+    pub(crate) fn check(&self) -> Result<()> {
+        for (at, pair) in self.files.iter().enumerate() {
+            Template::load(&pair.template)?;
+            Destination::new(&pair.file, self).check()?;
+            if self.files[..at].iter().any(|other| other.file == pair.file) {
+                return Err(Failure::usage(format_args!(
+                    "two templates write {}; keep one",
+                    pair.file.display()
+                )));
+            }
+        }
+        self.verify.iter().chain(&self.reload()).chain(&self.line()).try_for_each(CommandLine::check)
+    }
+
+    pub(crate) fn keeps_running(&self) -> bool {
+        !self.once && !self.dry_run
+    }
+
+    pub(super) fn line(&self) -> Option<CommandLine> {
+        CommandLine::of(&self.command)
+    }
+
+    pub(super) fn reload(&self) -> Option<CommandLine> {
+        let words = |unit: &String| ["systemctl", "try-reload-or-restart", "--", unit].map(OsString::from);
+        self.reload.clone().or_else(|| CommandLine::of(&words(self.unit.as_ref()?)))
+    }
+}
+
+type Parsed<T> = std::result::Result<T, String>;
+
+fn pair(text: &str) -> Parsed<Pair> {
+    match ha::setting::trimmed(text).split_once(':').map(|(template, file)| (template.trim(), file.trim())) {
+        Some((template, file)) if !template.is_empty() && !file.is_empty() => {
+            Ok(Pair { template: template.into(), file: file.into() })
+        }
+        _ => Err("write it as TEMPLATE:FILE".into()),
+    }
+}
+
+fn settle(text: &str) -> Parsed<Settle> {
+    let (quiet, latest) = match text.split_once("..") {
+        Some((quiet, latest)) => (duration(quiet)?, duration(latest)?),
+        None => duration(text).map(|quiet| (quiet, quiet.saturating_mul(5)))?,
+    };
+    if latest < quiet {
+        return Err("the shorter time comes first, as in 2s..10s".into());
+    }
+    Ok(Settle { quiet, latest })
+}
+
+fn minimum(text: &str) -> Parsed<(String, u32)> {
+    named_number(text, '=', "GROUP=COUNT, such as api=2")
+}
+
+fn turns(text: &str) -> Parsed<(String, u32)> {
+    if text.contains('=') { named_number(text, '=', "NAME or NAME=COUNT") } else { Ok((name(text)?, 1)) }
+}
+
+fn mode(text: &str) -> Parsed<u32> {
+    let mode = u32::from_str_radix(text.trim().trim_start_matches("0o"), 8).ok();
+    mode.filter(|mode| *mode <= 0o7777).ok_or_else(|| "write it in octal, such as 0640".into())
+}
+
+fn owner(text: &str) -> Parsed<Owner> {
+    let (user, group) = text.split_once(':').unwrap_or((text, ""));
+    let id = |kind: &str, name: &str, look_up: fn(&str) -> Option<u32>| match name.trim() {
+        "" => Ok(None),
+        name => name
+            .parse()
+            .ok()
+            .or_else(|| look_up(name))
+            .map(Some)
+            .ok_or(format!("there is no {kind} {name:?}")),
+    };
+    Ok(Owner {
+        user: id("user", user, |name| Some(User::from_name(name).ok()??.uid.as_raw()))?,
+        group: id("group", group, |name| Some(Group::from_name(name).ok()??.gid.as_raw()))?,
+    })
+}

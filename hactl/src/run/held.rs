@@ -1,0 +1,198 @@
+//! Getting what the options name, and giving it back.
+
+use ha::election::{Election, Leadership, Observation, Predecessor};
+use ha::job::Run;
+use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
+use ha::work_set::Slot;
+use ha::{Coordinator, Error, Grant};
+
+use super::options::Options;
+use super::tenure::{Tenure, Timing};
+use crate::failure::Result;
+use crate::output;
+
+/// The most that the store keeps of a note, less room for user and host.
+const NOTE_BYTES: usize = 700;
+
+/// Dropping it releases, so it has to outlive the command.
+#[derive(Debug)]
+pub(super) struct Held {
+    run: Option<Run>,
+    thing: Option<Thing>,
+}
+
+#[derive(Debug)]
+enum Thing {
+    Leadership(Leadership),
+    Mutex(MutexGuard),
+    Mutexes(LockAllGuard),
+    Read(ReadGuard),
+    Write(WriteGuard),
+    Permit(SemaphoreGuard),
+    Slot(Slot),
+}
+
+/// What came of asking.
+#[derive(Debug)]
+pub(super) enum Answer {
+    Granted(Box<Held>),
+    Busy,
+    /// Another node has begun the run of this interval.
+    Done,
+}
+
+impl Held {
+    /// Dropping the future leaves no place in a queue behind.
+    pub(super) async fn acquire(node: &Coordinator, options: &Options) -> Result<Answer> {
+        let mut run = None;
+        if let (Some(schedule), Some(name)) = (options.schedule()?, options.job_name()) {
+            let job = node.job(name, schedule)?;
+            run = if options.is_recurring() { Some(job.next().await?) } else { job.begin_if_due().await? };
+            if run.is_none() {
+                return Ok(Answer::Done);
+            }
+        }
+        let thing = match Thing::acquire(node, options).await? {
+            Asked::Nothing => None,
+            Asked::Busy => return Ok(Answer::Busy),
+            Asked::Granted(thing) => Some(thing),
+        };
+        Ok(Answer::Granted(Box::new(Self { run, thing })))
+    }
+
+    pub(super) fn tenure(&self, timing: Timing) -> Tenure {
+        let (kind, mut grants) = self.thing.as_ref().map_or(("job", Vec::new()), Thing::grants);
+        grants.extend(self.run.iter().map(Run::grant));
+        let mut tenure = Tenure::new(kind, grants, timing);
+        match &self.thing {
+            Some(Thing::Slot(slot)) => tenure.tell("HA_SLOT", slot.ordinal()),
+            Some(Thing::Leadership(leadership)) => {
+                tenure.tell("HA_PREDECESSOR", output::predecessor(leadership.predecessor()));
+            }
+            _ => {}
+        }
+        if let Some(run) = &self.run {
+            let before = match run.previous() {
+                None => Predecessor::First,
+                Some(last) if last.finished.is_some() => Predecessor::Released { node: last.node.clone() },
+                Some(last) => Predecessor::Vanished { node: last.node.clone() },
+            };
+            tenure.tell("HA_PREDECESSOR", output::predecessor(&before));
+            tenure.tell("HA_DUE", output::time(run.due().as_millis()));
+        }
+        tenure
+    }
+
+    /// The run of a job counts as cut short unless it `is_finished`.
+    pub(super) async fn release(self, is_finished: bool) {
+        let mut released = Ok(());
+        if let Some(thing) = self.thing {
+            released = thing.release().await;
+        }
+        if let Some(run) = self.run.filter(|_| is_finished) {
+            released = released.and(run.finish().await);
+        }
+        if let Err(error) = released {
+            tracing::warn!("{error}");
+        }
+    }
+}
+
+enum Asked {
+    Nothing,
+    Busy,
+    Granted(Thing),
+}
+
+impl Thing {
+    async fn acquire(node: &Coordinator, options: &Options) -> std::result::Result<Asked, Error> {
+        let (note, at_once) = (note(options), options.at_once);
+        let thing = if let Some(name) = &options.lead {
+            campaign(node, election(node, name, options)?.note(&note)?, at_once).await?.map(Self::Leadership)
+        } else if let [name] = &options.lock[..] {
+            let lock = node.mutex(name)?.note(&note)?;
+            if at_once { lock.try_acquire().await? } else { Some(lock.acquire().await?) }.map(Self::Mutex)
+        } else if !options.lock.is_empty() {
+            let locks = node.lock_all(options.lock.iter().map(String::as_str))?.note(&note)?;
+            if at_once { locks.try_acquire().await? } else { Some(locks.acquire().await?) }.map(Self::Mutexes)
+        } else if let Some(name) = &options.read {
+            let lock = node.rw_lock(name)?.note(&note)?;
+            if at_once { lock.try_read().await? } else { Some(lock.read().await?) }.map(Self::Read)
+        } else if let Some(name) = &options.write {
+            let lock = node.rw_lock(name)?.note(&note)?;
+            if at_once { lock.try_write().await? } else { Some(lock.write().await?) }.map(Self::Write)
+        } else if let Some(permit) = &options.permit {
+            let (lock, take) = (node.semaphore(&permit.name, permit.permits)?.note(&note)?, permit.take);
+            if at_once { lock.try_acquire_many(take).await? } else { Some(lock.acquire_many(take).await?) }
+                .map(Self::Permit)
+        } else if let Some((name, count)) = &options.slot {
+            let slots = node.slots(name, *count)?.note(&note)?;
+            if at_once { slots.try_acquire().await? } else { Some(slots.acquire().await?) }.map(Self::Slot)
+        } else {
+            return Ok(Asked::Nothing);
+        };
+        Ok(thing.map_or(Asked::Busy, Asked::Granted))
+    }
+
+    fn grants(&self) -> (&'static str, Vec<Grant>) {
+        match self {
+            Self::Leadership(held) => ("election", vec![held.grant()]),
+            Self::Mutex(held) => ("mutex", vec![held.grant()]),
+            Self::Mutexes(held) => ("mutex", held.grants().cloned().collect()),
+            Self::Read(held) => ("read", vec![held.grant()]),
+            Self::Write(held) => ("write", vec![held.grant()]),
+            Self::Permit(held) => ("semaphore", vec![held.grant()]),
+            Self::Slot(held) => ("slot", vec![held.grant()]),
+        }
+    }
+
+    async fn release(self) -> std::result::Result<(), Error> {
+        match self {
+            Self::Leadership(held) => held.resign().await,
+            Self::Mutex(held) => held.release().await,
+            Self::Mutexes(held) => held.release().await,
+            Self::Read(held) => held.release().await,
+            Self::Write(held) => held.release().await,
+            Self::Permit(held) => held.release().await,
+            Self::Slot(held) => held.release().await,
+        }
+    }
+}
+
+fn election(node: &Coordinator, name: &str, options: &Options) -> std::result::Result<Election, Error> {
+    let election = node.election(name)?.priority(options.priority).preempt(!options.no_preempt);
+    let election = options.address.iter().fold(election, Election::address);
+    options.requires.iter().try_fold(election, |election, capability| election.requires(capability))
+}
+
+/// With `at_once`, gives up as soon as another node is seen to lead.
+async fn campaign(
+    node: &Coordinator,
+    election: Election,
+    at_once: bool,
+) -> std::result::Result<Option<Leadership>, Error> {
+    let another_leads = async {
+        let mut observer = election.observe();
+        while let Some(seen) = observer.next().await {
+            if matches!(seen, Observation::Leader(leader) if leader.node != node.node()) {
+                return;
+            }
+        }
+    };
+    tokio::select! {
+        biased;
+        leadership = election.campaign() => leadership.map(Some),
+        () = another_leads, if at_once => Ok(None),
+    }
+}
+
+fn note(options: &Options) -> String {
+    options.note.clone().unwrap_or_else(|| {
+        let mut what = options.line().map_or_else(|| "hactl".to_owned(), |line| line.to_string());
+        while what.len() > NOTE_BYTES {
+            what.pop();
+        }
+        let user = std::env::var("USER").unwrap_or_else(|_| rustix::process::getuid().as_raw().to_string());
+        format!("{what} ({user:.32}@{})", rustix::system::uname().nodename().to_string_lossy())
+    })
+}

@@ -1,0 +1,134 @@
+//! Commands that run when something happens to a grant, one after the other.
+
+use std::fmt::{self, Display};
+use std::str::FromStr;
+
+use clap::ValueEnum;
+use ha::{Grant, Standing};
+use serde_json::json;
+use tokio::sync::{Mutex, watch};
+
+use super::Unit;
+use super::tenure::Tenure;
+use crate::command_line::CommandLine;
+use crate::daemon::until;
+use crate::guard::Start;
+use crate::{output, systemd};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Event {
+    Granted,
+    Suspect,
+    Recovered,
+    Lost,
+    Released,
+}
+
+impl Display for Event {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&format!("{self:?}").to_lowercase())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Hook {
+    event: Event,
+    pub(super) command: CommandLine,
+}
+
+impl FromStr for Hook {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        const FORM: &str = "write it as EVENT=COMMAND, with granted, suspect, recovered, lost or released";
+        let (event, command) = text.split_once('=').ok_or(FORM)?;
+        Ok(Self { event: Event::from_str(event.trim(), true).or(Err(FORM))?, command: command.parse()? })
+    }
+}
+
+/// The hooks of one term.
+#[derive(Debug)]
+pub(super) struct Hooks<'a> {
+    unit: &'a Unit<'a>,
+    tenure: &'a Tenure,
+    turn: Mutex<()>,
+}
+
+impl<'a> Hooks<'a> {
+    pub(super) fn new(unit: &'a Unit<'a>, tenure: &'a Tenure) -> Self {
+        Self { unit, tenure, turn: Mutex::new(()) }
+    }
+
+    /// Reports `event` and runs its hooks. False if one of them fails.
+    pub(super) async fn fire(&self, event: Event, reason: impl Display) -> bool {
+        let _turn = self.turn.lock().await;
+        let reason = reason.to_string();
+        self.report(event, &reason);
+        let mut tenure = self.tenure.clone();
+        tenure.tell("HA_EVENT", event);
+        tenure.tell("HA_REASON", reason);
+        tenure.tell(
+            "HA_REMAINING_MS",
+            tenure.grants.iter().map(Grant::remaining).min().unwrap_or_default().as_millis(),
+        );
+        // The hooks of the other events only tell, so they need no grant.
+        if !matches!(event, Event::Granted | Event::Released) {
+            tenure.grants.clear();
+        }
+        let mut all_succeeded = true;
+        for hook in self.unit.options.on.iter().filter(|hook| hook.event == event) {
+            let run = async {
+                let timeout = tokio::time::sleep(self.unit.options.hook_timeout);
+                let start = Start::background(&hook.command)?;
+                tenure.run(&self.unit.daemon.guard, start, self.unit.control, timeout).await
+            };
+            let failure = match run.await {
+                Ok(ended) if ended.is_success() => continue,
+                Ok(ended) => ended.to_string(),
+                Err(failure) => failure.to_string(),
+            };
+            tracing::warn!("the hook {:?} for `{event}` has failed: {failure}", hook.command.program);
+            all_succeeded = false;
+        }
+        all_succeeded
+    }
+
+    /// Fires `suspect` and `recovered` until the term `is_over`. A slow hook skips states; the latest one wins.
+    pub(super) async fn follow_standing(&self, is_over: &watch::Sender<bool>) {
+        let Some(grant) = self.tenure.grants.first() else { return };
+        let mut was_suspect = false;
+        while !*is_over.borrow() {
+            match grant.standing() {
+                Standing::Suspect { .. } if !was_suspect => {
+                    was_suspect = true;
+                    self.fire(Event::Suspect, "a renewal is late").await;
+                }
+                Standing::Healthy if was_suspect => {
+                    was_suspect = false;
+                    self.fire(Event::Recovered, "").await;
+                }
+                _ => {
+                    drop(tokio::time::timeout(self.tenure.timing.tick(), until(is_over, |over| *over)).await)
+                }
+            }
+        }
+    }
+
+    fn report(&self, event: Event, reason: &str) {
+        let Some(grant) = self.tenure.grants.first() else { return };
+        let (name, token) = (grant.name(), grant.token());
+        let colon = if reason.is_empty() { "" } else { ": " };
+        let line = format!("{event} {name:?} with token {token}{colon}{reason}");
+        systemd::status(&line);
+        if self.unit.options.command.is_empty() {
+            let object =
+                json!({ "event": event.to_string(), "name": name, "token": token, "reason": reason });
+            // A reader that has gone away is no reason to give up a grant.
+            drop(output::show(self.unit.daemon.settings.flags.json, object, line));
+        } else if matches!(event, Event::Suspect | Event::Lost) {
+            tracing::warn!("{line}");
+        } else {
+            tracing::info!("{line}");
+        }
+    }
+}

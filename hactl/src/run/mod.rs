@@ -1,0 +1,222 @@
+//! `hactl run`: waits for a grant, serves a term, releases, and waits again.
+
+mod health;
+mod held;
+mod hooks;
+mod options;
+mod tenure;
+mod term;
+
+use std::time::Duration;
+
+use futures_util::future::{join_all, try_join_all};
+use ha::group::{Membership, Profile};
+use ha::spi::Scope;
+use tokio::sync::watch;
+
+pub(crate) use options::{Options, Stopping, signal};
+pub(crate) use tenure::{Tenure, Timing};
+
+use crate::clock::{self, Backoff};
+use crate::daemon::{Control, Daemon, Exit, Startup, beside, until};
+use crate::failure::{Cause, Failure, Result};
+use crate::guard::Ended;
+use crate::settings::Settings;
+use crate::systemd;
+use crate::vip::Address;
+use held::{Answer, Held};
+use term::End;
+
+pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit> {
+    options.check()?;
+    if options.has_address() {
+        require_hosts(&mut settings);
+    }
+    // Under the same name a restart takes over at once. Single runs may overlap, so they need their own.
+    let name = options.name().unwrap_or_default();
+    let task =
+        if options.is_service() { name.to_owned() } else { format!("{name:.40}/{}", std::process::id()) };
+    let startup = Startup { task, pass_password: options.pass_password, is_patient: options.restart };
+    Daemon::run(settings, startup, async |daemon, control| unit(daemon, &options, control).await).await
+}
+
+/// With a file on each host, every host would hold the address.
+pub(crate) fn require_hosts(settings: &mut Settings) {
+    settings.config.require.get_or_insert(Scope::Hosts);
+}
+
+/// Does what `options` say in the session of `daemon`.
+pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) -> Result<Exit> {
+    let timing = Timing::of(&daemon.node, &options.stopping)?;
+    let addresses = options.vip.iter().map(|vip| Address::new(vip, &daemon.node));
+    let unit = Unit {
+        daemon,
+        options,
+        control,
+        timing,
+        addresses: addresses.collect::<Result<_>>()?,
+        is_healthy: watch::Sender::new(options.check.is_none()),
+        is_serving: watch::Sender::new(false),
+    };
+    let Some(memberships) = control.unless_stopped(unit.join()).await.transpose()? else {
+        return Ok(unit.stopped(None));
+    };
+    let background = async {
+        tokio::join!(
+            unit.report_readiness(&memberships),
+            join_all(options.check.iter().map(|check| health::follow(&unit, check, &unit.is_healthy))),
+            join_all(unit.addresses.iter().map(Address::observe)),
+        )
+    };
+    beside(Box::pin(unit.terms()), background).await
+}
+
+/// One `hactl run`, or one `[[run]]` table.
+#[derive(Debug)]
+struct Unit<'a> {
+    daemon: &'a Daemon,
+    options: &'a Options,
+    control: &'a Control,
+    timing: Timing,
+    addresses: Vec<Address>,
+    /// What the check says.
+    is_healthy: watch::Sender<bool>,
+    /// Whether a term is under way, and its command has passed the probe.
+    is_serving: watch::Sender<bool>,
+}
+
+impl Unit<'_> {
+    async fn terms(&self) -> Result<Exit> {
+        self.explain();
+        let mut backoff = Backoff::default();
+        loop {
+            let held = match self.control.unless_stopped(self.acquire()).await.transpose()? {
+                Some(Answer::Granted(held)) => held,
+                Some(Answer::Done) => return Ok(Exit::SUCCESS),
+                Some(Answer::Busy) => return self.busy(),
+                None => return Ok(self.stopped(None)),
+            };
+            let began = clock::now();
+            let (end, ended) = term::serve(self, &held.tenure(self.timing)).await;
+            let is_finished =
+                matches!(end, End::Finished) && ended.is_some_and(|ended| ended.status.is_some());
+            held.release(is_finished).await;
+            if let Some(exit) = self.exit(&end, ended)? {
+                return Ok(exit);
+            }
+            if clock::now() > began + Backoff::LONGEST {
+                backoff.reset();
+            }
+            if let End::Unfit(reason) = end {
+                let pause = backoff.next();
+                tracing::warn!("{reason}; this node gives way for {pause:?}");
+                self.control.unless_stopped(tokio::time::sleep(pause)).await;
+            }
+        }
+    }
+
+    /// How to exit after a term; `None` to go on.
+    fn exit(&self, end: &End, ended: Option<Ended>) -> Result<Option<Exit>> {
+        let options = self.options;
+        match end {
+            End::Failed(failure) => Err(failure.clone()),
+            End::Stopped => Ok(Some(self.stopped(ended))),
+            End::Finished if options.is_recurring() => {
+                if let Some(ended) = ended.filter(|ended| !ended.is_success()) {
+                    tracing::warn!("the run has failed: {ended}");
+                }
+                Ok(ended.and_then(|ended| Exit::like(ended).ok()).filter(|exit| *exit == Exit::Interrupt))
+            }
+            End::Finished => ended.map(Exit::like).transpose(),
+            End::Lost(_) | End::Unfit(_) if options.is_service() && !options.exit_on_loss => Ok(None),
+            End::Lost(_) | End::Unfit(_) => {
+                Err(Failure::new(Cause::Lost, format_args!("gave up {:?}: {end}", self.name())))
+            }
+        }
+    }
+
+    /// A command that never ran must not look like one that succeeded.
+    fn stopped(&self, ended: Option<Ended>) -> Exit {
+        let signal = self.control.stop_signal().filter(|_| !self.options.command.is_empty());
+        let without_command = signal.map_or(Exit::SUCCESS, |signal| Exit::Signal(signal.as_raw()));
+        ended.and_then(|ended| Exit::like(ended).ok()).unwrap_or(without_command)
+    }
+
+    fn busy(&self) -> Result<Exit> {
+        let advice = "`hactl status` shows who has it";
+        let failure =
+            || Failure::new(Cause::Busy, format_args!("{:?} was not granted; {advice}", self.name()));
+        self.options.busy_code.map(Exit::Code).ok_or_else(failure)
+    }
+
+    /// Stands for as long as the check succeeds.
+    async fn acquire(&self) -> Result<Answer> {
+        let (options, node) = (self.options, &self.daemon.node);
+        if !options.holds_something() {
+            return Held::acquire(node, options).await;
+        }
+        let stand = async {
+            loop {
+                until(&self.is_healthy, |healthy| *healthy).await;
+                systemd::status(format_args!("waiting for {:?}", self.name()));
+                tokio::select! {
+                    biased;
+                    () = until(&self.is_healthy, |healthy| !healthy) => {}
+                    answer = Held::acquire(node, options) => return answer,
+                }
+            }
+        };
+        let limit = if options.at_once { Some(self.daemon.settings.patience()) } else { options.wait };
+        tokio::time::timeout(limit.unwrap_or(Duration::MAX), stand).await.unwrap_or(Ok(Answer::Busy))
+    }
+
+    async fn join(&self) -> Result<Vec<Membership>> {
+        let options = self.options;
+        let mut profile = Profile::new().ready(false);
+        profile = options.address.iter().fold(profile, Profile::address);
+        profile = options.zone.iter().fold(profile, Profile::zone);
+        profile = options.weight.into_iter().fold(profile, Profile::weight);
+        profile = options.label.iter().fold(profile, |profile, (name, value)| profile.label(name, value));
+        let join = async |name: &String| self.daemon.node.group(name)?.join(profile.clone()).await;
+        Ok(try_join_all(options.join.iter().map(join)).await?)
+    }
+
+    async fn report_readiness(&self, memberships: &[Membership]) {
+        let is_ready = || *self.is_healthy.borrow() && *self.is_serving.borrow();
+        let mut reported = Some(false);
+        loop {
+            let ready = is_ready();
+            if reported != Some(ready) {
+                let set = try_join_all(memberships.iter().map(|member| member.set_ready(ready))).await;
+                reported = set.inspect_err(|error| tracing::warn!("{error}")).ok().map(|_| ready);
+            }
+            if reported.is_none() {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                continue;
+            }
+            let (mut healthy, mut serving) = (self.is_healthy.subscribe(), self.is_serving.subscribe());
+            if is_ready() == ready {
+                tokio::select! {
+                    _ = healthy.changed() => {}
+                    _ = serving.changed() => {}
+                }
+            }
+        }
+    }
+
+    fn explain(&self) {
+        if self.options.holds_something() {
+            let Timing { proven, stop_before, kill_before, .. } = self.timing;
+            tracing::info!(
+                "{:?} waits for {:?}; a renewal counts for about {proven:?}; without one, the stop signal \
+                 comes {stop_before:?} and SIGKILL {kill_before:?} before the end",
+                self.daemon.node.node(),
+                self.name(),
+            );
+        }
+    }
+
+    fn name(&self) -> &str {
+        self.options.name().unwrap_or_default()
+    }
+}

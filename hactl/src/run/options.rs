@@ -1,0 +1,295 @@
+//! The flags of `hactl run`, which are also the fields of a `[[run]]` table.
+
+use std::ffi::OsString;
+use std::str::FromStr;
+use std::time::Duration;
+
+use clap::ArgGroup;
+use ha::job::Schedule;
+use rustix::process::Signal;
+
+use super::hooks::Hook;
+use crate::command_line::CommandLine;
+use crate::failure::{Failure, Result};
+use crate::settings::{duration, name, named_number};
+use crate::vip::Vip;
+
+#[derive(Clone, Debug, clap::Args)]
+#[command(
+    group(ArgGroup::new("grant").args(["lead", "lock", "read", "write", "permit", "slot"])),
+    group(ArgGroup::new("schedule").args(["once_per", "every", "cron"]).requires("command")
+        .conflicts_with_all(["lead", "slot", "restart", "at_once", "wait", "vip"])),
+)]
+pub(crate) struct Options {
+    /// Runs the command only while this node leads the election
+    #[arg(long, value_name = "ELECTION", value_parser = name, help_heading = "What to hold")]
+    pub(super) lead: Option<String>,
+    /// Takes a mutex; repeat it to take several at once
+    #[arg(long, value_name = "NAME", value_parser = name, help_heading = "What to hold")]
+    pub(super) lock: Vec<String>,
+    /// Takes a read-write lock to read
+    #[arg(long, value_name = "NAME", value_parser = name, help_heading = "What to hold")]
+    pub(super) read: Option<String>,
+    /// Takes a read-write lock to write
+    #[arg(long, value_name = "NAME", value_parser = name, help_heading = "What to hold")]
+    pub(super) write: Option<String>,
+    /// Takes permits of a semaphore: builds=4 takes one of four, builds=2/4 takes two
+    #[arg(long, value_name = "NAME=[TAKE/]PERMITS", help_heading = "What to hold")]
+    pub(super) permit: Option<Permit>,
+    /// Takes one of so many numbered slots
+    #[arg(long, value_name = "NAME/COUNT", value_parser = slot, help_heading = "What to hold")]
+    pub(super) slot: Option<(String, u32)>,
+    /// Holds a virtual address too, such as 10.0.0.100@eth0; may be repeated
+    #[arg(long, value_name = "ADDRESS[/LENGTH]@INTERFACE", help_heading = "What to hold")]
+    #[arg(requires = "grant", conflicts_with_all = ["read", "permit", "slot"])]
+    pub(super) vip: Vec<Vip>,
+    /// The candidate with the higher priority leads
+    #[arg(
+        long,
+        requires = "lead",
+        default_value_t = 0,
+        allow_negative_numbers = true,
+        help_heading = "What to hold"
+    )]
+    pub(super) priority: i32,
+    /// Keeps the lead when a candidate of higher priority comes
+    #[arg(long, requires = "lead", help_heading = "What to hold")]
+    pub(super) no_preempt: bool,
+    /// Stands only if HA_CAPABILITIES has this one
+    #[arg(long, requires = "lead", value_name = "CAPABILITY", value_parser = name, help_heading = "What to hold")]
+    pub(super) requires: Vec<String>,
+    /// What `hactl status` shows; default: the command, the user and the host
+    #[arg(long, value_name = "TEXT", help_heading = "What to hold")]
+    pub(super) note: Option<String>,
+
+    /// Does not wait for another holder
+    #[arg(long = "try", requires = "grant", conflicts_with = "wait", help_heading = "Waiting")]
+    pub(super) at_once: bool,
+    /// Waits at most so long
+    #[arg(long, requires = "grant", value_name = "TIME", value_parser = duration, help_heading = "Waiting")]
+    pub(super) wait: Option<Duration>,
+    /// The exit code when nothing was granted, instead of 121
+    #[arg(long, value_name = "CODE", help_heading = "Waiting")]
+    pub(super) busy_code: Option<u8>,
+
+    /// The name of a job; default: that of its lock
+    #[arg(long, requires = "schedule", value_name = "NAME", value_parser = name, help_heading = "Jobs")]
+    pub(super) job: Option<String>,
+    /// For a crontab: runs the command unless a node has begun it in this interval, then exits
+    #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "Jobs")]
+    pub(super) once_per: Option<Duration>,
+    /// Keeps running, and runs the command on one node in each interval
+    #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "Jobs")]
+    pub(super) every: Option<Duration>,
+    /// Keeps running, and runs the command on one node at these times, such as '30 2 * * *'
+    #[arg(long, value_name = "EXPRESSION", help_heading = "Jobs")]
+    pub(super) cron: Option<String>,
+    /// The time zone of --cron
+    #[arg(long, requires = "cron", value_name = "ZONE", default_value = "UTC", help_heading = "Jobs")]
+    pub(super) time_zone: String,
+
+    /// Is a member of the group, and ready while the command runs; may be repeated
+    #[arg(long, value_name = "GROUP", value_parser = name, help_heading = "Membership")]
+    pub(super) join: Vec<String>,
+    /// Where this member or leader is reached, such as 10.0.0.1:8080
+    #[arg(long, value_parser = trimmed, help_heading = "Membership")]
+    pub(super) address: Option<String>,
+    /// A label of this member; may be repeated
+    #[arg(long, requires = "join", value_name = "NAME=VALUE", value_parser = label, help_heading = "Membership")]
+    pub(super) label: Vec<(String, String)>,
+    /// What this member fails together with, such as a rack
+    #[arg(long, requires = "join", value_parser = trimmed, help_heading = "Membership")]
+    pub(super) zone: Option<String>,
+    /// The share of the work that this member should get
+    #[arg(long, requires = "join", help_heading = "Membership")]
+    pub(super) weight: Option<u32>,
+
+    /// Stands, holds and is ready only while this succeeds
+    #[arg(long, value_name = "COMMAND", help_heading = "Health")]
+    pub(super) check: Option<CommandLine>,
+    /// Checks the running command, and gives way to another node when it fails
+    #[arg(long, requires = "command", value_name = "COMMAND", help_heading = "Health")]
+    pub(super) probe: Option<CommandLine>,
+    /// How long the command may take to pass its first probe
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s", help_heading = "Health")]
+    pub(super) probe_start: Duration,
+    /// The pause between checks, and between probes
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "2s", help_heading = "Health")]
+    pub(super) check_every: Duration,
+    /// A check or probe that takes longer has failed
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "5s", help_heading = "Health")]
+    pub(super) check_timeout: Duration,
+    /// So many failures in a row count
+    #[arg(long, value_name = "COUNT", default_value = "2", help_heading = "Health")]
+    pub(super) check_failures: std::num::NonZeroU32,
+
+    #[command(flatten)]
+    pub(crate) stopping: Stopping,
+    /// Starts the command again when it ends, with back-off, and waits again for what was lost
+    #[arg(long, help_heading = "The command")]
+    pub(super) restart: bool,
+    /// Exits with 120 when a leadership or a slot is lost, instead of standing again
+    #[arg(long, conflicts_with = "restart", help_heading = "The command")]
+    pub(super) exit_on_loss: bool,
+    /// A hook for granted, suspect, recovered, lost or released; may be repeated
+    #[arg(long, value_name = "EVENT=COMMAND", help_heading = "The command")]
+    pub(super) on: Vec<Hook>,
+    /// A hook that takes longer is killed
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s", help_heading = "The command")]
+    pub(super) hook_timeout: Duration,
+    /// Leaves HA_PASSWORD in the environment of commands
+    #[arg(long, help_heading = "The command")]
+    pub(crate) pass_password: bool,
+
+    /// The program and its arguments; without one, hactl holds and prints what happens
+    #[arg(last = true, value_name = "COMMAND")]
+    pub(super) command: Vec<OsString>,
+}
+
+/// How a command is ended.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct Stopping {
+    /// How long the command has between the stop signal and SIGKILL, on a planned stop
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "10s", help_heading = "The command")]
+    pub(crate) stop: Duration,
+    /// How long before the end of validity the stop signal is sent; default: 2s, or a fifth of a shorter ttl
+    #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "The command")]
+    pub(crate) stop_lost: Option<Duration>,
+    /// The signal that asks the command to stop
+    #[arg(long, value_name = "SIGNAL", value_parser = signal, default_value = "TERM", help_heading = "The command")]
+    pub(crate) stop_signal: Signal,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Permit {
+    pub(super) name: String,
+    pub(super) take: u32,
+    pub(super) permits: u32,
+}
+
+impl FromStr for Permit {
+    type Err = String;
+
+    fn from_str(text: &str) -> std::result::Result<Self, String> {
+        let form = || "write it as builds=4 for one of four permits, or builds=2/4 for two".to_owned();
+        let (text, numbers) = text.rsplit_once('=').ok_or_else(form)?;
+        let (take, permits) = numbers.split_once('/').unwrap_or(("1", numbers));
+        match (take.trim().parse(), permits.trim().parse()) {
+            (Ok(take @ 1..), Ok(permits)) if take <= permits => Ok(Self { name: name(text)?, take, permits }),
+            _ => Err(form()),
+        }
+    }
+}
+
+impl Options {
+    /// Finds what is wrong before anything is held.
+    pub(crate) fn check(&self) -> Result<()> {
+        if self.schedule()?.is_some() && self.job_name().is_none() {
+            return Err(Failure::usage("a job needs a name that all nodes share; add --job NAME"));
+        }
+        if self.name().is_none() {
+            return Err(Failure::usage(
+                "nothing is to be held; add --lead, --lock, --read, --write, --permit, --slot, --job or --join",
+            ));
+        }
+        let hooks = self.on.iter().map(|hook| &hook.command);
+        self.line()
+            .iter()
+            .chain(&self.check)
+            .chain(&self.probe)
+            .chain(hooks)
+            .try_for_each(CommandLine::check)?;
+        self.vip.iter().try_for_each(Vip::check)
+    }
+
+    pub(super) fn line(&self) -> Option<CommandLine> {
+        CommandLine::of(&self.command)
+    }
+
+    pub(crate) fn has_address(&self) -> bool {
+        !self.vip.is_empty()
+    }
+
+    /// What it holds, or else its first group.
+    pub(crate) fn name(&self) -> Option<&str> {
+        let lasting = self.lead.as_ref().or(self.slot.as_ref().map(|(name, _)| name));
+        lasting.map(String::as_str).or(self.job_name()).or(self.join.first().map(String::as_str))
+    }
+
+    pub(super) fn job_name(&self) -> Option<&str> {
+        let lock = self.lock.first().or(self.read.as_ref()).or(self.write.as_ref());
+        self.job.as_ref().or(lock).or(self.permit.as_ref().map(|permit| &permit.name)).map(String::as_str)
+    }
+
+    pub(super) fn holds_something(&self) -> bool {
+        self.lead.is_some() || self.slot.is_some() || self.job_name().is_some()
+    }
+
+    pub(super) fn schedule(&self) -> Result<Option<Schedule>> {
+        let cron = self.cron.as_ref().map(|expression| Schedule::cron(expression, &self.time_zone));
+        Ok(self.once_per.or(self.every).map(Schedule::every).or(cron).transpose()?)
+    }
+
+    pub(super) fn is_recurring(&self) -> bool {
+        self.every.is_some() || self.cron.is_some()
+    }
+
+    /// Whether it is a service that stays. The others are one run each, and may overlap on a machine.
+    pub(crate) fn is_service(&self) -> bool {
+        self.lead.is_some()
+            || self.slot.is_some()
+            || self.is_recurring()
+            || self.restart
+            || !self.holds_something()
+    }
+
+    /// The form for `serve`, which no crontab starts.
+    pub(crate) fn recurring(self) -> Self {
+        Self { every: self.every.or(self.once_per), once_per: None, ..self }
+    }
+}
+
+fn slot(text: &str) -> std::result::Result<(String, u32), String> {
+    named_number(text, '/', "NAME/COUNT, such as workers/4")
+}
+
+fn label(text: &str) -> std::result::Result<(String, String), String> {
+    let (label, value) = text.split_once('=').ok_or("write it as NAME=VALUE")?;
+    Ok((name(label)?, trimmed(value)?))
+}
+
+fn trimmed(text: &str) -> std::result::Result<String, String> {
+    Ok(ha::setting::trimmed(text).to_owned())
+}
+
+pub(crate) fn signal(text: &str) -> std::result::Result<Signal, String> {
+    let text = text.trim().to_ascii_uppercase();
+    let by_name =
+        || format!("SIG{}", text.trim_start_matches("SIG")).parse::<nix::sys::signal::Signal>().ok();
+    let number = text.parse().ok().or_else(|| by_name().map(|signal| signal as i32));
+    number
+        .and_then(Signal::from_named_raw)
+        .ok_or_else(|| "it is no signal, such as TERM, HUP or USR1".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn signals_are_read_as_people_write_them() {
+        for text in ["HUP", "sighup", " hup\n", "1"] {
+            assert_eq!(signal(text), Ok(Signal::HUP), "{text}");
+        }
+        assert!(signal("0").is_err() && signal("reload").is_err());
+    }
+
+    #[test]
+    fn a_permit_takes_one_unless_it_says_more() {
+        assert_eq!("a=4".parse(), Ok(Permit { name: "a".into(), take: 1, permits: 4 }));
+        assert_eq!("a = 2 / 4".parse(), Ok(Permit { name: "a".into(), take: 2, permits: 4 }));
+        for text in ["a", "a=5/4", "a=0/4", "=4"] {
+            assert!(text.parse::<Permit>().is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! The grants that a command runs under, and the deadlines that follow from them.
+//!
+//! ```text
+//! renewal sent          stop signal    SIGKILL   end of validity   others may hold
+//!      |--------------------|-------------|------------|----------------|
+//!      0                   7.8 s         9.3 s        9.8 s            10 s
+//! ```
+
+use std::ffi::OsString;
+use std::time::Duration;
+
+use ha::{Coordinator, Fence, Grant, LossReason};
+use rustix::process::Signal;
+
+use super::options::Stopping;
+use crate::clock::{self, Instant};
+use crate::daemon::{Control, first};
+use crate::failure::{Failure, Result};
+use crate::guard::{Child, Deadlines, Ended, Guard, Reason, Start};
+
+/// When a command is ended, counted back from the end of validity.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Timing {
+    /// The part of the ttl that a renewal proves.
+    pub(crate) proven: Duration,
+    pub(crate) stop_before: Duration,
+    pub(crate) kill_before: Duration,
+    grace: Duration,
+    signal: Signal,
+}
+
+impl Timing {
+    pub(crate) fn of(node: &Coordinator, stopping: &Stopping) -> Result<Self> {
+        let ttl = node.granted_ttl().unwrap_or(Duration::from_secs(10));
+        Self::new(ttl * node.capabilities().validity_per_mille / 1_000, stopping)
+    }
+
+    fn new(proven: Duration, stopping: &Stopping) -> Result<Self> {
+        let kill_before = (proven / 20).min(Duration::from_millis(500));
+        let stop_before = stopping.stop_lost.unwrap_or((proven / 5).min(Duration::from_secs(2)));
+        // A renewal is sent after a third of the validity, and again after a sixth.
+        let most = proven * 9 / 20;
+        if stop_before > most {
+            return Err(Failure::usage(format_args!(
+                "--stop-lost {stop_before:?} leaves no room to repeat a renewal; take {most:?} at most, or raise --ttl"
+            )));
+        }
+        let stop_before = stop_before.max(kill_before);
+        Ok(Self { proven, stop_before, kill_before, grace: stopping.stop, signal: stopping.stop_signal })
+    }
+
+    /// How often a holder looks whether a renewal has moved the end of validity.
+    pub(crate) fn tick(&self) -> Duration {
+        (self.proven / 50).min(Duration::from_millis(100))
+    }
+}
+
+/// Without grants it never ends.
+#[derive(Clone, Debug)]
+pub(crate) struct Tenure {
+    pub(crate) grants: Vec<Grant>,
+    pub(crate) timing: Timing,
+    /// What commands are told.
+    pub(crate) environment: Vec<(&'static str, OsString)>,
+}
+
+impl Tenure {
+    /// The first grant gives name and token.
+    pub(crate) fn new(kind: &str, grants: Vec<Grant>, timing: Timing) -> Self {
+        let mut tenure = Self { grants, timing, environment: Vec::new() };
+        if let (Some(grant), Some(fence)) = (tenure.grants.first().cloned(), tenure.fence()) {
+            tenure.tell("HA_KIND", kind);
+            tenure.tell("HA_NAME", grant.name());
+            tenure.tell("HA_TOKEN", grant.token());
+            tenure.tell("HA_FENCE", fence);
+        }
+        tenure
+    }
+
+    pub(crate) fn tell(&mut self, variable: &'static str, value: impl ToString) {
+        // A variable cannot hold a zero byte, but a name in the store can.
+        self.environment.push((variable, value.to_string().replace('\0', "\\0").into()));
+    }
+
+    pub(crate) fn fence(&self) -> Option<Fence> {
+        self.grants.iter().map(Grant::to_fence).reduce(Fence::and)
+    }
+
+    /// Until when no other process can hold the same. `None` if one may hold it now.
+    pub(crate) fn reserved_until(&self) -> Option<Instant> {
+        self.grants.iter().try_fold(clock::never(), |until, grant| Some(until.min(grant.reserved_until()?)))
+    }
+
+    pub(crate) async fn lost(&self) -> LossReason {
+        first(self.grants.iter().map(Grant::lost)).await
+    }
+
+    /// Waits until the stop signal is due.
+    pub(crate) async fn late(&self) {
+        while let Some(stop) = self.reserved_until().map(|until| until - self.timing.stop_before) {
+            if clock::now() >= stop {
+                return;
+            }
+            clock::sleep_until(stop).await;
+        }
+    }
+
+    fn deadlines(&self) -> Option<Deadlines> {
+        let Timing { signal, stop_before, kill_before, .. } = self.timing;
+        self.reserved_until().map(|until| Deadlines::new(signal, until - stop_before, until - kill_before))
+    }
+
+    /// Runs a command to its end, which comes before that of the grants.
+    ///
+    /// When `stop` ends, the command gets the stop signal and its time to stop. Signals of `control` go
+    /// to the command that has the terminal's streams, and not to hooks.
+    pub(crate) async fn run(
+        &self,
+        guard: &Guard,
+        mut start: Start<'_>,
+        control: &Control,
+        stop: impl Future<Output = ()>,
+    ) -> Result<Ended> {
+        let Some(deadlines) = self.deadlines() else {
+            return Ok(Ended { status: None, reason: Reason::Deadline });
+        };
+        start.environment.extend(self.environment.iter().cloned());
+        let signals = start.interactive.then(|| control.signals());
+        let child = guard.spawn(start, deadlines)?;
+        Ok(self.supervise(child, control, signals, stop).await)
+    }
+
+    async fn supervise(
+        &self,
+        mut child: Child,
+        control: &Control,
+        mut signals: Option<tokio::sync::broadcast::Receiver<Signal>>,
+        stop: impl Future<Output = ()>,
+    ) -> Ended {
+        let mut stop = std::pin::pin!(stop);
+        let (mut is_lost, mut is_stopping) = (false, false);
+        // A loss is looked at before a stop: after a sudden one the command gets no time.
+        while let Some(deadlines) = self.deadlines() {
+            child.extend(deadlines);
+            tokio::select! {
+                biased;
+                ended = child.wait() => return ended,
+                () = control.killed() => break,
+                _ = self.lost(), if !is_lost => is_lost = true,
+                () = &mut stop, if !is_stopping => {
+                    is_stopping = true;
+                    let by_keyboard = control.stop_signal().filter(|signal| *signal == Signal::INT);
+                    child.stop(by_keyboard.unwrap_or(self.timing.signal), self.timing.grace);
+                }
+                Some(signal) = async { signals.as_mut()?.recv().await.ok() } => child.signal(signal),
+                () = tokio::time::sleep(self.timing.tick()), if !self.grants.is_empty() => {}
+            }
+        }
+        child.kill();
+        child.wait().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn timing(seconds: u64, stop_lost: Option<u64>) -> Result<Timing> {
+        let stop_lost = stop_lost.map(Duration::from_millis);
+        let stopping = Stopping { stop: Duration::ZERO, stop_lost, stop_signal: Signal::TERM };
+        Timing::new(Duration::from_secs(seconds), &stopping)
+    }
+
+    #[test]
+    fn the_deadlines_count_back_and_shrink_with_the_ttl() {
+        let millis = |timing: Timing| (timing.stop_before.as_millis(), timing.kill_before.as_millis());
+        assert_eq!(millis(timing(60, None).unwrap()), (2_000, 500));
+        assert_eq!(millis(timing(10, None).unwrap()), (2_000, 500));
+        assert_eq!(millis(timing(2, None).unwrap()), (400, 100));
+        assert_eq!(millis(timing(10, Some(0)).unwrap()), (500, 500));
+    }
+
+    #[test]
+    fn a_stop_that_leaves_no_room_for_a_second_renewal_is_refused() {
+        assert!(timing(10, Some(4_500)).is_ok());
+        assert!(timing(10, Some(4_501)).unwrap_err().to_string().contains("raise --ttl"));
+    }
+}

@@ -1,0 +1,159 @@
+//! One term: from a grant to the moment at which it can be released.
+//!
+//! The order is: take the addresses, run the `granted` hooks, run the command. It is undone from the
+//! end: the command dies, the addresses go, the last hook runs. Only then does the caller release.
+
+use std::fmt;
+
+use futures_util::future::join_all;
+use ha::LossReason;
+use tokio::sync::watch;
+
+use super::hooks::{Event, Hooks};
+use super::tenure::Tenure;
+use super::{Unit, health};
+use crate::clock::{self, Backoff};
+use crate::command_line::CommandLine;
+use crate::daemon::{beside, first, until};
+use crate::failure::{Failure, Result};
+use crate::guard::{Ended, Reason, Start};
+
+/// Why a term has ended.
+#[derive(Clone, Debug)]
+pub(super) enum End {
+    /// The command has ended by itself.
+    Finished,
+    /// `hactl` was asked to stop.
+    Stopped,
+    Lost(LossReason),
+    /// A check, a probe or a hook has failed.
+    Unfit(String),
+    Failed(Failure),
+}
+
+impl fmt::Display for End {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Finished => f.write_str("the command has ended"),
+            Self::Stopped => f.write_str("hactl was asked to stop"),
+            Self::Lost(reason) => reason.fmt(f),
+            Self::Unfit(reason) => f.write_str(reason),
+            Self::Failed(failure) => failure.fmt(f),
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Term<'a> {
+    unit: &'a Unit<'a>,
+    tenure: &'a Tenure,
+    hooks: Hooks<'a>,
+    /// The first cause counts.
+    end: watch::Sender<Option<End>>,
+}
+
+/// Returns why the term has ended, and how its last command did.
+pub(super) async fn serve(unit: &Unit<'_>, tenure: &Tenure) -> (End, Option<Ended>) {
+    let term = Term { unit, tenure, hooks: Hooks::new(unit, tenure), end: watch::Sender::new(None) };
+    let is_over = watch::Sender::new(false);
+    let work = async {
+        let addresses =
+            async { term.end(End::Failed(first(unit.addresses.iter().map(|it| it.hold(tenure))).await)) };
+        let ended = beside(Box::pin(term.work()), async { tokio::join!(term.await_end(), addresses) }).await;
+        join_all(unit.addresses.iter().map(|address| address.give_up(tenure))).await;
+        is_over.send_replace(true);
+        ended
+    };
+    let (ended, ()) = tokio::join!(work, term.hooks.follow_standing(&is_over));
+    let end = term.end.borrow().clone().unwrap_or(End::Finished);
+    let is_orderly = !matches!(end, End::Lost(LossReason::Expired)) && tenure.reserved_until().is_some();
+    term.hooks.fire(if is_orderly { Event::Released } else { Event::Lost }, &end).await;
+    (end, ended)
+}
+
+impl Term<'_> {
+    fn end(&self, end: End) {
+        self.unit.is_serving.send_replace(false);
+        self.end.send_modify(|first| *first = first.take().or(Some(end)));
+    }
+
+    async fn ended(&self) {
+        until(&self.end, Option::is_some).await;
+    }
+
+    /// `None` if the term ends first.
+    async fn unless_ended<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        tokio::select! {
+            biased;
+            () = self.ended() => None,
+            output = work => Some(output),
+        }
+    }
+
+    /// Ends the term for the causes that lie outside of its command.
+    async fn await_end(&self) {
+        let options = self.unit.options;
+        self.end(tokio::select! {
+            biased;
+            reason = self.tenure.lost() => End::Lost(reason),
+            _ = self.unit.control.stopped() => End::Stopped,
+            () = self.tenure.late() => End::Lost(LossReason::Expired),
+            () = until(&self.unit.is_healthy, |healthy| !healthy), if options.holds_something() => {
+                End::Unfit("the check fails".into())
+            }
+        });
+    }
+
+    async fn work(&self) -> Option<Ended> {
+        self.unless_ended(join_all(self.unit.addresses.iter().map(|address| address.is_up()))).await?;
+        if !self.hooks.fire(Event::Granted, "").await {
+            self.end(End::Unfit("a hook for `granted` has failed".into()));
+        }
+        let Some(line) = self.unit.options.line() else {
+            self.start_serving();
+            self.ended().await;
+            return None;
+        };
+        let (mut backoff, mut last) = (Backoff::default(), None);
+        while self.end.borrow().is_none() {
+            let began = clock::now();
+            match self.run(&line).await {
+                Ok(ended) => last = Some(ended),
+                Err(failure) => self.end(End::Failed(failure)),
+            }
+            self.unit.is_serving.send_replace(false);
+            let Some(ended) = last.filter(|_| self.end.borrow().is_none()) else { break };
+            match ended.reason {
+                Reason::Deadline => self.end(End::Lost(LossReason::Expired)),
+                Reason::Itself | Reason::Abandoned if self.unit.options.restart => {
+                    if clock::now() > began + Backoff::LONGEST {
+                        backoff.reset();
+                    }
+                    let pause = backoff.next();
+                    tracing::warn!("the command has ended ({ended}), and starts again in {pause:?}");
+                    self.unless_ended(tokio::time::sleep(pause)).await;
+                }
+                _ => self.end(End::Finished),
+            }
+        }
+        last
+    }
+
+    async fn run(&self, line: &CommandLine) -> Result<Ended> {
+        let probe = async {
+            match &self.unit.options.probe {
+                Some(probe) => {
+                    self.end(End::Unfit(health::probe(self.unit, probe, || self.start_serving()).await))
+                }
+                None => self.start_serving(),
+            }
+        };
+        let command =
+            self.tenure.run(&self.unit.daemon.guard, Start::main(line)?, self.unit.control, self.ended());
+        beside(command, probe).await
+    }
+
+    fn start_serving(&self) {
+        self.unit.is_serving.send_replace(self.end.borrow().is_none());
+    }
+}

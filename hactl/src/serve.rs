@@ -1,0 +1,334 @@
+//! `hactl serve`: many runs and renders from one file, with one session and one guard.
+//!
+//! A table is turned into the arguments that it stands for, so fields and flags cannot differ.
+
+use std::path::Path;
+
+use clap::error::{ContextKind, ErrorKind};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use ha::spi::Scope;
+use rustix::process::Signal;
+use toml::{Table, Value};
+
+use crate::clock::{self, Backoff};
+use crate::daemon::{Control, Daemon, Exit, Startup};
+use crate::failure::{Failure, Result};
+use crate::settings::{self, File, Settings};
+use crate::{output, render, run, systemd};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    /// Only checks the file, with its commands, templates and addresses
+    #[arg(long)]
+    check: bool,
+    /// Tells several `serve` on one machine apart
+    #[arg(long, default_value = "serve", value_parser = settings::name)]
+    name: String,
+    /// Leaves HA_PASSWORD in the environment of commands
+    #[arg(long)]
+    pass_password: bool,
+}
+
+/// One table of the file.
+#[derive(Clone, Debug)]
+struct Task {
+    /// Such as `[[run]] 2`.
+    place: String,
+    /// What tells whether it has changed.
+    table: Table,
+    work: Work,
+}
+
+#[derive(Clone, Debug)]
+enum Work {
+    Run(Box<run::Options>),
+    Render(Box<render::Options>),
+}
+
+pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit> {
+    let file =
+        settings.file.clone().ok_or_else(|| Failure::usage("no file says what to serve; give -c FILE"))?;
+    let tasks = read(&file)?;
+    if options.check {
+        let (count, json) = (tasks.len(), settings.flags.json);
+        let text = format!("{} is fine; tasks: {count}", file.display());
+        return output::show(json, serde_json::json!({ "tasks": count }), text).map(|()| Exit::SUCCESS);
+    }
+    if tasks.iter().any(Task::has_address) {
+        run::require_hosts(&mut settings);
+    }
+    let startup = Startup { task: options.name, pass_password: options.pass_password, is_patient: true };
+    Daemon::run(settings, startup, async |daemon, control| {
+        serve(daemon, control, &file, tasks).await;
+        Ok(Exit::SUCCESS)
+    })
+    .await
+}
+
+async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<Task>) {
+    let mut running: Vec<(Table, Control)> = Vec::new();
+    let mut tasks = FuturesUnordered::new();
+    let mut signals = process.signals();
+    loop {
+        let is_wanted = |table: &Table| wanted.iter().any(|task| task.table == *table);
+        running
+            .iter()
+            .filter(|(table, _)| !is_wanted(table))
+            .for_each(|(_, control)| control.stop(Signal::TERM));
+        // A changed table starts after its old form has ended, because both may want the same port.
+        if running.iter().all(|(_, control)| control.stop_signal().is_none()) {
+            for task in &wanted {
+                if running.iter().all(|(table, _)| *table != task.table) {
+                    let control = Control::new();
+                    running.push((task.table.clone(), control.clone()));
+                    tasks.push(task.clone().keep_running(daemon, control));
+                }
+            }
+        }
+        tokio::select! {
+            biased;
+            _ = process.stopped() => break,
+            Some(ended) = tasks.next() => running.retain(|(table, _)| *table != ended),
+            Ok(signal) = signals.recv() => match signal {
+                Signal::HUP => match read_again(daemon, file) {
+                    Ok(tasks) => wanted = tasks,
+                    Err(failure) => {
+                        tracing::error!("all goes on as it was: {failure}");
+                        systemd::status(failure);
+                    }
+                },
+                other => running.iter().for_each(|(_, control)| control.forward(other)),
+            },
+        }
+    }
+    running.iter().for_each(|(_, control)| control.stop(Signal::TERM));
+    let hurry = async {
+        process.killed().await;
+        running.iter().for_each(|(_, control)| control.kill());
+    };
+    crate::daemon::beside(tasks.count(), hurry).await;
+}
+
+fn read_again(daemon: &Daemon, file: &Path) -> Result<Vec<Task>> {
+    let tasks = read(file)?;
+    let is_unchecked =
+        daemon.settings.config.require.is_none() && daemon.node.capabilities().scope != Scope::Hosts;
+    if is_unchecked && tasks.iter().any(Task::has_address) {
+        return Err(Failure::usage("a virtual address needs a store that all hosts share"));
+    }
+    tracing::info!("{} was read again; changes below [store] need a restart", file.display());
+    Ok(tasks)
+}
+
+impl Task {
+    fn has_address(&self) -> bool {
+        matches!(&self.work, Work::Run(options) if options.has_address())
+    }
+
+    /// Does what systemd does for a single `hactl`: a task that ends starts again.
+    async fn keep_running(self, daemon: &Daemon, control: Control) -> Table {
+        let mut backoff = Backoff::default();
+        while control.stop_signal().is_none() {
+            let began = clock::now();
+            let ended = match &self.work {
+                Work::Run(options) => run::unit(daemon, options, &control).await,
+                Work::Render(options) => render::unit(daemon, options, &control).await,
+            };
+            if control.stop_signal().is_some() {
+                break;
+            }
+            if clock::now() > began + Backoff::LONGEST {
+                backoff.reset();
+            }
+            let (pause, how) = (backoff.next(), ended.map_or_else(|it| it.to_string(), |it| it.to_string()));
+            tracing::warn!("{} starts again in {pause:?}: {how}", self.place);
+            control.unless_stopped(tokio::time::sleep(pause)).await;
+        }
+        self.table
+    }
+}
+
+fn read(path: &Path) -> Result<Vec<Task>> {
+    let file = File::read(path)?;
+    let runs = file.run.into_iter().enumerate().map(|(at, table)| {
+        task(path, format!("[[run]] {}", at + 1), table, |table| {
+            let options: run::Options = parse(table)?;
+            if options.pass_password {
+                return Err(Failure::usage(
+                    "`pass_password` holds for all tables; give --pass-password to serve",
+                ));
+            }
+            options.check().map(|()| Work::Run(Box::new(options.recurring())))
+        })
+    });
+    let renders = renders(path, file.render)?.into_iter().map(|(place, table)| {
+        task(path, place, table, |table| {
+            let options: render::Options = parse(table)?;
+            options.check().map(|()| Work::Render(Box::new(options)))
+        })
+    });
+    let tasks: Vec<Task> = runs.chain(renders).collect::<Result<_>>()?;
+    if tasks.is_empty() {
+        return Err(Failure::usage(format_args!(
+            "{} has no [[run]] and no [[render]] table",
+            path.display()
+        )));
+    }
+    let twin = |(at, task): &(usize, &Task)| tasks[..*at].iter().any(|other| other.table == task.table);
+    if let Some((_, task)) = tasks.iter().enumerate().find(twin) {
+        return Err(Failure::usage(format_args!(
+            "{}, {}: it repeats another table",
+            path.display(),
+            task.place
+        )));
+    }
+    Ok(tasks)
+}
+
+/// The `[[render]]` tables of a file, for `hactl render` without templates.
+pub(crate) fn read_renders(path: &Path) -> Result<Vec<render::Options>> {
+    let read =
+        |(place, table)| parse(&table).map_err(|it| it.at(format_args!("{}, {place}", path.display())));
+    renders(path, File::read(path)?.render)?.into_iter().map(read).collect()
+}
+
+fn task(path: &Path, place: String, table: Table, read: impl FnOnce(&Table) -> Result<Work>) -> Result<Task> {
+    let work = read(&table).map_err(|failure| failure.at(format_args!("{}, {place}", path.display())))?;
+    Ok(Task { place, table, work })
+}
+
+/// Joins tables that differ only in their files, so that a service is reloaded once for all of them.
+fn renders(path: &Path, tables: Vec<Table>) -> Result<Vec<(String, Table)>> {
+    let mut services: Vec<(String, Table, Vec<Value>)> = Vec::new();
+    for (at, mut table) in tables.into_iter().enumerate() {
+        let place = format!("[[render]] {}", at + 1);
+        let refuse =
+            |reason: &str| Err(Failure::usage(format_args!("{}, {place}: {reason}", path.display())));
+        let (Some(Value::String(source)), Some(Value::String(destination))) =
+            (table.remove("source"), table.remove("destination"))
+        else {
+            return refuse("it needs `source` and `destination`, each a path in quotes");
+        };
+        if ["once", "dry_run", "dry-run", "files"].iter().any(|field| table.contains_key(*field)) {
+            return refuse("`once`, `dry_run` and `files` are no fields; see `hactl render --help`");
+        }
+        let pair = Value::String(format!("{source}:{destination}"));
+        match services.iter_mut().find(|(_, other, _)| *other == table) {
+            Some((_, _, files)) => files.push(pair),
+            None => services.push((place, table, vec![pair])),
+        }
+    }
+    let join = |(place, mut table, files): (String, Table, Vec<Value>)| {
+        table.insert("files".into(), Value::Array(files));
+        (place, table)
+    };
+    Ok(services.into_iter().map(join).collect())
+}
+
+fn parse<T: clap::Args + clap::FromArgMatches>(table: &Table) -> Result<T> {
+    let command = T::augment_args(clap::Command::new("table")).no_binary_name(true).disable_help_flag(true);
+    let parsed = command.try_get_matches_from(arguments(table)?).and_then(|it| T::from_arg_matches(&it));
+    parsed.map_err(|error| {
+        let field = |kind| Some(error.get(kind)?.to_string().trim_start_matches('-').replace('-', "_"));
+        match (error.kind(), field(ContextKind::InvalidArg)) {
+            (ErrorKind::UnknownArgument, Some(unknown)) => {
+                let similar = field(ContextKind::SuggestedArg).map(|it| format!("did you mean `{it}`?"));
+                let advice = similar.unwrap_or_else(|| "the fields are the flags that --help lists".into());
+                Failure::usage(format_args!("unknown field `{unknown}`; {advice}"))
+            }
+            _ => {
+                let text = error.to_string();
+                let sentence = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
+                Failure::usage(sentence.split_whitespace().collect::<Vec<_>>().join(" "))
+            }
+        }
+    })
+}
+
+fn arguments(table: &Table) -> Result<Vec<String>> {
+    let (mut flags, mut command) = (Vec::new(), Vec::new());
+    for (field, value) in table {
+        let flag = format!("--{}", field.replace('_', "-"));
+        match (field.as_str(), value) {
+            ("command", Value::String(line)) => {
+                let line: crate::command_line::CommandLine =
+                    line.parse().map_err(|reason| Failure::usage(format_args!("`command`: {reason}")))?;
+                let words = [line.program].into_iter().chain(line.arguments);
+                command = words.map(|word| word.to_string_lossy().into_owned()).collect();
+            }
+            ("command", Value::Array(words)) => command = words.iter().map(text).collect(),
+            ("files", Value::Array(files)) => flags.extend(files.iter().map(text)),
+            ("check" | "probe" | "verify" | "reload", Value::Array(_)) => {
+                flags.push(format!("{flag}={}", text(value)))
+            }
+            (_, Value::Boolean(is_set)) => flags.extend(is_set.then_some(flag)),
+            (_, Value::Array(values)) => flags.extend(values.iter().map(|it| format!("{flag}={}", text(it)))),
+            (_, Value::Table(pairs)) => {
+                flags.extend(pairs.iter().map(|(key, it)| format!("{flag}={key}={}", text(it))))
+            }
+            ("mode", Value::Integer(_)) => {
+                return Err(Failure::usage("write `mode` in quotes, such as \"0640\""));
+            }
+            (_, value) => flags.push(format!("{flag}={}", text(value))),
+        }
+    }
+    Ok([flags, vec!["--".to_owned()], command].concat())
+}
+
+/// A list is the words of a command.
+fn text(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Array(words) => {
+            let words: Vec<String> = words.iter().map(text).collect();
+            shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default()
+        }
+        other => other.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn table(text: &str) -> Table {
+        text.parse().unwrap()
+    }
+
+    #[test]
+    fn a_table_stands_for_arguments() {
+        let fields = "command = 'bot \"a b\"'\njoin = ['a', 'b']\nlabel = { v = 2 }\nno_preempt = true\nrestart = false";
+        let expected = ["--join=a", "--join=b", "--label=v=2", "--no-preempt", "--", "bot", "a b"];
+        assert_eq!(arguments(&table(fields)).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_misspelt_field_is_named_with_the_right_one() {
+        let failure = parse::<run::Options>(&table("lead = 'a'\nstop_signl = 'HUP'")).unwrap_err();
+        assert_eq!(failure.to_string(), "unknown field `stop_signl`; did you mean `stop_signal`?");
+    }
+
+    #[test]
+    fn the_files_of_one_service_become_one_task() {
+        let render = |name: &str, unit: &str| {
+            table(&format!("source = '{name}.j2'\ndestination = '{name}'\nunit = '{unit}'"))
+        };
+        let joined =
+            renders(Path::new("f"), vec![render("a", "x"), render("b", "y"), render("c", "x")]).unwrap();
+        assert_eq!(joined.len(), 2);
+        assert_eq!(arguments(&joined[0].1).unwrap(), ["a.j2:a", "c.j2:c", "--unit=x", "--"]);
+    }
+
+    #[test]
+    fn the_file_of_the_manual_is_understood() {
+        let manual = include_str!("../README.md");
+        let text = manual.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
+        let file: File = toml::from_str(text).unwrap();
+        assert!(!file.run.is_empty() && !file.render.is_empty());
+        file.run.iter().for_each(|table| drop(parse::<run::Options>(table).unwrap()));
+        for (_, table) in renders(Path::new("f"), file.render).unwrap() {
+            parse::<render::Options>(&table).unwrap();
+        }
+    }
+}

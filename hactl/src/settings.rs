@@ -1,0 +1,274 @@
+//! Where the store is and who this process is: from flags, variables and a file, in this order.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use ha::{Coordinator, ErrorKind, Scheme, StoreUrl, setting};
+use serde::Deserialize;
+
+use crate::failure::{Cause, Failure, Result};
+use crate::systemd;
+
+const DEFAULT_FILE: &str = "/etc/hactl.toml";
+const DEFAULT_CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The flags that every command takes.
+#[derive(Clone, Debug, clap::Args)]
+#[command(next_help_heading = "Store and output")]
+pub(crate) struct Flags {
+    /// Where the store is, such as etcd://10.0.0.1,10.0.0.2 [variable: HA_URL]
+    #[arg(long, global = true)]
+    url: Option<String>,
+    /// Keeps platforms in one store apart [variable: HA_NAMESPACE]
+    #[arg(long, global = true, value_name = "NAME")]
+    namespace: Option<String>,
+    /// The name of this machine; default: its host name [variable: HA_NODE]
+    #[arg(long, global = true, value_name = "NAME")]
+    node: Option<String>,
+    /// How long others wait after this process has died; default: 10s [variable: HA_TTL]
+    #[arg(long, global = true, value_name = "TIME")]
+    ttl: Option<String>,
+    /// How long to wait for the store; default: 10s [variable: HA_CONNECT_TIMEOUT]
+    #[arg(long, global = true, value_name = "TIME")]
+    connect_timeout: Option<String>,
+    /// Refuses a store that does not hold between `processes` or `hosts` [variable: HA_REQUIRE]
+    #[arg(long, global = true, value_name = "SCOPE")]
+    require: Option<String>,
+    /// A file with the password of the user in the URL [variable: HA_PASSWORD_FILE]
+    #[arg(long, global = true, value_name = "FILE")]
+    password_file: Option<String>,
+    /// The file of settings; default: /etc/hactl.toml [variable: HA_CONFIG]
+    #[arg(long, short, global = true, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Prints JSON instead of tables
+    #[arg(long, global = true)]
+    pub(crate) json: bool,
+    /// Logs errors only
+    #[arg(long, short, global = true, conflicts_with = "verbose")]
+    pub(crate) quiet: bool,
+    /// Logs every step
+    #[arg(long, short, global = true)]
+    pub(crate) verbose: bool,
+    /// The form of the log on standard error
+    #[arg(long, global = true, value_name = "FORM", ignore_case = true, default_value = "text")]
+    pub(crate) log: LogForm,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum LogForm {
+    Text,
+    Json,
+}
+
+impl Flags {
+    /// Each flag that was given, by the variable that it overrides.
+    fn variables(&self) -> impl Iterator<Item = (&'static str, &String)> {
+        let flags = [
+            ("HA_URL", &self.url),
+            ("HA_NAMESPACE", &self.namespace),
+            ("HA_NODE", &self.node),
+            ("HA_TTL", &self.ttl),
+            ("HA_CONNECT_TIMEOUT", &self.connect_timeout),
+            ("HA_REQUIRE", &self.require),
+            ("HA_PASSWORD_FILE", &self.password_file),
+        ];
+        flags.into_iter().filter_map(|(variable, value)| Some((variable, value.as_ref()?)))
+    }
+
+    fn apply(&self, mut config: ha::Config) -> Result<ha::Config> {
+        if self.url.iter().any(|url| StoreUrl::parse(url).is_ok_and(|url| url.password().is_some())) {
+            return Err(Failure::usage(
+                "--url has a password, which `ps` shows to every user; use --password-file or HA_PASSWORD",
+            ));
+        }
+        for (variable, value) in self.variables() {
+            let flag = variable.replace("HA_", "--").replace('_', "-").to_lowercase();
+            config = config
+                .with_variables(|name| Ok((name == variable).then(|| value.clone())))
+                .map_err(|error| Failure::usage(format_args!("cannot use {flag}: {}", error.reason())))?;
+        }
+        Ok(config)
+    }
+}
+
+/// The file of settings.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct File {
+    store: ha::Config,
+    pub(crate) run: Vec<toml::Table>,
+    pub(crate) render: Vec<toml::Table>,
+}
+
+impl File {
+    pub(crate) fn read(path: &Path) -> Result<Self> {
+        let text = std::fs::read_to_string(path)
+            .map_err(|error| Failure::usage(format_args!("cannot read {}: {error}", path.display())))?;
+        let text = text.trim_start_matches('\u{feff}');
+        // The error's own text quotes the line, which may hold a password.
+        toml::from_str(text).map_err(|error| {
+            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+            let line = before.matches('\n').count() + 1;
+            Failure::usage(format_args!("{}, line {line}: {}", path.display(), error.message()))
+        })
+    }
+}
+
+/// What all sources say together.
+#[derive(Clone, Debug)]
+pub(crate) struct Settings {
+    pub(crate) config: ha::Config,
+    pub(crate) flags: Flags,
+    pub(crate) file: Option<PathBuf>,
+}
+
+/// How a process takes part.
+#[derive(Clone, Debug)]
+pub(crate) enum Role {
+    /// It reads, and needs no right to write.
+    Observer,
+    /// It has the node name `<machine>/<task>`. Its grants outlive it until the process `guard` is gone.
+    Node { task: String, guard: Option<u32> },
+}
+
+impl Role {
+    /// A node whose name no other process has.
+    pub(crate) fn passing(task: &str) -> Self {
+        Self::Node { task: format!("{task}/{}", std::process::id()), guard: None }
+    }
+}
+
+impl Settings {
+    pub(crate) fn load(flags: Flags) -> Result<Self> {
+        let named = flags.config.clone().or_else(|| std::env::var_os("HA_CONFIG").map(PathBuf::from));
+        let file = named.or_else(|| Some(PathBuf::from(DEFAULT_FILE)).filter(|file| file.exists()));
+        let stored = file.as_deref().map(File::read).transpose()?.unwrap_or_default().store;
+        let config = flags.apply(stored.with_env()?)?;
+        match config.url.as_ref().map(StoreUrl::scheme) {
+            None => Err(Failure::usage(
+                "no store is named; give --url, set HA_URL, or write `url` below [store] in /etc/hactl.toml",
+            )),
+            Some(Scheme::Memory) => Err(Failure::usage(
+                "no other process sees a `memory:` store; on one machine use local:///var/lib/ha/store.db",
+            )),
+            Some(_) => Ok(Self { config, flags, file }),
+        }
+    }
+
+    /// The name of this machine.
+    pub(crate) fn machine(&self) -> String {
+        let host = || rustix::system::uname().nodename().to_string_lossy().into_owned();
+        self.config.node.clone().unwrap_or_else(host)
+    }
+
+    /// How long a single request may take.
+    pub(crate) fn patience(&self) -> Duration {
+        self.config.connect_timeout.unwrap_or(DEFAULT_CONNECT_TIMEOUT)
+    }
+
+    /// Lets `command` reach the same store. It reads the rest where this process has read it.
+    pub(crate) fn pass_on(&self, command: &mut Command, with_password: bool) {
+        command.envs(self.flags.variables());
+        if let Some(file) = self.file.as_ref().and_then(|file| std::path::absolute(file).ok()) {
+            command.env("HA_CONFIG", file);
+        }
+        // A command that uses the toolkit itself would claim the name of its parent.
+        for variable in ["HA_NODE"].into_iter().chain(systemd::VARIABLES) {
+            command.env_remove(variable);
+        }
+        if !with_password || self.flags.password_file.is_some() {
+            command.env_remove("HA_PASSWORD");
+        }
+        let url = std::env::var("HA_URL").ok().and_then(|url| StoreUrl::parse(&url).ok());
+        if !with_password && self.flags.url.is_none() && url.is_some_and(|url| url.password().is_some()) {
+            command.env_remove("HA_URL");
+        }
+    }
+
+    pub(crate) async fn connect(&self, role: &Role) -> std::result::Result<Coordinator, ha::Error> {
+        let (builder, url) = self.config.clone().into_builder()?;
+        let builder = match role {
+            // A name outside of the machine's, so that a drain of the machine does not wait for it.
+            Role::Observer => {
+                builder.observer().node(format!("hactl@{}/{}", self.machine(), std::process::id()))
+            }
+            Role::Node { task, guard } => {
+                let builder = builder.node(format!("{}/{task}", self.machine()));
+                guard.iter().fold(builder, |builder, pid| builder.on_behalf_of(*pid))
+            }
+        };
+        builder.connect_to(&url).await
+    }
+
+    /// Connects, however long the store is away.
+    pub(crate) async fn connect_patiently(&self, role: &Role) -> Result<Coordinator> {
+        loop {
+            match self.connect(role).await {
+                Err(error) if error.is_transient() || error.kind() == ErrorKind::Timeout => {
+                    tracing::warn!("waiting for the store: {error}");
+                    systemd::status(format_args!("waiting for the store: {error}"));
+                    tokio::time::sleep(Duration::from_secs(1)).await;
+                }
+                connected => return Ok(connected?),
+            }
+        }
+    }
+
+    /// Waits for a read, but not for ever.
+    pub(crate) async fn read<T>(&self, read: impl Future<Output = HaResult<T>>) -> Result<T> {
+        self.answer(read, Cause::Unreachable, "see `hactl doctor`").await
+    }
+
+    /// Waits for a write, but not for ever.
+    pub(crate) async fn write<T>(&self, write: impl Future<Output = HaResult<T>>) -> Result<T> {
+        self.answer(write, Cause::Unknown, "the change may or may not have happened").await
+    }
+
+    async fn answer<T>(
+        &self,
+        call: impl Future<Output = HaResult<T>>,
+        cause: Cause,
+        advice: &str,
+    ) -> Result<T> {
+        let patience = self.patience();
+        match tokio::time::timeout(patience, call).await {
+            Ok(answer) => Ok(answer?),
+            Err(_elapsed) => {
+                Err(Failure::new(cause, format_args!("the store gave no answer in {patience:?}; {advice}")))
+            }
+        }
+    }
+}
+
+type HaResult<T> = std::result::Result<T, ha::Error>;
+
+/// Ends the session, so that others need not wait for its ttl.
+pub(crate) async fn leave(node: &Coordinator) {
+    if let Err(error) = node.shutdown(Duration::from_secs(3)).await {
+        tracing::warn!("the session ends by its ttl: {error}");
+    }
+}
+
+pub(crate) fn duration(text: &str) -> std::result::Result<Duration, String> {
+    setting::duration(text).map_err(|error| error.reason().to_owned())
+}
+
+/// The name of an election, a lock, a group, …, without the blanks that files and scripts leave.
+pub(crate) fn name(text: &str) -> std::result::Result<String, String> {
+    let name = setting::trimmed(text);
+    ha::spi::Name::parse_user("it", name).map_err(|error| error.reason().to_owned())?;
+    Ok(name.to_owned())
+}
+
+/// Reads `NAME=NUMBER` and the like. `form` is shown when the text has another form.
+pub(crate) fn named_number(
+    text: &str,
+    separator: char,
+    form: &str,
+) -> std::result::Result<(String, u32), String> {
+    let parts =
+        text.rsplit_once(separator).and_then(|(name, number)| Some((name, number.trim().parse().ok()?)));
+    let (text, number) = parts.ok_or_else(|| format!("write it as {form}"))?;
+    Ok((name(text)?, number))
+}

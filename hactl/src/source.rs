@@ -1,0 +1,136 @@
+//! What templates and `hactl watch` read from the store.
+//!
+//! A watch only says *that* something has changed. The value always comes from a new read, which
+//! fails while the store is away. So no old or half-known view can pass for the present one.
+
+use std::fmt;
+
+use ha::election::Observer;
+use ha::group::Changes;
+use ha::spi::{Entry, Page};
+use ha::store::Watch;
+use ha::{Coordinator, Error};
+use serde_json::{Map, Value, json};
+
+use crate::output;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Source {
+    /// A list of members, sorted by node.
+    Group(String),
+    /// The leader, or null.
+    Leader(String),
+    /// The text of an entry, or null.
+    Entry {
+        collection: String,
+        name: String,
+    },
+    /// The texts of all entries, by name.
+    Collection(String),
+    Lock(String),
+    WorkSet(String),
+}
+
+impl Source {
+    pub(crate) async fn read(&self, node: &Coordinator) -> Result<Value, Error> {
+        Ok(match self {
+            Self::Group(name) => {
+                let view = node.group(name)?.read().await?;
+                let describe = |member: &ha::group::Member| {
+                    let mut fields = output::json(member);
+                    fields["available"] = member.is_available().into();
+                    fields
+                };
+                view.members().map(describe).collect()
+            }
+            Self::Leader(name) => {
+                let election = node.inspect().election(name).await?.found;
+                let leader = election.and_then(|election| Some((election.leader?, election.address)));
+                leader
+                    .map(|(it, address)| json!({ "node": it.node, "address": address, "token": it.token }))
+                    .into()
+            }
+            Self::Entry { collection, name } => {
+                node.store().collection(collection)?.get(name).await?.as_ref().map(text).into()
+            }
+            Self::Collection(name) => collection(node, name).await?.into(),
+            Self::Lock(name) => output::json(&node.inspect().lock(name).await?.found),
+            Self::WorkSet(name) => output::json(&node.inspect().work_set(name).await?.found),
+        })
+    }
+
+    pub(crate) fn watch(&self, node: &Coordinator) -> Result<Alarm, Error> {
+        Ok(match self {
+            Self::Group(name) => {
+                let outages = node.store().collection("hactl")?.watch_entry("never-written")?;
+                Alarm::Group(node.group(name)?.changes(), outages)
+            }
+            Self::Leader(name) => Alarm::Leader(node.election(name)?.observe()),
+            Self::Entry { collection, name } => {
+                Alarm::Store(node.store().collection(collection)?.watch_entry(name)?)
+            }
+            Self::Collection(name) => Alarm::Store(node.store().collection(name)?.watch()),
+            Self::Lock(_) | Self::WorkSet(_) => Alarm::None,
+        })
+    }
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Group(name) => write!(f, "group {name:?}"),
+            Self::Leader(name) => write!(f, "leader {name:?}"),
+            Self::Entry { collection, name } => write!(f, "entry {name:?} of {collection:?}"),
+            Self::Collection(name) => write!(f, "collection {name:?}"),
+            Self::Lock(name) => write!(f, "lock {name:?}"),
+            Self::WorkSet(name) => write!(f, "work-set {name:?}"),
+        }
+    }
+}
+
+/// Rings when a source may have changed.
+#[derive(Debug)]
+pub(crate) enum Alarm {
+    /// The changes of a group tell of no outage, but any watch on the store does.
+    Group(Changes, Watch),
+    Leader(Observer),
+    Store(Watch),
+    /// The source has no watch, and has to be read again and again.
+    None,
+}
+
+impl Alarm {
+    /// It can be dropped and called again.
+    pub(crate) async fn rings(&mut self) {
+        let has_rung = match self {
+            Self::Group(changes, outages) => tokio::select! {
+                change = changes.next() => change.is_some(),
+                event = outages.next() => event.is_some(),
+            },
+            Self::Leader(observer) => observer.next().await.is_some(),
+            Self::Store(watch) => watch.next().await.is_some(),
+            Self::None => false,
+        };
+        if !has_rung {
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+async fn collection(node: &Coordinator, name: &str) -> Result<Map<String, Value>, Error> {
+    let (entries, mut page, mut all) = (node.store().collection(name)?, Page::by_name(1_000), Map::new());
+    loop {
+        let listing = entries.list(page).await?;
+        all.extend(
+            listing.entries().iter().map(|entry| (entry.key().name().to_string(), text(entry).into())),
+        );
+        match listing.entries().last().filter(|_| listing.has_more()) {
+            Some(last) => page = Page::after(last.key().name().clone(), 1_000),
+            None => return Ok(all),
+        }
+    }
+}
+
+fn text(entry: &Entry) -> String {
+    String::from_utf8_lossy(entry.value()).into_owned()
+}

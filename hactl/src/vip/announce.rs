@@ -1,0 +1,75 @@
+//! Telling the neighbours that an address has moved here. Without it they send to the old host for
+//! tens of seconds.
+
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::os::fd::{AsRawFd, OwnedFd};
+
+use nix::net::if_::InterfaceFlags;
+use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockType, sendto, socket};
+
+use super::Vip;
+
+type Mac = [u8; 6];
+
+const ARP_REQUEST: u8 = 1;
+const ARP_REPLY: u8 = 2;
+const ICMP_V6: u8 = 58;
+const ALL_NODES: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
+
+/// A packet socket that only sends. It stays open, because closing one takes milliseconds.
+#[derive(Debug)]
+pub(super) struct Announcer(OwnedFd);
+
+impl Announcer {
+    pub(super) fn open() -> io::Result<Self> {
+        let flags = SockFlag::SOCK_CLOEXEC | SockFlag::SOCK_NONBLOCK;
+        Ok(Self(socket(AddressFamily::Packet, SockType::Raw, flags, None)?))
+    }
+
+    pub(super) fn announce(&self, vip: &Vip) -> io::Result<()> {
+        let link = nix::ifaddrs::getifaddrs()?
+            .filter(|it| it.interface_name == vip.interface && !it.flags.contains(InterfaceFlags::IFF_NOARP))
+            .find_map(|it| it.address?.as_link_addr().copied());
+        // A tunnel has no neighbours to tell.
+        let Some((link, mac)) = link.and_then(|link| Some((link, link.addr()?))) else { return Ok(()) };
+        let frames = match vip.ip {
+            // Some devices heed only requests, and others only replies.
+            IpAddr::V4(ip) => vec![arp(ARP_REQUEST, mac, ip), arp(ARP_REPLY, mac, ip)],
+            IpAddr::V6(ip) => vec![advertisement(mac, ip)],
+        };
+        for frame in frames {
+            sendto(self.0.as_raw_fd(), &frame, &link, MsgFlags::empty())?;
+        }
+        Ok(())
+    }
+}
+
+/// A gratuitous ARP packet to all (RFC 5227).
+fn arp(operation: u8, mac: Mac, ip: Ipv4Addr) -> Vec<u8> {
+    let ethernet = [&[0xff; 6][..], &mac, &[0x08, 0x06]].concat();
+    let ipv4_over_ethernet = [0, 1, 0x08, 0x00, 6, 4];
+    let target = if operation == ARP_REPLY { mac } else { [0; 6] };
+    [&ethernet[..], &ipv4_over_ethernet, &[0, operation], &mac, &ip.octets(), &target, &ip.octets()].concat()
+}
+
+/// An unsolicited neighbour advertisement that overrides what caches hold (RFC 4861).
+fn advertisement(mac: Mac, ip: Ipv6Addr) -> Vec<u8> {
+    let (kind, overrides, target_link_address) = ([136, 0, 0, 0], [0x20, 0, 0, 0], [2, 1]);
+    let mut message = [&kind[..], &overrides, &ip.octets(), &target_link_address, &mac].concat();
+    let (length, addresses) = (32, [ip.octets(), ALL_NODES.octets()].concat());
+    let sum = checksum(&[&addresses[..], &[0, length, 0, ICMP_V6], &message].concat());
+    message[2..4].copy_from_slice(&sum.to_be_bytes());
+    let ethernet = [&[0x33, 0x33, 0, 0, 0, 1][..], &mac, &[0x86, 0xdd]].concat();
+    let header = [0x60, 0, 0, 0, 0, length, ICMP_V6, 255];
+    [&ethernet[..], &header, &addresses, &message].concat()
+}
+
+/// The internet checksum (RFC 1071) of an even number of bytes.
+fn checksum(bytes: &[u8]) -> u16 {
+    let words = bytes.chunks_exact(2).map(|pair| u16::from_be_bytes([pair[0], pair[1]]));
+    !words.fold(0, |sum: u16, word| {
+        let (sum, carry) = sum.overflowing_add(word);
+        sum + u16::from(carry)
+    })
+}

@@ -1,0 +1,370 @@
+//! A virtual address that is never on two hosts.
+//!
+//! The kernel removes the address by itself, because it has a lifetime that ends before the grant
+//! does. That covers a frozen or killed `hactl`. But a grant can also be freed early, by a quick
+//! restart or by an operator. So the holder first records each lifetime in the store, and only then
+//! gives it to the kernel. It deletes the record after it has removed the address.
+//!
+//! A successor that finds a record waits out its lifetime, counted from when it first saw that
+//! record. A standby watches the record, so after a crash that wait is over when its grant comes.
+
+mod announce;
+mod kernel;
+
+use std::cell::{Cell, RefCell};
+use std::fmt;
+use std::net::IpAddr;
+use std::str::FromStr;
+use std::time::Duration;
+
+use ha::spi::{Change, Entry, Stamp, Txn, WatchEvent};
+use ha::store::Entries;
+use ha::{Coordinator, ErrorKind, Token};
+use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
+
+use crate::clock::{self, Instant};
+use crate::daemon::until;
+use crate::failure::{Cause, Failure, Result};
+use crate::run::Tenure;
+use announce::Announcer;
+use kernel::Kernel;
+
+/// The collection of the store with one record for each address that may be on a host.
+const COLLECTION: &str = "hactl-addresses";
+
+/// The kernel removes an address up to a second after its lifetime.
+const KERNEL_LATENESS: Duration = Duration::from_millis(1_100);
+
+/// Below this, a lifetime of whole seconds would run out between two renewals.
+const SHORTEST_VALIDITY: Duration = Duration::from_secs(5);
+
+/// The pauses between announcements. The last one repeats.
+const ANNOUNCEMENTS: [u64; 3] = [1, 4, 60];
+
+/// An address on an interface, as users name it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Vip {
+    ip: IpAddr,
+    prefix: u8,
+    interface: String,
+}
+
+impl Vip {
+    /// Fails unless this process can set and announce it.
+    pub(crate) fn check(&self) -> Result<()> {
+        let refuse =
+            |cause, reason: &str| Err(Failure::new(cause, format_args!("cannot hold {self}: {reason}")));
+        if kernel::index(&self.interface).is_err() {
+            return refuse(Cause::Usage, "there is no such interface; `ip link` lists them");
+        }
+        if !kernel::may_set_addresses() {
+            return refuse(
+                Cause::Denied,
+                "that needs CAP_NET_ADMIN and CAP_NET_RAW; run as root, or give the unit both as AmbientCapabilities",
+            );
+        }
+        if Kernel::open()
+            .and_then(|kernel| kernel.is_permanent(self.ip))
+            .map_err(Failure::own("list addresses"))?
+        {
+            return refuse(
+                Cause::Denied,
+                "this host has it permanently; take it out of the network configuration, and see `ip address del`",
+            );
+        }
+        Ok(())
+    }
+}
+
+impl FromStr for Vip {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> std::result::Result<Self, Self::Err> {
+        const FORM: &str =
+            "write it as 10.0.0.100@eth0 or fd00::100@eth0, with /LENGTH before the @ if needed";
+        let (address, interface) = ha::setting::trimmed(text).split_once('@').ok_or(FORM)?;
+        let (ip, prefix) = address.split_once('/').map_or((address, None), |(ip, prefix)| (ip, Some(prefix)));
+        let ip: IpAddr = ip.trim().trim_matches(['[', ']']).parse().or(Err(FORM))?;
+        let longest = if ip.is_ipv4() { 32 } else { 128 };
+        let prefix = prefix.map_or(Ok(longest), |prefix| prefix.trim().parse()).or(Err(FORM))?;
+        if prefix == 0 || prefix > longest || ip.is_unspecified() || ip.is_multicast() || ip.is_loopback() {
+            return Err("no host can have such an address");
+        }
+        Ok(Self { ip, prefix, interface: interface.trim().to_owned() })
+    }
+}
+
+impl fmt::Display for Vip {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}@{}", self.ip, self.prefix, self.interface)
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Record {
+    node: String,
+    token: Token,
+    /// How long after this was written the address may still be on that host.
+    lifetime_ms: u64,
+}
+
+/// One virtual address, through all terms of a process.
+#[derive(Debug)]
+pub(crate) struct Address {
+    vip: Vip,
+    node: String,
+    records: Entries,
+    kernel: Kernel,
+    announcer: Announcer,
+    /// The latest record that this process knows, and when it first saw it.
+    seen: RefCell<Option<(Stamp, Instant)>>,
+    /// Until when our record lets the address be here.
+    recorded_until: watch::Sender<Option<Instant>>,
+    /// Whether this term has given it to the kernel.
+    is_set: watch::Sender<bool>,
+    has_warned: Cell<bool>,
+}
+
+impl Address {
+    pub(crate) fn new(vip: &Vip, node: &Coordinator) -> Result<Self> {
+        check_ttl(node, node.granted_ttl().unwrap_or_default())?;
+        Ok(Self {
+            vip: vip.clone(),
+            node: node.node().to_owned(),
+            records: node.store().collection(COLLECTION)?,
+            kernel: Kernel::open().map_err(Failure::own("open a netlink socket"))?,
+            announcer: Announcer::open().map_err(Failure::own("open a packet socket"))?,
+            seen: RefCell::new(None),
+            recorded_until: watch::Sender::new(None),
+            is_set: watch::Sender::new(false),
+            has_warned: Cell::new(false),
+        })
+    }
+
+    /// Notes when each record appears.
+    pub(crate) async fn observe(&self) {
+        let Ok(mut watch) = self.records.watch_entry(&self.vip.ip.to_string()) else { return };
+        while let Some(event) = watch.next().await {
+            let entry = match event {
+                WatchEvent::Snapshot { mut entries, .. } => entries.pop(),
+                WatchEvent::Changed { mut changes, .. } => match changes.pop() {
+                    Some(Change::Put(entry)) => Some(entry),
+                    _ => None,
+                },
+                // Another history may use the same revision for another record.
+                WatchEvent::Discontinuity(_) => self.seen.take().and(None),
+                _ => None,
+            };
+            if let Some(entry) = entry {
+                self.first_seen(&entry);
+            }
+        }
+    }
+
+    pub(crate) async fn is_up(&self) {
+        until(&self.is_set, |is_set| *is_set).await;
+    }
+
+    /// Takes the address and keeps it. Returns only if that cannot be done.
+    pub(crate) async fn hold(&self, tenure: &Tenure) -> Failure {
+        tokio::select! {
+            biased;
+            failure = self.keep_recorded(tenure) => failure,
+            failure = self.keep_set(tenure) => failure,
+        }
+    }
+
+    /// Removes the address, and then tells the successor so. If either fails, the successor waits.
+    pub(crate) async fn give_up(&self, tenure: &Tenure) {
+        self.recorded_until.send_replace(None);
+        if let Err(error) = self.remove() {
+            return tracing::error!("{} stays until its lifetime is over: {error}", self.vip);
+        }
+        let delete = async {
+            let entry = self.records.get(&self.vip.ip.to_string()).await?;
+            let Some(entry) = entry.filter(|entry| self.is_own(entry, tenure)) else { return Ok(()) };
+            let stamp = entry.stamp().clone();
+            self.records.store().commit(Txn::new().unchanged(stamp.clone()).delete(stamp)).await.map(drop)
+        };
+        if !matches!(tokio::time::timeout(Duration::from_secs(1), delete).await, Ok(Ok(()))) {
+            tracing::debug!("the removal of {} is not recorded", self.vip);
+        }
+    }
+
+    fn remove(&self) -> std::io::Result<()> {
+        if *self.is_set.borrow() {
+            self.kernel.remove(&self.vip)?;
+            self.is_set.send_replace(false);
+        }
+        Ok(())
+    }
+
+    async fn keep_recorded(&self, tenure: &Tenure) -> Failure {
+        let mut own = None;
+        loop {
+            if tenure.reserved_until() > *self.recorded_until.borrow() {
+                own = match self.record(tenure, own).await {
+                    Ok(stamp) => stamp,
+                    Err(error) if error.is_transient() || error.kind() == ErrorKind::SessionLost => None,
+                    Err(error) => return Failure::from(error).at(format_args!("cannot hold {}", self.vip)),
+                };
+            }
+            tokio::time::sleep(tenure.timing.tick()).await;
+        }
+    }
+
+    /// Records the present end of the grant, and returns the stamp. `None` if it has to be tried again.
+    async fn record(
+        &self,
+        tenure: &Tenure,
+        own: Option<Stamp>,
+    ) -> std::result::Result<Option<Stamp>, ha::Error> {
+        let name = self.vip.ip.to_string();
+        let mut before = own;
+        if before.is_none()
+            && let Some(entry) = self.records.get(&name).await?
+        {
+            if !self.is_own(&entry, tenure) {
+                self.wait_out(&entry, tenure).await;
+            }
+            before = Some(entry.stamp().clone());
+        }
+        let (Some(until), Some(fence), Some(grant)) =
+            (tenure.reserved_until(), tenure.fence(), tenure.grants.first())
+        else {
+            return Ok(None);
+        };
+        let lifetime_ms = until.saturating_since(clock::now()).as_millis().try_into().unwrap_or(u64::MAX);
+        let record = Record { node: self.node.clone(), token: grant.token(), lifetime_ms };
+        let value = serde_json::to_vec(&record).unwrap_or_default();
+        let write = match before {
+            Some(stamp) => Txn::new().update(stamp, value),
+            None => Txn::new().create(self.records.key(&name)?, value),
+        };
+        let committed = self.records.store().commit(fence.guard(write)).await?.committed();
+        let stamp = committed.and_then(|mut committed| committed.stamps.pop().flatten());
+        if stamp.is_some() {
+            self.recorded_until.send_replace(Some(until));
+        }
+        Ok(stamp)
+    }
+
+    /// Waits until the address of `entry` is surely gone from its host.
+    async fn wait_out(&self, entry: &Entry, tenure: &Tenure) {
+        let record: Option<Record> = serde_json::from_slice(entry.value()).ok();
+        let lifetime =
+            record.as_ref().map_or(tenure.timing.proven, |it| Duration::from_millis(it.lifetime_ms));
+        // The clocks of two hosts may differ in rate by 2 %.
+        let gone = self.first_seen(entry) + lifetime + lifetime / 50;
+        let left = gone.saturating_since(clock::now());
+        if left > Duration::from_secs(1) && !self.has_warned.replace(true) {
+            let node = record.map(|record| record.node).unwrap_or_default();
+            tracing::warn!(
+                "{} may still be on {node:?}; waiting {left:.1?} for its lifetime to end",
+                self.vip.ip
+            );
+        }
+        clock::sleep_until(gone).await;
+    }
+
+    fn first_seen(&self, entry: &Entry) -> Instant {
+        let mut seen = self.seen.borrow_mut();
+        seen.take_if(|(stamp, _)| stamp.modified() != entry.stamp().modified());
+        seen.get_or_insert_with(|| (entry.stamp().clone(), clock::now())).1
+    }
+
+    fn is_own(&self, entry: &Entry, tenure: &Tenure) -> bool {
+        let token = tenure.grants.first().map(ha::Grant::token);
+        serde_json::from_slice::<Record>(entry.value())
+            .is_ok_and(|it| it.node == self.node && Some(it.token) == token)
+    }
+
+    /// Extends the lifetime, puts the address back when it is missing, and announces it.
+    async fn keep_set(&self, tenure: &Tenure) -> Failure {
+        let mut recorded = self.recorded_until.subscribe();
+        let (mut set_until, mut announced, mut next_announcement) = (None, 0, clock::never());
+        loop {
+            let until = tenure.reserved_until().min(*recorded.borrow_and_update());
+            match self.set(until, until != set_until) {
+                Ok(true) => (announced, next_announcement) = (0, clock::now()),
+                Ok(false) => {}
+                Err(error) => return Failure::own(format_args!("set {}", self.vip))(error),
+            }
+            set_until = until;
+            if clock::now() >= next_announcement && until.is_some_and(|until| lifetime(until) > 0) {
+                if let Err(error) = self.announcer.announce(&self.vip) {
+                    tracing::warn!("cannot announce {}: {error}", self.vip);
+                }
+                next_announcement = clock::now() + Duration::from_secs(ANNOUNCEMENTS[announced]);
+                announced = (announced + 1).min(ANNOUNCEMENTS.len() - 1);
+            }
+            drop(tokio::time::timeout(tenure.timing.tick(), recorded.changed()).await);
+        }
+    }
+
+    /// Lets the address be here until `until` at most. True if it was not here.
+    fn set(&self, until: Option<Instant>, has_moved: bool) -> std::io::Result<bool> {
+        let seconds = until.map_or(0, lifetime);
+        let Some(until) = until.filter(|_| seconds > 0) else {
+            // The kernel's lifetime does not count the time in which the machine was suspended.
+            if has_moved || until.is_none_or(|until| clock::now() + KERNEL_LATENESS >= until) {
+                self.remove()?;
+            }
+            return Ok(false);
+        };
+        let was_set = self.is_set.send_replace(true);
+        let is_new = self.kernel.add(&self.vip, seconds)?;
+        if !is_new && has_moved {
+            self.kernel.extend(&self.vip, seconds)?;
+        }
+        // This process may have been frozen since it read the clock.
+        if lifetime(until + Duration::from_millis(50)) < seconds {
+            return self.set(Some(until), true).map(|was_missing| was_missing || is_new);
+        }
+        if is_new || !was_set {
+            self.has_warned.set(false);
+            tracing::info!("{} is {}", self.vip, if was_set { "put back" } else { "up" });
+        }
+        Ok(is_new || !was_set)
+    }
+}
+
+pub(crate) fn check_ttl(node: &Coordinator, ttl: Duration) -> Result<()> {
+    let shortest = SHORTEST_VALIDITY * 1_000 / node.capabilities().validity_per_mille.max(1);
+    if ttl < shortest {
+        let advice = format!("take a --ttl of {}s or more", shortest.as_secs_f64().ceil());
+        return Err(Failure::usage(format_args!("an address would run out between two renewals; {advice}")));
+    }
+    Ok(())
+}
+
+/// The whole seconds that the kernel may be told, for an address that has to be gone at `until`.
+fn lifetime(until: Instant) -> u32 {
+    let seconds = (until - KERNEL_LATENESS).saturating_since(clock::now()).as_secs();
+    // The largest number would mean "for ever".
+    u32::try_from(seconds).unwrap_or(u32::MAX).min(u32::MAX - 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_is_alone_in_its_network_unless_it_says_otherwise() {
+        let shown = |text: &str| text.parse::<Vip>().map(|vip| vip.to_string());
+        assert_eq!(shown(" 10.0.0.100@eth0\n").unwrap(), "10.0.0.100/32@eth0");
+        assert_eq!(shown("10.0.0.100/24@eth0").unwrap(), "10.0.0.100/24@eth0");
+        assert_eq!(shown("[FD00::1]@eth0").unwrap(), "fd00::1/128@eth0");
+        for text in ["10.0.0.100", "10.0.0.100/33@eth0", "0.0.0.0@eth0", "host@eth0"] {
+            assert!(shown(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_lifetime_ends_before_the_grant_also_when_the_kernel_is_late() {
+        assert!(lifetime(clock::now() + Duration::from_millis(9_050)) <= 7);
+        assert_eq!(lifetime(clock::now() + Duration::from_millis(2_000)), 0);
+        assert!(lifetime(clock::now() + Duration::from_secs(3_600)) > 3_000);
+    }
+}

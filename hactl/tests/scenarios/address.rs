@@ -1,0 +1,241 @@
+//! A virtual address on two hosts and a client, each in a network namespace of its own.
+
+use std::fs::{self, File};
+use std::io::{Read, Write};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, TcpListener, TcpStream};
+use std::os::fd::AsFd;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use ha_conformance::servers::Program;
+use rustix::process::Signal;
+use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
+
+use crate::site::{Running, Site, Store, figure, now, rounds};
+
+crate::scenarios! {
+    an_address_is_never_on_two_hosts_and_the_client_follows on BOTH needs ["root", "ip"],
+    an_address_that_was_removed_by_hand_is_put_back on FILE needs ["root", "ip"],
+    what_would_harm_an_address_is_refused on FILE needs ["root", "ip", "setpriv"],
+}
+
+const V4: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 100);
+const V6: Ipv6Addr = Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 0x100);
+const BOTH_FAMILIES: [IpAddr; 2] = [IpAddr::V4(V4), IpAddr::V6(V6)];
+const HOSTS: [&str; 2] = ["a", "b"];
+
+/// A namespace, which lives as long as its process.
+struct Host(Running);
+
+impl Host {
+    fn new(site: &Site, name: &str) -> Self {
+        let host = Self(site.start(&format!("net-{name}"), "unshare --net sleep 86400"));
+        let own = fs::read_link("/proc/self/ns/net").unwrap();
+        site.wait("a namespace", || fs::read_link(host.file("ns/net")).is_ok_and(|it| it != own));
+        host.ip(site, "link set lo up");
+        host
+    }
+
+    fn file(&self, name: &str) -> String {
+        format!("/proc/{}/{name}", self.0.0.id())
+    }
+
+    fn line(&self, line: &str) -> String {
+        format!("nsenter --net={} {line}", self.file("ns/net"))
+    }
+
+    fn ip(&self, site: &Site, arguments: &str) {
+        site.ok(&self.line(&format!("{} {arguments}", Program::find("ip").unwrap())));
+    }
+
+    fn has(&self, ip: IpAddr) -> bool {
+        match ip {
+            IpAddr::V4(ip) => {
+                fs::read_to_string(self.file("net/fib_trie")).unwrap().contains(&format!(" {ip}\n"))
+            }
+            IpAddr::V6(ip) => fs::read_to_string(self.file("net/if_inet6"))
+                .unwrap()
+                .contains(&format!("{:032x}", ip.to_bits())),
+        }
+    }
+
+    /// Sockets that `work` opens belong to this host.
+    fn inside<T: Send>(&self, work: impl FnOnce() -> T + Send) -> T {
+        let namespace = File::open(self.file("ns/net")).unwrap();
+        let work = || {
+            move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network)).unwrap();
+            work()
+        };
+        thread::scope(|scope| scope.spawn(work).join().unwrap())
+    }
+
+    /// The name of the host that answers at `ip`.
+    fn ask(&self, ip: IpAddr) -> String {
+        let mut name = String::new();
+        let timeout = Duration::from_millis(100);
+        if let Ok(mut stream) = self.inside(|| TcpStream::connect_timeout(&(ip, 80).into(), timeout)) {
+            stream.set_read_timeout(Some(timeout)).and_then(|()| stream.read_to_string(&mut name)).ok();
+        }
+        name
+    }
+}
+
+struct Network {
+    switch: Host,
+    hosts: [Host; 2],
+    client: Host,
+    /// The flags that lead to the store.
+    store: String,
+    _etcd: Option<Running>,
+}
+
+impl Network {
+    fn new(site: &Site) -> Self {
+        let switch = Host::new(site, "switch");
+        for step in ["link add br0 type bridge", "address add 192.0.2.254/24 dev br0", "link set br0 up"] {
+            switch.ip(site, step);
+        }
+        let [a, b, client] = [("a", 1), ("b", 2), ("client", 3)].map(|(name, number)| {
+            let host = Host::new(site, name);
+            switch.ip(site, &format!("link add to-{name} type veth peer name eth0 netns {}", host.0.0.id()));
+            switch.ip(site, &format!("link set to-{name} master br0 up"));
+            host.ip(site, &format!("address add 192.0.2.{number}/24 dev eth0"));
+            host.ip(site, &format!("address add 2001:db8::{number}/64 dev eth0 nodad"));
+            host.ip(site, "link set eth0 up");
+            let listener = host.inside(|| TcpListener::bind("[::]:80").unwrap());
+            thread::spawn(move || {
+                listener.incoming().flatten().for_each(|mut it| drop(it.write_all(name.as_bytes())))
+            });
+            host
+        });
+        let etcd = (site.store == Store::Etcd).then(|| {
+            let urls = "--listen-client-urls http://192.0.2.254:2379 --advertise-client-urls http://192.0.2.254:2379";
+            let timing = "--heartbeat-interval 50 --election-timeout 500";
+            site.start("etcd", &switch.line(&format!("{} {urls} {timing}", Program::find("etcd").unwrap())))
+        });
+        let store =
+            if etcd.is_some() { "--url etcd://192.0.2.254" } else { "--require processes" }.to_owned();
+        Self { switch, hosts: [a, b], client, store, _etcd: etcd }
+    }
+
+    fn start(&self, site: &Site, at: usize) -> Running {
+        let line = format!("hactl {} --ttl 6s run --lead e --vip {V4}@eth0 --vip {V6}@eth0", self.store);
+        site.start(HOSTS[at], &self.hosts[at].line(&line))
+    }
+
+    /// The leader and the number of candidates behind it.
+    fn election(&self, site: &Site) -> (Option<usize>, usize) {
+        let status = site.ok(&self.switch.line(&format!("hactl {} status elections", self.store)));
+        let leader =
+            status.lines().find(|line| line.contains(" leads ")).map(|it| usize::from(it.contains("b/e")));
+        (leader, status.matches(" stands ").count())
+    }
+
+    /// Looks at one host before and after the other, so that a move between two looks is no alarm.
+    fn doubled(&self) -> Option<IpAddr> {
+        let [a, b] = &self.hosts;
+        BOTH_FAMILIES.into_iter().find(|ip| a.has(*ip) && b.has(*ip) && a.has(*ip))
+    }
+
+    fn wait_for_client(&self, site: &Site, at: usize) {
+        site.wait("the client", || BOTH_FAMILIES.into_iter().all(|ip| self.client.ask(ip) == HOSTS[at]));
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Blow {
+    Kill,
+    Freeze,
+    /// The restart frees the grant at once, while the address is still there.
+    KillAndRestart,
+    Transfer,
+    CutCable,
+}
+
+fn an_address_is_never_on_two_hosts_and_the_client_follows(site: &Site) {
+    let (network, is_over) = (Network::new(site), AtomicBool::new(false));
+    let doubled = thread::scope(|scope| {
+        let judge = scope.spawn(|| {
+            while !is_over.load(Ordering::Relaxed) && network.doubled().is_none() {
+                thread::sleep(Duration::from_millis(10));
+            }
+            !is_over.load(Ordering::Relaxed)
+        });
+        let moved = scope.spawn(|| fail_overs(site, &network)).join();
+        is_over.store(true, Ordering::Relaxed);
+        (judge.join().unwrap(), moved)
+    });
+    assert!(!doubled.0, "unsafe: an address was on two hosts");
+    doubled.1.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+}
+
+fn fail_overs(site: &Site, network: &Network) {
+    let all = [Blow::Kill, Blow::Freeze, Blow::KillAndRestart, Blow::Transfer, Blow::CutCable];
+    // No cable leads to a file.
+    let blows = &all[..if site.store == Store::Etcd { 5 } else { 4 }];
+    let (mut nodes, mut times) = ([0, 1].map(|at| network.start(site, at)), Vec::new());
+    for blow in blows.iter().copied().cycle().take(rounds(blows.len(), 50)) {
+        site.wait("a leader and a standby", || matches!(network.election(site), (Some(_), 1)));
+        let old = network.election(site).0.unwrap();
+        network.wait_for_client(site, old);
+        let cable = |state| network.switch.ip(site, &format!("link set to-{} {state}", HOSTS[old]));
+        match blow {
+            Blow::Kill => drop(nodes[old].0.kill()),
+            Blow::Freeze => nodes[old].0.stop(),
+            Blow::KillAndRestart => {
+                nodes[old].0.kill();
+                nodes[old] = network.start(site, old);
+            }
+            Blow::Transfer => {
+                drop(site.ok(&network.switch.line(&format!("hactl {} transfer e", network.store))))
+            }
+            Blow::CutCable => cable("down"),
+        }
+        site.wait("the grant", || network.election(site).0 == Some(1 - old));
+        let began = now();
+        network.wait_for_client(site, 1 - old);
+        times.push((blow, began.elapsed()));
+        match blow {
+            Blow::Kill => nodes[old] = network.start(site, old),
+            Blow::Freeze => nodes[old].0.resume(),
+            Blow::CutCable => cable("up"),
+            Blow::KillAndRestart | Blow::Transfer => {}
+        }
+    }
+    for blow in blows {
+        let times = times.iter().filter(|(it, _)| it == blow).map(|(_, time)| *time).collect();
+        figure(
+            format_args!("from the grant to the client's answer after {blow:?}, on {}", site.store),
+            times,
+        );
+    }
+}
+
+fn an_address_that_was_removed_by_hand_is_put_back(site: &Site) {
+    let network = Network::new(site);
+    let (mut hactl, host) = (network.start(site, 0), &network.hosts[0]);
+    network.wait_for_client(site, 0);
+    for (ip, length) in BOTH_FAMILIES.into_iter().zip([32, 128]) {
+        host.ip(site, &format!("address del {ip}/{length} dev eth0"));
+        let began = now();
+        site.wait("the address", || host.has(ip));
+        figure(format_args!("until {ip} is back"), vec![began.elapsed()]);
+    }
+    hactl.signal(Signal::TERM);
+    assert_eq!(hactl.code(site), 0);
+    assert!(BOTH_FAMILIES.into_iter().all(|ip| !host.has(ip)));
+    assert_eq!(site.json("store list hactl-addresses")["entries"], serde_json::json!([]));
+}
+
+fn what_would_harm_an_address_is_refused(site: &Site) {
+    let network = Network::new(site);
+    let (host, hold) = (&network.hosts[0], format!("run --lead e --vip {V4}@eth0"));
+    let without_rights = "setpriv --bounding-set -net_admin";
+    site.fails(&host.line(&format!("{without_rights} hactl {hold}")), 123, "CAP_NET_ADMIN");
+    site.fails(&host.line(&format!("{without_rights} hactl doctor --vip {V4}@eth0")), 4, "CAP_NET_ADMIN");
+    site.fails(&host.line(&format!("hactl --ttl 6s {hold}")), 123, "");
+    site.fails(&host.line(&format!("hactl --require processes {hold}")), 125, "--ttl of 5s");
+    site.fails(&host.line("hactl run --lead e --vip 192.0.2.1@eth0"), 123, "permanently");
+    assert!(!host.has(V4.into()) && host.has(Ipv4Addr::new(192, 0, 2, 1).into()));
+}

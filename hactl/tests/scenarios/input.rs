@@ -1,0 +1,76 @@
+//! Input that is wrong, or only looks so: each refusal names its remedy and changes nothing.
+
+use crate::site::Site;
+
+crate::scenarios! {
+    bad_input_names_its_remedy_and_touches_no_store on FILE,
+    an_undefined_value_leaves_the_file_alone on FILE,
+    a_flag_beats_a_variable_which_beats_the_file on FILE,
+    completions_and_manual_pages_need_no_store on FILE,
+}
+
+fn bad_input_names_its_remedy_and_touches_no_store(site: &Site) {
+    site.write("t", "{{ membres('api') }}");
+    site.write("syntax", "\n{% if %}");
+    site.write("field.toml", "[[run]]\nlead = 'e'\nrestrat = true\n");
+    site.write("table.toml", "[stor]\n");
+    site.write("secret.toml", "[store]\npassword = 's3cret\n");
+    let cases = [
+        ("hactl run --leed e -- true", 125, "--lead"),
+        ("hactl run -- true", 125, "add --lead"),
+        ("hactl run --lock l -- no-such-program", 127, "set PATH"),
+        ("hactl run --lock l -- 'echo hello'", 127, "sh -c"),
+        ("hactl run --lock l -- ./t", 126, "chmod +x"),
+        ("hactl run --lock l --check 'a | b' -- true", 125, "sh -c"),
+        ("hactl run --lock l --wait 10 -- true", 125, "10s"),
+        ("hactl run --once-per 1h -- true", 125, "--job NAME"),
+        ("hactl run --job j --cron '0 0 30 2 *' -- true", 125, "never"),
+        ("hactl run --read r --vip 192.0.2.1@lo", 125, "--vip"),
+        ("hactl --url memory: run --lock l -- true", 125, "local://"),
+        ("hactl --url etcd://root:s3cret@127.0.0.1:1 status", 2, "--password-file"),
+        ("hactl --password s3cret status", 2, "--password-file"),
+        ("env -u HA_URL hactl status", 2, "HA_URL"),
+        ("hactl --ttl 10 status", 2, "--ttl"),
+        ("hactl render t:out --once", 2, "`membres` is undefined"),
+        ("hactl render syntax:out", 2, "syntax, line 2"),
+        ("hactl render service:no/folder", 2, "create it"),
+        ("hactl serve -c field.toml", 2, "[[run]] 1: unknown field `restrat`; did you mean `restart`?"),
+        ("hactl serve -c table.toml", 2, "line 1: unknown field `stor`"),
+        ("hactl status -c secret.toml", 2, "line 2"),
+    ];
+    for (line, code, remedy) in cases {
+        assert!(!site.fails(line, code, remedy).contains("s3cret"), "{line}");
+    }
+    assert!(!site.path("store.db").exists() && !site.path("out").exists());
+    site.fails("hactl run --lock l --stop-lost 3s -- touch out", 125, "raise --ttl");
+    assert!(!site.path("out").exists());
+}
+
+fn an_undefined_value_leaves_the_file_alone(site: &Site) {
+    site.write("t", "a\n{{ leader('e').address }}\n");
+    site.write("out", "old");
+    site.fails("hactl render t:out --once", 2, "t, line 2: undefined value");
+    assert_eq!(site.read("out"), "old");
+}
+
+fn a_flag_beats_a_variable_which_beats_the_file(site: &Site) {
+    site.write("hactl.toml", "\u{feff}[store]\r\nnamespace = 'of-file'\r\n");
+    assert!(site.ok("hactl status").contains("\"of-file\""));
+    assert!(site.ok("HA_NAMESPACE=of-variable hactl status").contains("\"of-variable\""));
+    assert!(
+        site.ok("HA_NAMESPACE=of-variable hactl status LOCKS --namespace 'of-flag\n'")
+            .contains("\"of-flag\"")
+    );
+    assert_eq!(
+        site.ok("hactl run --lock ' l\r\n' --wait '1m 30s' --stop-signal sigint -- printenv HA_NAME"),
+        "l\n"
+    );
+}
+
+fn completions_and_manual_pages_need_no_store(site: &Site) {
+    assert!(site.ok("env -u HA_URL hactl completions bash").contains("--once-per"));
+    site.ok("env -u HA_URL hactl man pages");
+    assert!(
+        site.read("pages/hactl-run.1").contains("lead") && site.path("pages/hactl-work-set-add.1").exists()
+    );
+}

@@ -1,0 +1,234 @@
+//! `hactl render`, with real nginx and HAProxy.
+
+use std::fs;
+use std::io::{Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::thread::sleep;
+use std::time::Duration;
+
+use ha::group::Profile;
+use ha_conformance::servers::{Address, Program};
+use rustix::process::Signal;
+
+use crate::site::{Running, Site, now};
+
+crate::scenarios! {
+    nginx_follows_the_members_and_outlives_an_empty_group on BOTH needs ["nginx"],
+    a_store_that_is_away_changes_no_file on ETCD,
+    flapping_members_cause_few_reloads_and_the_right_files on BOTH,
+    haproxy_never_gets_a_bad_file_and_other_files_go_on on BOTH needs ["haproxy"],
+    a_failed_reload_is_taken_back_and_tried_again on BOTH,
+    a_reload_that_a_crash_has_prevented_is_made_up_for on FILE,
+    a_dry_run_shows_the_very_difference on BOTH,
+    ten_nodes_never_reload_together on BOTH,
+    modes_links_and_backups_are_kept on FILE,
+}
+
+const QUICK: &str = "--settle 50ms --reload-every 0s";
+const COUNTS: &str = "--reload 'sh -c \"echo >>reloads\"'";
+const MEMBERS: &str = "{% for it in available('api') %}\n{{ it.address }}\n{% endfor %}\n";
+
+fn member(site: &Site, node: &str, address: &str) -> Running {
+    site.start(node, &format!("hactl run --join api --address '{address}'"))
+}
+
+fn get(address: SocketAddr) -> String {
+    let mut answer = String::new();
+    if let Ok(mut stream) = TcpStream::connect(address) {
+        stream.set_read_timeout(Some(Duration::from_secs(5))).unwrap();
+        stream.write_all(b"GET / HTTP/1.0\r\n\r\n").and_then(|()| stream.read_to_string(&mut answer)).ok();
+    }
+    answer
+}
+
+fn nginx_follows_the_members_and_outlives_an_empty_group(site: &Site) {
+    let address = Address::free(&[8000, 8001, 8002]);
+    let [front, one, two] = [8000, 8001, 8002].map(|port| address.port(port));
+    let folders =
+        ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|it| format!("{it}_temp_path $SITE/{it};"));
+    site.write(
+        "nginx.conf",
+        &format!(
+            "daemon off; pid $SITE/nginx.pid; error_log stderr; events {{}}\n\
+             http {{ access_log off; {} include $SITE/*.upstream;\n\
+             server {{ listen {front}; location / {{ proxy_pass http://api; }} }}\n\
+             server {{ listen {one}; return 200 one; }} server {{ listen {two}; return 200 two; }} }}\n",
+            folders.concat()
+        ),
+    );
+    site.write(
+        "t",
+        "upstream api {\n{% for it in available('api') %}\n  server {{ it.address }};\n{% endfor %}\n}\n",
+    );
+    let nginx =
+        format!("{} -e stderr -c {}", Program::find("nginx").unwrap(), site.path("nginx.conf").display());
+    let mut hactl =
+        site.start("lb", &format!("hactl render t:api.upstream {QUICK} --verify '{nginx} -t' -- {nginx}"));
+    site.wait_for_text("lb.log", "has 0 available members");
+    let mut first = member(site, "one", &one.to_string());
+    site.wait("an answer of the first", || get(front).ends_with("one"));
+    let good = site.read("api.upstream");
+
+    let mut bad = member(site, "bad", "no; such directive");
+    site.wait_for_text("lb.log", "the new files are taken back");
+    bad.signal(Signal::TERM);
+    bad.code(site);
+    fs::write(site.path("lb.log"), "").unwrap();
+    first.signal(Signal::TERM);
+    site.wait_for_text("lb.log", "has 0 available members");
+    assert!(site.read("api.upstream") == good && get(front).ends_with("one"));
+
+    let _second = member(site, "two", &two.to_string());
+    site.wait("an answer of the second", || get(front).ends_with("two"));
+    hactl.signal(Signal::TERM);
+    assert_eq!(hactl.code(site), 0);
+}
+
+fn a_store_that_is_away_changes_no_file(site: &Site) {
+    let (etcd, unchanged) = (site.etcd.as_ref().unwrap().member(0), "by hand\n");
+    site.write("t", MEMBERS);
+    site.write("out", unchanged);
+    etcd.kill();
+    site.fails("hactl --connect-timeout 1s render t:out --once", 3, "");
+    let _hactl =
+        site.start("lb", &format!("hactl --connect-timeout 3s render t:out {QUICK} {COUNTS} --min api=2"));
+    site.wait_for_text("lb.log", "waiting for the store");
+    etcd.start();
+    let _one = member(site, "one", "1");
+    site.wait_for_text("lb.log", "has 1 available members and needs 2");
+    assert_eq!((site.read("out"), site.lines("reloads").len()), (unchanged.into(), 0));
+    let _two = member(site, "two", "2");
+    site.wait_for_text("reloads", "\n");
+
+    // The members lose their sessions in this outage, and come back one by one.
+    etcd.kill();
+    site.wait_for_text("lb.log", "all files stay as they are");
+    sleep(crate::site::TTL);
+    etcd.start();
+    site.wait("both members", || site.ok("hactl status groups").matches(" ready").count() == 2);
+    assert_eq!((site.read("out"), site.lines("reloads").len()), ("1\n2\n".into(), 1));
+    let _three = member(site, "three", "3");
+    site.wait_for_text("out", "3");
+}
+
+fn flapping_members_cause_few_reloads_and_the_right_files(site: &Site) {
+    const EVERY: u64 = 3;
+    site.write("t", MEMBERS);
+    let files: Vec<String> = (0..20).map(|number| format!("out{number}")).collect();
+    let pairs: String = files.iter().map(|file| format!("t:{file} ")).collect();
+    let began = now();
+    let _hactl = site
+        .start("lb", &format!("hactl render {pairs} --settle 200ms..1s --reload-every {EVERY}s {COUNTS}"));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let _member = runtime.block_on(async {
+        let node = ha::builder().ttl(Duration::from_secs(60)).connect(&site.url).await.unwrap();
+        let member = node.group("api").unwrap().join(Profile::new().address("0")).await.unwrap();
+        for change in 1..=1_000 {
+            member.update(|profile| profile.address(change.to_string())).await.unwrap();
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        (node, member)
+    });
+    site.wait("the last state", || files.iter().all(|file| site.read(file) == "1000\n"));
+    let reloads = site.lines("reloads").len() as u64;
+    assert!(
+        reloads > 0 && reloads <= 1 + began.elapsed().as_secs() / EVERY,
+        "{reloads} in {:?}",
+        began.elapsed()
+    );
+}
+
+fn haproxy_never_gets_a_bad_file_and_other_files_go_on(site: &Site) {
+    let address = Address::free(&[8000]);
+    let front = address.port(8000);
+    let timeouts = "defaults\n mode http\n timeout client 5s\n timeout server 5s\n timeout connect 5s\n";
+    let answer = "http-request return status {{ get('c', 'status') }}";
+    site.write("t", &format!("{timeouts}frontend f\n bind {front}\n {answer}\n"));
+    site.write("u", &format!("{timeouts}frontend g\n bind {front}\n# {{{{ get('c', 'status') }}}}\n"));
+    let haproxy = Program::find("haproxy").unwrap();
+    let flags = format!("{QUICK} --verify '{haproxy} -c -q -f {{file}}' --signal USR2");
+    site.ok("hactl store put c status 201");
+    let _hactl = site
+        .start("lb", &format!("hactl render t:main.cfg u:other.cfg {flags} -- {haproxy} -W -db -f main.cfg"));
+    site.wait("the first answer", || get(front).contains(" 201 "));
+    let good = site.read("main.cfg");
+
+    site.ok("hactl store put c status rubbish");
+    site.wait_for_text("other.cfg", "rubbish");
+    site.wait_for_text("lb.log", "main.cfg stays as it is");
+    assert_eq!(site.read("main.cfg"), good);
+    site.wait("the same answer", || get(front).contains(" 201 "));
+    // HAProxy drops a signal that comes while it reloads.
+    site.wait_for_text("lb.log", "Former worker");
+    site.ok("hactl store put c status 202");
+    site.wait("the next answer", || get(front).contains(" 202 "));
+}
+
+fn a_failed_reload_is_taken_back_and_tried_again(site: &Site) {
+    site.write("t", "{{ get('c', 'k') }}\n");
+    site.write("out", "old\n");
+    site.ok("hactl store put c k new");
+    site.fails("hactl render t:out t:second --once --reload false", 1, "taken back");
+    assert!(site.read("out") == "old\n" && !site.path("second").exists());
+    let _hactl = site
+        .start("lb", &format!("hactl render t:out {QUICK} --reload 'sh -c \"test -e up && cp out loaded\"'"));
+    site.wait_for_text("lb.log", "taken back");
+    site.write("up", "");
+    site.wait_for_text("loaded", "new");
+    site.fails("hactl render t:kept --once --keep --reload false", 1, "are kept");
+    assert_eq!(site.read("kept"), "new\n");
+}
+
+fn a_reload_that_a_crash_has_prevented_is_made_up_for(site: &Site) {
+    site.write("t", "new\n");
+    site.write("out", "old\n");
+    let output = site.run("hactl render t:out --once --reload 'sh -c \"kill -9 $PPID\"'");
+    assert!(!output.status.success() && site.read("out") == "new\n");
+    site.ok("hactl render t:out --once --reload 'cp out loaded'");
+    assert_eq!(site.read("loaded"), "new\n");
+    site.ok("hactl render t:out --once --reload false");
+    assert!(!site.ok("ls -A").contains(".hactl-"));
+}
+
+fn a_dry_run_shows_the_very_difference(site: &Site) {
+    site.write("t", "\u{feff}a\n{% for name, value in list('c') | items %}\n{{ name }}={{ value }}\n{% endfor %}\n{{ node }} {{ env('X') }}");
+    site.write("out", "a\nb\n");
+    site.ok("hactl store put c k '{{ v }}'");
+    let shown = site.ok(&format!("X=x hactl render t:out --dry-run {COUNTS}"));
+    assert!(site.read("out") == "a\nb\n" && site.read("reloads").is_empty());
+    site.ok("cp out before");
+    site.ok("X=x hactl render t:out --once");
+    assert_eq!(site.read("out"), "a\nk={{ v }}\noperator x");
+    let applied = crate::site::text(&site.run("diff -u before out").stdout);
+    assert_eq!(shown.lines().skip(2).collect::<Vec<_>>(), applied.lines().skip(2).collect::<Vec<_>>());
+    assert_eq!(site.ok("X=x hactl render t:out --dry-run"), "");
+}
+
+fn ten_nodes_never_reload_together(site: &Site) {
+    site.write("t", "text\n");
+    site.write("reload", "flock -n turn sleep 0.2 && echo >>reloads || echo overlap >>journal\n");
+    let line = |number| {
+        format!("hactl --ttl 60s render t:out{number} --once --one-at-a-time lb --reload 'sh reload'")
+    };
+    let nodes: Vec<_> = (0..10).map(|number| site.start(&format!("n{number}"), &line(number))).collect();
+    nodes.into_iter().for_each(|mut node| assert_eq!(node.code(site), 0));
+    assert!(site.read("journal").is_empty(), "unsafe: two nodes reloaded at once");
+    assert_eq!(site.lines("reloads").len(), 10);
+}
+
+fn modes_links_and_backups_are_kept(site: &Site) {
+    let file = || fs::metadata(site.path("real")).unwrap();
+    site.write("t", "{{ env('X') }}\n");
+    site.write("real", "0\n");
+    fs::set_permissions(site.path("real"), fs::Permissions::from_mode(0o640)).unwrap();
+    site.ok("ln -s real link");
+    site.ok("X=1 hactl render t:link --once --backup");
+    assert!(site.path("link").is_symlink() && file().mode() & 0o777 == 0o640);
+    assert_eq!((site.read("real"), site.read("real.bak")), ("1\n".into(), "0\n".into()));
+    let inode = file().ino();
+    site.ok("X=2 hactl render t:real --once --in-place --mode 0600");
+    assert_eq!((file().ino(), file().mode() & 0o777, site.read("real")), (inode, 0o600, "2\n".into()));
+    site.fails("X= hactl render t:real --once", 1, "--allow-empty");
+    assert_eq!(site.read("real"), "2\n");
+}

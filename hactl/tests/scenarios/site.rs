@@ -1,0 +1,302 @@
+//! A store, a folder, and the processes of `hactl` that use both.
+
+use std::fmt;
+use std::fs;
+use std::os::unix::process::ExitStatusExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus, Output, Stdio};
+use std::time::{Duration, Instant};
+
+use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::{Folder, Process, Proxy};
+use rustix::process::{Pid, Signal};
+use serde_json::Value;
+
+pub(crate) const HACTL: &str = env!("CARGO_BIN_EXE_hactl");
+pub(crate) const TTL: Duration = Duration::from_secs(4);
+
+/// How long anything may take. Scenarios check order and outcome, not speed.
+const PATIENCE: Duration = Duration::from_secs(90);
+
+pub(crate) const FILE: &[Store] = &[Store::File];
+pub(crate) const ETCD: &[Store] = &[Store::Etcd];
+pub(crate) const BOTH: &[Store] = &[Store::File, Store::Etcd];
+
+/// A service with a grandchild that has left its session. The whole tree shares one `flock`, so the
+/// kernel itself tells the next service whether any part of it still runs.
+const SERVICE: &str = r#"
+exec 9>>"$SITE/flock"
+flock -n 9 || echo "overlap $1" >>"$SITE/journal"
+setsid sleep 3600 &
+trap 'echo "stopping $1" >>"$SITE/journal"; sleep "${2:-0}"; echo "stopped $1" >>"$SITE/journal"; exit 0' TERM
+echo "start $1 ${HA_TOKEN:-0} $$ $! ${HA_FENCE:-none} ${HA_PREDECESSOR:-none}" >>"$SITE/journal"
+while :; do sleep 3600 & wait $!; done
+"#;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Store {
+    File,
+    Etcd,
+}
+
+impl fmt::Display for Store {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if *self == Self::File { "file" } else { "etcd" })
+    }
+}
+
+pub(crate) struct Site {
+    pub(crate) store: Store,
+    pub(crate) etcd: Option<Etcd>,
+    pub(crate) url: String,
+    folder: Folder,
+}
+
+/// A service that has started.
+#[derive(Clone, Debug)]
+pub(crate) struct Start {
+    pub(crate) node: String,
+    pub(crate) token: u64,
+    pub(crate) pid: u32,
+    pub(crate) grandchild: u32,
+    pub(crate) fence: String,
+    pub(crate) predecessor: String,
+}
+
+impl Site {
+    pub(crate) fn new(store: Store) -> Self {
+        let folder = Folder::new("hactl");
+        let etcd = (store == Store::Etcd).then(|| Etcd::builder().start().unwrap());
+        let file = format!("local://{}/store.db", folder.path().display());
+        let url = etcd.as_ref().map_or(file, |etcd| format!("etcd://{}", etcd.member(0).client_address()));
+        let site = Self { store, etcd, url, folder };
+        site.write("service", SERVICE);
+        site.write("hactl.toml", "");
+        site
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    /// Fills in `$SITE`, and replaces the file in one step.
+    pub(crate) fn write(&self, name: &str, text: &str) {
+        fs::write(self.path(".part"), text.replace("$SITE", self.folder.path().to_str().unwrap())).unwrap();
+        fs::rename(self.path(".part"), self.path(name)).unwrap();
+    }
+
+    pub(crate) fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path(name)).unwrap_or_default()
+    }
+
+    pub(crate) fn lines(&self, name: &str) -> Vec<String> {
+        self.read(name).lines().map(str::to_owned).collect()
+    }
+
+    pub(crate) fn wait_for_text(&self, name: &str, text: &str) {
+        self.wait(&format!("{text:?} in {name}"), || self.read(name).contains(text));
+    }
+
+    /// A way to etcd that can be cut, and its URL.
+    pub(crate) fn proxy(&self) -> (Proxy, String) {
+        let proxy = Proxy::start(self.etcd.as_ref().unwrap().member(0).client_address());
+        let url = format!("etcd://{}", proxy.address());
+        (proxy, url)
+    }
+
+    /// The arguments of `env` that run `line` in the folder. `hactl` in it stands for the program.
+    pub(crate) fn words(&self, node: &str, line: &str) -> Vec<String> {
+        let (folder, programs) = (self.folder.path().display(), Path::new(HACTL).parent().unwrap().display());
+        let mut words = vec![
+            "--ignore-environment".to_owned(),
+            "--default-signal".to_owned(),
+            format!("--chdir={folder}"),
+            format!("PATH={programs}:{}", std::env::var("PATH").unwrap()),
+            format!("HA_CONFIG={folder}/hactl.toml"),
+            format!("HA_URL={}", self.url),
+            format!("HA_TTL={}s", TTL.as_secs()),
+            "HA_CONNECT_TIMEOUT=30s".to_owned(),
+            format!("HA_NODE={node}"),
+        ];
+        words.extend(shlex::split(line).unwrap());
+        words
+    }
+
+    /// Starts `line` in the background. What it prints goes to `<node>.log`.
+    pub(crate) fn start(&self, node: &str, line: &str) -> Running {
+        let log = self.path(&format!("{node}.log"));
+        Running(Process::start(node, Path::new("/usr/bin/env"), self.words(node, line), log))
+    }
+
+    pub(crate) fn run(&self, line: &str) -> Output {
+        let words = self.words("operator", line);
+        Command::new("/usr/bin/env").args(words).stdin(Stdio::null()).output().unwrap()
+    }
+
+    /// What `line` prints; it has to succeed.
+    #[track_caller]
+    pub(crate) fn ok(&self, line: &str) -> String {
+        let output = self.run(line);
+        assert!(output.status.success(), "{line}: {}: {}", output.status, text(&output.stderr));
+        text(&output.stdout)
+    }
+
+    #[track_caller]
+    pub(crate) fn json(&self, line: &str) -> Value {
+        let document: Value = serde_json::from_str(&self.ok(&format!("hactl --json {line}"))).unwrap();
+        assert_eq!(document["format"], 1);
+        document
+    }
+
+    /// `line` has to exit with `code`, and to say `words`.
+    #[track_caller]
+    pub(crate) fn fails(&self, line: &str, code: i32, words: &str) -> String {
+        let output = self.run(line);
+        let said = text(&output.stderr);
+        assert!(
+            output.status.code() == Some(code) && said.contains(words),
+            "{line}: {}: {said}",
+            output.status
+        );
+        said
+    }
+
+    /// A candidate of the election `e` that runs the service.
+    pub(crate) fn candidate(&self, node: &str, flags: &str) -> Running {
+        self.start(node, &format!("hactl run --lead e {flags} -- sh service {node}"))
+    }
+
+    /// Waits until `node` stands behind a leader.
+    pub(crate) fn wait_until_standing(&self, node: &str) {
+        self.wait(&format!("{node} stands"), || {
+            self.json("status elections")["elections"][0]["candidates"]
+                .to_string()
+                .contains(&format!("\"{node}/"))
+        });
+    }
+
+    pub(crate) fn starts(&self) -> Vec<Start> {
+        let journal = self.read("journal");
+        assert!(!journal.contains("overlap"), "unsafe: two services ran at once:\n{journal}{}", self.logs());
+        let start = |line: &str| {
+            let words: Vec<&str> = line.strip_prefix("start ")?.splitn(6, ' ').collect();
+            let (token, pid, grandchild) =
+                (words[1].parse().ok()?, words[2].parse().ok()?, words[3].parse().ok()?);
+            let [node, fence, predecessor] = [words[0], words[4], words[5]].map(str::to_owned);
+            Some(Start { node, token, pid, grandchild, fence, predecessor })
+        };
+        journal.lines().filter_map(start).collect()
+    }
+
+    /// Waits for the start with this number, counted from 0. All earlier services have to be dead.
+    pub(crate) fn wait_for_start(&self, number: usize) -> Start {
+        self.wait(&format!("start {number}"), || self.starts().len() > number);
+        let starts = self.starts();
+        if let Some(before) = number.checked_sub(1).map(|before| &starts[before]) {
+            assert!(!is_running(before.pid) && !is_running(before.grandchild), "unsafe: {before:?} survived");
+            assert!(before.token < starts[number].token, "unsafe: the token did not grow: {starts:?}");
+        }
+        starts[number].clone()
+    }
+
+    #[track_caller]
+    pub(crate) fn wait(&self, what: &str, mut has_happened: impl FnMut() -> bool) {
+        let began = now();
+        while !has_happened() {
+            assert!(
+                began.elapsed() < PATIENCE,
+                "waited in vain for: {what}\n{}{}",
+                self.read("journal"),
+                self.logs()
+            );
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+
+    fn logs(&self) -> String {
+        let names = fs::read_dir(self.folder.path())
+            .unwrap()
+            .map(|it| it.unwrap().file_name().into_string().unwrap());
+        let tail = |name: String| {
+            let lines = self.lines(&name);
+            format!("--- {name}\n{}\n", lines[lines.len().saturating_sub(12)..].join("\n"))
+        };
+        names.filter(|name| name.ends_with(".log")).map(tail).collect()
+    }
+}
+
+/// A process in the background, killed when it is dropped.
+pub(crate) struct Running(pub(crate) Process);
+
+impl Running {
+    pub(crate) fn signal(&mut self, signal: Signal) {
+        assert!(self.0.is_running(), "it has ended:\n{}", self.0.log_tail());
+        send(self.0.id(), signal);
+    }
+
+    /// Waits for its end, and returns the code as a shell shows it.
+    #[track_caller]
+    pub(crate) fn code(&mut self, site: &Site) -> i32 {
+        let status = self.status(site);
+        status.code().unwrap_or_else(|| 128 + status.signal().unwrap())
+    }
+
+    #[track_caller]
+    pub(crate) fn status(&mut self, site: &Site) -> ExitStatus {
+        site.wait(&format!("the end of {:?}", self.0), || !self.0.is_running());
+        self.0.kill().unwrap()
+    }
+
+    pub(crate) fn guard(&self) -> u32 {
+        child_named(self.0.id(), "ha-guard")
+    }
+
+    pub(crate) fn keeper(&self) -> u32 {
+        child_named(self.guard(), "ha-keeper")
+    }
+}
+
+pub(crate) fn child_named(parent: u32, name: &str) -> u32 {
+    let children = fs::read_to_string(format!("/proc/{parent}/task/{parent}/children")).unwrap();
+    let is_it =
+        |pid: &&str| fs::read_to_string(format!("/proc/{pid}/comm")).is_ok_and(|it| it.trim() == name);
+    children.split_whitespace().find(is_it).unwrap().parse().unwrap()
+}
+
+/// `pid` is a process that this scenario has started, directly or through `hactl`.
+pub(crate) fn send(pid: u32, signal: Signal) {
+    rustix::process::kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
+}
+
+pub(crate) fn is_running(pid: u32) -> bool {
+    fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z "))
+}
+
+pub(crate) fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+pub(crate) fn is_soak() -> bool {
+    std::env::var_os("HA_SOAK").is_some()
+}
+
+pub(crate) fn rounds(few: usize, full: usize) -> usize {
+    if is_soak() { full } else { few }
+}
+
+/// Prints the median and the longest of `times`, in a soak.
+pub(crate) fn figure(what: impl fmt::Display, mut times: Vec<Duration>) {
+    times.sort();
+    if let Some(longest) = times.last().filter(|_| is_soak()) {
+        println!(
+            "\nfigure: {what}: {} rounds, median {:.0?}, longest {longest:.0?}",
+            times.len(),
+            times[times.len() / 2]
+        );
+    }
+}
+
+#[expect(clippy::disallowed_methods, reason = "a scenario bounds its waits by a clock of its own")]
+pub(crate) fn now() -> Instant {
+    Instant::now()
+}
