@@ -10,6 +10,8 @@ mod fuzz_test;
 mod inspect;
 mod item;
 mod lists;
+#[cfg(test)]
+mod losses_test;
 mod options;
 #[cfg(test)]
 mod reasons_test;

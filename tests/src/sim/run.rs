@@ -78,8 +78,8 @@ impl Subject {
         ];
         match self {
             Self::Store => !by_others.contains(&fault),
-            // A claim is an entry of the worker. It stands although the store has lost the item, so the
-            // item can be added and claimed again beside it.
+            // If the store loses the entry of a worker, others make its items ready during the hold. No
+            // second claim follows, but W3 forbids it.
             Self::Work => fault != FaultKind::Lose,
             Self::Steering => ![FaultKind::Lose, FaultKind::Delete].contains(&fault),
             _ => true,

@@ -1,5 +1,6 @@
 //! What the store says to the request under way.
 
+use super::reconcile::Step;
 use super::{Asked, Me, Outputs, PAUSE, State, answered};
 use crate::coordinator::Context;
 use crate::error::Error;
@@ -72,6 +73,7 @@ impl State {
             Asked::Choose => self.take_conflicted(Vec::new(), conflict, out),
             Asked::Settle(sending) => self.settle_conflicted(sending, conflict, out),
             Asked::Check(extend) => self.check_failed(extend, conflict, out),
+            Asked::Reconcile(Step::Claims { claims, .. }) => self.items_lost(&claims, conflict, out),
             Asked::EditWrite(_) | Asked::LetterGone => {}
             Asked::Rescue(step) => self.rescue_conflicted(step, conflict),
             // Others do the same: what is left is looked at again.

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::{Asked, Outputs, State, WORKERS};
+use super::{Asked, Delivery, Outputs, State, WORKERS};
 use crate::coordinator::{LossReason, Output};
 use crate::names::Name;
-use crate::spi::{Committed, Page, Txn, WatchTarget};
+use crate::spi::{Committed, Conflict, Page, Txn, WatchTarget};
 use crate::work_set::records::{Tally, Worker};
 use crate::zoo::{Bug, planted};
 
@@ -13,15 +13,18 @@ use crate::zoo::{Bug, planted};
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     seen_worker: bool,
-    /// The last of the own lists of claims that was.
-    after: Option<Name>,
+    /// The first claim that has not been.
+    next: u64,
 }
 
 #[derive(Debug)]
 pub(super) enum Step {
     Worker,
-    /// The own lists of these names.
-    Lists(Vec<Name>),
+    /// The items of these claims, and the lists that name them.
+    Claims {
+        claims: Vec<u64>,
+        lists: Vec<Name>,
+    },
 }
 
 impl State {
@@ -52,7 +55,7 @@ impl State {
         if !progress.seen_worker {
             let Some(me) = &self.me else {
                 // Claims may be left of another name of this process: they are looked at as they are.
-                self.reconcile = Some(Progress { seen_worker: true, after: None });
+                self.reconcile = Some(Progress { seen_worker: true, next: 0 });
                 return self.reconcile(out);
             };
             let txn = Txn::new()
@@ -61,25 +64,48 @@ impl State {
             self.ask(Asked::Reconcile(Step::Worker), txn, out);
             return true;
         }
-        let lists = self.held.values().map(|held| &held.list);
-        let lists: BTreeSet<&Name> = lists.filter(|list| Some(*list) > progress.after.as_ref()).collect();
-        let lists: Vec<Name> = lists.into_iter().take(self.limits.reads).cloned().collect();
-        if lists.is_empty() {
+        // A conflict names only the item, so two claims of one id go into different requests.
+        let mut ids = BTreeSet::new();
+        let held = self.held.range(progress.next..).take(self.limits.reads);
+        let held: Vec<_> = held.take_while(|(_, held)| ids.insert(&held.id)).collect();
+        if held.is_empty() {
             self.reconcile = None;
             out.push(Output::Reconciled);
             return false;
         }
-        let page = |list: &Name| Page::only(list.clone());
-        let txn =
-            lists.iter().fold(Txn::new(), |txn, list| txn.read_back(self.keys.claims.clone(), page(list)));
-        self.ask(Asked::Reconcile(Step::Lists(lists)), txn, out);
+        let claims = held.iter().map(|(claim, _)| **claim).collect();
+        let lists: BTreeSet<Name> = held.iter().map(|(_, held)| held.list.clone()).collect();
+        let mut txn = Txn::new();
+        if !planted(Bug::ForgottenClaimsKept) {
+            txn = held.iter().fold(txn, |txn, (_, held)| txn.held(held.stamp.clone()));
+        }
+        for list in &lists {
+            txn = txn.read_back(self.keys.claims.clone(), Page::only(list.clone()));
+        }
+        self.ask(Asked::Reconcile(Step::Claims { claims, lists: lists.into_iter().collect() }), txn, out);
         true
     }
 
     pub(super) fn reconciled(&mut self, step: Step, committed: Committed, out: &mut Outputs) {
         match step {
             Step::Worker => self.worker_reconciled(&committed, out),
-            Step::Lists(lists) => self.lists_reconciled(lists, &committed, out),
+            Step::Claims { claims, lists } => {
+                self.lists_reconciled(&lists, &committed, out);
+                if let (Some(progress), Some(last)) = (&mut self.reconcile, claims.last()) {
+                    progress.next = last + 1;
+                }
+            }
+        }
+    }
+
+    /// Ends the claims whose items are gone: their ids can be added and claimed again. The next
+    /// request checks the other claims.
+    pub(super) fn items_lost(&mut self, claims: &[u64], conflict: &Conflict, out: &mut Outputs) {
+        for &claim in claims {
+            if self.held.get(&claim).is_some_and(|held| conflict.keys.contains(held.stamp.key())) {
+                self.taken_away(claim);
+                out.push(Output::Deliver(Delivery::Lost { claim, reason: LossReason::Forgotten }));
+            }
         }
     }
 
@@ -100,11 +126,11 @@ impl State {
             self.me = None;
             self.lose_all(LossReason::Forgotten, out);
         }
-        self.reconcile = Some(Progress { seen_worker: true, after: None });
+        self.reconcile = Some(Progress { seen_worker: true, next: 0 });
     }
 
-    /// A claim is there as long as its list is: what the store has forgotten is the end of what was done, so an item that was claimed before is as it was then, or was changed since.
-    fn lists_reconciled(&mut self, mut lists: Vec<Name>, committed: &Committed, out: &mut Outputs) {
+    /// Ends the claims whose lists are gone. A claim does not write its item, so the item cannot tell.
+    fn lists_reconciled(&mut self, lists: &[Name], committed: &Committed, out: &mut Outputs) {
         let entries = committed.reads.iter().map(|listing| listing.entries().first());
         for (name, entry) in lists.iter().zip(entries) {
             let known = self.lists.get_mut(name);
@@ -115,9 +141,6 @@ impl State {
                 _ if planted(Bug::ForgottenClaimsKept) => {}
                 _ => self.lose_list(name, LossReason::Forgotten, out),
             }
-        }
-        if let Some(progress) = &mut self.reconcile {
-            progress.after = lists.pop();
         }
     }
 }
