@@ -198,6 +198,8 @@ impl CoordinatorBuilder {
     /// A store that is used for the first time, or has forgotten something, may grant nothing for a
     /// while. Connecting does not wait for that, unless a process is known to have the name of this
     /// node; a warning in the log says how long it takes. Locks, elections and the like wait until then.
+    /// If two processes connect under one name meanwhile, both succeed. A ttl after the wait, one of them
+    /// loses its session, and says why in its log and by [`Event::OpenFailed`].
     ///
     /// # Errors
     /// `InvalidInput` for a bad name or ttl, and for a namespace that is in use [as it is
@@ -209,6 +211,8 @@ impl CoordinatorBuilder {
     ///
     /// # Cancel safety
     /// Dropping the future leaves no session behind, or one that owns nothing and is closed in the background.
+    ///
+    /// [`Event::OpenFailed`]: super::Event::OpenFailed
     pub async fn connect(self) -> Result<Coordinator, Error> {
         let identity = self.identity()?;
         self.check_capabilities()?;

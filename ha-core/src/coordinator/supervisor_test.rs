@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 
 use super::Control;
 use crate::coordinator::model_test::{Manual, Unreliable};
-use crate::coordinator::{Coordinator, Standing};
+use crate::coordinator::{Coordinator, Event, Standing};
 use crate::error::{Error, ErrorKind};
 use crate::memory::MemoryBackend;
 use crate::runtime::Runtime;
@@ -198,4 +198,24 @@ fn a_store_that_grants_nothing_yet_can_be_connected_to_and_a_lock_waits() {
     desk.runtime.advance(Duration::from_secs(2));
     assert!(desk.runtime.block_on(waiting).unwrap().is_valid());
     assert_eq!(desk.count(&["_ha", "nodes", "b"]), 1, "the name was taken as soon as that was possible");
+}
+
+#[test]
+fn of_two_processes_that_connect_under_one_name_during_a_hold_one_is_refused_after_it() {
+    let desk = Desk::new();
+    desk.backend.memory.faults().forget("default", 0, Duration::from_secs(10));
+    let twins = [(); 2].map(|()| {
+        let builder = Coordinator::builder(Arc::new(desk.backend.clone())).node("twin");
+        desk.runtime.block_on(builder.runtime(Arc::new(desk.runtime.clone())).connect()).unwrap()
+    });
+    let mut events = twins.each_ref().map(Coordinator::events);
+    desk.runtime.advance(Duration::from_secs(60));
+    let refused = twins.iter().position(|twin| twin.health().session.is_none()).expect("one has no session");
+    assert_eq!(twins[1 - refused].health().session, Some(Standing::Healthy));
+    let cause = loop {
+        if let Event::OpenFailed { cause } = desk.runtime.block_on(events[refused].next()).unwrap() {
+            break cause;
+        }
+    };
+    assert!(cause.contains("a live process has the same name"), "{cause}");
 }
