@@ -238,6 +238,8 @@ impl CoordinatorBuilder {
             .then(|| Identified::new(Arc::clone(&self.processes), self.claims).serving(served.clone()));
         // What is no name was never a namespace.
         let written = self.namespace_as_written.and_then(|written| Name::parse(&written).ok());
+        let written = written
+            .map(|written| SessionRequest::observer(written, request.node.clone(), Arc::clone(&runtime)));
         let settings =
             Settings { connect_timeout: self.connect_timeout, overrun: self.overrun, identified, written };
         let writer = self.observer.then(|| {

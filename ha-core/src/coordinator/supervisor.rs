@@ -15,7 +15,6 @@ use super::lifetime::{Lifetime, LossReason};
 use super::overrun::{self, OverrunPolicy};
 use super::renewal::Step;
 use crate::error::{Error, ErrorKind};
-use crate::names::Name;
 use crate::runtime::{Instant, IoThread};
 use crate::spi::{Backend, SessionId, SessionRequest};
 use crate::visible::first_few;
@@ -34,8 +33,8 @@ pub(super) struct Settings {
     pub(super) overrun: OverrunPolicy,
     /// Who this process is; `None` for an observer, which needs no name of its own.
     pub(super) identified: Option<Identified>,
-    /// The namespace as a setting has it, if that is another name: it has to be empty.
-    pub(super) written: Option<Name>,
+    /// An observer of the namespace as a setting has it, if that is another name: it has to be empty.
+    pub(super) written: Option<SessionRequest>,
 }
 
 type Done = oneshot::Sender<Result<(), Error>>;

@@ -115,7 +115,7 @@ impl Supervisor {
         let opening = async move {
             let runtime = Arc::clone(&request.runtime);
             if let Some(written) = written {
-                refuse_if_used(&*backend, &request, written).await?;
+                refuse_if_used(&*backend, &request.namespace, written).await?;
             }
             let sent = runtime.now();
             let name = request.ttl.map(|_| identity::key(&request.node));
@@ -179,7 +179,11 @@ impl Supervisor {
     /// There is no session in time. The backend may have said why the attempts failed that it repeats.
     fn too_late(&self) -> Error {
         let timeout = self.settings.connect_timeout;
-        match self.request.take_failure() {
+        let failure = self.request.take_failure().or_else(|| {
+            let written = self.settings.written.as_ref()?;
+            Some(of_written(written.take_failure()?, &self.request.namespace, &written.namespace))
+        });
+        match failure {
             Some(failure) => {
                 let reason = format!("{}; given up after {timeout:?}", failure.reason());
                 failure.because(reason)
@@ -206,11 +210,16 @@ impl Supervisor {
 ///
 /// A release that took such a setting as it is may still run there. Its processes and this one would
 /// not see each other, and each side would elect a leader.
-async fn refuse_if_used(backend: &dyn Backend, request: &SessionRequest, written: Name) -> Result<(), Error> {
-    let SessionRequest { namespace, node, runtime, .. } = request;
-    let observer = SessionRequest::observer(written.clone(), node.clone(), Arc::clone(runtime));
+async fn refuse_if_used(
+    backend: &dyn Backend,
+    namespace: &Name,
+    observer: SessionRequest,
+) -> Result<(), Error> {
+    let SessionRequest { namespace: written, runtime, .. } = &observer;
     let used = async {
-        let session = backend.open_session(observer).await?;
+        let session = backend.open_session(observer.clone()).await?;
+        // What failed on the way here is not the cause of a later timeout.
+        drop(observer.take_failure());
         let used = format::is_used(&*session).await;
         runtime.spawn("close", Box::pin(async move { drop(session.close().await) }));
         used
@@ -220,7 +229,9 @@ async fn refuse_if_used(backend: &dyn Backend, request: &SessionRequest, written
         // With these credentials nothing was ever written there. If they are wrong altogether, opening
         // the session itself tells so.
         Err(error) if error.kind() == ErrorKind::Denied => Ok(()),
-        Err(error) if !matches!(error.kind(), ErrorKind::Incompatible | ErrorKind::Corrupt) => Err(error),
+        Err(error) if !matches!(error.kind(), ErrorKind::Incompatible | ErrorKind::Corrupt) => {
+            Err(of_written(error, namespace, written))
+        }
         Ok(true) | Err(_) => Err(Error::new(ErrorKind::InvalidInput, "connect to the namespace")
             .on(format_args!("{:?}", namespace.as_str()))
             .because(format_args!(
@@ -231,6 +242,17 @@ async fn refuse_if_used(backend: &dyn Backend, request: &SessionRequest, written
                 namespace.as_str()
             ))),
     }
+}
+
+/// Adds both names to a failure to look into `written`. A store that older processes use may let no newer one in.
+fn of_written(error: Error, namespace: &Name, written: &Name) -> Error {
+    let reason = format!(
+        "the setting of the namespace {:?} says {:?}, which has to be unused and cannot be read: {}",
+        namespace.as_str(),
+        written.as_str(),
+        error.reason()
+    );
+    error.because(reason)
 }
 
 /// A session that took long to open has used up much of its validity, which counts from when it was asked for: it proves its life once more before it is used. Returns
