@@ -100,7 +100,14 @@ impl TlsClient {
         let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
         // The handshake's future is large, and only needed for a moment.
         let handshake = Box::pin(TlsConnector::from(Arc::clone(&self.config)).connect(name, stream));
-        Ok(TlsStream(Box::new(handshake.await?)))
+        match handshake.await {
+            Ok(stream) => Ok(TlsStream(Box::new(stream))),
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(io::Error::new(
+                error.kind(),
+                "the server hung up during the TLS handshake; does it speak TLS on this port?",
+            )),
+            Err(error) => Err(error),
+        }
     }
 }
 

@@ -71,3 +71,12 @@ async fn one_process_reaches_all_kinds_of_servers_over_tls_beside_ring() {
         node.shutdown(Duration::from_secs(10)).await.unwrap();
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_server_without_tls_is_named_as_the_likely_cause() {
+    let Some(authority) = or_skip(Authority::new()) else { return };
+    let Some(etcd) = or_skip(Etcd::builder().start()) else { return };
+    let url = format!("etcds://{}?ca={}", etcd.member(0).client_address(), authority.certificate().display());
+    let error = ha::builder().connect_timeout(Duration::from_secs(3)).connect(&url).await.unwrap_err();
+    assert_eq!(error.to_string().matches("does it speak TLS on this port?").count(), 1, "{error}");
+}

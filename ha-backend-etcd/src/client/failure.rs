@@ -147,6 +147,9 @@ impl fmt::Display for Failure {
 impl From<Status> for Failure {
     fn from(status: Status) -> Self {
         let (kind, text) = match connect_error(&status) {
+            Some(cause) if status.message().contains(&cause) => {
+                (FailureKind::NotSent, readable(status.message()))
+            }
             Some(cause) => (FailureKind::NotSent, readable(&format!("{}: {cause}", status.message()))),
             None => (of_status(status.code(), status.message()), readable(status.message())),
         };
