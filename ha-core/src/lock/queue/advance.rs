@@ -48,7 +48,9 @@ impl Queue {
         self.expected.pass_time(now);
         let (operation, collection) = (self.kind.acquire(), &self.collection);
         let why = match self.session {
-            Some(_) => "others hold it or wait before; wait longer, or look who holds it",
+            Some(_) => {
+                "it is held, perhaps by this process, or others wait before; wait longer, or look who holds it"
+            }
             None => "this process has no session with the store; its log and its events say why",
         };
         self.waiters.retain(|waiter| {
