@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
-use ha_core::runtime::{LocalProcesses, Process, Processes};
+use ha_core::runtime::{ForkGuard, LocalProcesses, Process, Processes};
 use ha_core::{Error, ErrorKind};
 
 use crate::access;
@@ -50,7 +50,7 @@ pub(crate) struct Shared {
     holders_opened: AtomicU64,
     over: OnceLock<Refusal>,
     /// The process that opened the store.
-    opened_by: u32,
+    opened_by: ForkGuard,
 }
 
 /// A session or observer of this process.
@@ -181,7 +181,7 @@ impl Shared {
             holders: Mutex::default(),
             holders_opened: AtomicU64::new(0),
             over: OnceLock::new(),
-            opened_by: std::process::id(),
+            opened_by: ForkGuard::new(),
             config,
         })
     }
@@ -261,7 +261,7 @@ impl Shared {
 
     /// Whether this process is a fork of the one that opened the store.
     pub(crate) fn is_inherited(&self) -> bool {
-        self.opened_by != std::process::id()
+        self.opened_by.is_forked()
     }
 
     /// The error of a request of a session or observer that is over; `otherwise`, unless that is because the store is.
