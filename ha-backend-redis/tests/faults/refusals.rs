@@ -7,7 +7,7 @@ use std::time::Duration;
 use ha_conformance::kinds::key;
 use ha_conformance::verbs::{Verbs, refused};
 use ha_core::spi::{Change, Naming, Txn, WatchEvent, WatchStream, WatchTarget};
-use ha_core::{Coordinator, Effect, ErrorKind};
+use ha_core::{Coordinator, Effect, ErrorKind, Event};
 
 use crate::gateway::{Fate, Kind};
 use crate::mailboxes::stream;
@@ -16,6 +16,7 @@ use crate::site::{self, LONG, TTL, Test};
 
 pub(crate) const TESTS: &[Test] = &[
     ("refusals::a_full_server_takes_nothing_from_holders_and_says_that_it_is_full", full),
+    ("refusals::a_server_that_cannot_save_is_named_and_the_advised_setting_brings_sessions_back", unsaved),
     ("refusals::a_server_that_is_made_a_replica_for_a_moment_costs_no_grant", read_only),
     ("refusals::a_server_that_wants_a_password_from_now_on_says_so", locked),
     ("refusals::a_mailbox_that_is_trimmed_hides_nothing_from_who_watches", trimmed),
@@ -47,6 +48,36 @@ fn full() {
         for node in [node, other] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
+    });
+}
+
+fn unsaved() {
+    let servers = site::one();
+    let server = servers.primary_of(site::NAMESPACE);
+    site::runtime().block_on(async {
+        let node = node(&servers.url(), "node").await;
+        let mutex = node.mutex("m").unwrap();
+        let (guard, mut events) = (mutex.acquire().await.unwrap(), node.events());
+        // No snapshot can take the place of a folder.
+        std::fs::create_dir(server.data().join("dump.rdb")).unwrap();
+        server.tell(&["CONFIG", "SET", "save", "3600 1"]);
+        server.tell(&["BGSAVE"]);
+        let told = async {
+            loop {
+                if let Event::OpenFailed { cause } = events.next().await.unwrap() {
+                    return cause;
+                }
+            }
+        };
+        let cause = tokio::time::timeout(LONG, told).await.unwrap();
+        assert!(cause.contains("stop-writes-on-bgsave-error no"), "{cause}");
+        assert!(!guard.is_valid());
+        let token = guard.token();
+        drop(guard);
+
+        server.tell(&["CONFIG", "SET", "stop-writes-on-bgsave-error", "no"]);
+        assert!(mutex.acquire_timeout(LONG).await.unwrap().token() > token);
+        node.shutdown(Duration::from_secs(10)).await.unwrap();
     });
 }
 
