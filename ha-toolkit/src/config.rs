@@ -1,6 +1,7 @@
 //! Settings from a file and from the environment.
 
 mod file;
+mod flags;
 
 use std::env::VarError;
 use std::fmt;

@@ -30,7 +30,7 @@
 //! | something to run once per hour, or at cron times | [`job::Job`] |
 //! | to wait until all members have a version | [`group::Barrier`] |
 //! | to see who holds what; to hand over, drain or pause | [`inspect::Inspector`], [`steer::Steering`] |
-//! | `/health` and `/leader` | [`probe`] |
+//! | `/health` and `/leader`; readiness for systemd | [`probe`]; [`systemd`] |
 //!
 //! # Features
 //!
@@ -51,6 +51,8 @@ mod backends;
 mod builder;
 mod config;
 pub mod guide;
+#[cfg(unix)]
+pub mod systemd;
 
 pub use backends::open;
 pub use builder::{Builder, builder};
