@@ -64,7 +64,9 @@ impl Folder {
     fn corrupted(&self, name: &str, change: impl FnOnce(Vec<String>) -> Vec<String>) -> Self {
         let copy = Self(self.0.with_extension(name));
         copy_files(&self.0, &copy.0);
-        copy_files(&self.0.join("files"), &copy.0.join("files"));
+        if self.0.join("files").is_dir() {
+            copy_files(&self.0.join("files"), &copy.0.join("files"));
+        }
         let lines = fs::read_to_string(copy.0.join(name)).unwrap().lines().map(str::to_owned).collect();
         fs::write(copy.0.join(name), change(lines).join("\n")).unwrap();
         copy
@@ -89,11 +91,11 @@ impl Drop for Folder {
 #[test]
 fn the_platform_survives_its_losses_and_its_output_proves_it() {
     let folder = Folder::new("survives");
-    let run = platform(&["--json", "--output", folder.text()]);
+    let run = platform(&["--json", "--patience", "3", "--output", folder.text()]);
     let verdict = verdict(&run);
     assert_eq!((run.status.code(), failed(&verdict)), (Some(0), vec![]));
     assert_eq!(verdict["verdict"], "passed");
-    assert_eq!(verdict["checks"].as_array().unwrap().len(), 14);
+    assert_eq!(verdict["checks"].as_array().unwrap().len(), 16);
     for (cause, planned) in
         [("killed", false), ("frozen", false), ("cut_off", false), ("hands_over", true), ("shuts_down", true)]
     {
@@ -108,27 +110,21 @@ fn the_platform_survives_its_losses_and_its_output_proves_it() {
     }
     let events: Vec<Value> = stdout(&run).lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert!(events.iter().any(|event| event["event"] == "refused"), "a late write was refused");
-    let start = events.iter().find(|event| event["event"] == "trackers_start").unwrap();
-    assert_eq!((&start["trackers"], &start["files"]), (&3.into(), &150.into()));
-    let begun = verdict["checks"].as_array().unwrap().iter().find_map(|check| {
-        let seen = check["seen"].as_str()?;
-        seen.contains(" executions by ").then(|| seen.to_owned())
-    });
-    assert!(begun.as_ref().is_some_and(|seen| seen.contains("by 3 trackers")), "{begun:?}");
-    let rescued = events.iter().find(|event| event["event"] == "rescued").unwrap();
-    assert!(rescued["files"].as_u64().unwrap() >= 1, "{rescued}");
+    assert_eq!(fs::read_dir(folder.0.join("logs")).unwrap().count(), 27, "three boxes of nine daemons");
 
     assert_eq!(platform(&["--verify", folder.text()]).status.code(), Some(0));
     corrupted_output_is_found(&folder);
 }
 
+/// The verdict on a folder that has to fail.
+fn verify(folder: &Folder) -> Value {
+    let output = platform(&["--json", "--verify", folder.text()]);
+    assert_eq!(output.status.code(), Some(1));
+    verdict(&output)
+}
+
 /// Changes one file of a good run at a time.
 fn corrupted_output_is_found(good: &Folder) {
-    let verify = |folder: &Folder| {
-        let output = platform(&["--json", "--verify", folder.text()]);
-        assert_eq!(output.status.code(), Some(1));
-        verdict(&output)
-    };
     let twice = good.corrupted("ticks.jsonl", |lines| [lines.clone(), vec![lines[7].clone()]].concat());
     assert_fails(&verify(&twice), "each tick");
     let missing = good.corrupted("ticks.jsonl", |lines| [&lines[..7], &lines[8..]].concat());
@@ -163,6 +159,33 @@ fn corrupted_output_is_found(good: &Folder) {
     assert_fails(&verify(&counter), "critical sections");
     let accepted = good.corrupted("refused.jsonl", |_| vec![]);
     assert_fails(&verify(&accepted), "late writes");
+    for (list, check) in [
+        ("/ends", "each execution ends once"),
+        ("/executions", "each execution ends once"),
+        ("/executions", "each trigger is evaluated"),
+        ("/seen/notified", "reaches its hook"),
+        ("/seen/streamed", "gets each event once"),
+        ("/collections", "once in an interval"),
+    ] {
+        let doubled = good.corrupted("work.json", |lines| {
+            // The first entry, so it seems, stands in the place of all others.
+            let mut work: Value = serde_json::from_str(&lines[0]).unwrap();
+            let entries = work.pointer_mut(list).unwrap().as_array_mut().unwrap();
+            *entries = vec![entries[0].clone(); entries.len()];
+            vec![work.to_string()]
+        });
+        assert_fails(&verify(&doubled), check);
+    }
+    let broken = good.corrupted("polls.jsonl", |lines| [lines, vec!["{".into()]].concat());
+    assert_fails(&verify(&broken), "can be read");
+}
+
+#[test]
+fn beside_another_program_nodes_and_trackers_speak_the_released_protocol() {
+    let good = Folder::new("beside");
+    let beside = ["--beside", env!("CARGO_BIN_EXE_platform"), "--ttl", "1", "--patience", "3"];
+    let run = platform(&[&beside[..], &["--json", "--output", good.text()]].concat());
+    assert_eq!((run.status.code(), failed(&verdict(&run))), (Some(0), vec![]));
     let unhashed = good.corrupted("results.jsonl", |lines| lines[1..].to_vec());
     assert_fails(&verify(&unhashed), "each file is hashed once, and right");
     let other = good.corrupted("executions.jsonl", |mut lines| {
@@ -181,21 +204,24 @@ fn corrupted_output_is_found(good: &Folder) {
     let changed = good.corrupted("results.jsonl", |lines| lines);
     fs::write(changed.0.join("files/file-001"), "something else").unwrap();
     assert_fails(&verify(&changed), "each file is hashed once, and right");
-    let broken = good.corrupted("polls.jsonl", |lines| [lines, vec!["{".into()]].concat());
-    assert_fails(&verify(&broken), "can be read");
 }
 
 #[test]
-fn without_fencing_a_frozen_leader_emits_ticks_twice() {
+fn without_fencing_the_late_tick_of_a_frozen_leader_is_taken() {
     let folder = Folder::new("open-gate");
     fs::create_dir_all(&folder.0).unwrap();
     let url = format!("local://{}/ha.db", folder.text());
     let output = format!("{}/output", folder.text());
-    let run = platform(&["--sabotage", "open-gate", "--ttl", "0.5", "--url", &url, "--output", &output]);
+    let run = platform(&["--sabotage", "open-gate", "--ttl", "1", "--url", &url, "--output", &output]);
     assert!(folder.0.join("ha.db").is_file(), "the nodes meet in the file that was asked for");
     assert_eq!(run.status.code(), Some(1));
     let text = stdout(&run);
-    for line in ["FROZEN", "goes on (SIGCONT)", "came 2 times", "\nFAILED; the output files are in"] {
+    for line in [
+        "FROZEN",
+        "goes on (SIGCONT)",
+        "after it was frozen was refused",
+        "\nFAILED; the output files are in",
+    ] {
         assert!(text.contains(line), "{line:?} in {text}");
     }
     assert!(!text.contains('\u{1b}'), "colour is for terminals");
@@ -204,7 +230,7 @@ fn without_fencing_a_frozen_leader_emits_ticks_twice() {
 #[test]
 fn a_new_leader_that_does_not_look_back_misses_ticks() {
     let folder = Folder::new("skip-missed");
-    let run = platform(&["--json", "--sabotage", "skip-missed", "--ttl", "0.5", "--output", folder.text()]);
+    let run = platform(&["--json", "--sabotage", "skip-missed", "--ttl", "1", "--output", folder.text()]);
     assert_eq!(run.status.code(), Some(1));
     assert_fails(&verdict(&run), "each tick");
 }
@@ -212,7 +238,7 @@ fn a_new_leader_that_does_not_look_back_misses_ticks() {
 #[test]
 fn work_that_ignores_its_loss_polls_beside_its_successor() {
     let folder = Folder::new("ignore-loss");
-    let run = platform(&["--json", "--sabotage", "ignore-loss", "--ttl", "0.5", "--output", folder.text()]);
+    let run = platform(&["--json", "--sabotage", "ignore-loss", "--ttl", "1", "--output", folder.text()]);
     assert_eq!(run.status.code(), Some(1));
     assert_fails(&verdict(&run), "polled by two nodes");
     assert_fails(&verdict(&run), "growing tokens");
@@ -240,11 +266,11 @@ fn what_cannot_be_run_is_told_and_has_an_exit_code_of_its_own() {
 }
 
 #[test]
-fn a_node_or_a_tracker_without_an_operator_ends() {
-    for role in ["--node", "--tracker"] {
+fn a_process_without_an_operator_ends() {
+    for role in ["--node", "--tracker", "--daemon", "--sensor", "--guard"] {
         let alone = platform(&[role]);
         assert_eq!(alone.status.code(), Some(2));
-        assert!(String::from_utf8(alone.stderr).unwrap().contains("the platform starts itself"));
+        assert!(String::from_utf8(alone.stderr).unwrap().contains("starts itself"));
     }
 }
 
@@ -262,7 +288,9 @@ fn no_node_outlives_a_platform_that_is_killed() {
     let is_frozen = |line: &String| line.contains(r#""fault":"frozen""#);
     assert!(lines.take(10_000).any(|line| is_frozen(&line)));
     let nodes = children_of(platform.id());
-    assert!(nodes.len() >= 3, "{nodes:?}");
+    assert!(nodes.len() >= 18, "{nodes:?}");
+    let sensors = nodes.iter().flat_map(|node| children_of(*node));
+    let nodes: Vec<u32> = nodes.iter().copied().chain(sensors).collect();
     platform.kill().unwrap();
     platform.wait().unwrap();
     for _ in 0..1_000 {

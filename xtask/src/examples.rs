@@ -5,7 +5,8 @@ use crate::workspace::Workspace;
 
 /// The example services, each with the arguments that the README gives it.
 const SERVICES: &[(&str, &[&str])] = &[
-    ("platform", &["--json"]),
+    // The simulator runs beside this stage, and a busy machine is no defect of the platform.
+    ("platform", &["--json", "--patience", "3"]),
     ("policy", &[]),
     ("sensors", &[]),
     ("rules", &[]),

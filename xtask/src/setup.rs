@@ -43,6 +43,20 @@ enum Program {
 const REDIS: &str = "usr/bin/redis-check-rdb";
 const REDIS_LIBRARIES: &[&str] = &["libatomic", "libjemalloc", "liblzf", "libssl"];
 
+/// What PostgreSQL needs and a bare Debian may lack.
+const POSTGRES_LIBRARIES: &[&str] = &[
+    "libgssapi",
+    "libicu",
+    "libk5",
+    "libkeyutils",
+    "libkrb5",
+    "libldap",
+    "libpq",
+    "libsasl2-2",
+    "libssl",
+    "libxml2",
+];
+
 /// The package of a Java runtime.
 const JAVA: &str = "default-jre-headless";
 
@@ -113,6 +127,14 @@ const SERVERS: &[Tool] = &[
         // Where there is a backport of it that runs on both.
         releases: &["bookworm", "bookworm-backports"],
         program: Program::Renamed { file: "usr/bin/valkey-check-rdb", name: "valkey-server" },
+        version: &["--version"],
+    },
+    Tool {
+        name: "postgres-15",
+        package: "postgresql-15",
+        libraries: POSTGRES_LIBRARIES,
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/lib/postgresql/15/bin/postgres"),
         version: &["--version"],
     },
     Tool {

@@ -7,8 +7,7 @@ use ha_examples::platform::{self, Command, Failure};
 
 fn main() -> ExitCode {
     match perform() {
-        Ok(true) => ExitCode::SUCCESS,
-        Ok(false) => ExitCode::from(1),
+        Ok(code) => code,
         Err(failure) => {
             // Standard error may be closed; the exit code tells as well.
             drop(writeln!(std::io::stderr(), "platform: {failure}"));
@@ -17,18 +16,19 @@ fn main() -> ExitCode {
     }
 }
 
-/// Does what the command line says. False: the verification failed.
-fn perform() -> Result<bool, Failure> {
+/// Does what the command line says. The exit code is 1 if the verification failed.
+fn perform() -> Result<ExitCode, Failure> {
     let mut output = std::io::stdout();
     let colour = output.is_terminal() && std::env::var_os("NO_COLOR").is_none();
     let arguments = std::env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());
     let (text, passed) = match platform::parse(arguments)? {
         Command::Run(options) => {
             let verdict = platform::run(&options, colour, Box::new(output))?;
-            return Ok(verdict.passed());
+            return Ok(ExitCode::from(u8::from(!verdict.passed())));
         }
-        Command::Node => return platform::live().map(|()| true),
-        Command::Tracker => return platform::track().map(|()| true),
+        Command::Act(arguments) => return Ok(platform::act(&arguments)),
+        Command::Node => return platform::live().map(|()| ExitCode::SUCCESS),
+        Command::Tracker => return platform::track().map(|()| ExitCode::SUCCESS),
         Command::Verify { folder, json } => {
             let verdict = platform::verify(&folder);
             (platform::show(&verdict, json, colour), verdict.passed())
@@ -37,5 +37,5 @@ fn perform() -> Result<bool, Failure> {
     };
     // A reader who has gone away, as `head` does, is no failure.
     drop(writeln!(output, "{text}"));
-    Ok(passed)
+    Ok(ExitCode::from(u8::from(!passed)))
 }

@@ -32,3 +32,9 @@ impl From<ha_core::Error> for Failure {
         Self(error.to_string())
     }
 }
+
+impl From<anyhow::Error> for Failure {
+    fn from(error: anyhow::Error) -> Self {
+        Self(format!("{error:#}"))
+    }
+}

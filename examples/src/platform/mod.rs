@@ -1,38 +1,28 @@
 //! A small automation platform that loses its nodes and goes on.
 //!
-//! Four nodes share timers, sensors and maintenance. Each is a process of its own; they meet in a file, or on servers. [`run`] tells a story in which
-//! nodes are killed, frozen and cut off, and [`verify()`] judges what the platform did by the files that it has written, and by nothing else.
+//! [`run`] starts three boxes of the [daemons](crate::daemons), and tells a story in which boxes are
+//! killed, frozen and cut off. [`verify()`] judges the run by its output files alone.
 //!
-//! Where to read first: `timers` is leader election with exactly-once output, `sensors` partitions that move
-//! with the nodes, `maintenance` a mutex, `trackers` a work-set, `gate` and `resource` what fencing tokens are for, `member` what runs in the process of a node,
-//! `story` what is done to the nodes, `process` how. `pulse` tells a slow platform from a machine that stood still: bounds in time do not count that, and
-//! whether anything ran twice does not ask for it.
+//! Read `story` for what is done to the boxes, and `boxes` for how. `pulse` tells a slow platform from
+//! a machine that stood still. Bounds in time excuse such a pause; no other check does.
 
+mod beside;
+mod boxes;
 mod clock;
 mod failure;
-mod gate;
 mod inputs;
-mod maintenance;
-mod member;
 mod narrator;
-mod node;
 mod options;
-mod outbox;
 mod process;
 mod pulse;
 mod records;
 mod report;
-mod resource;
 mod schedule;
-mod sensors;
 mod site;
 mod store;
 mod story;
 mod timeline;
-mod timers;
-mod trackers;
 mod verify;
-mod wire;
 mod world;
 
 use std::io::{ErrorKind, Write};
@@ -46,16 +36,15 @@ use inputs::Inputs;
 use narrator::Narrator;
 use process::Programs;
 use records::RunRecord;
-use resource::Resource;
-use site::{CONSOLE, INTAKE, NODES, Site, TRACKERS};
+use site::{BOXES, CONSOLE, INTAKE, NODES, Site, TRACKERS};
 use store::Store;
 use timeline::{Timeline, View};
 use world::World;
 
+pub use beside::{live, track};
+pub use boxes::act;
 pub use failure::Failure;
-pub use member::live;
 pub use options::{Command, HELP, Options, Sabotage, parse};
-pub use trackers::track;
 pub use verify::{Check, TakeOver, Verdict, verify};
 
 /// Runs the platform and verifies its output. Shows what happens on `output`, in colour if that is a terminal.
@@ -88,11 +77,10 @@ async fn play(
 ) -> Result<Timeline, Failure> {
     let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::current()?);
     let clock = Clock::start(Arc::clone(&runtime));
+    let wall_start = crate::service::now();
     let view = if options.json { View::Json } else { View::Text(Narrator::new(colour)) };
     let timeline = Timeline::create(folder, clock.clone(), view, output)?;
     pulse::watch(folder, clock.clone(), timeline.clone())?;
-    let fenced = options.sabotage != Some(Sabotage::OpenGate);
-    let resource = Arc::new(Resource::create(folder, clock.clone(), timeline.clone(), fenced)?);
     let world = World::create(folder, &inputs.sensors, clock.clone())?;
     if !options.json {
         timeline.say(&report::opening(options, &inputs, folder));
@@ -100,7 +88,7 @@ async fn play(
     runtime.spawn("world", Box::pin(Arc::clone(&world).turn()));
     runtime.spawn("narrator", Box::pin(narrate(clock.clone(), timeline.clone())));
     let run = format!("{:016x}", runtime.random());
-    let seats: Vec<&str> = NODES.into_iter().chain(TRACKERS).chain([CONSOLE, INTAKE]).collect();
+    let seats: Vec<&str> = NODES.into_iter().chain(BOXES).chain(TRACKERS).chain([CONSOLE, INTAKE]).collect();
     let store = Store::open(options.url.as_deref(), &seats, &run).await?;
     record_run(options, &inputs, &store, folder)?;
     let site = Site {
@@ -111,15 +99,18 @@ async fn play(
         runtime,
         clock,
         timeline: timeline.clone(),
-        resource: Arc::clone(&resource),
+        wall_start,
         world: Arc::clone(&world),
         inputs,
         ttl: options.ttl,
         patience: options.patience,
         sabotage: options.sabotage,
     };
-    story::tell(site).await?;
-    resource.check()?;
+    if options.beside.is_some() {
+        story::tell(beside::Mixed::new(&site)?, site).await?;
+    } else {
+        story::tell(boxes::Boxes::new(&site).await?, site).await?;
+    }
     world.check()?;
     timeline.check()?;
     Ok(timeline)
@@ -135,12 +126,14 @@ async fn narrate(clock: Clock, timeline: Timeline) {
 
 fn record_run(options: &Options, inputs: &Inputs, store: &Store, folder: &Path) -> Result<(), Failure> {
     let millis = |duration: std::time::Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+    let names = if options.beside.is_some() { &NODES[..] } else { &BOXES };
     let record = RunRecord {
         ttl_ms: millis(options.ttl),
         patience_ms: millis(options.patience),
         sees_deaths: store.sees_deaths(),
         can_be_cut_off: store.can_be_cut_off(),
-        nodes: NODES.map(str::to_owned).into(),
+        nodes: names.iter().copied().map(str::to_owned).collect(),
+        daemons: options.beside.is_none(),
         inputs: inputs.clone(),
     };
     let mut file = records::OutputFile::create(folder, records::RUN)?;

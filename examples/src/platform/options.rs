@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::boxes::{DAEMON, SENSOR};
 use super::failure::Failure;
+use crate::service::child::GUARD;
 
 /// The argument of the processes that the platform starts as its nodes.
 pub(super) const NODE: &str = "--node";
@@ -17,9 +19,9 @@ pub(super) const TRACKER: &str = "--tracker";
 pub const HELP: &str = "\
 A small automation platform whose nodes are lost in front of your eyes.
 
-Four processes, the nodes, share timers and sensors: one emits ticks, each sensor is polled by one of them.
-Nodes are killed (SIGKILL), frozen (SIGSTOP), cut off from the store, asked to hand over and shut down; the
-others go on. Meanwhile three trackers hash a list of files, each once; one of them is killed in the middle.
+Three boxes run nine daemons each: api, stream, sensors, timers, rules, runner, tracker, notifier, collector.
+Boxes are killed (SIGKILL), frozen (SIGSTOP), cut off from the store, asked to hand over and shut down; the
+others go on. Meanwhile clients request executions, send webhooks, count under a lock and follow the events.
 At the end the output files alone are verified. Exit code: 0 passed, 1 verification failed, 2 could not run.
 
 Usage: platform [OPTIONS]
@@ -33,12 +35,13 @@ Usage: platform [OPTIONS]
                     how much later than usual a take-over may be, since servers of the store are lost meanwhile: 0 to 60, default 0
   --data FOLDER     where timers.json and sensors.json are; default: the shipped ones
   --output FOLDER   where to write the output files; default: a new folder for temporary files
-  --beside PROGRAM  start every second process from PROGRAM, the platform of another release
+  --beside PROGRAM  run the nodes and trackers that all releases have, and start every second one from
+                    PROGRAM, the platform of another release
   --verify FOLDER   run nothing: verify the output files of an earlier run
   --sabotage KIND   plant a defect, to see the verification fail:
-                      open-gate     the resource ignores fencing tokens
+                      open-gate     the database ignores fencing tokens
                       skip-missed   a new leader forgets the ticks that were missed
-                      ignore-loss   a node goes on polling after it has lost a sensor
+                      ignore-loss   a sensor goes on polling after its box has lost it
   --help            show this
 ";
 
@@ -59,6 +62,8 @@ pub enum Command {
     Node,
     /// [Track](super::track) as a tracker that the platform has started.
     Tracker,
+    /// [Act](super::act) as a daemon, a sensor or a guard that the platform has started.
+    Act(Vec<String>),
     /// Show [`HELP`].
     Help,
 }
@@ -136,6 +141,9 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, Fai
             "--beside" => options.beside = Some(value()?.into()),
             "--verify" => verify = Some(value()?.into()),
             "--sabotage" => options.sabotage = Some(sabotage(&value()?)?),
+            DAEMON | SENSOR | GUARD => {
+                return Ok(Command::Act([option].into_iter().chain(arguments).collect()));
+            }
             NODE => return Ok(Command::Node),
             TRACKER => return Ok(Command::Tracker),
             "--help" | "-h" => return Ok(Command::Help),

@@ -1,4 +1,4 @@
-//! The operating-system process of one node or tracker: killed, stopped and continued with signals.
+//! The operating-system process of one daemon, node or tracker: killed, stopped and continued with signals.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -24,10 +24,16 @@ struct Inner {
 impl Process {
     /// Starts the next of `programs` with the argument of its role, and returns what it says.
     pub(super) fn start(programs: &Programs, role: &str) -> Result<(Self, ChildStdout), Failure> {
-        let program = programs.next();
-        let mut command = Command::new(program);
-        command.arg(role).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = command.spawn().map_err(|error| Failure::at("start", program, error))?;
+        let mut command = Command::new(programs.next());
+        command.arg(role);
+        Self::spawn(command)
+    }
+
+    /// Starts `command`, and returns what it says.
+    pub(super) fn spawn(mut command: Command) -> Result<(Self, ChildStdout), Failure> {
+        let spawned = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let mut child =
+            spawned.map_err(|error| Failure::at("start", command.get_program().as_ref(), error))?;
         let (input, output) = (child.stdin.take(), child.stdout.take());
         let output = output.ok_or_else(|| Failure::new("a process was started without its output"))?;
         Ok((Self(Arc::new(Mutex::new(Inner { child, input }))), output))
@@ -48,6 +54,11 @@ impl Process {
     /// SIGKILL.
     pub(super) fn kill(&self) {
         self.signal(Signal::KILL);
+    }
+
+    /// SIGTERM.
+    pub(super) fn terminate(&self) {
+        self.signal(Signal::TERM);
     }
 
     /// SIGSTOP. Returns when all of it stands still.

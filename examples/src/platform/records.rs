@@ -33,6 +33,8 @@ pub(super) const FILES: &str = "files";
 pub(super) const EXECUTIONS: &str = "executions.jsonl";
 /// What the work-set knows of each file in the end: a [`ResultRecord`] per line.
 pub(super) const RESULTS: &str = "results.jsonl";
+/// What the daemons have worked on: one [`WorkRecord`].
+pub(super) const WORK: &str = "work.json";
 /// How many critical sections there were, as a number.
 pub(super) const COUNTER: &str = "counter.txt";
 
@@ -46,6 +48,9 @@ pub(super) struct RunRecord {
     /// Whether nodes can be cut off from it.
     pub(super) can_be_cut_off: bool,
     pub(super) nodes: Vec<String>,
+    /// Whether the nodes were boxes of daemons. Otherwise trackers have hashed files.
+    #[serde(default)]
+    pub(super) daemons: bool,
     pub(super) inputs: Inputs,
 }
 
@@ -238,6 +243,40 @@ pub(super) struct Hashed {
     pub(super) tracker: String,
     /// That of the claim.
     pub(super) token: u64,
+}
+
+/// The rows of the daemons' database, beside what their users have seen.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct WorkRecord {
+    pub(super) triggers: Vec<Done>,
+    pub(super) executions: Vec<Done>,
+    pub(super) notifications: Vec<Done>,
+    /// The execution of each event that tells of an end.
+    pub(super) ends: Vec<String>,
+    /// The ids of all events.
+    pub(super) events: Vec<u64>,
+    /// The times that the collector has run for, in the order of the runs.
+    pub(super) collections: Vec<u64>,
+    pub(super) seen: Seen,
+}
+
+/// A record, and the box that wrote it last.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Done {
+    pub(super) id: String,
+    pub(super) state: String,
+    pub(super) node: String,
+}
+
+/// What the users of the daemons have seen.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Seen {
+    /// The executions and the triggers that the API has accepted.
+    pub(super) accepted: Vec<String>,
+    /// The execution of each post to the hook.
+    pub(super) notified: Vec<String>,
+    /// Each event that the client of the stream got, with the node that sent it.
+    pub(super) streamed: Vec<(u64, String)>,
 }
 
 /// Something that sensors can see has changed.

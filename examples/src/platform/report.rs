@@ -10,7 +10,7 @@ use super::inputs::Inputs;
 use super::narrator::span;
 use super::options::Options;
 use super::records::TIMERS;
-use super::site::{NODES, TRACKERS};
+use super::site::{BOXES, NODES, TRACKERS};
 use super::verify::{Check, TakeOver, Verdict};
 
 /// How many problems of one check are shown to a reader.
@@ -18,10 +18,12 @@ const SHOWN: usize = 5;
 
 /// What a reader is told before the story begins.
 pub(super) fn opening(options: &Options, inputs: &Inputs, folder: &Path) -> String {
+    let cast = match options.beside {
+        Some(_) => format!("{} nodes and {} trackers", NODES.len(), TRACKERS.len()),
+        None => format!("{} boxes of {} daemons", BOXES.len(), crate::daemons::ROLES.len()),
+    };
     format!(
-        "{} nodes and {} trackers, each a process; {} timers, {} sensors; a node that is silent for {} (the ttl) is replaced\noutput files: {}\n",
-        NODES.len(),
-        TRACKERS.len(),
+        "{cast}, each a process; {} timers, {} sensors; a node that is silent for {} (the ttl) is replaced\noutput files: {}\n",
         inputs.timers.len(),
         inputs.sensors.len(),
         span(options.ttl),

@@ -1,4 +1,4 @@
-//! What the operator's process keeps for all nodes of a run: the store, the resource, the world, the clock.
+//! What the operator's process keeps for all nodes of a run: the store, the world, the clock.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -11,12 +11,14 @@ use super::clock::Clock;
 use super::inputs::Inputs;
 use super::options::Sabotage;
 use super::process::Programs;
-use super::resource::Resource;
 use super::store::Store;
 use super::timeline::Timeline;
 use super::world::World;
 
-/// The names of the nodes.
+/// The names of the boxes.
+pub(super) const BOXES: [&str; 3] = ["box-1", "box-2", "box-3"];
+
+/// The names of the nodes, with `--beside`.
 pub(super) const NODES: [&str; 4] = ["node-1", "node-2", "node-3", "node-4"];
 
 /// The names of the trackers.
@@ -39,8 +41,9 @@ pub(super) struct Site {
     pub(super) folder: PathBuf,
     pub(super) runtime: Arc<dyn Runtime>,
     pub(super) clock: Clock,
+    /// When the clock started, in milliseconds since 1970.
+    pub(super) wall_start: u64,
     pub(super) timeline: Timeline,
-    pub(super) resource: Arc<Resource>,
     pub(super) world: Arc<World>,
     pub(super) inputs: Inputs,
     pub(super) ttl: Duration,

@@ -20,7 +20,7 @@ pub(super) enum Store {
         url: String,
         backend: LocalBackend,
         /// Where it is, if it goes with the run.
-        _temporary: Option<Arc<Temporary>>,
+        temporary: Option<Arc<Temporary>>,
     },
     /// On servers. Each node reaches them through forwarders of its own.
     Servers(Arc<BTreeMap<String, Way>>),
@@ -47,7 +47,7 @@ impl Store {
         let parsed = StoreUrl::parse(&url)?;
         if parsed.scheme() == Scheme::Local {
             let backend = LocalBackend::new(LocalConfig::from_url(&parsed)?);
-            return Ok(Self::File { url, backend, _temporary: temporary.map(Arc::new) });
+            return Ok(Self::File { url, backend, temporary: temporary.map(Arc::new) });
         }
         if is_found(parsed.scheme()) {
             return Ok(Self::Found(url));
@@ -65,6 +65,14 @@ impl Store {
             Self::File { url, .. } => url.clone(),
             Self::Servers(ways) => ways.get(node).map(|way| way.url.clone()).unwrap_or_default(),
             Self::Found(url) => url.clone(),
+        }
+    }
+
+    /// A folder that goes with the run, if the store is in one.
+    pub(super) fn temporary_folder(&self) -> Option<&Path> {
+        match self {
+            Self::File { temporary, .. } => temporary.as_ref().map(|temporary| temporary.0.as_path()),
+            Self::Servers(_) | Self::Found(_) => None,
         }
     }
 

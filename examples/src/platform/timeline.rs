@@ -5,7 +5,9 @@ use std::fmt;
 use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
+use ha_core::Events;
 use serde::{Deserialize, Serialize};
 
 use super::clock::{Clock, Moment};
@@ -170,6 +172,45 @@ impl Inner {
 impl fmt::Debug for Timeline {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Timeline").finish_non_exhaustive()
+    }
+}
+
+/// Tells what the coordinator says about its elections and its session.
+pub(super) async fn report(name: String, mut events: Events, tell: impl Fn(Event) + Send) {
+    let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+    while let Some(event) = events.next().await {
+        let node = name.clone();
+        tell(match event {
+            ha_core::Event::Granted { kind: "election", name, token } => {
+                Event::Granted { node, thing: name, token: token.as_u64() }
+            }
+            ha_core::Event::Ended { kind: "election", name, token, reason } => {
+                let token = token.as_u64();
+                Event::Ended { node, thing: name, token, reason: reason.to_string() }
+            }
+            ha_core::Event::Suspect { remaining, .. } => {
+                Event::Suspect { node, remaining_ms: millis(remaining) }
+            }
+            ha_core::Event::Recovered => Event::Recovered { node },
+            ha_core::Event::SessionLost(reason) => Event::SessionLost { node, reason: reason.to_string() },
+            ha_core::Event::SessionOpened { .. } => Event::Reconnected { node },
+            ha_core::Event::Missed(events) => {
+                let message = format!("{events} events of its coordinator were not read in time");
+                Event::Trouble { node: Some(node), message }
+            }
+            ha_core::Event::Overrun { what } => {
+                Event::Trouble { node: Some(node), message: format!("{what} went on after its loss") }
+            }
+            _ => continue,
+        });
+    }
+}
+
+/// Says something to the operator. Without one, the process ends.
+pub(super) fn say(message: &impl Serialize) {
+    if let Ok(text) = serde_json::to_string(message) {
+        let mut output = std::io::stdout().lock();
+        drop(writeln!(output, "{text}").and_then(|()| output.flush()));
     }
 }
 

@@ -9,6 +9,7 @@ mod readings;
 mod sections;
 mod takeovers;
 mod ticks;
+mod work;
 
 #[cfg(test)]
 mod sample;
@@ -72,7 +73,7 @@ pub fn verify(folder: &Path) -> Verdict {
 
 fn judge(folder: &Path, outputs: &Outputs) -> Verdict {
     let take_overs = takeovers::find(outputs);
-    let checks = vec![
+    let mut checks = vec![
         ticks::check(outputs),
         polls::check_overlap(outputs),
         polls::check_tokens(outputs),
@@ -83,10 +84,15 @@ fn judge(folder: &Path, outputs: &Outputs) -> Verdict {
         fence::check_late_writes(outputs),
         members::check(outputs),
         sections::check(outputs),
-        executions::check_results(outputs),
-        executions::check_duplicates(outputs),
-        executions::check_rescue(outputs),
-        readings::check(outputs),
     ];
+    match &outputs.work {
+        Some(work) => checks.extend(work::checks(work)),
+        None => checks.extend([
+            executions::check_results(outputs),
+            executions::check_duplicates(outputs),
+            executions::check_rescue(outputs),
+        ]),
+    }
+    checks.push(readings::check(outputs));
     Verdict { output: folder.into(), checks, take_overs }
 }

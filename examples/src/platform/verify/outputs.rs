@@ -4,16 +4,15 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use crate::platform::beside::{hash_all, read_counter};
 use crate::platform::clock::Moment;
 use crate::platform::failure::Failure;
 use crate::platform::records::{
     Change, EVENTS, EXECUTIONS, ExecutionRecord, FILES, POLLS, PollRecord, REFUSED, RESULTS, RUN,
-    RefusedRecord, ResultRecord, RunRecord, SECTIONS, SectionRecord, TICKS, TickRecord, WORLD, Write,
-    read_lines,
+    RefusedRecord, ResultRecord, RunRecord, SECTIONS, SectionRecord, TICKS, TickRecord, WORK, WORLD,
+    WorkRecord, Write, read_lines,
 };
-use crate::platform::resource::read_counter;
 use crate::platform::timeline::{Event, EventRecord, Fault};
-use crate::platform::trackers::hash_all;
 
 /// What a machine that is busy with other things may add to a ttl before a crashed node is replaced.
 const SLACK: Duration = Duration::from_secs(1);
@@ -32,6 +31,8 @@ pub(super) struct Outputs {
     pub(super) results: Vec<ResultRecord>,
     /// The hash and the size of each file that the trackers had, computed anew.
     pub(super) hashes: BTreeMap<String, (String, u64)>,
+    /// What the daemons have worked on, in a run that has them.
+    pub(super) work: Option<WorkRecord>,
     pub(super) counter: u64,
     /// When the end began.
     pub(super) stopping: Moment,
@@ -46,7 +47,7 @@ impl Outputs {
         let events: Vec<EventRecord> = read_lines(folder, EVENTS)?;
         let stopping = events.iter().find(|record| record.event == Event::Stopping).map(|record| record.at);
         let unfinished = || Failure::at("use", &folder.join(EVENTS), "the run did not come to its end");
-        Ok(Self {
+        let mut outputs = Self {
             run,
             stopping: stopping.ok_or_else(unfinished)?,
             events,
@@ -55,11 +56,21 @@ impl Outputs {
             sections: read_lines(folder, SECTIONS)?,
             refused: read_lines(folder, REFUSED)?,
             world: read_lines(folder, WORLD)?,
-            executions: read_lines(folder, EXECUTIONS)?,
-            results: read_lines(folder, RESULTS)?,
-            hashes: hash_all(&folder.join(FILES))?,
+            executions: Vec::new(),
+            results: Vec::new(),
+            hashes: BTreeMap::new(),
+            work: None,
             counter: read_counter(folder)?,
-        })
+        };
+        if outputs.run.daemons {
+            let empty = || Failure::at("use", &folder.join(WORK), "it is empty");
+            outputs.work = Some(read_lines(folder, WORK)?.pop().ok_or_else(empty)?);
+        } else {
+            outputs.executions = read_lines(folder, EXECUTIONS)?;
+            outputs.results = read_lines(folder, RESULTS)?;
+            outputs.hashes = hash_all(&folder.join(FILES))?;
+        }
+        Ok(outputs)
     }
 
     /// After how long somebody else has to lead when a node is lost without notice.

@@ -1,12 +1,16 @@
 //! A sensor is polled by one node at a time, by nobody who was replaced, and without a long gap.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::Check;
 use super::outputs::Outputs;
 use crate::platform::clock::Moment;
 use crate::platform::records::PollRecord;
-use crate::platform::timeline::Fault;
+use crate::platform::timeline::{Event, EventRecord, Fault};
+
+/// What a sensor that is a process may take to start.
+const START_UP: Duration = Duration::from_secs(1);
 
 /// Checks that no two holders polled a sensor at the same time: exactly, since one clock has timed all polls.
 ///
@@ -76,12 +80,19 @@ pub(super) fn check_tokens(outputs: &Outputs) -> Check {
 
 /// Checks that every sensor is polled all the time, but for the time that it takes to replace a lost node.
 pub(super) fn check_gaps(outputs: &Outputs) -> Check {
-    let mut longest = std::time::Duration::ZERO;
+    let mut longest = Duration::ZERO;
     let mut problems = Vec::new();
     let mut polls = by_sensor(&outputs.polls);
+    let (mut beginning, mut start_up) = (Moment::default(), Duration::ZERO);
+    if outputs.run.daemons {
+        // How soon a machine starts all the daemons is no promise of theirs.
+        let is_start = |record: &&EventRecord| matches!(record.event, Event::Started { .. });
+        let last = outputs.events.iter().filter(is_start).take(outputs.run.nodes.len()).last();
+        (beginning, start_up) = (last.map_or(beginning, |record| record.at), START_UP);
+    }
     for sensor in &outputs.run.inputs.sensors {
-        let bound = outputs.crash_bound() + sensor.interval();
-        let mut before = Moment::default();
+        let bound = outputs.crash_bound() + sensor.interval() + start_up;
+        let mut before = beginning;
         let ends = polls.remove(sensor.name.as_str()).unwrap_or_default();
         let ends = ends.iter().map(|poll| (poll.poll.start, poll.poll.end));
         for (start, end) in ends.chain([(outputs.stopping, outputs.stopping)]) {

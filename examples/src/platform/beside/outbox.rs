@@ -1,19 +1,17 @@
 //! A node's connection to the resource: what was sent is on its way, whatever becomes of its sender.
 
 use std::collections::BTreeMap;
-use std::io::Write as _;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use serde::Serialize;
 use tokio::sync::oneshot;
 
-use super::clock::Clock;
 use super::gate::Stale;
-use super::records::Write;
-use super::schedule::Emitted;
-use super::timeline::{Event, EventRecord};
 use super::wire::{Answer, FromNode, Question};
+use crate::platform::clock::Clock;
+use crate::platform::records::Write;
+use crate::platform::schedule::Emitted;
+use crate::platform::timeline::{Event, EventRecord, say};
 
 /// How long a write takes to arrive.
 const ON_ITS_WAY: Duration = Duration::from_millis(15);
@@ -127,13 +125,5 @@ async fn arrived(answered: oneshot::Receiver<Answer>) -> Answer {
         Ok(answer) => answer,
         // The connection is gone, and the process ends.
         Err(_) => std::future::pending().await,
-    }
-}
-
-/// Says something to the operator. Without one, the process ends.
-pub(super) fn say(message: &impl Serialize) {
-    if let Ok(text) = serde_json::to_string(message) {
-        let mut output = std::io::stdout().lock();
-        drop(writeln!(output, "{text}").and_then(|()| output.flush()));
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha_core::Error;
 
 use super::member::Member;
-use super::records::{MAINTENANCE, Section, Write};
+use crate::platform::records::{MAINTENANCE, Section, Write};
 
 /// How long a node waits between two critical sections.
 const PAUSE: Duration = Duration::from_millis(350);

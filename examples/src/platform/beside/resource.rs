@@ -8,15 +8,15 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::clock::{Clock, Moment};
-use super::failure::Failure;
 use super::gate::{Gate, Stale};
-use super::records::{
+use crate::platform::clock::{Clock, Moment};
+use crate::platform::failure::Failure;
+use crate::platform::records::{
     COUNTER, MAINTENANCE, OutputFile, POLLS, PollRecord, REFUSED, RefusedRecord, SECTIONS, SectionRecord,
     TICKS, TIMERS, TickRecord, Write, read_lines,
 };
-use super::schedule::Emitted;
-use super::timeline::{Event, Timeline};
+use crate::platform::schedule::Emitted;
+use crate::platform::timeline::{Event, Timeline};
 
 /// The resource.
 pub(super) struct Resource {
@@ -148,7 +148,7 @@ impl fmt::Debug for Resource {
 }
 
 /// The number in the counter file.
-pub(super) fn read_counter(folder: &Path) -> Result<u64, Failure> {
+pub(in crate::platform) fn read_counter(folder: &Path) -> Result<u64, Failure> {
     let path = folder.join(COUNTER);
     let text = std::fs::read_to_string(&path).map_err(|error| Failure::at("read", &path, error))?;
     text.trim().parse().map_err(|error| Failure::at("read the number in", &path, error))

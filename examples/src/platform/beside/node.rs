@@ -3,31 +3,34 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::ChildStdout;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use rustix::io::ioctl_fionread;
 use tokio::sync::oneshot;
 
-use super::failure::Failure;
-use super::options::NODE;
-use super::process::Process;
 use super::resource::Resource;
-use super::site::Site;
-use super::store::Store;
-use super::timeline::{Event, Fault, Timeline};
 use super::wire::{Answer, Errand, FromNode, Question, ToNode};
+use crate::platform::failure::Failure;
+use crate::platform::options::NODE;
+use crate::platform::process::Process;
+use crate::platform::site::Site;
+use crate::platform::store::Store;
+use crate::platform::story::{self, PATIENCE};
+use crate::platform::timeline::{Event, Fault, Timeline};
 
 /// A node. Its process is killed when this is dropped.
 #[derive(Debug)]
-pub(super) struct Node {
-    pub(super) name: &'static str,
+pub(in crate::platform) struct Node {
+    name: &'static str,
     process: Process,
     freeze: Arc<Mutex<Option<oneshot::Sender<()>>>>,
     ended: Option<oneshot::Receiver<()>>,
+    patience: Duration,
 }
 
 impl Node {
     /// Starts a node.
-    pub(super) fn start(site: &Site, name: &'static str) -> Result<Self, Failure> {
+    pub(super) fn start(site: &Site, resource: &Arc<Resource>, name: &'static str) -> Result<Self, Failure> {
         let (process, output) = Process::start(&site.programs, NODE)?;
         process.say(&ToNode::Live(Box::new(errand(site, name))));
         let freeze = Arc::default();
@@ -37,7 +40,7 @@ impl Node {
             process: process.clone(),
             store: site.store.clone(),
             timeline: site.timeline.clone(),
-            resource: Arc::clone(&site.resource),
+            resource: Arc::clone(resource),
             freeze: Arc::clone(&freeze),
         };
         std::thread::spawn(move || {
@@ -47,42 +50,42 @@ impl Node {
             // Nobody may wait for it.
             end.send(()).ok();
         });
-        Ok(Self { name, process, freeze, ended: Some(ended) })
+        Ok(Self { name, process, freeze, ended: Some(ended), patience: site.ttl + PATIENCE })
+    }
+}
+
+impl story::Node for Node {
+    fn name(&self) -> &'static str {
+        self.name
     }
 
-    /// Kills its process.
-    pub(super) fn kill(&self) {
+    fn kill(&self) {
         self.process.kill();
     }
 
-    /// Stops its process while it has sent ticks that have not arrived. Resolves when that is so.
-    pub(super) fn freeze_while_it_emits(&self) -> oneshot::Receiver<()> {
+    async fn freeze_while_it_emits(&self) -> bool {
         let (frozen, is_frozen) = oneshot::channel();
         *lock(&self.freeze) = Some(frozen);
-        is_frozen
+        tokio::time::timeout(self.patience, is_frozen).await.is_ok()
     }
 
-    /// Lets its process go on, if it is stopped, and does not stop it any more.
-    pub(super) fn resume(&self) {
+    fn resume(&self) {
         *lock(&self.freeze) = None;
         self.process.resume();
     }
 
-    /// Cuts it off from the store, or no longer.
-    pub(super) fn set_cut(&self, store: &Store, is_cut: bool) {
+    fn set_cut(&self, store: &Store, is_cut: bool) {
         match store {
             Store::File { .. } => self.process.forbid_files(is_cut),
             Store::Servers(_) | Store::Found(_) => store.set_cut(self.name, is_cut),
         }
     }
 
-    /// Asks the node to hand the timers over to another one.
-    pub(super) fn hand_over(&self, to: &str) {
+    async fn hand_over(&self, to: &str) {
         self.process.say(&ToNode::HandOver { to: to.to_owned() });
     }
 
-    /// Asks the node to shut down, and waits until its process is gone.
-    pub(super) async fn shut_down(&mut self) {
+    async fn shut_down(&mut self) {
         self.process.say(&ToNode::ShutDown);
         if let Some(ended) = self.ended.take() {
             // Whoever tells ends with the process.

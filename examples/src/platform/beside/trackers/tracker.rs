@@ -13,12 +13,11 @@ use tokio::task::JoinSet;
 
 use super::wire::{Errand, FromTracker, ToTracker};
 use super::{WORK, files, is_passing};
+use crate::platform::beside::member::{in_a_child, listen};
 use crate::platform::clock::Clock;
 use crate::platform::failure::Failure;
-use crate::platform::member::{in_a_child, listen, report};
-use crate::platform::outbox::say;
 use crate::platform::records::{Execution, ExecutionRecord, Hashed, Outcome, Step};
-use crate::platform::timeline::{Event, EventRecord};
+use crate::platform::timeline::{Event, EventRecord, report, say};
 
 /// How many files a tracker works on at once.
 const IN_FLIGHT: usize = 8;

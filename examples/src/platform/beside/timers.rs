@@ -3,12 +3,12 @@
 use ha_core::Error;
 use ha_core::election::{Leadership, Predecessor};
 
-use super::clock::Moment;
 use super::member::Member;
-use super::options::Sabotage;
-use super::records::{TIMERS, Write};
-use super::schedule::{Schedule, Tick};
-use super::timeline::Event;
+use crate::platform::clock::Moment;
+use crate::platform::options::Sabotage;
+use crate::platform::records::{TIMERS, Write};
+use crate::platform::schedule::{Schedule, Tick};
+use crate::platform::timeline::Event;
 
 /// Stands for election, emits ticks while it leads, and stands again after a loss, until the node shuts down.
 ///

@@ -6,19 +6,19 @@ use std::time::Duration;
 
 use ha_core::group::Profile;
 use ha_core::runtime::TokioRuntime;
-use ha_core::{Coordinator, Error, ErrorKind, Events};
+use ha_core::{Coordinator, Error, ErrorKind};
 use rustix::process::{Signal, set_parent_process_death_signal};
 use serde::de::DeserializeOwned;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 
-use super::clock::Clock;
-use super::failure::Failure;
 use super::outbox::Outbox;
-use super::records::{PLATFORM, TIMERS};
-use super::timeline::Event;
 use super::wire::{Errand, ToNode};
 use super::{maintenance, sensors, timers};
+use crate::platform::clock::Clock;
+use crate::platform::failure::Failure;
+use crate::platform::records::{PLATFORM, TIMERS};
+use crate::platform::timeline::{Event, report};
 
 /// How long a shutdown waits for the node's own work to end.
 const SHUTDOWN: Duration = Duration::from_secs(1);
@@ -171,35 +171,4 @@ async fn obey(member: &Member, mut orders: mpsc::UnboundedReceiver<ToNode>) {
 
 async fn hand_over(coordinator: &Coordinator, to: &str) -> Result<(), Error> {
     coordinator.election(TIMERS)?.transfer_to(to).await
-}
-
-/// Tells what the coordinator says about its elections and its session.
-pub(super) async fn report(name: String, mut events: Events, tell: impl Fn(Event) + Send) {
-    let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
-    while let Some(event) = events.next().await {
-        let node = name.clone();
-        tell(match event {
-            ha_core::Event::Granted { kind: "election", name, token } => {
-                Event::Granted { node, thing: name, token: token.as_u64() }
-            }
-            ha_core::Event::Ended { kind: "election", name, token, reason } => {
-                let token = token.as_u64();
-                Event::Ended { node, thing: name, token, reason: reason.to_string() }
-            }
-            ha_core::Event::Suspect { remaining, .. } => {
-                Event::Suspect { node, remaining_ms: millis(remaining) }
-            }
-            ha_core::Event::Recovered => Event::Recovered { node },
-            ha_core::Event::SessionLost(reason) => Event::SessionLost { node, reason: reason.to_string() },
-            ha_core::Event::SessionOpened { .. } => Event::Reconnected { node },
-            ha_core::Event::Missed(events) => {
-                let message = format!("{events} events of its coordinator were not read in time");
-                Event::Trouble { node: Some(node), message }
-            }
-            ha_core::Event::Overrun { what } => {
-                Event::Trouble { node: Some(node), message: format!("{what} went on after its loss") }
-            }
-            _ => continue,
-        });
-    }
 }

@@ -5,12 +5,12 @@ use std::time::Duration;
 use ha_core::runtime::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::inputs::Inputs;
-use super::options::Sabotage;
-use super::records::Write;
-use super::schedule::Emitted;
-use super::timeline::EventRecord;
-use super::world::Places;
+use crate::platform::inputs::Inputs;
+use crate::platform::options::Sabotage;
+use crate::platform::records::Write;
+use crate::platform::schedule::Emitted;
+use crate::platform::timeline::EventRecord;
+use crate::platform::world::Places;
 
 /// To a node.
 #[derive(Debug, Serialize, Deserialize)]

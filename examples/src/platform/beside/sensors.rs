@@ -5,13 +5,13 @@ use std::time::Duration;
 use ha_core::partition::Partition;
 use ha_core::{Error, Grant, Standing};
 
-use super::clock::Clock;
-use super::inputs::Sensor;
 use super::member::Member;
-use super::options::Sabotage;
 use super::outbox::Outbox;
-use super::records::{Poll, SENSORS, Write, sensor_thing};
-use super::timeline::Event;
+use crate::platform::clock::Clock;
+use crate::platform::inputs::Sensor;
+use crate::platform::options::Sabotage;
+use crate::platform::records::{Poll, SENSORS, Write, sensor_thing};
+use crate::platform::timeline::Event;
 
 /// How long after the first look of a poll the second one comes: what is in the middle of a change settles meanwhile.
 const SETTLE: Duration = Duration::from_millis(20);

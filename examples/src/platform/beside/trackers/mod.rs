@@ -14,15 +14,15 @@ use std::time::Duration;
 use ha_core::work_set::{Item, Status, WorkSet};
 use ha_core::{Error, ErrorKind};
 
-use super::failure::Failure;
-use super::records::{EXECUTIONS, FILES, Hashed, OutputFile, RESULTS, ResultRecord};
-use super::site::{INTAKE, Site};
-use super::timeline::Event;
+use crate::platform::failure::Failure;
+use crate::platform::records::{EXECUTIONS, FILES, Hashed, OutputFile, RESULTS, ResultRecord};
+use crate::platform::site::{INTAKE, Site};
+use crate::platform::timeline::Event;
 use crew::Crew;
 use ledger::Ledger;
 use wire::Heard;
 
-pub(super) use files::hash_all;
+pub(crate) use files::hash_all;
 pub use tracker::track;
 
 /// The work-set.

@@ -1,0 +1,231 @@
+//! The HTTP interface. All nodes serve at once, behind a load balancer.
+//!
+//! | request | effect |
+//! |---|---|
+//! | `POST /executions` | requests `{"action", "input", "notify", "id"}`; a known id changes nothing |
+//! | `GET /executions/ID` | state and result |
+//! | `GET /rules`; `PUT`, `DELETE /rules/NAME` | see [`rules`](super::rules) |
+//! | `POST /webhooks/NAME` | records a trigger `webhook.NAME`; a known `Idempotency-Key` changes nothing |
+//! | `GET`, `PUT`, `DELETE /keys/NAME`; `POST /keys/NAME/add` | the datastore |
+//!
+//! A 2xx answer means that the record is on the disk. After a 503 it may be, so send it again.
+//! Only `add` cannot be repeated safely. The daemon authenticates no client: let nginx do that.
+
+use std::time::Duration;
+
+use anyhow::{Result, anyhow};
+use axum::extract::{DefaultBodyLimit, Path, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post, put};
+use axum::{Json, Router};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::records::{Execution, Trigger, Writer, check_name, commit};
+use super::rules::Rule;
+use crate::service::database::Change;
+use crate::service::{Service, now};
+use crate::sql;
+
+/// How long a request waits for the lock of a key.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
+const BODY_BYTES: usize = 256 * 1024;
+
+/// Runs the daemon.
+///
+/// # Errors
+/// When the store refuses this node.
+pub async fn run(service: Service) -> Result<()> {
+    let routes = Router::new()
+        .route("/executions", post(request))
+        .route("/executions/{id}", get(execution))
+        .route("/rules", get(rules))
+        .route("/rules/{name}", put(put_rule).delete(delete_rule))
+        .route("/webhooks/{name}", post(webhook))
+        .route("/keys/{name}", get(key).put(put_key).delete(delete_key))
+        .route("/keys/{name}/add", post(add_to_key))
+        .layer(DefaultBodyLimit::max(BODY_BYTES))
+        .with_state(service.clone());
+    service.serve(routes, None, async { Ok(()) }).await
+}
+
+type Answer = Result<(StatusCode, Json<Value>), Refusal>;
+
+/// An error for the client. `?` makes one with the status 503.
+pub(super) struct Refusal(pub(super) StatusCode, pub(super) anyhow::Error);
+
+impl<E: Into<anyhow::Error>> From<E> for Refusal {
+    fn from(error: E) -> Self {
+        Self(StatusCode::SERVICE_UNAVAILABLE, error.into())
+    }
+}
+
+impl IntoResponse for Refusal {
+    fn into_response(self) -> Response {
+        (self.0, Json(json!({ "error": format!("{:#}", self.1) }))).into_response()
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Requested {
+    id: Option<String>,
+    action: String,
+    #[serde(default)]
+    input: Value,
+    notify: Option<String>,
+}
+
+async fn request(State(service): State<Service>, Json(requested): Json<Requested>) -> Answer {
+    let Requested { id, action, input, notify } = requested;
+    let id = id.unwrap_or_else(|| random_id(&service));
+    check("the id", &id)?;
+    check("the action", &action)?;
+    notify.iter().try_for_each(|hook| check("the hook", hook))?;
+    let execution = Execution { id, action, input, notify: notify.unwrap_or_default() };
+    let added = commit(&service, member(&service).request(Change::default(), &execution)).await?;
+    Ok(accepted(added, &execution.id))
+}
+
+async fn execution(State(service): State<Service>, Path(id): Path<String>) -> Answer {
+    let query = "SELECT action, input, state, result, attempts, node, token FROM executions WHERE id = $1";
+    let row = service.database.first(sql!(query, &id)).await?.ok_or_else(|| absent("execution", &id))?;
+    Ok(ok(json!({
+        "id": id, "action": row.text(0), "input": row.json(1), "state": row.text(2), "result": row.json(3),
+        "attempts": row.number(4), "node": row.text(5), "token": row.number(6),
+    })))
+}
+
+async fn rules(State(service): State<Service>) -> Answer {
+    let rows = service.database.read(sql!("SELECT name, body FROM rules")).await?;
+    Ok(ok(rows.iter().map(|row| (row.text(0), row.json(1))).collect()))
+}
+
+async fn put_rule(
+    State(service): State<Service>,
+    Path(name): Path<String>,
+    Json(rule): Json<Rule>,
+) -> Answer {
+    check("the name", &name)?;
+    rule.check().map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))?;
+    let (Writer { node, token }, body) = (member(&service), json!(rule));
+    let put = "INSERT INTO rules VALUES ($1, $2, $3, $4, $5, $6)
+               ON CONFLICT (name) DO UPDATE SET kind = $2, body = $3, node = $4, token = $5, at = $6";
+    commit(&service, Change::default().then(sql!(put, &name, &rule.trigger, &body, node, token, now())))
+        .await?;
+    Ok(ok(body))
+}
+
+async fn delete_rule(State(service): State<Service>, Path(name): Path<String>) -> Answer {
+    let deleted =
+        commit(&service, Change::default().then(sql!("DELETE FROM rules WHERE name = $1", &name))).await?;
+    if deleted == 0 { Err(absent("rule", &name)) } else { Ok(ok(Value::Null)) }
+}
+
+async fn webhook(
+    State(service): State<Service>,
+    Path(name): Path<String>,
+    headers: HeaderMap,
+    Json(payload): Json<Value>,
+) -> Answer {
+    let key = headers.get("idempotency-key").map(|key| String::from_utf8_lossy(key.as_bytes()).into_owned());
+    let key = key.unwrap_or_else(|| random_id(&service));
+    check("the name", &name)?;
+    check("the Idempotency-Key", &key)?;
+    let trigger = Trigger { id: format!("webhook.{name}:{key}"), kind: format!("webhook.{name}"), payload };
+    let added = commit(&service, member(&service).trigger(Change::default(), &trigger)).await?;
+    Ok(accepted(added, &trigger.id))
+}
+
+async fn key(State(service): State<Service>, Path(name): Path<String>) -> Answer {
+    Ok(ok(value_of(&service, &name).await?.ok_or_else(|| absent("key", &name))?))
+}
+
+async fn put_key(
+    State(service): State<Service>,
+    Path(name): Path<String>,
+    Json(value): Json<Value>,
+) -> Answer {
+    change_key(&service, &name, |_| Ok(Some(value))).await
+}
+
+async fn delete_key(State(service): State<Service>, Path(name): Path<String>) -> Answer {
+    change_key(&service, &name, |old| old.map(|_| None).ok_or_else(|| absent("key", &name))).await
+}
+
+async fn add_to_key(
+    State(service): State<Service>,
+    Path(name): Path<String>,
+    Json(more): Json<i64>,
+) -> Answer {
+    let add = |old: Option<Value>| {
+        let sum = old.map_or(Some(0), |old| old.as_i64()).and_then(|old| old.checked_add(more));
+        let refusal =
+            || Refusal(StatusCode::CONFLICT, anyhow!("the value is no integer, or the sum is too large"));
+        Ok(Some(sum.ok_or_else(refusal)?.into()))
+    };
+    change_key(&service, &name, add).await
+}
+
+/// Reads, changes and writes a key under its lock, and records a trigger `key.NAME`.
+async fn change_key(
+    service: &Service,
+    name: &str,
+    change: impl FnOnce(Option<Value>) -> Result<Option<Value>, Refusal>,
+) -> Answer {
+    check("the name", name)?;
+    let kind = format!("key.{name}");
+    let guard = service.node.mutex(&kind)?.acquire_timeout(LOCK_TIMEOUT).await?;
+    let (writer, locked) = (Writer::of(service, &guard), now());
+    // The fence comes before the read. Otherwise a late write of the last holder could land after it.
+    commit(service, writer.fenced(&kind, &[])).await?;
+    let value = change(value_of(service, name).await?)?;
+    let statement = match &value {
+        Some(value) => sql!(
+            "INSERT INTO datastore VALUES ($1, $2, $3, $4, $5)
+             ON CONFLICT (name) DO UPDATE SET value = $2, node = $3, token = $4, at = $5",
+            name,
+            value,
+            writer.node,
+            writer.token,
+            now(),
+        ),
+        None => sql!("DELETE FROM datastore WHERE name = $1", name),
+    };
+    let payload = json!({ "value": value, "locked": locked });
+    let trigger = Trigger { id: format!("{kind}:{}", writer.token), kind: kind.clone(), payload };
+    commit(service, writer.fenced(&kind, &[trigger]).then(statement)).await?;
+    // Dropping the guard releases the lock. The client need not wait for that.
+    Ok(ok(value.unwrap_or_default()))
+}
+
+async fn value_of(service: &Service, name: &str) -> Result<Option<Value>> {
+    let row = service.database.first(sql!("SELECT value FROM datastore WHERE name = $1", name)).await?;
+    Ok(row.map(|row| row.json(0)))
+}
+
+fn member(service: &Service) -> Writer<'_> {
+    Writer { node: service.node.node(), token: service.token() }
+}
+
+fn random_id(service: &Service) -> String {
+    // Ids that begin with the time keep new rows together in the index.
+    format!("{:011x}{:016x}", now(), service.node.runtime().random())
+}
+
+fn check(what: &str, name: &str) -> Result<(), Refusal> {
+    check_name(what, name).map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))
+}
+
+fn absent(what: &str, name: &str) -> Refusal {
+    Refusal(StatusCode::NOT_FOUND, anyhow!("there is no {what} {name:?}"))
+}
+
+fn ok(body: Value) -> (StatusCode, Json<Value>) {
+    (StatusCode::OK, Json(body))
+}
+
+fn accepted(added: u64, id: &str) -> (StatusCode, Json<Value>) {
+    (if added == 0 { StatusCode::OK } else { StatusCode::ACCEPTED }, Json(json!({ "id": id })))
+}

@@ -1,0 +1,62 @@
+//! The HTTP client of the daemons. It speaks plain HTTP, and follows no redirect.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use axum::body::{Body, to_bytes};
+use axum::http::{Request, Response, StatusCode, request};
+use hyper_util::client::legacy::{self, connect::HttpConnector};
+use hyper_util::rt::TokioExecutor;
+use serde_json::Value as Json;
+
+/// The longest answer that is read.
+const ANSWER_BYTES: usize = 1 << 20;
+
+/// Sends requests over connections that it keeps. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Client {
+    client: legacy::Client<HttpConnector, Body>,
+    timeout: Duration,
+}
+
+impl Client {
+    /// A client that gives each request so much time.
+    #[must_use]
+    pub fn new(timeout: Duration) -> Self {
+        let mut connector = HttpConnector::new();
+        connector.set_nodelay(true);
+        Self { client: legacy::Client::builder(TokioExecutor::new()).build(connector), timeout }
+    }
+
+    /// Gets `url`.
+    ///
+    /// # Errors
+    /// As [`send`](Self::send).
+    pub async fn get(&self, url: &str) -> Result<(StatusCode, Json)> {
+        self.send(Request::get(url), None).await
+    }
+
+    /// Sends a request, and reads the answer. Text that is no JSON becomes a JSON string.
+    ///
+    /// # Errors
+    /// For a bad URL, a broken connection, and an answer that is late or longer than 1 MiB.
+    pub async fn send(&self, request: request::Builder, body: Option<&Json>) -> Result<(StatusCode, Json)> {
+        let request = match body {
+            Some(body) => request.header("content-type", "application/json").body(body.to_string().into())?,
+            None => request.body(Body::empty())?,
+        };
+        let answer = self.open(request).await?;
+        let (status, body) = (answer.status(), to_bytes(answer.into_body(), ANSWER_BYTES));
+        let body = tokio::time::timeout(self.timeout, body).await.context("the answer does not end")??;
+        Ok((status, json_or_text(&body)))
+    }
+
+    pub(super) async fn open(&self, request: Request<Body>) -> Result<Response<Body>> {
+        let answer = tokio::time::timeout(self.timeout, self.client.request(request));
+        Ok(answer.await.context("no answer comes")??.map(Body::new))
+    }
+}
+
+pub(super) fn json_or_text(bytes: &[u8]) -> Json {
+    serde_json::from_slice(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into())
+}

@@ -1,0 +1,169 @@
+//! Server-sent events at `GET /events`: each trigger, and the end of each execution.
+//!
+//! All nodes read the same table, so a client that sends its `Last-Event-ID` goes on at any node.
+//! Without that header it begins with the next event. If the collector has deleted events that
+//! the client has not seen, an event `gap` says so.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use axum::Router;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderMap, Request, StatusCode};
+use axum::response::IntoResponse;
+use axum::response::sse::{Event, KeepAlive, Sse};
+use axum::routing::get;
+use futures_util::{StreamExt as _, stream};
+use ha::group::Group;
+use serde_json::json;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use super::api::Refusal;
+use super::http::Client;
+use super::{AGAIN, persist, records};
+use crate::service::Service;
+use crate::sql;
+
+/// How often a node looks for new events, for all its clients together.
+const LOOK: Duration = Duration::from_millis(100);
+/// How often a node shows an idle client that it lives.
+const KEEP_ALIVE: Duration = Duration::from_millis(500);
+/// After so much silence a client goes to another node.
+const SILENCE: Duration = Duration::from_secs(2);
+/// The cursor that holds the id of the last deleted event.
+pub(super) const DELETED: &str = "deleted events";
+
+/// Runs the daemon.
+///
+/// # Errors
+/// When the store refuses this node.
+pub async fn run(service: Service) -> Result<()> {
+    let (newest, changes) = watch::channel(0);
+    let routes = Router::new().route("/events", get(events)).with_state((service.clone(), changes));
+    let look = async {
+        loop {
+            let seq = persist(|| newest_event(&service)).await;
+            newest.send_if_modified(|known| std::mem::replace(known, seq) != seq);
+            sleep(LOOK).await;
+        }
+    };
+    service.serve(routes, None, service.until_stopped(look)).await
+}
+
+async fn newest_event(service: &Service) -> Result<u64> {
+    let newest = service.database.first(sql!("SELECT max(seq) FROM events")).await?;
+    Ok(newest.map_or(0, |row| row.number(0)).max(deleted(service).await?))
+}
+
+async fn deleted(service: &Service) -> Result<u64> {
+    Ok(records::cursor(service, DELETED).await?.map(|seq| seq.parse()).transpose()?.unwrap_or(0))
+}
+
+async fn events(
+    State((service, newest)): State<(Service, watch::Receiver<u64>)>,
+    headers: HeaderMap,
+) -> Result<impl IntoResponse, Refusal> {
+    let last = match headers.get("last-event-id") {
+        Some(id) => String::from_utf8_lossy(id.as_bytes())
+            .parse()
+            .context("Last-Event-ID is no id of an event")
+            .map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))?,
+        None => newest_event(&service).await?,
+    };
+    let pages = stream::unfold(Reader { service, newest, last }, async |mut reader| {
+        let stopping = reader.service.stopping.clone();
+        // An error ends the stream, and the client goes on at a node that can read.
+        let page = stopping.run_until_cancelled(reader.next_page()).await?.ok()?;
+        Some((stream::iter(page), reader))
+    });
+    // The id alone is no event. It lets a client resume that has seen none yet.
+    let events = stream::iter([Event::default().id(last.to_string())]).chain(pages.flatten());
+    Ok(Sse::new(events.map(Ok::<_, Infallible>)).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)))
+}
+
+/// The place of one client.
+struct Reader {
+    service: Service,
+    newest: watch::Receiver<u64>,
+    last: u64,
+}
+
+impl Reader {
+    async fn next_page(&mut self) -> Result<Vec<Event>> {
+        let last = self.last;
+        drop(self.newest.wait_for(|newest| *newest > last).await?);
+        let query = "SELECT seq, kind, body FROM events WHERE seq > $1 ORDER BY seq LIMIT 200";
+        let rows = self.service.database.read(sql!(query, last)).await?;
+        // After the rows, so that no deletion can hide between the two reads.
+        let deleted = deleted(&self.service).await?;
+        if deleted > last {
+            self.last = deleted;
+            let gap = json!({ "after": last, "through": deleted }).to_string();
+            return Ok(vec![Event::default().id(deleted.to_string()).event("gap").data(gap)]);
+        }
+        self.last = rows.last().context("the database has lost events")?.number(0);
+        let events = rows
+            .iter()
+            .map(|row| Event::default().id(row.number(0).to_string()).event(row.text(1)).data(row.text(2)));
+        Ok(events.collect())
+    }
+}
+
+/// An event as a client gets it.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Received {
+    /// Its id.
+    pub id: u64,
+    /// `trigger`, `execution` or `gap`.
+    pub kind: String,
+    /// Its JSON.
+    pub data: String,
+    /// The node that has sent it.
+    pub node: String,
+}
+
+/// A client: calls `receive` for each event behind the id `after`, for ever. It finds the nodes in
+/// `group`, and goes on at another one when its node fails or falls silent.
+///
+/// # Errors
+/// When the coordinator of the group is shut down.
+pub async fn follow(group: &Group, mut after: u64, mut receive: impl FnMut(Received)) -> Result<()> {
+    let client = Client::new(SILENCE);
+    loop {
+        let view = group.wait_until(|view| view.available().next().is_some()).await?;
+        for member in view.available() {
+            if let Err(error) = listen(&client, member, &mut after, &mut receive).await {
+                tracing::info!("leaves {} behind event {after}: {error:#}", member.node);
+            }
+        }
+        sleep(AGAIN).await;
+    }
+}
+
+async fn listen(
+    client: &Client,
+    member: &ha::group::Member,
+    after: &mut u64,
+    receive: &mut impl FnMut(Received),
+) -> Result<()> {
+    let url = format!("http://{}/events", member.address.as_deref().context("it has no address")?);
+    let answer = client.open(Request::get(url).header("last-event-id", *after).body(Body::empty())?).await?;
+    ensure!(answer.status().is_success(), "it answers {}", answer.status());
+    let (mut chunks, mut buffer) = (answer.into_body().into_data_stream(), Vec::new());
+    while let Some(chunk) = timeout(SILENCE, chunks.next()).await.context("it is silent")? {
+        buffer.extend_from_slice(&chunk?);
+        while let Some(end) = buffer.windows(2).position(|pair| pair == b"\n\n") {
+            let block = String::from_utf8(buffer.drain(..end + 2).collect())?;
+            let field = |name| block.lines().find_map(|line| line.strip_prefix(name)).map(str::to_owned);
+            if let (Some(id), Some(kind), Some(data)) = (field("id: "), field("event: "), field("data: ")) {
+                *after = id.parse()?;
+                receive(Received { id: *after, kind, data, node: member.node.clone() });
+            }
+        }
+    }
+    Ok(())
+}

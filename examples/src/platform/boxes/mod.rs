@@ -1,0 +1,204 @@
+//! Three boxes of real daemons, as the operator runs them.
+//!
+//! `host` starts and breaks the processes of a box, and `role` is what runs in them. `users` gives
+//! them work over HTTP. `export` copies their records into the output files.
+
+mod export;
+mod host;
+mod role;
+mod users;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::{Map, Value, json};
+use tokio::task::JoinHandle;
+
+use super::clock::Moment;
+use super::failure::Failure;
+use super::options::Sabotage;
+use super::records::TIMERS;
+use super::site::{BOXES, INTAKE, Site};
+use super::story::{Crew, Node as _, box_of, wait_for};
+use super::timeline::{Event, Timeline};
+use crate::service::database::{Change, Database};
+use crate::sql;
+use host::Host;
+use role::Errand;
+use users::Users;
+
+pub use role::act;
+pub(super) use role::{DAEMON, SENSOR};
+
+/// The settings that all daemons share.
+const SETTINGS: &str = "platform.toml";
+/// Their records.
+const RECORDS: &str = "records.db";
+/// The log of each: a folder.
+const LOGS: &str = "logs";
+
+/// The defect of `--sabotage open-gate`: the database forgets each token at once.
+const OPEN_GATE: &str = "CREATE TRIGGER open_gate AFTER INSERT ON fences BEGIN DELETE FROM fences; END";
+
+/// The boxes, with their database and their users.
+pub(super) struct Boxes {
+    stage: Arc<Stage>,
+    users: Users,
+    refusals: JoinHandle<()>,
+}
+
+/// What all boxes have in common.
+#[derive(Debug)]
+struct Stage {
+    site: Site,
+    records: PathBuf,
+    database: Database,
+    /// A session for wishes, so that a hand-over need not open one first.
+    operator: ha::Coordinator,
+}
+
+impl Boxes {
+    pub(super) async fn new(site: &Site) -> Result<Self, Failure> {
+        let records = site.store.temporary_folder().unwrap_or(&site.folder).join(RECORDS);
+        let database = Database::open(&records.to_string_lossy())?;
+        let logs = site.folder.join(LOGS);
+        std::fs::create_dir(&logs).map_err(|error| Failure::at("create", &logs, error))?;
+        let operator = site.connect(INTAKE, |builder| builder).await?;
+        let stage = Arc::new(Stage { site: site.clone(), records, database, operator });
+        // The first request creates the tables.
+        stage.database.read(sql!("SELECT token FROM fences")).await?;
+        if site.sabotage == Some(Sabotage::OpenGate) {
+            stage.database.write(Change::default().then(sql!(OPEN_GATE))).await?;
+        }
+        let users = Users::new(&stage).await?;
+        let path = site.folder.join(SETTINGS);
+        std::fs::write(&path, stage.settings(&users.url)?)
+            .map_err(|error| Failure::at("write", &path, error))?;
+        let refusals = tokio::spawn(tell_refusals(site.timeline.clone(), stage.database.clone()));
+        Ok(Self { stage, users, refusals })
+    }
+}
+
+impl Crew for Boxes {
+    type Node = Host;
+
+    const NAMES: &'static [&'static str] = &BOXES;
+    const GROUP: &'static str = TIMERS;
+
+    fn start(&self, name: &'static str) -> Result<Host, Failure> {
+        Host::start(&self.stage, name)
+    }
+
+    fn begin_work(&mut self) {
+        self.users.begin(&self.stage.operator);
+    }
+
+    async fn end_work(&mut self) -> Result<(), Failure> {
+        self.users.stop().await
+    }
+
+    async fn was_polled(&self, sensor: &str, since: Moment) -> bool {
+        let last = sql!(
+            "SELECT payload FROM triggers WHERE kind = $1 ORDER BY seq DESC LIMIT 1",
+            &format!("sensor.{}", plain(sensor))
+        );
+        let last = self.stage.database.first(last).await.ok().flatten();
+        last.and_then(|row| export::poll(row.json(0)).ok()).is_some_and(|poll| poll.start > since)
+    }
+
+    async fn finish(self, hosts: &mut [Host]) -> Result<(), Failure> {
+        let Stage { site, database, .. } = &*self.stage;
+        for host in &mut *hosts {
+            host.stop(&["timers", "sensors"]).await;
+        }
+        // The verification names what is not done by then.
+        let is_done = async || {
+            let query = sql!("SELECT (SELECT count(*) FROM queue), (SELECT max(seq) FROM events)");
+            let row = database.first(query).await.ok()??;
+            (row.number(0) == 0 && self.users.last_event() >= row.number(1)).then_some(())
+        };
+        if wait_for(site, Duration::from_millis(20), is_done).await.is_none() {
+            site.timeline.record(Event::Trouble { node: None, message: "the work does not end".into() });
+        }
+        for host in hosts {
+            host.shut_down().await;
+        }
+        self.refusals.abort();
+        // Otherwise its session ends with its ttl.
+        drop(self.stage.operator.shutdown(Duration::from_secs(1)).await);
+        Ok(export::write(&self.stage, self.users.seen()).await?)
+    }
+}
+
+impl Stage {
+    /// The file that an operator would write.
+    fn settings(&self, users: &str) -> anyhow::Result<String> {
+        let Site { inputs, sabotage, .. } = &self.site;
+        let start = jiff::Timestamp::from_millisecond(self.site.wall_start.try_into()?)?.to_string();
+        let (missed, grace) =
+            if *sabotage == Some(Sabotage::SkipMissed) { ("skip", "100ms") } else { ("all", "1s") };
+        let mut timers = Map::new();
+        for timer in &inputs.timers {
+            let every = format!("{}ms", timer.interval().as_millis());
+            timers.insert(
+                plain(&timer.name),
+                json!({ "every": every, "start": start, "missed": missed, "grace": grace }),
+            );
+        }
+        let (program, mut sensors) = (std::env::current_exe()?, Map::new());
+        for sensor in &inputs.sensors {
+            let errand = serde_json::to_string(&Errand::new(&self.site, sensor))?;
+            sensors.insert(plain(&sensor.name), json!({ "command": [program, SENSOR, errand] }));
+        }
+        let settings: Value = json!({
+            "service": { "database": self.records },
+            "timers": timers,
+            "sensors": { "run": sensors },
+            "actions": {
+                "note": {},
+                "backup": { "command": ["sleep", "0.4"], "concurrency": 2, "attempts": 10 },
+                "workflow": { "outside": true },
+            },
+            "tracker": { "allow": [format!("{users}/jobs/")], "every": "300ms" },
+            "notifier": { "hooks": { "operator": format!("{users}/hook") }, "reschedule": "4s" },
+            "collector": { "every": "2s" },
+        });
+        Ok(toml::to_string(&settings)?)
+    }
+
+    fn log(&self, host: &str, role: &str) -> PathBuf {
+        self.site.folder.join(LOGS).join(format!("{host}-{role}.log"))
+    }
+
+    /// A time of the records as a moment of the run.
+    fn moment(&self, time: u64) -> Moment {
+        Moment::from_start(Duration::from_millis(time.saturating_sub(self.site.wall_start)))
+    }
+
+    fn folder(&self) -> &Path {
+        &self.site.folder
+    }
+}
+
+/// Tells each write that the database refuses.
+async fn tell_refusals(timeline: Timeline, database: Database) {
+    let mut told = 0;
+    loop {
+        let query = sql!("SELECT rowid, name, node, token, highest FROM refusals WHERE rowid > $1", told);
+        for row in database.read(query).await.unwrap_or_default() {
+            let (thing, node) = (row.text(1).replacen('.', "/", 1), box_of(row.text(2)).to_owned());
+            timeline.record(Event::Refused { node, thing, token: row.number(3), highest: row.number(4) });
+            told = row.number(0);
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
+/// A name of the input files as the daemons take it.
+fn plain(name: &str) -> String {
+    if name.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return name.to_owned();
+    }
+    <sha2::Sha256 as sha2::Digest>::digest(name)[..8].iter().map(|byte| format!("{byte:02x}")).collect()
+}

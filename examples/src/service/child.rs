@@ -1,0 +1,188 @@
+//! A command that runs only while a grant is valid, even if its daemon is killed or frozen.
+//!
+//! The daemon starts itself once more, as a guard that leads a new process group, and starts the
+//! command in that group. It keeps telling the guard when the grant ends. The guard kills the group
+//! when that time comes, or when its input ends because the daemon is dead.
+//!
+//! A process that leaves the group escapes. Systemd ends such processes with their unit, and
+//! `hactl run` has a guard that follows them.
+
+use std::io::BufRead as _;
+use std::process::{ExitCode, ExitStatus, Stdio};
+use std::sync::mpsc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use ha::Grant;
+use rustix::process::{Pid, Signal, getpgrp, getpid, kill_process_group};
+use rustix::time::{ClockId, clock_gettime};
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::{ChildStdin, ChildStdout, Command};
+
+use super::Settings;
+
+/// The only argument of a guard.
+pub const GUARD: &str = "--guard";
+
+/// A running command. Dropping this kills its process group.
+#[derive(Debug)]
+pub struct Child {
+    command: tokio::process::Child,
+    guard: Guard,
+}
+
+/// The guard is not waited for before this is dropped, so no other group can get its id.
+#[derive(Debug)]
+struct Guard {
+    process: tokio::process::Child,
+    grant: Grant,
+    /// The last end that the guard was told, on the clock of grants.
+    deadline: Duration,
+}
+
+impl Child {
+    /// Starts `words` without a shell, with pipes for its input and output. The command finds the
+    /// token of the grant in `HA_TOKEN`.
+    ///
+    /// # Errors
+    /// When the grant is lost, or the machine gives no further process.
+    pub async fn start(words: &[String], variables: &[(&str, &str)], grant: &Grant) -> Result<Started> {
+        let Some((program, arguments)) = words.split_first() else {
+            return Ok(Started::Refused("the command is empty".into()));
+        };
+        let mut guard = Guard::start(grant).await?;
+        let mut command = Command::new(program);
+        for variable in Settings::variables() {
+            command.env_remove(variable);
+        }
+        command.args(arguments).envs(variables.iter().copied()).env("HA_TOKEN", grant.token().to_string());
+        command.stdin(Stdio::piped()).stdout(Stdio::piped());
+        let spawned = command.process_group(guard.group()?.as_raw_pid()).spawn();
+        // The guard may have struck before the command was in its group.
+        guard.extend().await?;
+        match spawned {
+            Ok(command) => Ok(Started::Running(Box::new(Self { command, guard }))),
+            Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => Err(error.into()),
+            Err(error) => Ok(Started::Refused(format!("cannot run {program:?}: {error}"))),
+        }
+    }
+
+    /// Takes its input and its output.
+    ///
+    /// # Errors
+    /// When they were taken before.
+    pub fn pipes(&mut self) -> Result<(ChildStdin, ChildStdout)> {
+        self.command.stdin.take().zip(self.command.stdout.take()).context("the pipes are taken")
+    }
+
+    /// Sends SIGTERM to the command.
+    pub fn terminate(&self) {
+        if let Some(pid) = pid_of(&self.command) {
+            // It may have ended by itself.
+            rustix::process::kill_process(pid, Signal::TERM).ok();
+        }
+    }
+
+    /// Keeps the command alive until it ends, then kills what it has left behind.
+    ///
+    /// # Errors
+    /// When the grant has ended first, so that the guard may have killed the command.
+    pub async fn wait(&mut self) -> Result<ExitStatus> {
+        loop {
+            let pause = (self.guard.grant.remaining() / 8).max(Duration::from_millis(10));
+            if let Ok(status) = tokio::time::timeout(pause, self.command.wait()).await {
+                self.guard.kill();
+                let status = status?;
+                if status.code().is_none() {
+                    self.guard.check()?;
+                }
+                return Ok(status);
+            }
+            self.guard.extend().await?;
+        }
+    }
+}
+
+/// What became of the attempt to start a command.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Started {
+    /// It runs.
+    Running(Box<Child>),
+    /// It cannot be run, for this reason.
+    Refused(String),
+}
+
+impl Guard {
+    async fn start(grant: &Grant) -> Result<Self> {
+        // This path still leads to the program after an upgrade has replaced its file.
+        let mut command = Command::new("/proc/self/exe");
+        command.arg(GUARD).stdin(Stdio::piped()).stdout(Stdio::null()).process_group(0);
+        let process = command.spawn().context("cannot start a guard")?;
+        let mut guard = Self { process, grant: grant.clone(), deadline: Duration::MAX };
+        guard.extend().await?;
+        Ok(guard)
+    }
+
+    async fn extend(&mut self) -> Result<()> {
+        let deadline = self.grant.valid_until().context("the grant is lost")?.since_start();
+        let input = self.process.stdin.as_mut().context("the guard has no input")?;
+        let line = format!("{}\n", deadline.as_micros());
+        input.write_all(line.as_bytes()).await.context("the guard is gone")?;
+        self.check()?;
+        self.deadline = deadline;
+        Ok(())
+    }
+
+    fn check(&self) -> Result<()> {
+        if since_boot() >= self.deadline {
+            bail!("the command was killed, because its grant was not renewed in time");
+        }
+        Ok(())
+    }
+
+    fn group(&self) -> Result<Pid> {
+        pid_of(&self.process).context("the guard is gone")
+    }
+
+    fn kill(&self) {
+        if let Ok(group) = self.group() {
+            // The guard may have done it.
+            kill_process_group(group, Signal::KILL).ok();
+        }
+    }
+}
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        self.kill();
+    }
+}
+
+/// Lives as a guard: reads deadlines, and kills its own process group at the last one.
+#[must_use]
+pub fn guard() -> ExitCode {
+    if getpgrp() != getpid() {
+        eprintln!("{GUARD} is for processes that a daemon starts itself");
+        return ExitCode::from(2);
+    }
+    let (sender, deadlines) = mpsc::channel();
+    std::thread::spawn(move || {
+        let lines = std::io::stdin().lock().lines().map_while(|line| line.ok()?.parse().ok());
+        lines.map(Duration::from_micros).try_for_each(|deadline| sender.send(deadline))
+    });
+    let mut next = deadlines.recv().ok();
+    while let Some(deadline) = next {
+        next = deadlines.recv_timeout(deadline.saturating_sub(since_boot())).ok();
+    }
+    kill_process_group(getpid(), Signal::KILL).ok();
+    ExitCode::FAILURE
+}
+
+fn pid_of(process: &tokio::process::Child) -> Option<Pid> {
+    Pid::from_raw(process.id()?.try_into().ok()?)
+}
+
+fn since_boot() -> Duration {
+    clock_gettime(ClockId::Boottime).try_into().unwrap_or(Duration::MAX)
+}

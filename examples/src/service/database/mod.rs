@@ -1,0 +1,365 @@
+//! The records: SQL in a SQLite file or in PostgreSQL, behind one small interface.
+//!
+//! A process has one thread that reads and one that writes. The writer commits all changes that
+//! wait in one transaction, so a flush to the disk serves many callers. One transaction at a time
+//! writes to the database. Sequence numbers therefore grow in the order of commits, and a reader
+//! that goes on behind the last number that it has seen misses no row.
+
+#[cfg(feature = "postgres")]
+mod postgresql;
+mod sqlite;
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow};
+use serde_json::Value as Json;
+use tokio::sync::oneshot;
+
+const SCHEMA: &str = include_str!("schema.sql");
+/// How long a caller waits for an answer.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// The most changes in one transaction, during which other processes cannot write.
+const BATCH: usize = 256;
+
+/// Makes a [`Statement`](crate::service::database::Statement) of SQL and the values of `$1`, `$2`, ….
+#[macro_export]
+macro_rules! sql {
+    ($text:expr $(, $value:expr)* $(,)?) => {
+        $crate::service::database::Statement::new($text, vec![$($value.into()),*])
+    };
+}
+
+/// The connection of a process to the records. Cheap to clone. It connects again by itself.
+#[derive(Clone, Debug)]
+pub struct Database {
+    reads: mpsc::Sender<Request<Statement, Vec<Row>>>,
+    writes: mpsc::Sender<Request<Change, Option<u64>>>,
+    cannot_write: Arc<AtomicBool>,
+}
+
+type Request<Q, A> = (Q, oneshot::Sender<Result<A>>);
+
+impl Database {
+    /// Uses the SQLite file or the `postgres://` URL at `place`. The first request connects, and
+    /// creates the tables.
+    ///
+    /// # Errors
+    /// When `place` names no database that this build can use.
+    pub fn open(place: &str) -> Result<Self> {
+        let ((reads, to_read), (writes, to_write)) = (mpsc::channel(), mpsc::channel());
+        let (reader, writer) = (Link::to(place)?, Link::to(place)?);
+        std::thread::Builder::new().name("sql-reads".into()).spawn(move || reader.read_all(&to_read))?;
+        std::thread::Builder::new().name("sql-writes".into()).spawn(move || writer.write_all(&to_write))?;
+        Ok(Self { reads, writes, cannot_write: Arc::default() })
+    }
+
+    /// Runs a query.
+    ///
+    /// # Errors
+    /// When the database is away, or refuses the query.
+    pub async fn read(&self, query: Statement) -> Result<Vec<Row>> {
+        ask(&self.reads, query).await.context("cannot read the records")
+    }
+
+    /// Runs a query, and returns its first row.
+    ///
+    /// # Errors
+    /// As [`read`](Self::read).
+    pub async fn first(&self, query: Statement) -> Result<Option<Row>> {
+        Ok(self.read(query).await?.into_iter().next())
+    }
+
+    /// Commits a change. Returns how many rows its last statement has touched, or `None` if one of
+    /// its conditions failed.
+    ///
+    /// # Errors
+    /// When the database is away, or refuses a statement. The change may have been committed.
+    pub async fn write(&self, change: Change) -> Result<Option<u64>> {
+        let written = ask(&self.writes, change).await;
+        self.cannot_write.store(written.is_err(), Ordering::Relaxed);
+        written.context("cannot write the records")
+    }
+
+    /// Makes sure that the database answers. It takes the write lock only after a failed write.
+    pub(super) async fn check(&self) -> Result<()> {
+        if self.cannot_write.load(Ordering::Relaxed) {
+            self.write(Change::default()).await?;
+        }
+        self.read(sql!("SELECT token FROM fences LIMIT 1")).await.map(drop)
+    }
+}
+
+async fn ask<Q, A>(thread: &mpsc::Sender<Request<Q, A>>, question: Q) -> Result<A> {
+    let (sender, answer) = oneshot::channel();
+    thread.send((question, sender)).ok().context("the database thread has ended")?;
+    tokio::time::timeout(PATIENCE, answer).await.context("the database does not answer")??
+}
+
+/// Statements that are committed together.
+#[derive(Clone, Debug, Default)]
+#[must_use = "a change does nothing until it is written"]
+pub struct Change(Vec<Step>);
+
+#[derive(Clone, Debug)]
+enum Step {
+    Always(Statement),
+    /// `otherwise` gets the time of the refusal as its last value.
+    Condition {
+        statement: Statement,
+        otherwise: Option<Statement>,
+    },
+}
+
+impl Change {
+    /// A change that applies only if no larger token has written under `name`. From then on smaller
+    /// tokens are refused. A refusal is recorded, with `what` the late writer wanted.
+    pub fn fenced(name: &str, node: &str, token: u64, what: &Json) -> Self {
+        let statement = sql!(
+            "INSERT INTO fences VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET token = $2 WHERE fences.token <= $2",
+            name,
+            token,
+        );
+        let otherwise = Some(sql!(
+            "INSERT INTO refusals SELECT name, $2, token, $3, $4, $5 FROM fences WHERE name = $1",
+            name,
+            what,
+            node,
+            token,
+        ));
+        Self(vec![Step::Condition { statement, otherwise }])
+    }
+
+    /// Adds a statement. Those behind it run only if it touches a row.
+    pub fn only_if(mut self, statement: Statement) -> Self {
+        self.0.push(Step::Condition { statement, otherwise: None });
+        self
+    }
+
+    /// Adds a statement.
+    pub fn then(mut self, statement: Statement) -> Self {
+        self.0.push(Step::Always(statement));
+        self
+    }
+
+    fn apply(&self, connection: &mut dyn Connection) -> Result<Option<u64>> {
+        let mut touched = 0;
+        for step in &self.0 {
+            let (Step::Always(statement) | Step::Condition { statement, .. }) = step;
+            touched = connection.execute(statement)?;
+            if let (0, Step::Condition { otherwise, .. }) = (touched, step) {
+                if let Some(mut refusal) = otherwise.clone() {
+                    refusal.values.push(super::now().into());
+                    connection.execute(&refusal)?;
+                }
+                return Ok(None);
+            }
+        }
+        Ok(Some(touched))
+    }
+}
+
+/// SQL with its values. [`sql!`](crate::sql) makes one.
+#[derive(Clone, Debug)]
+pub struct Statement {
+    text: &'static str,
+    values: Vec<Value>,
+}
+
+impl Statement {
+    /// `text`, with the values of `$1`, `$2`, ….
+    #[must_use]
+    pub fn new(text: &'static str, values: Vec<Value>) -> Self {
+        Self { text, values }
+    }
+}
+
+/// The value of a column or of a parameter.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Value {
+    /// A `BIGINT`. The database refuses a number that it cannot compare.
+    Number(u64),
+    /// A `TEXT`.
+    Text(String),
+}
+
+impl From<u64> for Value {
+    fn from(number: u64) -> Self {
+        Self::Number(number)
+    }
+}
+
+impl From<&str> for Value {
+    fn from(text: &str) -> Self {
+        Self::Text(text.into())
+    }
+}
+
+impl From<&String> for Value {
+    fn from(text: &String) -> Self {
+        Self::Text(text.clone())
+    }
+}
+
+impl From<&Json> for Value {
+    fn from(json: &Json) -> Self {
+        Self::Text(json.to_string())
+    }
+}
+
+/// A row of an answer. Columns count from 0.
+#[derive(Clone, Debug)]
+pub struct Row(Vec<Value>);
+
+impl Row {
+    /// The number in a column; 0 for `NULL`.
+    #[must_use]
+    pub fn number(&self, column: usize) -> u64 {
+        if let Some(Value::Number(number)) = self.0.get(column) { *number } else { 0 }
+    }
+
+    /// The text in a column; empty for `NULL`.
+    #[must_use]
+    pub fn text(&self, column: usize) -> &str {
+        if let Some(Value::Text(text)) = self.0.get(column) { text } else { "" }
+    }
+
+    /// The JSON in a column. Other text becomes a JSON string.
+    #[must_use]
+    pub fn json(&self, column: usize) -> Json {
+        serde_json::from_str(self.text(column)).unwrap_or_else(|_| self.text(column).into())
+    }
+}
+
+/// What differs between the databases. Dropping a connection rolls its transaction back.
+trait Connection: Send {
+    /// Begins a transaction, and waits until no other one writes.
+    fn begin(&mut self) -> Result<()>;
+    fn commit(&mut self) -> Result<()>;
+    fn execute(&mut self, statement: &Statement) -> Result<u64>;
+    fn query(&mut self, statement: &Statement) -> Result<Vec<Row>>;
+}
+
+/// A connection that is opened when it is needed, and dropped after any error.
+struct Link {
+    open: Box<dyn Fn() -> Result<Box<dyn Connection>> + Send>,
+    connection: Option<Box<dyn Connection>>,
+}
+
+impl Link {
+    fn to(place: &str) -> Result<Self> {
+        let open: Box<dyn Fn() -> Result<Box<dyn Connection>> + Send> = match place.split_once("://") {
+            #[cfg(feature = "postgres")]
+            Some(("postgres" | "postgresql", _)) => {
+                let config = postgresql::config(place)?;
+                Box::new(move || Ok(Box::new(postgresql::Postgres::open(&config)?)))
+            }
+            Some((scheme, _)) => anyhow::bail!(
+                "cannot keep records at {scheme}://; name a file, or postgres:// in a build with the feature `postgres`"
+            ),
+            None => {
+                anyhow::ensure!(!place.is_empty(), "the name of the database is empty");
+                let path = place.to_owned();
+                Box::new(move || Ok(Box::new(sqlite::Sqlite::open(&path)?)))
+            }
+        };
+        Ok(Self { open, connection: None })
+    }
+
+    fn with<T>(&mut self, work: impl FnOnce(&mut dyn Connection) -> Result<T>) -> Result<T> {
+        let mut connection = self.connection.take().map_or_else(&self.open, Ok)?;
+        let result = work(&mut *connection)?;
+        self.connection = Some(connection);
+        Ok(result)
+    }
+
+    fn read_all(mut self, requests: &mpsc::Receiver<Request<Statement, Vec<Row>>>) {
+        for (query, answer) in requests.iter().filter(|(_, answer)| !answer.is_closed()) {
+            drop(answer.send(self.with(|connection| connection.query(&query))));
+        }
+    }
+
+    fn write_all(mut self, requests: &mpsc::Receiver<Request<Change, Option<u64>>>) {
+        while let Ok(first) = requests.recv() {
+            let waiting = std::iter::once(first).chain(requests.try_iter());
+            let batch: Vec<_> = waiting.filter(|(_, answer)| !answer.is_closed()).take(BATCH).collect();
+            let writing = metrics::gauge!("service_changes_in_flight");
+            writing.set(batch.len() as f64);
+            self.write(batch);
+            writing.set(0);
+        }
+    }
+
+    fn write(&mut self, mut batch: Vec<Request<Change, Option<u64>>>) {
+        while !batch.is_empty() {
+            let mut culprit = None;
+            let committed = self.with(|connection| {
+                connection.begin()?;
+                let apply = |(at, (change, _)): (usize, &Request<Change, _>)| {
+                    change.apply(connection).inspect_err(|_| culprit = Some(at))
+                };
+                let outcomes = batch.iter().enumerate().map(apply).collect::<Result<Vec<_>>>()?;
+                connection.commit().map(|()| outcomes)
+            });
+            match (committed, culprit) {
+                (Ok(outcomes), _) => {
+                    batch
+                        .drain(..)
+                        .zip(outcomes)
+                        .for_each(|((_, answer), outcome)| drop(answer.send(Ok(outcome))));
+                }
+                // Nothing was committed, so the other changes are tried again without this one.
+                (Err(error), Some(at)) => drop(batch.remove(at).1.send(Err(error))),
+                (Err(error), None) => {
+                    batch.drain(..).for_each(|(_, answer)| drop(answer.send(Err(anyhow!("{error:#}")))));
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ha_conformance::servers::Folder;
+
+    use super::{Change, Database, Json};
+
+    fn open(folder: &Folder) -> Database {
+        Database::open(folder.path().join("records.db").to_str().unwrap()).unwrap()
+    }
+
+    fn run(token: u64, due: u64) -> Change {
+        Change::fenced("job", "box-1", token, &Json::Null).then(sql!(
+            "INSERT INTO runs VALUES ('job', $1, 'box-1', $2, 0)",
+            due,
+            token
+        ))
+    }
+
+    #[tokio::test]
+    async fn a_smaller_token_changes_nothing_and_its_refusal_is_recorded() {
+        let folder = Folder::new("fence");
+        let database = open(&folder);
+        assert_eq!(database.write(run(7, 1)).await.unwrap(), Some(1));
+        assert_eq!(database.write(run(6, 2)).await.unwrap(), None);
+        assert_eq!(database.write(run(7, 3)).await.unwrap(), Some(1));
+        assert!(database.write(run(u64::MAX, 4)).await.is_err(), "a token is never wrapped");
+        let runs = database.read(sql!("SELECT due FROM runs ORDER BY due")).await.unwrap();
+        assert_eq!(runs.iter().map(|row| row.number(0)).collect::<Vec<_>>(), [1, 3]);
+        let refusal = database.first(sql!("SELECT token, highest FROM refusals")).await.unwrap().unwrap();
+        assert_eq!((refusal.number(0), refusal.number(1)), (6, 7));
+    }
+
+    #[tokio::test]
+    async fn a_bad_change_is_undone_whole_and_the_others_of_its_batch_are_committed() {
+        let folder = Folder::new("batch");
+        let database = open(&folder);
+        // All wait while the writer creates the file. The third breaks the primary key.
+        let [a, b, c, d] = [run(1, 1), run(1, 2), run(9, 2), run(1, 3)].map(|change| database.write(change));
+        let (a, b, c, d) = tokio::join!(biased; a, b, c, d);
+        assert!(c.is_err());
+        assert_eq!([a, b, d].map(Result::unwrap), [Some(1); 3]);
+    }
+}

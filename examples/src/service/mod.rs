@@ -1,0 +1,315 @@
+//! The skeleton of a daemon: settings, logs, the session, probes, readiness and a clean stop.
+//!
+//! A whole daemon that does a job on one node at a time:
+//!
+//! ```no_run
+//! use ha_examples::service::{self, Service};
+//!
+//! fn main() -> std::process::ExitCode {
+//!     service::main("reports", std::env::args().skip(1), reports)
+//! }
+//!
+//! async fn reports(service: Service) -> anyhow::Result<()> {
+//!     let election = service.election("reports")?;
+//!     let leading = election.run(|grant| async move {
+//!         loop {
+//!             tracing::info!(token = %grant.token(), "sends a report");
+//!             tokio::time::sleep(std::time::Duration::from_secs(60)).await;
+//!         }
+//!     });
+//!     let work = service.until_stopped(async { leading.await? });
+//!     service.serve(axum::Router::new(), Some(&election), work).await
+//! }
+//! ```
+
+pub mod child;
+pub mod database;
+mod recorder;
+mod settings;
+
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Context as _, Result};
+use axum::http::StatusCode;
+use axum::routing::get;
+use axum::{Json, Router};
+use ha::election::Election;
+use ha::group::{Membership, Profile};
+use ha::{Coordinator, Heartbeat, probe};
+use serde_json::json;
+use tokio::net::TcpListener;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use database::Database;
+use recorder::Recorder;
+pub use settings::{Settings, Span};
+
+/// How often a daemon looks at its database, and tries again to connect or to listen.
+const PULSE: Duration = Duration::from_secs(1);
+/// A daemon whose tasks stand still for so long gives up all that it holds.
+const HUNG: Duration = Duration::from_secs(30);
+/// A daemon whose database is away for so long is not ready, and leads nothing.
+const DATABASE_AWAY: Duration = Duration::from_secs(4);
+/// How long the store may take to end the session, after the work has ended.
+const GOODBYE: Duration = Duration::from_secs(3);
+
+/// Runs `daemon` as the whole process. Exit codes: 0 stopped, 1 failed, 2 bad settings.
+pub fn main<F: Future<Output = Result<()>>>(
+    role: &str,
+    arguments: impl IntoIterator<Item = String>,
+    daemon: impl FnOnce(Service) -> F,
+) -> ExitCode {
+    let arguments: Vec<String> = arguments.into_iter().collect();
+    if arguments == [child::GUARD] {
+        return child::guard();
+    }
+    if arguments.iter().any(|argument| argument == "--help") {
+        #[expect(clippy::print_stdout, reason = "help was asked for")]
+        let () = println!("Usage: ha-{role} [FLAGS]\n\n{}", settings::HELP);
+        return ExitCode::SUCCESS;
+    }
+    let settings = match Settings::read(role, arguments) {
+        Ok(settings) => settings,
+        Err(error) => {
+            eprintln!("{role}: {error:#}");
+            return ExitCode::from(2);
+        }
+    };
+    let logs = tracing_subscriber::fmt().with_writer(std::io::stderr).with_max_level(settings.log);
+    // A full disk must not end the daemon. A program around it may have set up logs of its own.
+    drop(logs.log_internal_errors(false).try_init());
+    let tokio = tokio::runtime::Runtime::new().context("cannot start tokio");
+    match tokio.and_then(|tokio| tokio.block_on(live(settings, daemon))) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            tracing::error!("{error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+async fn live<F: Future<Output = Result<()>>>(
+    settings: Settings,
+    daemon: impl FnOnce(Service) -> F,
+) -> Result<()> {
+    let stopping = stop_on_signal()?;
+    let Some(service) = stopping.run_until_cancelled(Service::start(settings, stopping.clone())).await else {
+        return Ok(());
+    };
+    let service = service?;
+    let overdue = async {
+        stopping.cancelled().await;
+        sleep(service.settings.stop_timeout).await;
+    };
+    let ended = tokio::select! {
+        ended = daemon(service.clone()) => ended,
+        () = overdue => {
+            tracing::warn!("the stop timeout is over; other nodes repeat what is unfinished");
+            Ok(())
+        }
+    };
+    if let Err(error) = service.node.shutdown(GOODBYE).await {
+        tracing::warn!("other nodes have to wait for the ttl: {error}");
+    }
+    ended
+}
+
+fn stop_on_signal() -> Result<CancellationToken> {
+    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    let stopping = CancellationToken::new();
+    let stop = stopping.clone();
+    tokio::spawn(async move {
+        tokio::select! {
+            _ = terminate.recv() => {}
+            _ = interrupt.recv() => {}
+        }
+        tracing::info!("stops");
+        tell_systemd("STOPPING=1");
+        stop.cancel();
+    });
+    Ok(stopping)
+}
+
+/// What a daemon works with. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Service {
+    /// The session with the store.
+    pub node: Coordinator,
+    /// The records.
+    pub database: Database,
+    /// The settings, with the tables of all daemons.
+    pub settings: Arc<Settings>,
+    /// Cancelled by SIGTERM. The daemon then begins nothing new, and ends within its stop timeout.
+    pub stopping: CancellationToken,
+    has_database: Heartbeat,
+    incarnation: Arc<AtomicU64>,
+    recorder: Recorder,
+}
+
+impl Service {
+    async fn start(settings: Settings, stopping: CancellationToken) -> Result<Self> {
+        let recorder = Recorder::install()?;
+        let database = Database::open(&settings.database)?;
+        let (alive, has_database) = (Heartbeat::new(HUNG)?, Heartbeat::new(DATABASE_AWAY)?);
+        let beating = alive.clone();
+        tokio::spawn(async move {
+            loop {
+                beating.feed();
+                tell_systemd("WATCHDOG=1");
+                sleep(PULSE).await;
+            }
+        });
+        tokio::spawn(watch_database(database.clone(), has_database.clone()));
+        let node = loop {
+            let (builder, url) = settings.store.clone().into_builder()?;
+            match builder.heartbeat(alive.clone()).connect_to(&url).await {
+                Err(error) if error.is_transient() || error.kind() == ha::ErrorKind::Timeout => {
+                    tracing::warn!("waits for the store: {error}");
+                    sleep(PULSE).await;
+                }
+                connected => break connected?,
+            }
+        };
+        let (settings, incarnation) = (Arc::new(settings), Arc::default());
+        Ok(Self { node, database, settings, stopping, has_database, incarnation, recorder })
+    }
+
+    /// An election in which this node stands only while it reaches the database.
+    ///
+    /// # Errors
+    /// For a name that the store cannot take.
+    pub fn election(&self, name: &str) -> Result<Election> {
+        Ok(self.node.election(name)?.heartbeat(&self.has_database))
+    }
+
+    /// The token for rows that this daemon writes under no grant: that of its membership.
+    #[must_use]
+    pub fn token(&self) -> u64 {
+        self.incarnation.load(Ordering::Relaxed)
+    }
+
+    /// Runs `work`, and drops it at SIGTERM.
+    ///
+    /// # Errors
+    /// Those of `work`.
+    pub async fn until_stopped(&self, work: impl Future<Output = Result<()>>) -> Result<()> {
+        self.stopping.run_until_cancelled(work).await.unwrap_or(Ok(()))
+    }
+
+    /// Runs `work`. Beside it, serves `routes` and the probes, as a member of the group that has
+    /// the name of the role. Returns when both have ended.
+    ///
+    /// # Errors
+    /// Those of `work`, and a store that refuses the member.
+    pub async fn serve(
+        &self,
+        routes: Router,
+        election: Option<&Election>,
+        work: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
+        let routes = routes.merge(self.probes(election));
+        tokio::try_join!(Box::pin(self.listen(routes)), Box::pin(work)).map(drop)
+    }
+
+    fn probes(&self, election: Option<&Election>) -> Router {
+        let status = |code| StatusCode::from_u16(code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+        let service = self.clone();
+        let health = async move || {
+            let (store, database) = (probe::health(&service.node), service.database.check().await);
+            let code = if database.is_ok() { status(store.status()) } else { status(503) };
+            let database = database.map_or_else(|error| format!("{error:#}"), |()| "healthy".into());
+            (code, Json(json!({ "store": store.body(), "database": database })))
+        };
+        let (node, observer) = (self.node.clone(), Arc::new(election.map(Election::observe)));
+        let leader = async move || match observer.as_ref().as_ref().map(|seen| probe::leader(&node, seen)) {
+            Some(answer) => (status(answer.status()), Json(json!(answer.body()))),
+            None => (StatusCode::NOT_FOUND, Json(json!({ "error": "this service has no lasting leader" }))),
+        };
+        let recorder = self.recorder.clone();
+        Router::new()
+            .route("/health", get(health))
+            .route("/leader", get(leader))
+            .route("/metrics", get(async move || recorder.render()))
+    }
+
+    async fn listen(&self, routes: Router) -> Result<()> {
+        let Some(joined) = self.stopping.run_until_cancelled(self.join()).await else { return Ok(()) };
+        let (listener, membership) = joined?;
+        tell_systemd("READY=1");
+        let left = CancellationToken::new();
+        let server = axum::serve(listener, routes).with_graceful_shutdown(left.clone().cancelled_owned());
+        let member = async {
+            while !self.stopping.is_cancelled() {
+                self.note_incarnation(&membership);
+                self.stopping.run_until_cancelled(sleep(PULSE)).await;
+            }
+            // First the load balancers learn of it, then the port closes.
+            if !matches!(timeout(GOODBYE, membership.leave()).await, Ok(Ok(()))) {
+                tracing::warn!("stays a member until its session ends");
+            }
+            left.cancel();
+        };
+        Ok(tokio::join!(member, server.into_future()).1?)
+    }
+
+    /// Opens the port, and only then tells other nodes of it.
+    async fn join(&self) -> Result<(TcpListener, Membership)> {
+        let Settings { role, listen, advertise, labels, .. } = &*self.settings;
+        let listener = loop {
+            match TcpListener::bind(listen).await {
+                Ok(listener) => break listener,
+                Err(error) => tracing::error!("cannot listen on {listen}, and tries again: {error}"),
+            }
+            sleep(PULSE).await;
+        };
+        let local = listener.local_addr()?;
+        let address = advertise.as_ref().map_or(local.to_string(), |host| format!("{host}:{}", local.port()));
+        let profile = labels.iter().fold(Profile::new(), |profile, (name, value)| profile.label(name, value));
+        let membership = self.node.group(role)?.join(profile.role(role).address(&address)).await?;
+        membership.ready_while(&self.has_database);
+        self.note_incarnation(&membership);
+        tracing::info!(node = self.node.node(), "listens on {address}");
+        Ok((listener, membership))
+    }
+
+    fn note_incarnation(&self, membership: &Membership) {
+        if let Some(token) = membership.incarnation() {
+            self.incarnation.store(token.as_u64(), Ordering::Relaxed);
+        }
+    }
+}
+
+async fn watch_database(database: Database, has_database: Heartbeat) {
+    let mut was_away = false;
+    loop {
+        let checked = database.check().await;
+        match &checked {
+            Ok(()) => has_database.feed(),
+            Err(error) if !was_away => tracing::error!("the database is away: {error:#}"),
+            Err(_) => {}
+        }
+        if was_away && checked.is_ok() {
+            tracing::info!("the database is back");
+        }
+        was_away = checked.is_err();
+        sleep(PULSE).await;
+    }
+}
+
+fn tell_systemd(state: &str) {
+    if let Err(error) = ha::systemd::notify(state) {
+        tracing::warn!("{error}");
+    }
+}
+
+/// The wall clock, in milliseconds since 1970.
+#[must_use]
+#[expect(clippy::disallowed_methods, reason = "for timers and the age of records; it decides no ownership")]
+pub fn now() -> u64 {
+    Span(SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default()).millis()
+}
