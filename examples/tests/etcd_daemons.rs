@@ -51,7 +51,7 @@ async fn all_work(site: &Site, host: &str, jobs: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_daemon_survives_a_kill_a_freeze_and_restarts_of_the_store_and_the_database() {
     let Some(etcd) = or_skip(Etcd::builder().start()) else { return };
-    let Some(mut postgres) = Postgres::start(&Address::free(&[5_432]).to_string(), &[]) else { return };
+    let Some(mut postgres) = Postgres::start(&Address::free(&[5_432]).to_string()) else { return };
     let (outside, url) = Outside::start().await;
     outside.with(|heard| heard.is_open = true);
     let tables = format!(

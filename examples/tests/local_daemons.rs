@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::net::UnixDatagram;
 use std::sync::{Arc, Mutex};
 
+use axum::http::Request;
 use ha_conformance::servers::{Address, Process};
 use ha_examples::daemons::ROLES;
 use ha_examples::daemons::stream::{Received, follow};
@@ -49,11 +50,13 @@ fn bad_settings_are_named_and_have_their_own_exit_code() {
     let folder = ha_conformance::servers::Folder::new("settings");
     std::fs::write(folder.path().join("typo"), "[timer.a]").unwrap();
     std::fs::write(folder.path().join("broken"), "[store]\npassword = hunter2").unwrap();
+    std::fs::write(folder.path().join("users"), "[api]\nuser = 1").unwrap();
     for (flags, told) in [
         ("--node a", "no store is named"),
         ("--url memory: --lisen 1", "unknown flag \"--lisen\""),
         ("--url memory: --listen 0.0.0.0:0", "--advertise"),
         ("--url memory: --stop-timeout soon", "stop timeout"),
+        ("--url memory: --config users", "in the table [api]"),
         ("--config typo", "unknown table [timer]"),
         ("--config broken", "broken, line 2"),
     ] {
@@ -179,6 +182,48 @@ async fn additions_to_a_key_at_three_nodes_lose_no_update() {
     assert_eq!(site.send("POST", &format!("{}/add", keys[1]), json!(1)).await.0, 409);
     assert_eq!(site.send("DELETE", &keys[1], Value::Null).await.0, 200);
     assert_eq!(site.client.get(&keys[0]).await.unwrap().0, 404);
+}
+
+#[tokio::test]
+async fn of_nodes_that_create_one_rule_or_key_together_one_succeeds() {
+    let site = Site::local("").await;
+    let mut processes = site.three("api").await;
+    for (path, alive) in [("rules/a", 3), ("keys/a", 3), ("rules/b", 2), ("keys/b", 2)] {
+        if alive == 2 {
+            processes[2].kill();
+        }
+        let create = async |host: &&str| {
+            let request = Request::put(format!("{}/{path}", site.address(host, "api").await));
+            let rule = json!({ "trigger": "t", "action": host });
+            site.client.send(request.header("if-none-match", "*"), Some(&rule)).await.unwrap().0.as_u16()
+        };
+        let mut answers = futures_util::future::join_all(BOXES[..alive].iter().map(create)).await;
+        answers.sort_unstable();
+        assert_eq!(answers, [200, 412, 412][..alive]);
+    }
+}
+
+#[tokio::test]
+async fn only_users_are_served_and_a_node_with_other_users_than_most_is_not_ready() {
+    let site =
+        Site::local("[api.users]\nfoo = '2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae'")
+            .await;
+    let (mut first, _second) = (site.start("box-1", "api"), site.start("box-2", "api"));
+    let (api, _) = (site.address("box-2", "api").await, site.address("box-1", "api").await);
+    for (header, status) in [("Bearer foo", 200), ("Bearer bar", 401), ("foo", 401)] {
+        let request = Request::get(format!("{api}/rules")).header("authorization", header);
+        assert_eq!(site.client.send(request, None).await.unwrap().0, status);
+    }
+    assert_eq!(site.client.get(&format!("{api}/rules")).await.unwrap().0, 401);
+    assert_eq!(site.client.get(&format!("{api}/health")).await.unwrap().0, 200);
+    std::fs::write(site.file("settings.toml"), site.text("settings.toml").replace("foo = '2", "foo = '3"))
+        .unwrap();
+    let _odd = site.start("box-3", "api");
+    site.logs("box-3", "api", "most nodes have another table").await;
+    until("not ready", async || site.member("box-3", "api").await.filter(|member| !member.ready)).await;
+    first.kill();
+    site.address("box-3", "api").await;
+    assert!(!site.text("box-2-api.log").contains("most nodes"));
 }
 
 #[tokio::test]
@@ -331,8 +376,7 @@ async fn each_webhook_is_evaluated_once_while_an_engine_is_killed() {
     assert_eq!(site.send("PUT", &format!("{api}/rules/bad"), bad).await.0, 400);
     let mut engines = site.three("rules").await;
     for number in 0..200 {
-        let request =
-            axum::http::Request::post(format!("{api}/webhooks/push")).header("idempotency-key", number / 2);
+        let request = Request::post(format!("{api}/webhooks/push")).header("idempotency-key", number / 2);
         let (status, _) =
             site.client.send(request, Some(&json!({ "even": number / 2 % 2 == 0 }))).await.unwrap();
         assert_eq!(status, if number % 2 == 0 { 202 } else { 200 });

@@ -9,18 +9,30 @@
 //! | `GET`, `PUT`, `DELETE /keys/NAME`; `POST /keys/NAME/add` | the datastore |
 //!
 //! A 2xx answer means that the record is on the disk. After a 503 it may be, so send it again.
-//! Only `add` cannot be repeated safely. The daemon authenticates no client: let nginx do that.
+//! Only `add` cannot be repeated safely. With `If-None-Match: *`, a `PUT` creates and never replaces.
+//!
+//! ```toml
+//! [api.users]   # the SHA-256 of the key that each user sends as `Authorization: Bearer KEY`
+//! deploy = "2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae"
+//! ```
+//!
+//! Without users, all requests are served. A node whose users differ from those of most other nodes
+//! is not ready, so that a key does not work at one node and fail at the next.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow};
-use axum::extract::{DefaultBodyLimit, Path, State};
+use anyhow::{Result, anyhow, ensure};
+use axum::extract::{DefaultBodyLimit, Path, Request, State};
 use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post, put};
 use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
 
 use super::records::{Execution, Trigger, Writer, check_name, commit};
 use super::rules::Rule;
@@ -32,11 +44,25 @@ use crate::sql;
 const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
 const BODY_BYTES: usize = 256 * 1024;
 
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Options {
+    users: BTreeMap<String, String>,
+}
+
 /// Runs the daemon.
 ///
 /// # Errors
-/// When the store refuses this node.
+/// When its table cannot be read, or the store refuses this node.
 pub async fn run(service: Service) -> Result<()> {
+    let options: Options = service.settings.table("api")?;
+    for (user, hash) in &options.users {
+        let is_hash = hash.len() == 64 && hash.bytes().all(|byte| byte.is_ascii_hexdigit());
+        ensure!(
+            is_hash,
+            "the user {user:?} needs the SHA-256 of a key, as `printf %s KEY | sha256sum` prints it"
+        );
+    }
     let routes = Router::new()
         .route("/executions", post(request))
         .route("/executions/{id}", get(execution))
@@ -46,8 +72,39 @@ pub async fn run(service: Service) -> Result<()> {
         .route("/keys/{name}", get(key).put(put_key).delete(delete_key))
         .route("/keys/{name}/add", post(add_to_key))
         .layer(DefaultBodyLimit::max(BODY_BYTES))
+        .route_layer(from_fn_with_state(Arc::new(options), authenticate))
         .with_state(service.clone());
-    service.serve(routes, None, async { Ok(()) }).await
+    service.serve(routes, None, service.until_stopped(compare_users(&service))).await
+}
+
+async fn authenticate(State(options): State<Arc<Options>>, request: Request, next: Next) -> Response {
+    let key =
+        request.headers().get("authorization").and_then(|header| header.as_bytes().strip_prefix(b"Bearer "));
+    let hash =
+        key.map(|key| Sha256::digest(key).iter().map(|byte| format!("{byte:02x}")).collect::<String>());
+    let is_user =
+        hash.is_some_and(|hash| options.users.values().any(|known| known.eq_ignore_ascii_case(&hash)));
+    if is_user || options.users.is_empty() {
+        return next.run(request).await;
+    }
+    let refusal =
+        Refusal(StatusCode::UNAUTHORIZED, anyhow!("send the key of a user as `Authorization: Bearer KEY`"));
+    ([("www-authenticate", "Bearer")], refusal).into_response()
+}
+
+/// Withdraws this node while more nodes have other users than have its own. A tie withdraws none.
+async fn compare_users(service: &Service) -> Result<()> {
+    let (group, own) = (service.node.group("api")?, service.settings.labels.get("users"));
+    let mut changes = group.changes();
+    while changes.next().await.is_some() {
+        let Ok(view) = group.view().await else { continue };
+        let nodes_with = |users| view.members().filter(|member| member.labels.get("users") == users).count();
+        let is_odd = view.members().any(|member| nodes_with(member.labels.get("users")) > nodes_with(own));
+        if !service.withdraw(is_odd) && is_odd {
+            tracing::warn!("is not ready, because most nodes have another table [api]");
+        }
+    }
+    Ok(())
 }
 
 type Answer = Result<(StatusCode, Json<Value>), Refusal>;
@@ -105,16 +162,17 @@ async fn rules(State(service): State<Service>) -> Answer {
 async fn put_rule(
     State(service): State<Service>,
     Path(name): Path<String>,
+    headers: HeaderMap,
     Json(rule): Json<Rule>,
 ) -> Answer {
     check("the name", &name)?;
     rule.check().map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))?;
     let (Writer { node, token }, body) = (member(&service), json!(rule));
     let put = "INSERT INTO rules VALUES ($1, $2, $3, $4, $5, $6)
-               ON CONFLICT (name) DO UPDATE SET kind = $2, body = $3, node = $4, token = $5, at = $6";
-    commit(&service, Change::default().then(sql!(put, &name, &rule.trigger, &body, node, token, now())))
-        .await?;
-    Ok(ok(body))
+               ON CONFLICT (name) DO UPDATE SET kind = $2, body = $3, node = $4, token = $5, at = $6 WHERE $7 = 0";
+    let put = sql!(put, &name, &rule.trigger, &body, node, token, now(), u64::from(only_creates(&headers)));
+    let written = commit(&service, Change::default().then(put)).await?;
+    if written == 0 { Err(present("rule", &name)) } else { Ok(ok(body)) }
 }
 
 async fn delete_rule(State(service): State<Service>, Path(name): Path<String>) -> Answer {
@@ -145,9 +203,13 @@ async fn key(State(service): State<Service>, Path(name): Path<String>) -> Answer
 async fn put_key(
     State(service): State<Service>,
     Path(name): Path<String>,
+    headers: HeaderMap,
     Json(value): Json<Value>,
 ) -> Answer {
-    change_key(&service, &name, |_| Ok(Some(value))).await
+    let put = |old: Option<Value>| {
+        if old.is_some() && only_creates(&headers) { Err(present("key", &name)) } else { Ok(Some(value)) }
+    };
+    change_key(&service, &name, put).await
 }
 
 async fn delete_key(State(service): State<Service>, Path(name): Path<String>) -> Answer {
@@ -220,6 +282,14 @@ fn check(what: &str, name: &str) -> Result<(), Refusal> {
 
 fn absent(what: &str, name: &str) -> Refusal {
     Refusal(StatusCode::NOT_FOUND, anyhow!("there is no {what} {name:?}"))
+}
+
+fn only_creates(headers: &HeaderMap) -> bool {
+    headers.get("if-none-match").is_some_and(|tag| tag == "*")
+}
+
+fn present(what: &str, name: &str) -> Refusal {
+    Refusal(StatusCode::PRECONDITION_FAILED, anyhow!("there is a {what} {name:?} already"))
 }
 
 fn ok(body: Value) -> (StatusCode, Json<Value>) {

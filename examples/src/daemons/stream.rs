@@ -54,8 +54,10 @@ pub async fn run(service: Service) -> Result<()> {
 }
 
 async fn newest_event(service: &Service) -> Result<u64> {
-    let newest = service.database.first(sql!("SELECT max(seq) FROM events")).await?;
-    Ok(newest.map_or(0, |row| row.number(0)).max(deleted(service).await?))
+    match service.database.first(sql!("SELECT seq FROM events ORDER BY seq DESC LIMIT 1")).await? {
+        Some(newest) => Ok(newest.number(0)),
+        None => deleted(service).await,
+    }
 }
 
 async fn deleted(service: &Service) -> Result<u64> {

@@ -29,7 +29,7 @@ mod settings;
 
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Result};
@@ -88,7 +88,7 @@ pub fn main<F: Future<Output = Result<()>>>(
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!("{error:#}");
-            ExitCode::FAILURE
+            ExitCode::from(if error.is::<toml::de::Error>() { 2 } else { 1 })
         }
     }
 }
@@ -148,6 +148,7 @@ pub struct Service {
     pub stopping: CancellationToken,
     has_database: Heartbeat,
     incarnation: Arc<AtomicU64>,
+    is_withdrawn: Arc<AtomicBool>,
     recorder: Recorder,
 }
 
@@ -175,8 +176,8 @@ impl Service {
                 connected => break connected?,
             }
         };
-        let (settings, incarnation) = (Arc::new(settings), Arc::default());
-        Ok(Self { node, database, settings, stopping, has_database, incarnation, recorder })
+        let (settings, incarnation, is_withdrawn) = (Arc::new(settings), Arc::default(), Arc::default());
+        Ok(Self { node, database, settings, stopping, has_database, incarnation, is_withdrawn, recorder })
     }
 
     /// An election in which this node stands only while it reaches the database.
@@ -191,6 +192,11 @@ impl Service {
     #[must_use]
     pub fn token(&self) -> u64 {
         self.incarnation.load(Ordering::Relaxed)
+    }
+
+    /// Shows the member as not ready, or no longer. Returns what was said before.
+    pub fn withdraw(&self, is_withdrawn: bool) -> bool {
+        self.is_withdrawn.swap(is_withdrawn, Ordering::Relaxed)
     }
 
     /// Runs `work`, and drops it at SIGTERM.
@@ -244,10 +250,7 @@ impl Service {
         let left = CancellationToken::new();
         let server = axum::serve(listener, routes).with_graceful_shutdown(left.clone().cancelled_owned());
         let member = async {
-            while !self.stopping.is_cancelled() {
-                self.note_incarnation(&membership);
-                self.stopping.run_until_cancelled(sleep(PULSE)).await;
-            }
+            self.stopping.run_until_cancelled(self.keep_up(&membership)).await;
             // First the load balancers learn of it, then the port closes.
             if !matches!(timeout(GOODBYE, membership.leave()).await, Ok(Ok(()))) {
                 tracing::warn!("stays a member until its session ends");
@@ -275,6 +278,18 @@ impl Service {
         self.note_incarnation(&membership);
         tracing::info!(node = self.node.node(), "listens on {address}");
         Ok((listener, membership))
+    }
+
+    async fn keep_up(&self, membership: &Membership) {
+        let mut shown = Some(true);
+        loop {
+            self.note_incarnation(membership);
+            let is_ready = !self.is_withdrawn.load(Ordering::Relaxed);
+            if shown != Some(is_ready) {
+                shown = membership.set_ready(is_ready).await.ok().map(|()| is_ready);
+            }
+            sleep(PULSE).await;
+        }
     }
 
     fn note_incarnation(&self, membership: &Membership) {

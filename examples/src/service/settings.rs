@@ -27,7 +27,8 @@ The store also takes --namespace, --ttl, --password-file, --connect-timeout, --c
 const FLAGS: [&str; 6] = ["config", "database", "listen", "advertise", "stop-timeout", "log"];
 
 /// The tables of the daemons. Any other is misspelt.
-const TABLES: [&str; 7] = ["actions", "collector", "notifier", "runner", "sensors", "timers", "tracker"];
+const TABLES: [&str; 8] =
+    ["actions", "api", "collector", "notifier", "runner", "sensors", "timers", "tracker"];
 
 /// The settings of one daemon.
 pub struct Settings {
@@ -38,7 +39,8 @@ pub struct Settings {
     pub(super) advertise: Option<String>,
     pub(super) stop_timeout: Duration,
     pub(super) log: tracing::Level,
-    /// What the members of this box say of themselves. `settings` is a digest of the daemons' tables.
+    /// What the members of this box say of themselves. `settings` is a digest of the daemons' tables,
+    /// and `users` one of the table `[api]`.
     pub labels: BTreeMap<String, String>,
     tables: toml::Table,
 }
@@ -80,10 +82,10 @@ impl Settings {
         let is_reachable = advertise.is_some() || !listen.ip().is_unspecified();
         ensure!(is_reachable, "other boxes cannot connect to {listen}; name this host with --advertise");
         let stop_timeout = given("stop-timeout").or(common.stop_timeout).unwrap_or("10s".into());
-        let digest = Sha256::digest(tables.to_string());
-        common
-            .labels
-            .insert("settings".into(), digest[..8].iter().map(|byte| format!("{byte:02x}")).collect());
+        if let Some(api) = tables.get("api") {
+            common.labels.insert("users".into(), digest(&api.to_string()));
+        }
+        common.labels.insert("settings".into(), digest(&tables.to_string()));
         Ok(Self {
             role: role.into(),
             store,
@@ -145,6 +147,10 @@ impl TryFrom<String> for Span {
         ensure!(span.millis() > 0, "{text:?} is too short; give a millisecond at least");
         Ok(span)
     }
+}
+
+fn digest(text: &str) -> String {
+    Sha256::digest(text)[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn variable(flag: &str) -> String {

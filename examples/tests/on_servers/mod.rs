@@ -30,7 +30,7 @@ pub(crate) struct Pace {
 impl Default for Pace {
     /// Of a store whose next leader gives each session its whole ttl again, once it is elected.
     fn default() -> Self {
-        Self { ttl: 2, together: 4, patience: 8 }
+        Self { ttl: 4, together: 8, patience: 12 }
     }
 }
 

@@ -180,6 +180,10 @@ pub(crate) struct Heard {
 impl Outside {
     /// Starts it, and returns its URL too.
     pub(crate) async fn start() -> (Self, String) {
+        Self::start_at("127.0.0.1:0").await
+    }
+
+    pub(crate) async fn start_at(address: &str) -> (Self, String) {
         let hook = async |State(outside): State<Self>, headers: HeaderMap| {
             outside.with(|heard| {
                 if !heard.is_open {
@@ -196,8 +200,7 @@ impl Outside {
                 Json(json!({ "state": if heard.is_open { &end } else { "running" } }))
             })
         };
-        let (outside, listener) =
-            (Self::default(), tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap());
+        let (outside, listener) = (Self::default(), tokio::net::TcpListener::bind(address).await.unwrap());
         let routes = Router::new().route("/hook", post(hook)).route("/jobs/{end}", get(job));
         let url = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(axum::serve(listener, routes.with_state(outside.clone())).into_future());

@@ -23,8 +23,8 @@ pub(crate) struct Postgres {
 struct Copy(String);
 
 impl Postgres {
-    /// Starts a server on `ip`, which trusts all clients. `prefix` can put it into a network namespace.
-    pub(crate) fn start(ip: &str, prefix: &[String]) -> Option<Self> {
+    /// Starts a server on `ip`, which trusts all clients.
+    pub(crate) fn start(ip: &str) -> Option<Self> {
         let launcher = or_skip(Program::find("postgres-15"))?;
         let folder = Folder::new("postgres");
         let copy = Copy(std::env::temp_dir().join(folder.path().file_name().unwrap()).display().to_string());
@@ -47,7 +47,7 @@ impl Postgres {
         .concat());
         std::fs::write(format!("{data}/pg_hba.conf"), "host all all samenet trust\n").unwrap();
         let own = [&server, "-D", &data, "-h", ip, "-k", "", "-c", "max_connections=200", "-c", "jit=off"];
-        let command = prefix.iter().cloned().chain(user.into_iter().chain(own).map(String::from)).collect();
+        let command = user.into_iter().chain(own).map(String::from).collect();
         let url = format!("postgres://platform@{ip}/postgres");
         let mut postgres = Self { process: None, command, url, folder, _copy: copy };
         postgres.launch();

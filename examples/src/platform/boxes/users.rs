@@ -24,14 +24,13 @@ use crate::platform::failure::Failure;
 use crate::platform::records::{MAINTENANCE, Seen};
 use crate::platform::site::BOXES;
 
-/// How long the client of a box waits between two rounds.
-const PAUSE: Duration = Duration::from_millis(350);
-
 pub(super) struct Users {
     /// Where the hook and the jobs are.
     pub(super) url: String,
-    /// The trigger of the first timer, to which a rule reacts.
+    /// The trigger of the last timer, to which a rule reacts.
     tick: String,
+    /// How long a client waits between two rounds. A longer story needs no more rounds.
+    pause: Duration,
     seen: Arc<Mutex<Seen>>,
     stopping: CancellationToken,
     clients: JoinSet<Result<()>>,
@@ -58,20 +57,29 @@ impl Users {
             .inputs
             .timers
             .iter()
+            .rev()
             .take(1)
             .map(|timer| format!("timer.{}", plain(&timer.name)))
             .collect();
-        Ok(Self { url, tick, seen, stopping: CancellationToken::new(), clients: JoinSet::new(), others })
+        Ok(Self {
+            url,
+            tick,
+            pause: stage.site.ttl.max(Duration::from_secs(2)) / 3,
+            seen,
+            stopping: CancellationToken::new(),
+            clients: JoinSet::new(),
+            others,
+        })
     }
 
     /// Starts a client for each box, and one for the stream.
     pub(super) fn begin(&mut self, console: &ha::Coordinator) {
         for name in BOXES {
             let (console, seen, stopping) = (console.clone(), Arc::clone(&self.seen), self.stopping.clone());
-            let (jobs, tick) = (format!("{}/jobs", self.url), self.tick.clone());
+            let (jobs, tick, pause) = (format!("{}/jobs", self.url), self.tick.clone(), self.pause);
             self.clients.spawn(async move {
                 let (api, client) = (console.group("api")?, Client::new(Duration::from_secs(2)));
-                User { name, api, client, seen }.work(&jobs, &tick, &stopping).await;
+                User { name, api, client, seen, pause }.work(&jobs, &tick, &stopping).await;
                 Ok(())
             });
         }
@@ -107,6 +115,7 @@ struct User {
     name: &'static str,
     api: Group,
     client: Client,
+    pause: Duration,
     seen: Arc<Mutex<Seen>>,
 }
 
@@ -132,7 +141,7 @@ impl User {
             lock(&self.seen)
                 .accepted
                 .extend(answer.and_then(|answer| Some(answer["id"].as_str()?.to_owned())));
-            sleep(PAUSE).await;
+            stopping.run_until_cancelled(sleep(self.pause)).await;
         }
     }
 
