@@ -1,5 +1,5 @@
 //! Daemons as processes, with their store and their records.
-#![allow(dead_code, reason = "each test program uses a part of this")]
+#![expect(dead_code, reason = "each test program uses a part of this")]
 
 pub(crate) mod postgres;
 
