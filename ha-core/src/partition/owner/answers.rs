@@ -143,6 +143,11 @@ impl Owner {
             }
         }
         self.look_again |= count == OWN_ACKS;
+        // A member that leaves has only this entry to keep others away. It cannot be written again
+        // during the hold, and afterwards the assignor may be faster.
+        if self.reconciling && self.leaving && found.is_none() && count < OWN_ACKS {
+            self.end_all(LossReason::Forgotten, out);
+        }
         // A commit under way finds out by itself what it meets.
         if !matches!(self.own, Own::Writing(..) | Own::Deleting(_)) {
             self.own = found.map_or(Own::None, |(ack, stamp)| Own::There(ack, stamp));
