@@ -2,6 +2,9 @@
 
 use std::future::pending;
 use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, Ordering};
+use std::time::Duration;
 
 use futures_util::future::select_all;
 use ha::Coordinator;
@@ -15,7 +18,8 @@ use crate::settings::{self, Role, Settings};
 use crate::systemd;
 
 /// SIGTERM and SIGINT ask for a stop. The others go to the command.
-const CAUGHT: [Signal; 8] = [
+const CAUGHT: [Signal; 9] = [
+    Signal::TSTP,
     Signal::TERM,
     Signal::INT,
     Signal::HUP,
@@ -83,6 +87,7 @@ impl std::fmt::Display for Exit {
 pub(crate) struct Control {
     wish: watch::Sender<Wish>,
     signals: broadcast::Sender<Signal>,
+    refreshes: watch::Sender<()>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -93,7 +98,11 @@ struct Wish {
 
 impl Control {
     pub(crate) fn new() -> Self {
-        Self { wish: watch::Sender::default(), signals: broadcast::Sender::new(32) }
+        Self {
+            wish: watch::Sender::default(),
+            signals: broadcast::Sender::new(32),
+            refreshes: watch::Sender::default(),
+        }
     }
 
     pub(crate) fn stop(&self, signal: Signal) {
@@ -108,6 +117,15 @@ impl Control {
     /// Without a listener the signal is dropped.
     pub(crate) fn forward(&self, signal: Signal) {
         self.signals.send(signal).ok();
+    }
+
+    /// Asks for a new look at templates.
+    pub(crate) fn refresh(&self) {
+        self.refreshes.send_replace(());
+    }
+
+    pub(crate) fn refreshes(&self) -> watch::Receiver<()> {
+        self.refreshes.subscribe()
     }
 
     pub(crate) fn has_listener(&self) -> bool {
@@ -142,28 +160,64 @@ impl Control {
     }
 
     /// A control that the signals of this process act on.
-    pub(crate) fn of_process() -> Result<Self> {
-        let control = Self::new();
+    ///
+    /// With `ends_on_hang_up`, a SIGHUP that no command gets is a stop, unless under `nohup`.
+    pub(crate) fn of_process(ends_on_hang_up: bool) -> Result<Self> {
+        let (control, ends_on_hang_up) = (Self::new(), ends_on_hang_up && !ignores_hang_up());
         for caught in CAUGHT {
             let mut arrivals =
                 signal(SignalKind::from_raw(caught.as_raw())).map_err(Failure::own("catch signals"))?;
             let control = control.clone();
             tokio::spawn(async move {
                 while arrivals.recv().await.is_some() {
-                    control.caught(caught);
+                    control.caught(caught, ends_on_hang_up);
                 }
             });
         }
         Ok(control)
     }
 
-    fn caught(&self, signal: Signal) {
+    fn caught(&self, signal: Signal, ends_on_hang_up: bool) {
         match signal {
             Signal::TERM | Signal::INT if self.stop_signal().is_some() => self.kill(),
             Signal::TERM | Signal::INT => self.stop(signal),
             Signal::QUIT if !self.has_listener() => self.stop(signal),
+            Signal::HUP if ends_on_hang_up && !self.has_listener() => self.stop(signal),
+            Signal::HUP => {
+                self.refresh();
+                self.forward(signal);
+            }
+            Signal::TSTP => tracing::warn!("a suspended hactl would lose what it holds, so it goes on"),
             _ => self.forward(signal),
         }
+    }
+}
+
+fn ignores_hang_up() -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask =
+        status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
+    mask.is_some_and(|mask| mask & 1 == 1)
+}
+
+/// Ends the process if this future is not polled for about two ttls, as when the log is a full pipe.
+///
+/// Renewals have a thread of their own. They would keep a grant for good whose command the keeper has
+/// long killed. The thread counts its own turns and no time, so a freeze of the process does not count.
+async fn exit_when_hung(ttl: Duration) {
+    let missed = Arc::new(AtomicU8::new(0));
+    let counted = Arc::downgrade(&missed);
+    std::thread::spawn(move || {
+        while let Some(turns) = counted.upgrade().map(|missed| missed.fetch_add(1, Ordering::Relaxed)) {
+            if turns >= 4 {
+                std::process::exit(Cause::Own.code_beside_child().into());
+            }
+            std::thread::sleep(ttl / 2);
+        }
+    });
+    loop {
+        tokio::time::sleep(ttl / 2).await;
+        missed.store(0, Ordering::Relaxed);
     }
 }
 
@@ -207,6 +261,8 @@ pub(crate) struct Startup {
     pub(crate) pass_password: bool,
     /// Whether it waits for the store beyond the connect timeout.
     pub(crate) is_patient: bool,
+    /// A single run ends with its terminal, but SIGHUP must not end a service that stands by.
+    pub(crate) ends_on_hang_up: bool,
 }
 
 impl Daemon {
@@ -218,7 +274,7 @@ impl Daemon {
         work: impl AsyncFnOnce(&Self, &Control) -> Result<Exit>,
     ) -> Result<Exit> {
         let guard = Guard::start(&settings, startup.pass_password)?;
-        let control = Control::of_process()?;
+        let control = Control::of_process(startup.ends_on_hang_up)?;
         let role = Role::Node { task: startup.task, guard: Some(guard.pid()) };
         let session = async {
             let connect = async {
@@ -234,7 +290,8 @@ impl Daemon {
             // A standby is ready too. Otherwise its unit would never finish starting.
             systemd::ready();
             let daemon = Self { settings: settings.clone(), node, guard: guard.clone() };
-            let exit = work(&daemon, &control).await;
+            let ttl = daemon.node.granted_ttl().unwrap_or(Duration::MAX);
+            let exit = beside(Box::pin(work(&daemon, &control)), exit_when_hung(ttl)).await;
             settings::leave(&daemon.node).await;
             exit
         };

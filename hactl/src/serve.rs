@@ -3,6 +3,7 @@
 //! A table is turned into the arguments that it stands for, so fields and flags cannot differ.
 
 use std::path::Path;
+use std::time::Duration;
 
 use clap::error::{ContextKind, ErrorKind};
 use futures_util::StreamExt;
@@ -49,7 +50,8 @@ enum Work {
 pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit> {
     let file =
         settings.file.clone().ok_or_else(|| Failure::usage("no file says what to serve; give -c FILE"))?;
-    let tasks = read(&file)?;
+    // What the store makes of the ttl is known only later.
+    let tasks = read(&file, settings.ttl(), 1_000)?;
     if options.check {
         let (count, json) = (tasks.len(), settings.flags.json);
         let text = format!("{} is fine; tasks: {count}", file.display());
@@ -58,7 +60,15 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
     if tasks.iter().any(Task::has_address) {
         run::require_hosts(&mut settings);
     }
-    let startup = Startup { task: options.name, pass_password: options.pass_password, is_patient: true };
+    for render in tasks.iter().filter_map(Task::render) {
+        render.recover();
+    }
+    let startup = Startup {
+        task: options.name,
+        pass_password: options.pass_password,
+        is_patient: true,
+        ends_on_hang_up: false,
+    };
     Daemon::run(settings, startup, async |daemon, control| {
         serve(daemon, control, &file, tasks).await;
         Ok(Exit::SUCCESS)
@@ -92,7 +102,10 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
             Some(ended) = tasks.next() => running.retain(|(table, _)| *table != ended),
             Ok(signal) = signals.recv() => match signal {
                 Signal::HUP => match read_again(daemon, file) {
-                    Ok(tasks) => wanted = tasks,
+                    Ok(tasks) => {
+                        wanted = tasks;
+                        running.iter().for_each(|(_, control)| control.refresh());
+                    }
                     Err(failure) => {
                         tracing::error!("all goes on as it was: {failure}");
                         systemd::status(failure);
@@ -111,7 +124,8 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
 }
 
 fn read_again(daemon: &Daemon, file: &Path) -> Result<Vec<Task>> {
-    let tasks = read(file)?;
+    let ttl = daemon.node.granted_ttl().unwrap_or_default();
+    let tasks = read(file, ttl, daemon.node.capabilities().validity_per_mille)?;
     let is_unchecked =
         daemon.settings.config.require.is_none() && daemon.node.capabilities().scope != Scope::Hosts;
     if is_unchecked && tasks.iter().any(Task::has_address) {
@@ -124,6 +138,13 @@ fn read_again(daemon: &Daemon, file: &Path) -> Result<Vec<Task>> {
 impl Task {
     fn has_address(&self) -> bool {
         matches!(&self.work, Work::Run(options) if options.has_address())
+    }
+
+    fn render(&self) -> Option<&render::Options> {
+        match &self.work {
+            Work::Render(options) => Some(options),
+            Work::Run(_) => None,
+        }
     }
 
     /// Does what systemd does for a single `hactl`: a task that ends starts again.
@@ -149,7 +170,8 @@ impl Task {
     }
 }
 
-fn read(path: &Path) -> Result<Vec<Task>> {
+/// A renewal counts for `per_mille` of the `ttl`.
+fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
     let file = File::read(path)?;
     let runs = file.run.into_iter().enumerate().map(|(at, table)| {
         task(path, format!("[[run]] {}", at + 1), table, |table| {
@@ -159,6 +181,7 @@ fn read(path: &Path) -> Result<Vec<Task>> {
                     "`pass_password` holds for all tables; give --pass-password to serve",
                 ));
             }
+            options.check_timing(ttl, per_mille)?;
             options.check().map(|()| Work::Run(Box::new(options.recurring())))
         })
     });
@@ -175,6 +198,7 @@ fn read(path: &Path) -> Result<Vec<Task>> {
             path.display()
         )));
     }
+    render::Options::check_together(tasks.iter().filter_map(Task::render))?;
     let twin = |(at, task): &(usize, &Task)| tasks[..*at].iter().any(|other| other.table == task.table);
     if let Some((_, task)) = tasks.iter().enumerate().find(twin) {
         return Err(Failure::usage(format_args!(

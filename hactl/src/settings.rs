@@ -11,6 +11,7 @@ use crate::failure::{Cause, Failure, Result};
 use crate::systemd;
 
 const DEFAULT_FILE: &str = "/etc/hactl.toml";
+const DEFAULT_TTL: Duration = Duration::from_secs(10);
 const DEFAULT_CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The flags that every command takes.
@@ -160,6 +161,11 @@ impl Settings {
     pub(crate) fn machine(&self) -> String {
         let host = || rustix::system::uname().nodename().to_string_lossy().into_owned();
         self.config.node.clone().unwrap_or_else(host)
+    }
+
+    /// The ttl that is asked for. The store may grant another.
+    pub(crate) fn ttl(&self) -> Duration {
+        self.config.ttl.unwrap_or(DEFAULT_TTL)
     }
 
     /// How long a single request may take.

@@ -16,7 +16,6 @@ const SAMPLES: usize = 5;
 
 /// The session of the examination has to last even if the ttl of the settings is too short.
 const OWN_TTL: Duration = Duration::from_secs(30);
-const DEFAULT_TTL: Duration = Duration::from_secs(10);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -36,7 +35,7 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
     findings
         .extend(options.vip.iter().map(|vip| ("address", vip.check().map(|()| format!("{vip} can be set")))));
     let as_json = settings.flags.json;
-    let wanted = settings.config.ttl.unwrap_or(DEFAULT_TTL);
+    let wanted = settings.ttl();
     settings.config.ttl = Some(wanted.max(OWN_TTL));
     match settings.connect(&Role::passing("hactl")).await {
         Ok(node) => {
@@ -84,7 +83,8 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
         let is_shared = capabilities.scope == Scope::Hosts || operator.settings.config.require.is_some();
         let not_shared =
             Failure::new(Cause::Denied, "an address needs a store that all hosts share, such as etcd");
-        let fits = if is_shared { vip::check_ttl(node, ttl) } else { Err(not_shared) };
+        let fits =
+            if is_shared { vip::check_ttl(ttl, capabilities.validity_per_mille) } else { Err(not_shared) };
         findings.push(("address", fits.map(|()| "store and ttl fit".to_owned())));
     }
 }

@@ -78,7 +78,8 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let line = CommandLine::of(&options.command).ok_or_else(|| Failure::usage("name a command behind --"))?;
     line.check()?;
     let task = format!("{:.40}/{}", options.set, std::process::id());
-    let startup = Startup { task, pass_password: options.pass_password, is_patient: false };
+    let startup =
+        Startup { task, pass_password: options.pass_password, is_patient: false, ends_on_hang_up: true };
     Daemon::run(settings, startup, async |daemon, control| {
         let retry = Retry::default().max_failures(options.max_failures.get().into()).backoff(options.backoff);
         let (work, timing) =

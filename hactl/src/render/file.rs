@@ -4,24 +4,32 @@
 //!
 //! | name | there while |
 //! |---|---|
-//! | `.NAME.hactl-new` | the new content is verified |
-//! | `.NAME.hactl-undo` | the file is replaced and the service is not yet reloaded |
+//! | `.NAME.hactl-new-PID` | the new content is verified |
+//! | `.NAME.hactl-undo` | the service may run on other content than the file has |
+//!
+//! A process locks the undo file while it replaces and reloads. So an unlocked one is left by a dead
+//! process, or by a reload that is still owed.
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
-use rustix::fs::Access;
+use rustix::fs::{Access, Mode, OFlags};
+use serde::{Deserialize, Serialize};
 
 use super::options::{Options, Owner};
 use crate::failure::{Failure, Result};
 
-/// The first byte of an undo file says whether there was a file.
-const HAD_CONTENT: u8 = b'+';
-const HAD_NONE: u8 = b'-';
+/// What an undo file holds. An empty one only says that a reload is owed.
+#[derive(Debug, Serialize, Deserialize)]
+struct Undo {
+    /// `None` if there was no file.
+    old: Option<Vec<u8>>,
+    new: String,
+}
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Destination {
     pub(super) path: PathBuf,
     owner: Option<Owner>,
@@ -64,43 +72,66 @@ impl Destination {
 
     /// Writes `content` where it can be verified. The file goes when the result is dropped.
     pub(super) fn stage(&self, content: &[u8]) -> Result<Staged> {
-        let staged = Staged(self.helper("new"));
+        let staged = self.scratch("new");
         self.create(&staged.0, content).map_err(self.failure())?;
         Ok(staged)
     }
 
-    /// Puts the staged content in its place, after it has saved what [`undo`](Self::undo) needs.
-    pub(super) fn replace(&self, staged: &Staged, old: Option<&[u8]>) -> Result<()> {
-        let replace = || {
-            // After a failed reload with --keep, the service still runs on the older content.
-            if !self.helper("undo").exists() {
-                let undo = old.map_or_else(|| vec![HAD_NONE], |old| [&[HAD_CONTENT], old].concat());
-                self.create_whole(&self.helper("undo"), &undo)?;
-            }
-            if let Some(old) = old.filter(|_| self.backup) {
-                let mut backup = self.path.clone().into_os_string();
-                backup.push(".bak");
-                self.create_whole(Path::new(&backup), old)?;
-            }
-            self.install(staged)
+    /// Saves what is needed to take `new` back. The caller then installs it.
+    pub(super) fn begin(&self, old: Option<Vec<u8>>, new: String) -> Result<Replacement> {
+        let begin = || {
+            let was_owed = self.lock_undo()?.is_some();
+            let (undo, part) = (Undo { old, new }, self.scratch("part"));
+            remove(&part.0)?;
+            let mut lock = File::options().write(true).create_new(true).mode(0o600).open(&part.0)?;
+            lock.try_lock()?;
+            lock.write_all(&serde_json::to_vec(&undo)?)?;
+            lock.sync_all()?;
+            fs::rename(&part.0, self.helper("undo"))?;
+            Ok(Replacement { destination: self.clone(), undo, lock, was_owed })
         };
-        replace().map_err(self.failure())
+        begin().map_err(self.failure())
     }
 
-    /// The service has the new content, so there is no way back.
-    pub(super) fn confirm(&self) -> Result<()> {
-        remove(&self.helper("undo")).map_err(self.failure())
-    }
-
-    /// Brings back the last content that was confirmed. False if nothing was to be undone.
-    pub(super) fn undo(&self) -> Result<bool> {
-        let Some(undo) = read(&self.helper("undo")).map_err(self.failure())? else { return Ok(false) };
-        match undo.split_first() {
-            Some((&HAD_CONTENT, old)) => self.install(&self.stage(old)?).map_err(self.failure())?,
-            Some((&HAD_NONE, _)) => remove(&self.path).map_err(self.failure())?,
-            _ => {}
+    /// Takes back what a dead process has left half done. True if the service is owed a reload.
+    pub(super) fn recover(&self) -> Result<bool> {
+        let lock = match self.lock_undo() {
+            Err(error) if error.kind() == ErrorKind::WouldBlock => None,
+            locked => locked.map_err(self.failure())?,
+        };
+        let Some(lock) = lock else { return Ok(false) };
+        if let Ok(undo) = serde_json::from_reader::<_, Undo>(io::BufReader::new(&lock)) {
+            // A file with other content was never replaced, or an operator has mended it since.
+            if self.read()?.as_deref() == Some(undo.new.as_bytes()) {
+                self.restore(undo.old.as_deref())?;
+            }
         }
-        self.confirm().map(|()| true)
+        lock.set_len(0).map(|()| true).map_err(self.failure())
+    }
+
+    /// The service has loaded the file, so nothing is owed.
+    pub(super) fn settle(&self) -> Result<()> {
+        match self.lock_undo() {
+            Ok(Some(_lock)) => remove(&self.helper("undo")).map_err(self.failure()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Fails with `WouldBlock` while a living process has it. A file of another user does not count.
+    fn lock_undo(&self) -> io::Result<Option<File>> {
+        let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+        let Ok(file) = rustix::fs::open(self.helper("undo"), flags, Mode::empty()).map(File::from) else {
+            return Ok(None);
+        };
+        file.try_lock()?;
+        Ok((file.metadata()?.uid() == rustix::process::geteuid().as_raw()).then_some(file))
+    }
+
+    fn restore(&self, old: Option<&[u8]>) -> Result<()> {
+        match old {
+            Some(old) => self.install(&self.stage(old)?).map_err(self.failure()),
+            None => remove(&self.path).map_err(self.failure()),
+        }
     }
 
     fn install(&self, staged: &Staged) -> io::Result<()> {
@@ -118,7 +149,7 @@ impl Destination {
     }
 
     fn create_whole(&self, path: &Path, content: &[u8]) -> io::Result<()> {
-        let part = Staged(self.helper("part"));
+        let part = self.scratch("part");
         self.create(&part.0, content)?;
         fs::rename(&part.0, path)
     }
@@ -149,10 +180,14 @@ impl Destination {
         }
     }
 
+    fn scratch(&self, kind: &str) -> Staged {
+        Staged(self.helper(&format!("{kind}-{}", std::process::id())))
+    }
+
     fn helper(&self, kind: &str) -> PathBuf {
         if self.in_place && rustix::fs::access(self.folder(), Access::WRITE_OK).is_err() {
             let name = self.path.to_string_lossy().replace('/', "%");
-            return std::env::temp_dir().join(format!(".{name}.{}.hactl-{kind}", std::process::id()));
+            return std::env::temp_dir().join(format!(".{name}.hactl-{kind}"));
         }
         self.folder().join(format!(".{}.hactl-{kind}", self.path.file_name().unwrap_or_default().display()))
     }
@@ -165,8 +200,48 @@ impl Destination {
         let attempt = format!("write {}", self.path.display());
         move |error| match error.kind() {
             ErrorKind::ResourceBusy => Failure::own(attempt)("it is mounted alone; add --in-place"),
+            ErrorKind::WouldBlock => Failure::own(attempt)("another hactl is replacing it; try again"),
             _ => Failure::own(attempt)(error),
         }
+    }
+}
+
+/// A file between its old content and a reload.
+#[derive(Debug)]
+pub(super) struct Replacement {
+    destination: Destination,
+    undo: Undo,
+    lock: File,
+    /// Whether a reload was owed before.
+    was_owed: bool,
+}
+
+impl Replacement {
+    pub(super) fn install(&self, staged: &Staged) -> Result<()> {
+        let destination = &self.destination;
+        if let Some(old) = self.undo.old.as_ref().filter(|_| destination.backup) {
+            let mut backup = destination.path.clone().into_os_string();
+            backup.push(".bak");
+            destination.create_whole(Path::new(&backup), old).map_err(destination.failure())?;
+        }
+        destination.install(staged).map_err(destination.failure())?;
+        tracing::info!("{} is replaced", destination.path.display());
+        Ok(())
+    }
+
+    /// Leaves the new content. A reload is owed until [`Destination::settle`] is called.
+    pub(super) fn keep(self) -> Result<()> {
+        self.lock.set_len(0).and_then(|()| self.lock.unlock()).map_err(self.destination.failure())
+    }
+
+    pub(super) fn take_back(self) -> Result<()> {
+        if self.destination.read()? != self.undo.old {
+            self.destination.restore(self.undo.old.as_deref())?;
+        }
+        if self.was_owed {
+            return self.keep();
+        }
+        remove(&self.destination.helper("undo")).map_err(self.destination.failure())
     }
 }
 

@@ -23,30 +23,37 @@ use crate::run::{Tenure, Timing};
 use crate::settings::{self, Role, Settings};
 use crate::source::{Alarm, Source};
 use crate::{serve, systemd};
+use file::Replacement;
 use pass::{Plan, Service};
 
 pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let all = services(&settings, &options)?;
     all.iter().try_for_each(Options::check)?;
+    Options::check_together(&all)?;
+    // The store may be away for long, and a file that was never verified must not wait for it.
+    for service in all.iter().filter(|_| !options.dry_run) {
+        service.recover();
+    }
     if !options.command.is_empty() {
         let task = format!("render/{}", std::process::id());
-        let startup = Startup { task, pass_password: options.pass_password, is_patient: true };
+        let startup =
+            Startup { task, pass_password: options.pass_password, is_patient: true, ends_on_hang_up: false };
         return Daemon::run(settings, startup, async |daemon, control| unit(daemon, &options, control).await)
             .await;
     }
     let takes_turns = !options.dry_run && all.iter().any(|options| options.one_at_a_time.is_some());
     let role = if takes_turns { Role::passing("render") } else { Role::Observer };
+    // A stop waits for the end of a pass, so that it leaves no file half done.
+    let control = Control::of_process(!options.keeps_running())?;
     if !options.keeps_running() {
-        let node = settings.connect(&role).await?;
-        let done = once(
-            all.iter().map(|options| Service { settings: &settings, node: &node, options }),
-            options.dry_run,
-        )
-        .await;
-        settings::leave(&node).await;
-        return done.map(|()| Exit::SUCCESS);
+        if let Some(node) = control.unless_stopped(settings.connect(&role)).await.transpose()? {
+            let services = all.iter().map(|options| Service { settings: &settings, node: &node, options });
+            let done = once(services, &control, options.dry_run).await;
+            settings::leave(&node).await;
+            done?;
+        }
+        return Ok(control.stop_signal().map_or(Exit::SUCCESS, |signal| Exit::Signal(signal.as_raw())));
     }
-    let control = Control::of_process()?;
     systemd::ready();
     let work = async {
         let Some(node) = control.unless_stopped(settings.connect_patiently(&role)).await.transpose()? else {
@@ -80,11 +87,11 @@ fn services(settings: &Settings, options: &Options) -> Result<Vec<Options>> {
     Ok(tables)
 }
 
-async fn once(services: impl Iterator<Item = Service<'_>>, is_dry: bool) -> Result<()> {
-    let (mut failures, control) = (Vec::new(), Control::new());
+async fn once(services: impl Iterator<Item = Service<'_>>, control: &Control, is_dry: bool) -> Result<()> {
+    let mut failures = Vec::new();
     for service in services {
         let mut plan =
-            if is_dry { service.plan().await } else { Renderer::new(service, &control).pass().await };
+            if is_dry { service.plan().await } else { Renderer::new(service, control).pass().await };
         if is_dry {
             service.show(&mut plan).await?;
         }
@@ -118,8 +125,11 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
         rendering.stop(Signal::TERM);
         exit
     };
-    let renderer =
-        Renderer { command: options.line().map(|_| control), ..Renderer::new(service, &rendering) };
+    let renderer = Renderer {
+        command: options.line().map(|_| control),
+        refreshes: control.refreshes(),
+        ..Renderer::new(service, &rendering)
+    };
     tokio::join!(command, Box::pin(renderer.keep(&is_written))).0
 }
 
@@ -133,12 +143,12 @@ struct Renderer<'a> {
     /// The service may run on other content than its files have.
     owes_reload: bool,
     alarms: BTreeMap<Source, Alarm>,
+    refreshes: watch::Receiver<()>,
 }
 
 impl<'a> Renderer<'a> {
     fn new(service: Service<'a>, control: &'a Control) -> Self {
-        // An earlier process may have died between a replacement and its reload.
-        let owes_reload = service.undo().inspect_err(|failure| tracing::error!("{failure}")).unwrap_or(true);
+        let owes_reload = service.options.recover();
         Self {
             service,
             control,
@@ -146,6 +156,7 @@ impl<'a> Renderer<'a> {
             next_reload: clock::now(),
             owes_reload,
             alarms: BTreeMap::new(),
+            refreshes: control.refreshes(),
         }
     }
 
@@ -206,12 +217,15 @@ impl<'a> Renderer<'a> {
     }
 
     async fn apply(&mut self, plan: &mut Plan, turn: Option<&SemaphoreGuard>) -> Result<()> {
-        let service = self.service;
-        let has_replaced = match service.replace(plan).await {
-            Ok(has_replaced) => has_replaced,
-            Err(failure) => return service.undo().and(Err(failure)),
+        let (options, mut replaced) = (self.service.options, Vec::new());
+        let take_back = |replaced: Vec<Replacement>, failure: Failure| {
+            let taken_back = replaced.into_iter().map(Replacement::take_back).fold(Ok(()), Result::and);
+            taken_back.and(Err(failure.at("the new files are taken back")))
         };
-        if !has_replaced && !self.owes_reload {
+        if let Err(failure) = self.service.replace(plan, &mut replaced).await {
+            return take_back(replaced, failure);
+        }
+        if replaced.is_empty() && !self.owes_reload {
             return Ok(());
         }
         let reloaded = tokio::select! {
@@ -221,12 +235,15 @@ impl<'a> Renderer<'a> {
             }
             reloaded = self.reload() => reloaded,
         };
-        self.next_reload = clock::now() + service.options.reload_every;
-        self.owes_reload = reloaded.is_err() && (service.options.keep || self.owes_reload);
+        self.next_reload = clock::now() + options.reload_every;
+        self.owes_reload = reloaded.is_err() && (options.keep || self.owes_reload);
         match reloaded {
-            Ok(()) => service.confirm(),
-            Err(failure) if service.options.keep => Err(failure.at("the new files are kept")),
-            Err(failure) => service.undo().and(Err(failure.at("the new files are taken back"))),
+            Err(failure) if !options.keep => take_back(replaced, failure),
+            reloaded => {
+                replaced.into_iter().try_for_each(Replacement::keep)?;
+                reloaded.map_err(|failure| failure.at("the new files are kept"))?;
+                options.destinations().try_for_each(|destination| destination.settle())
+            }
         }
     }
 
@@ -257,11 +274,10 @@ impl<'a> Renderer<'a> {
 
     /// Waits until sources have changed and settled, until SIGHUP comes, or for `retry`.
     async fn next_change(&mut self, retry: Duration) {
-        let mut signals = self.control.signals();
         tokio::select! {
             biased;
-            () = self.alarm() => {}
-            Ok(_) = signals.recv() => return,
+            Ok(()) = self.refreshes.changed() => return,
+            () = first(self.alarms.values_mut().map(Alarm::rings)) => {}
             () = tokio::time::sleep(retry) => return,
         }
         let settle = self.service.options.settle;

@@ -106,17 +106,32 @@ pub(super) struct Owner {
 impl Options {
     /// Finds what is wrong before anything is changed.
     pub(crate) fn check(&self) -> Result<()> {
-        for (at, pair) in self.files.iter().enumerate() {
+        for pair in &self.files {
             Template::load(&pair.template)?;
             Destination::new(&pair.file, self).check()?;
-            if self.files[..at].iter().any(|other| other.file == pair.file) {
-                return Err(Failure::usage(format_args!(
-                    "two templates write {}; keep one",
-                    pair.file.display()
-                )));
-            }
         }
         self.verify.iter().chain(&self.reload()).chain(&self.line()).try_for_each(CommandLine::check)
+    }
+
+    /// Refuses two templates for one file, which would replace each other's text for ever.
+    pub(crate) fn check_together<'a>(all: impl IntoIterator<Item = &'a Self>) -> Result<()> {
+        let mut seen = std::collections::BTreeSet::new();
+        match all.into_iter().flat_map(Self::destinations).find(|it| !seen.insert(it.path.clone())) {
+            Some(twice) => {
+                Err(Failure::usage(format_args!("two templates write {}; keep one", twice.path.display())))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Takes back what a dead process has left half done. True if the service is owed a reload.
+    pub(crate) fn recover(&self) -> bool {
+        let recover = |it: Destination| it.recover().inspect_err(|failure| tracing::error!("{failure}"));
+        self.destinations().filter_map(|it| recover(it).ok()).filter(|is_owed| *is_owed).count() > 0
+    }
+
+    pub(super) fn destinations(&self) -> impl Iterator<Item = Destination> {
+        self.files.iter().map(|pair| Destination::new(&pair.file, self))
     }
 
     pub(crate) fn keeps_running(&self) -> bool {

@@ -10,7 +10,7 @@ use ha::spi::Visible;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::json;
 
-use super::file::{Destination, Staged};
+use super::file::{Destination, Replacement, Staged};
 use super::options::{Options, Pair};
 use super::template::{Step, Template, Values};
 use crate::command_line::CommandLine;
@@ -114,10 +114,10 @@ impl Service<'_> {
         Ok(())
     }
 
-    /// Puts the changes in place that pass the verification. True if there is one.
+    /// Puts the changes in place that pass the verification.
     ///
-    /// The caller reloads, and then calls [`confirm`](Self::confirm) or [`undo`](Self::undo).
-    pub(super) async fn replace(&self, plan: &mut Plan) -> Result<bool> {
+    /// The caller keeps or takes back each one that is in `replaced` afterwards, also after a failure.
+    pub(super) async fn replace(&self, plan: &mut Plan, replaced: &mut Vec<Replacement>) -> Result<()> {
         let mut verified = Vec::new();
         for change in std::mem::take(&mut plan.changes) {
             match self.stage(&change).await {
@@ -125,31 +125,16 @@ impl Service<'_> {
                 Err(failure) => plan.failures.push(failure),
             }
         }
-        for (change, staged) in &verified {
-            change.destination.replace(staged, change.old.as_deref())?;
+        for (change, staged) in verified {
+            let replacement = change.destination.begin(change.old, change.new)?;
+            let installed = replacement.install(&staged);
+            replaced.push(replacement);
+            installed?;
         }
-        let in_place = self.options.verify.as_ref().filter(|verify| !verify.mentions(FILE));
-        if let Some(verify) = in_place.filter(|_| !verified.is_empty()) {
-            self.execute(verify).await.map_err(|failure| failure.at("the new files are taken back"))?;
+        match self.options.verify.as_ref().filter(|verify| !verify.mentions(FILE) && !replaced.is_empty()) {
+            Some(verify) => self.execute(verify).await,
+            None => Ok(()),
         }
-        verified
-            .iter()
-            .for_each(|(change, _)| tracing::info!("{} is replaced", change.destination.path.display()));
-        Ok(!verified.is_empty())
-    }
-
-    pub(super) fn confirm(&self) -> Result<()> {
-        self.destinations().try_for_each(|destination| destination.confirm())
-    }
-
-    /// Brings back what the service has last loaded. True if a file had to be brought back.
-    pub(super) fn undo(&self) -> Result<bool> {
-        let undone: Vec<Result<bool>> = self.destinations().map(|destination| destination.undo()).collect();
-        undone.into_iter().try_fold(false, |any, one| Ok(any | one?))
-    }
-
-    fn destinations(&self) -> impl Iterator<Item = Destination> {
-        self.options.files.iter().map(|pair| Destination::new(&pair.file, self.options))
     }
 
     fn verifies_each(&self) -> Option<&CommandLine> {

@@ -6,7 +6,7 @@ use ha::spi::Visible;
 use tokio::sync::watch;
 
 use super::Unit;
-use crate::clock;
+use crate::clock::{self, Instant};
 use crate::command_line::CommandLine;
 use crate::failure::Result;
 use crate::guard::{Deadlines, Ended, Start};
@@ -31,10 +31,18 @@ pub(super) async fn follow(unit: &Unit<'_>, check: &CommandLine, is_healthy: &wa
     }
 }
 
-/// Calls `passed` when the command passes its first probe. Returns why it has failed.
-pub(super) async fn probe(unit: &Unit<'_>, probe: &CommandLine, passed: impl FnOnce()) -> String {
+/// Calls `passed` when the command passes its first probe, which it has to `by` then. Returns why it has failed.
+pub(super) async fn probe(
+    unit: &Unit<'_>,
+    probe: &CommandLine,
+    by: Instant,
+    passed: impl FnOnce(),
+) -> String {
     let (limit, pause) = (unit.options.probe_start, WHILE_STARTING.min(unit.options.check_every));
-    if tokio::time::timeout(limit, until_success(unit, probe, pause)).await.is_err() {
+    if tokio::time::timeout(by.saturating_since(clock::now()), until_success(unit, probe, pause))
+        .await
+        .is_err()
+    {
         return format!("the command has passed no probe in {limit:?}; see --probe-start");
     }
     passed();

@@ -37,26 +37,32 @@ enum Thing {
 pub(super) enum Answer {
     Granted(Box<Held>),
     Busy,
-    /// Another node has begun the run of this interval.
+    /// Another node has begun the run of this interval, or this one is drained.
     Done,
 }
 
 impl Held {
     /// Dropping the future leaves no place in a queue behind.
     pub(super) async fn acquire(node: &Coordinator, options: &Options) -> Result<Answer> {
-        let mut run = None;
-        if let (Some(schedule), Some(name)) = (options.schedule()?, options.job_name()) {
-            let job = node.job(name, schedule)?;
-            run = if options.is_recurring() { Some(job.next().await?) } else { job.begin_if_due().await? };
-            if run.is_none() {
-                return Ok(Answer::Done);
-            }
+        let job =
+            options.schedule()?.zip(options.job_name()).map(|(schedule, name)| node.job(name, schedule));
+        let (job, mut run) = (job.transpose()?, None);
+        // A service must not keep the lock while it waits for its time.
+        if let Some(job) = job.as_ref().filter(|_| options.is_recurring()) {
+            run = Some(job.next().await?);
         }
         let thing = match Thing::acquire(node, options).await? {
             Asked::Nothing => None,
             Asked::Busy => return Ok(Answer::Busy),
             Asked::Granted(thing) => Some(thing),
         };
+        // A single run is recorded last, so that giving up on the lock does not use up the interval.
+        if let Some(job) = job.filter(|_| !options.is_recurring()) {
+            run = job.begin_if_due().await?;
+            if run.is_none() {
+                return Ok(Answer::Done);
+            }
+        }
         Ok(Answer::Granted(Box::new(Self { run, thing })))
     }
 
@@ -106,7 +112,7 @@ enum Asked {
 
 impl Thing {
     async fn acquire(node: &Coordinator, options: &Options) -> std::result::Result<Asked, Error> {
-        let (note, at_once) = (note(options), options.at_once);
+        let (note, at_once) = (note(options), options.tries());
         let thing = if let Some(name) = &options.lead {
             campaign(node, election(node, name, options)?.note(&note)?, at_once).await?.map(Self::Leadership)
         } else if let [name] = &options.lock[..] {

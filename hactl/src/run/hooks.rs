@@ -12,7 +12,7 @@ use super::Unit;
 use super::tenure::Tenure;
 use crate::command_line::CommandLine;
 use crate::daemon::until;
-use crate::guard::Start;
+use crate::guard::{Reason, Start};
 use crate::{output, systemd};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -83,6 +83,7 @@ impl<'a> Hooks<'a> {
                 tenure.run(&self.unit.daemon.guard, start, self.unit.control, timeout).await
             };
             let failure = match run.await {
+                Ok(ended) if ended.reason == Reason::Asked => "it was stopped; see --hook-timeout".to_owned(),
                 Ok(ended) if ended.is_success() => continue,
                 Ok(ended) => ended.to_string(),
                 Err(failure) => failure.to_string(),

@@ -34,9 +34,14 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
     }
     // Under the same name a restart takes over at once. Single runs may overlap, so they need their own.
     let name = options.name().unwrap_or_default();
-    let task =
-        if options.is_service() { name.to_owned() } else { format!("{name:.40}/{}", std::process::id()) };
-    let startup = Startup { task, pass_password: options.pass_password, is_patient: options.restart };
+    let is_lasting = options.is_service() && !options.tries() && options.wait.is_none();
+    let task = if is_lasting { name.to_owned() } else { format!("{name:.40}/{}", std::process::id()) };
+    let startup = Startup {
+        task,
+        pass_password: options.pass_password,
+        is_patient: options.restart,
+        ends_on_hang_up: !is_lasting,
+    };
     Daemon::run(settings, startup, async |daemon, control| unit(daemon, &options, control).await).await
 }
 
@@ -166,8 +171,21 @@ impl Unit<'_> {
                 }
             }
         };
-        let limit = if options.at_once { Some(self.daemon.settings.patience()) } else { options.wait };
-        tokio::time::timeout(limit.unwrap_or(Duration::MAX), stand).await.unwrap_or(Ok(Answer::Busy))
+        let patience = options.tries().then(|| self.daemon.settings.patience());
+        let limit = patience.or(options.wait).or(options.once_per).unwrap_or(Duration::MAX);
+        if let Ok(answer) = tokio::time::timeout(limit, stand).await {
+            return answer;
+        }
+        // Only a store that answers can say that another process holds it.
+        let has_session = node.health().session == Some(ha::Standing::Healthy);
+        let is_kept_out = has_session && (!options.tries() || options.once_per.is_some());
+        if is_kept_out || !*self.is_healthy.borrow() || node.health().drained {
+            return Ok(Answer::Busy);
+        }
+        Err(Failure::new(
+            Cause::Unreachable,
+            format_args!("the store gave no answer in {limit:?}; see `hactl doctor`"),
+        ))
     }
 
     async fn join(&self) -> Result<Vec<Membership>> {

@@ -9,16 +9,17 @@ use ha::job::Schedule;
 use rustix::process::Signal;
 
 use super::hooks::Hook;
+use super::tenure::Timing;
 use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
 use crate::settings::{duration, name, named_number};
-use crate::vip::Vip;
+use crate::vip::{self, Vip};
 
 #[derive(Clone, Debug, clap::Args)]
 #[command(
     group(ArgGroup::new("grant").args(["lead", "lock", "read", "write", "permit", "slot"])),
     group(ArgGroup::new("schedule").args(["once_per", "every", "cron"]).requires("command")
-        .conflicts_with_all(["lead", "slot", "restart", "at_once", "wait", "vip"])),
+        .conflicts_with_all(["lead", "slot", "restart", "vip"])),
 )]
 pub(crate) struct Options {
     /// Runs the command only while this node leads the election
@@ -63,10 +64,10 @@ pub(crate) struct Options {
     pub(super) note: Option<String>,
 
     /// Does not wait for another holder
-    #[arg(long = "try", requires = "grant", conflicts_with = "wait", help_heading = "Waiting")]
-    pub(super) at_once: bool,
-    /// Waits at most so long
-    #[arg(long, requires = "grant", value_name = "TIME", value_parser = duration, help_heading = "Waiting")]
+    #[arg(long = "try", conflicts_with_all = ["wait", "every", "cron"], help_heading = "Waiting")]
+    at_once: bool,
+    /// Waits at most so long; default: without end, or one interval with --once-per
+    #[arg(long, conflicts_with_all = ["every", "cron"], value_name = "TIME", value_parser = duration, help_heading = "Waiting")]
     pub(super) wait: Option<Duration>,
     /// The exit code when nothing was granted, instead of 121
     #[arg(long, value_name = "CODE", help_heading = "Waiting")]
@@ -134,7 +135,7 @@ pub(crate) struct Options {
     /// A hook for granted, suspect, recovered, lost or released; may be repeated
     #[arg(long, value_name = "EVENT=COMMAND", help_heading = "The command")]
     pub(super) on: Vec<Hook>,
-    /// A hook that takes longer is killed
+    /// A hook that takes longer is stopped, and has failed
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s", help_heading = "The command")]
     pub(super) hook_timeout: Duration,
     /// Leaves HA_PASSWORD in the environment of commands
@@ -200,6 +201,16 @@ impl Options {
             .chain(hooks)
             .try_for_each(CommandLine::check)?;
         self.vip.iter().try_for_each(Vip::check)
+    }
+
+    /// Fails unless a renewal, which counts for `per_mille` of the `ttl`, leaves enough time.
+    pub(crate) fn check_timing(&self, ttl: Duration, per_mille: u32) -> Result<()> {
+        Timing::new(ttl * per_mille / 1_000, &self.stopping)?;
+        if self.has_address() { vip::check_ttl(ttl, per_mille) } else { Ok(()) }
+    }
+
+    pub(super) fn tries(&self) -> bool {
+        self.at_once || self.wait == Some(Duration::ZERO)
     }
 
     pub(super) fn line(&self) -> Option<CommandLine> {

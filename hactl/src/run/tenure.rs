@@ -35,7 +35,7 @@ impl Timing {
         Self::new(ttl * node.capabilities().validity_per_mille / 1_000, stopping)
     }
 
-    fn new(proven: Duration, stopping: &Stopping) -> Result<Self> {
+    pub(super) fn new(proven: Duration, stopping: &Stopping) -> Result<Self> {
         let kill_before = (proven / 20).min(Duration::from_millis(500));
         let stop_before = stopping.stop_lost.unwrap_or((proven / 5).min(Duration::from_secs(2)));
         // A renewal is sent after a third of the validity, and again after a sixth.

@@ -3,6 +3,7 @@
 //! The order is: take the addresses, run the `granted` hooks, run the command. It is undone from the
 //! end: the command dies, the addresses go, the last hook runs. Only then does the caller release.
 
+use std::cell::Cell;
 use std::fmt;
 
 use futures_util::future::join_all;
@@ -12,7 +13,7 @@ use tokio::sync::watch;
 use super::hooks::{Event, Hooks};
 use super::tenure::Tenure;
 use super::{Unit, health};
-use crate::clock::{self, Backoff};
+use crate::clock::{self, Backoff, Instant};
 use crate::command_line::CommandLine;
 use crate::daemon::{beside, first, until};
 use crate::failure::{Failure, Result};
@@ -50,11 +51,19 @@ struct Term<'a> {
     hooks: Hooks<'a>,
     /// The first cause counts.
     end: watch::Sender<Option<End>>,
+    /// When a probe has to have passed. Restarts do not move it, so a crash loop gives way too.
+    passed_by: Cell<Option<Instant>>,
 }
 
 /// Returns why the term has ended, and how its last command did.
 pub(super) async fn serve(unit: &Unit<'_>, tenure: &Tenure) -> (End, Option<Ended>) {
-    let term = Term { unit, tenure, hooks: Hooks::new(unit, tenure), end: watch::Sender::new(None) };
+    let term = Term {
+        unit,
+        tenure,
+        hooks: Hooks::new(unit, tenure),
+        end: watch::Sender::new(None),
+        passed_by: Cell::new(None),
+    };
     let is_over = watch::Sender::new(false);
     let work = async {
         let addresses =
@@ -141,12 +150,14 @@ impl Term<'_> {
 
     async fn run(&self, line: &CommandLine) -> Result<Ended> {
         let probe = async {
-            match &self.unit.options.probe {
-                Some(probe) => {
-                    self.end(End::Unfit(health::probe(self.unit, probe, || self.start_serving()).await))
-                }
-                None => self.start_serving(),
-            }
+            let Some(probe) = &self.unit.options.probe else { return self.start_serving() };
+            let by = self.passed_by.get().unwrap_or(clock::now() + self.unit.options.probe_start);
+            self.passed_by.set(Some(by));
+            let passed = || {
+                self.passed_by.set(None);
+                self.start_serving();
+            };
+            self.end(End::Unfit(health::probe(self.unit, probe, by, passed).await));
         };
         let command =
             self.tenure.run(&self.unit.daemon.guard, Start::main(line)?, self.unit.control, self.ended());

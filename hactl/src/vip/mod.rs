@@ -128,7 +128,7 @@ pub(crate) struct Address {
 
 impl Address {
     pub(crate) fn new(vip: &Vip, node: &Coordinator) -> Result<Self> {
-        check_ttl(node, node.granted_ttl().unwrap_or_default())?;
+        check_ttl(node.granted_ttl().unwrap_or_default(), node.capabilities().validity_per_mille)?;
         Ok(Self {
             vip: vip.clone(),
             node: node.node().to_owned(),
@@ -242,7 +242,12 @@ impl Address {
             Some(stamp) => Txn::new().update(stamp, value),
             None => Txn::new().create(self.records.key(&name)?, value),
         };
-        let committed = self.records.store().commit(fence.guard(write)).await?.committed();
+        // A write that lands after all is found by the next attempt, and only makes a successor wait.
+        let commit = self.records.store().commit(fence.guard(write));
+        let Ok(outcome) = tokio::time::timeout(tenure.timing.proven / 3, commit).await else {
+            return Ok(None);
+        };
+        let committed = outcome?.committed();
         let stamp = committed.and_then(|mut committed| committed.stamps.pop().flatten());
         if stamp.is_some() {
             self.recorded_until.send_replace(Some(until));
@@ -309,6 +314,12 @@ impl Address {
         let Some(until) = until.filter(|_| seconds > 0) else {
             // The kernel's lifetime does not count the time in which the machine was suspended.
             if has_moved || until.is_none_or(|until| clock::now() + KERNEL_LATENESS >= until) {
+                if until.is_some() && *self.is_set.borrow() {
+                    tracing::warn!(
+                        "{} is down, because the store has not confirmed a longer lifetime",
+                        self.vip
+                    );
+                }
                 self.remove()?;
             }
             return Ok(false);
@@ -330,8 +341,8 @@ impl Address {
     }
 }
 
-pub(crate) fn check_ttl(node: &Coordinator, ttl: Duration) -> Result<()> {
-    let shortest = SHORTEST_VALIDITY * 1_000 / node.capabilities().validity_per_mille.max(1);
+pub(crate) fn check_ttl(ttl: Duration, per_mille: u32) -> Result<()> {
+    let shortest = SHORTEST_VALIDITY * 1_000 / per_mille.max(1);
     if ttl < shortest {
         let advice = format!("take a --ttl of {}s or more", shortest.as_secs_f64().ceil());
         return Err(Failure::usage(format_args!("an address would run out between two renewals; {advice}")));

@@ -109,6 +109,13 @@ impl Network {
             });
             host
         });
+        // The client never asks again by itself, so only an announcement leads it to another host.
+        for table in ["arp_cache", "ndisc_cache"] {
+            client.ip(
+                site,
+                &format!("ntable change name {table} dev eth0 base_reachable 3600000 delay_probe 3600000"),
+            );
+        }
         let etcd = (site.store == Store::Etcd).then(|| {
             let urls = "--listen-client-urls http://192.0.2.254:2379 --advertise-client-urls http://192.0.2.254:2379";
             let timing = "--heartbeat-interval 50 --election-timeout 500";
@@ -234,7 +241,7 @@ fn what_would_harm_an_address_is_refused(site: &Site) {
     let without_rights = "setpriv --bounding-set -net_admin";
     site.fails(&host.line(&format!("{without_rights} hactl {hold}")), 123, "CAP_NET_ADMIN");
     site.fails(&host.line(&format!("{without_rights} hactl doctor --vip {V4}@eth0")), 4, "CAP_NET_ADMIN");
-    site.fails(&host.line(&format!("hactl --ttl 6s {hold}")), 123, "");
+    site.fails(&host.line(&format!("hactl --ttl 6s {hold}")), 123, "several machines");
     site.fails(&host.line(&format!("hactl --require processes {hold}")), 125, "--ttl of 5s");
     site.fails(&host.line("hactl run --lead e --vip 192.0.2.1@eth0"), 123, "permanently");
     assert!(!host.has(V4.into()) && host.has(Ipv4Addr::new(192, 0, 2, 1).into()));

@@ -13,6 +13,7 @@ use crate::site::{Site, Store, figure, is_running, now, rounds};
 crate::scenarios! {
     five_crontabs_run_a_job_once_in_each_interval on BOTH,
     a_job_goes_on_after_a_kill_in_mid_run on BOTH,
+    a_job_that_gives_up_on_its_lock_leaves_the_interval_to_the_next on FILE,
     status_shows_the_holder_and_the_waiters_in_their_order on BOTH,
     a_transfer_and_a_drain_give_the_command_its_time on BOTH,
     each_item_is_done_once_or_a_dead_letter on BOTH,
@@ -294,7 +295,22 @@ fn serve_has_one_session_and_reads_its_file_again(site: &Site) {
     site.wait_for_text("out", "h:2");
     assert!(is_running(start.pid) && !is_running(site.read("pid1").trim().parse().unwrap()));
 
+    site.write("t", "another template\n");
+    serve.signal(Signal::HUP);
+    site.wait_for_text("out", "another template");
+    site.write("serve.toml", &format!("{leader}stop_lost = '1h'\n"));
+    serve.signal(Signal::HUP);
+    site.wait_for_text("a.log", "all goes on as it was: serve.toml, [[run]] 1: --stop-lost");
+
     serve.signal(Signal::TERM);
     assert_eq!(serve.code(site), 0);
     assert_eq!(site.lines("journal")[1..], ["stopping a", "stopped a"]);
+}
+
+fn a_job_that_gives_up_on_its_lock_leaves_the_interval_to_the_next(site: &Site) {
+    let mut holder = site.start("a", "hactl run --lock l");
+    site.wait_for_text("a.log", "granted");
+    site.fails("hactl run --lock l --once-per 3650d --try -- echo ran", 121, "not granted");
+    holder.signal(Signal::TERM);
+    assert_eq!([0, 1].map(|_| site.ok("hactl run --lock l --once-per 3650d -- echo ran")), ["ran\n", ""]);
 }

@@ -22,6 +22,10 @@ crate::scenarios! {
     every_kind_of_grant_keeps_others_out on BOTH,
     a_failing_command_restarts_under_the_same_grant on FILE,
     a_node_serves_only_while_it_is_healthy on BOTH,
+    a_crash_loop_that_passes_no_probe_gives_way on FILE,
+    a_hactl_that_hangs_on_its_log_does_not_lead_for_good on FILE,
+    a_hang_up_ends_a_waiter_but_no_standby on FILE,
+    a_store_that_gives_no_answer_is_not_busy on FILE,
     hooks_run_in_order_and_before_the_next_holder on FILE,
     systemd_hears_of_a_standby_and_the_command_does_not on FILE,
     a_descendant_that_became_root_dies_with_its_cgroup on FILE needs ["root", "setpriv"],
@@ -150,12 +154,12 @@ fn every_kind_of_grant_keeps_others_out(site: &Site) {
         let node = format!("holder-{at}");
         let mut holder = site.start(&node, &format!("hactl --json run {held}"));
         site.wait_for_text(&format!("{node}.log"), r#""event":"granted""#);
-        site.fails(&format!("hactl run {excluded} --try -- touch ran"), 121, "was not granted");
+        site.fails(&format!("hactl --node {node} run {excluded} --try -- touch ran"), 121, "was not granted");
         site.fails(&format!("hactl run {excluded} --wait 200ms --busy-code 9 -- touch ran"), 9, "");
         site.ok(&format!("hactl run {admitted} --try -- true"));
         holder.signal(Signal::TERM);
         assert_eq!(holder.code(site), 0);
-        site.ok(&format!("hactl run {excluded} --try -- true"));
+        site.ok(&format!("hactl run {excluded} --wait 0s -- true"));
     }
     assert!(!site.path("ran").exists());
 }
@@ -206,6 +210,8 @@ fn hooks_run_in_order_and_before_the_next_holder(site: &Site) {
     let heads: Vec<String> = site.lines("journal").iter().map(|it| it.split(' ').take(2).collect()).collect();
     assert_eq!(heads, ["granteda", "starta", "stoppinga", "stoppeda", "releaseda", "grantedb", "startb"]);
     site.fails("hactl run --lock l --on granted=false -- touch ran", 120, "hook");
+    site.write("slow", "trap 'exit 0' TERM; sleep 3600 & wait\n");
+    site.fails("hactl run --lock l --on 'granted=sh slow' --hook-timeout 1s -- touch ran", 120, "hook");
     assert!(!site.path("ran").exists());
 }
 
@@ -251,4 +257,51 @@ fn a_descendant_that_became_root_dies_with_its_cgroup(site: &Site) {
     hactl.code(site);
     assert!(!is_running(root), "unsafe: it survived");
     site.wait("an empty group", || fs::remove_dir(&group).is_ok());
+}
+
+fn a_crash_loop_that_passes_no_probe_gives_way(site: &Site) {
+    let flags = "--restart --probe false --probe-start 5s";
+    let _a = site.start("a", &format!("hactl run --lead e {flags} -- sh -c 'echo >>crashes; exit 1'"));
+    site.wait_for_text("crashes", "\n");
+    let _b = site.candidate("b", "");
+    assert_eq!(site.wait_for_start(0).predecessor, "released a/e");
+}
+
+fn a_hactl_that_hangs_on_its_log_does_not_lead_for_good(site: &Site) {
+    site.write("filler", "echo >began; while echo; do :; done >&2 & sleep 2\n");
+    site.write("stalled", "mkfifo log; exec hactl run --lead e -- sh filler 2<>log\n");
+    let mut hung = site.start("a", "sh stalled");
+    site.wait_for_text("began", "\n");
+    let _b = site.candidate("b", "");
+    site.wait_for_start(0);
+    assert!([0, 125].contains(&hung.code(site)));
+}
+
+fn a_hang_up_ends_a_waiter_but_no_standby(site: &Site) {
+    let _holder = site.start("holder", "hactl --ttl 60s run --lock l");
+    site.wait_for_text("holder.log", "granted");
+    let mut waiters = ["", "nohup"].map(|it| site.start("w", &format!("{it} hactl run --lock l -- true")));
+    site.wait("the waiters", || site.ok("hactl status locks").matches(" waits ").count() == 2);
+    let _leader = site.candidate("a", "");
+    site.wait_for_start(0);
+    let mut standby = site.candidate("b", "");
+    site.wait_until_standing("b");
+    for signal in [Signal::TSTP, Signal::HUP] {
+        standby.signal(signal);
+        waiters.iter_mut().rev().for_each(|waiter| waiter.signal(signal));
+    }
+    assert_eq!(waiters[0].code(site), 129);
+    site.ok("hactl transfer e --to b");
+    assert!(waiters[1].0.is_running());
+}
+
+fn a_store_that_gives_no_answer_is_not_busy(site: &Site) {
+    let check = "--check-timeout 1m --check 'sh -c \"echo >connected; until [ -e go ]; do sleep 0.1; done\"'";
+    let mut hactl = site
+        .start("a", &format!("hactl --connect-timeout 8s run --lock l --try --busy-code 0 {check} -- true"));
+    site.wait_for_text("connected", "\n");
+    let other_program = rusqlite::Connection::open(site.path("store.db")).unwrap();
+    other_program.execute_batch("BEGIN EXCLUSIVE").unwrap();
+    site.write("go", "");
+    assert_eq!(hactl.code(site), 122);
 }

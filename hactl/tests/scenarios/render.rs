@@ -20,6 +20,8 @@ crate::scenarios! {
     haproxy_never_gets_a_bad_file_and_other_files_go_on on BOTH needs ["haproxy"],
     a_failed_reload_is_taken_back_and_tried_again on BOTH,
     a_reload_that_a_crash_has_prevented_is_made_up_for on FILE,
+    a_crash_undoes_only_what_it_has_left on FILE,
+    neither_a_dry_run_nor_a_stop_puts_an_unverified_file_in_place on FILE,
     a_dry_run_shows_the_very_difference on BOTH,
     ten_nodes_never_reload_together on BOTH,
     modes_links_and_backups_are_kept on FILE,
@@ -177,6 +179,9 @@ fn a_failed_reload_is_taken_back_and_tried_again(site: &Site) {
     site.write("up", "");
     site.wait_for_text("loaded", "new");
     site.fails("hactl render t:kept --once --keep --reload false", 1, "are kept");
+    site.fails("hactl render t:kept --once --keep --reload false", 1, "are kept");
+    site.ok("hactl store delete c k");
+    site.run("hactl render t:kept --once");
     assert_eq!(site.read("kept"), "new\n");
 }
 
@@ -231,4 +236,36 @@ fn modes_links_and_backups_are_kept(site: &Site) {
     assert_eq!((file().ino(), file().mode() & 0o777, site.read("real")), (inode, 0o600, "2\n".into()));
     site.fails("X= hactl render t:real --once", 1, "--allow-empty");
     assert_eq!(site.read("real"), "2\n");
+}
+
+fn a_crash_undoes_only_what_it_has_left(site: &Site) {
+    site.write("t", "{{ env('X') }}");
+    site.write("out", "old");
+    let crash = "X=bad hactl render t:out --once --verify 'sh -c \"kill -9 $PPID\"'";
+    let without_store = "hactl --url local:///dev/null/store --connect-timeout 1s render t:out --once";
+    site.run(crash);
+    assert_eq!(site.read("out"), "bad");
+    site.run(without_store);
+    assert_eq!(site.read("out"), "old");
+    site.run(crash);
+    site.write("out", "mended by hand");
+    site.run(without_store);
+    assert_eq!(site.read("out"), "mended by hand");
+}
+
+fn neither_a_dry_run_nor_a_stop_puts_an_unverified_file_in_place(site: &Site) {
+    site.write("t", "{{ env('X') }}");
+    site.write("verify", "echo >>verifying; until [ -e go ]; do sleep 0.1; done; rm go; grep -q good $1\n");
+    let mut real = site.start("a", "X=good hactl render t:out --once --verify 'sh verify {file}'");
+    site.wait_for_text("verifying", "\n");
+    site.fails("X=bad hactl render t:out --dry-run --verify 'grep -q good {file}'", 1, "stays as it is");
+    site.write("go", "");
+    assert_eq!((real.code(site), site.read("out")), (0, "good".into()));
+
+    let mut stopped = site.start("a", "X=bad hactl render t:out --once --verify 'sh verify out'");
+    site.wait_for_text("verifying", "\n\n");
+    site.fails("X=other hactl render t:out --once", 7, "another hactl");
+    stopped.signal(Signal::TERM);
+    site.write("go", "");
+    assert_eq!((stopped.code(site), site.read("out")), (1, "good".into()));
 }
