@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use crate::apt::create_directory;
 use crate::failure::Failure;
+use crate::stage::Verdict;
 use crate::workspace::Workspace;
 use crate::{command, setup};
 
@@ -21,16 +22,29 @@ const RELEASED: &str = "7cf2303";
 
 const STORES: &[&str] = &["local", "etcd", "zk", "redis"];
 
+/// How many batches `ci` runs: about a minute.
+const BATCHES_IN_CI: u64 = 4;
+
+/// Runs all fuzz targets with the same seeds each time.
+pub(crate) fn fuzz_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
+    (0..BATCHES_IN_CI).try_for_each(|batch| fuzz_batch(workspace, batch * SEEDS_PER_BATCH))?;
+    Ok(Verdict::Passed)
+}
+
+fn fuzz_batch(workspace: &Workspace, first: u64) -> Result<(), Failure> {
+    let mut tests = workspace.cargo_on_all(&["test", "--quiet", "--lib"]);
+    let seeds = format!("{first}..{}", first + SEEDS_PER_BATCH);
+    command::run(tests.args(["--", "fuzz_test::"]).env("HA_FUZZ_SEEDS", seeds))
+}
+
 /// Runs all fuzz targets with batches of new seeds, until `seconds` have passed.
 pub(crate) fn fuzz(workspace: &Workspace, seconds: u64) -> Result<(), Failure> {
-    let tests = || workspace.cargo_on_all(&["test", "--quiet", "--lib"]);
-    command::run(tests().arg("--no-run"))?;
+    command::run(&mut workspace.cargo_on_all(&["test", "--quiet", "--lib", "--no-run"]))?;
     let timer = thread::spawn(move || thread::sleep(Duration::from_secs(seconds)));
     let first = RandomState::new().hash_one(()) >> 16;
     let mut next = first;
     while next == first || !timer.is_finished() {
-        let seeds = format!("{next}..{}", next + SEEDS_PER_BATCH);
-        command::run(tests().args(["--", "fuzz_test::"]).env("HA_FUZZ_SEEDS", seeds))?;
+        fuzz_batch(workspace, next)?;
         next += SEEDS_PER_BATCH;
     }
     println!("\npassed: {} seeds for each fuzz target, from {first}", next - first);
