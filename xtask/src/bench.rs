@@ -11,34 +11,24 @@ use crate::command;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
 
-pub(crate) fn run(workspace: &Workspace, check: bool) -> Result<(), Failure> {
-    let figures = measure(workspace)?;
+/// Runs the benchmarks that `arguments` name, or all. Further words go to the benchmark.
+pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
+    let (options, words): (Vec<&str>, Vec<&str>) = arguments.iter().partition(|word| word.starts_with('-'));
+    if let Some(unknown) = options.iter().find(|option| **option != "--check") {
+        return Err(Failure::new(format!("unknown option `{unknown}`; there is --check")));
+    }
+    let (name, parts) = words.split_first().unwrap_or((&"*", &[]));
+    let figures = measure(workspace, name, parts)?;
     println!("\n{}", table(&figures));
-    if check { compare(&figures) } else { Ok(()) }
+    if options.is_empty() { Ok(()) } else { compare(&figures) }
 }
-
-/// The packages with benchmarks and the features that these need.
-const PACKAGES: &[(&str, &str)] = &[
-    ("ha-conformance", "sim"),
-    ("ha-backend-local", ""),
-    ("ha-backend-etcd", ""),
-    ("ha-backend-zk", ""),
-    ("ha-backend-redis", ""),
-];
 
 /// Runs the benchmarks, shows what they print as it comes, and picks the figures out of it.
-fn measure(workspace: &Workspace) -> Result<Vec<Figure>, Failure> {
-    let mut figures = Vec::new();
-    for (package, features) in PACKAGES {
-        figures.extend(measure_package(workspace, package, features)?);
-    }
-    Ok(figures)
-}
-
-fn measure_package(workspace: &Workspace, package: &str, features: &str) -> Result<Vec<Figure>, Failure> {
-    // Benchmark targets only: `cargo bench` alone would start the library's unit tests as well.
-    let mut cargo = workspace.cargo(["bench", "--locked", "--package", package, "--bench", "*"]);
-    cargo.args(["--features", features]);
+fn measure(workspace: &Workspace, name: &str, parts: &[&str]) -> Result<Vec<Figure>, Failure> {
+    // Benchmark targets only: `cargo bench` alone would start the unit tests as well. With the same
+    // features for all of them, each library is compiled once.
+    let mut cargo = workspace.cargo_on_all(&["bench"]);
+    cargo.args(["--bench", name, "--"]).args(parts);
     println!("$ {}", command::line(&cargo));
     let attempt = command::line(&cargo);
     let mut child = cargo.stdout(Stdio::piped()).spawn().map_err(Failure::because(&attempt))?;

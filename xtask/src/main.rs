@@ -39,7 +39,8 @@ cargo xtask <command>
   verify [stage ..]   what must pass before every commit: first what the changed files can break; needs Rust only
   ci [stage ..]       verify, and all that needs more than Rust; gets what is missing under target/ first
   fix                 applies what clippy and rustfmt can mend by themselves
-  bench [--check]     measures; with --check, a figure that misses its target is a failure
+  bench [--check] [name [part ..]]
+                      measures all, or one such as `fleet` or `redis`; with --check, a missed target is a failure
   package             packs the crates, and runs the platform and the program of the README from the packages alone
   soak burst          asks for 50,000 locks in one instant, on each backend
   audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
@@ -72,8 +73,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
         ["verify", names @ ..] => verify::run(&Workspace::load()?, names),
         ["ci", names @ ..] => ci::run(&Workspace::load()?, names),
         ["fix"] => fix::run(&Workspace::load()?),
-        ["bench"] => bench::run(&Workspace::load()?, false),
-        ["bench", "--check"] => bench::run(&Workspace::load()?, true),
+        ["bench", arguments @ ..] => bench::run(&Workspace::load()?, arguments),
         ["package"] => package::run(&Workspace::load()?),
         ["soak", "burst"] => suite::soak_burst(&Workspace::load()?),
         ["audit", arguments @ ..] => release::audit(&Workspace::load()?, arguments),

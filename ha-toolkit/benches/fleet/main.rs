@@ -1,0 +1,165 @@
+//! What idle nodes cost one worker, the store and themselves: `cargo xtask bench fleet [BACKEND ..]`.
+//!
+//! A third of the idle nodes observe an election, a third are members of a group, and a third wait
+//! for a lock. The worker takes another lock, in turn on their store and on an empty one. So a ratio
+//! shows what the fleet adds to each commit, and not what else the machine does.
+#![expect(clippy::print_stdout, reason = "figures are printed")]
+
+mod idle;
+mod usage;
+
+use std::time::{Duration, Instant};
+
+use ha::Coordinator;
+use ha::lock::Mutex;
+use ha_conformance::figures::Failure;
+use ha_conformance::servers::Folder;
+use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::zookeeper::ZooKeeper;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+use idle::Fleet;
+
+const BACKENDS: [&str; 4] = ["local", "etcd", "zk", "redis"];
+const SIZES: [usize; 4] = [1, 50, 200, 1_000];
+/// On a file each node is a process.
+const SIZES_ON_A_FILE: [usize; 3] = [1, 50, 100];
+
+const ROUNDS: usize = 15;
+const PAIRS: usize = 50;
+/// A server in Java is compiled while it works.
+const WARM_UP_PAIRS: usize = 3_000;
+/// One period of renewals at the default ttl.
+const QUIET: Duration = Duration::from_millis(3_270);
+
+/// A store of its own, until this is dropped.
+struct Store {
+    url: String,
+    server: Option<u32>,
+    _keeps: Box<dyn std::any::Any>,
+}
+
+fn main() -> Result<(), Failure> {
+    let most = getrlimit(Resource::Nofile).maximum;
+    setrlimit(Resource::Nofile, Rlimit { current: most, maximum: most })?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    if let Some(stay) = idle::as_child() {
+        return runtime.block_on(stay);
+    }
+    let named: Vec<String> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
+    if let Some(unknown) = named.iter().find(|name| !BACKENDS.contains(&name.as_str())) {
+        return Err(format!("unknown backend {unknown:?}; there are {}", BACKENDS.join(", ")).into());
+    }
+    for backend in BACKENDS.into_iter().filter(|it| named.is_empty() || named.iter().any(|name| name == it)) {
+        match (start(backend), start(backend)) {
+            (Ok(empty), Ok(shared)) => runtime.block_on(measure(backend, &empty, &shared))?,
+            (Err(missing), _) | (_, Err(missing)) => println!("no figures of {backend}: {missing}"),
+        }
+    }
+    Ok(())
+}
+
+fn start(backend: &str) -> Result<Store, ha_conformance::Missing> {
+    Ok(match backend {
+        "etcd" => {
+            let etcd = Etcd::builder().start()?;
+            let url = format!("etcd://{}", etcd.member(0).client_address());
+            Store { url, server: etcd.member(0).process_id(), _keeps: Box::new(etcd) }
+        }
+        "zk" => {
+            let zookeeper = ZooKeeper::builder().start()?;
+            let url = format!("zk://{}", zookeeper.addresses().join(","));
+            Store { url, server: zookeeper.member(0).process_id(), _keeps: Box::new(zookeeper) }
+        }
+        "redis" => {
+            let redis = Redis::builder().without_persistence().start()?;
+            let url = format!("redis://{}?first_use=grant", redis.server(0).address());
+            Store { url, server: redis.server(0).process_id(), _keeps: Box::new(redis) }
+        }
+        _ => {
+            let folder = Folder::new("fleet");
+            Store {
+                url: format!("local://{}/ha.db", folder.path().display()),
+                server: None,
+                _keeps: Box::new(folder),
+            }
+        }
+    })
+}
+
+async fn measure(backend: &str, empty: &Store, shared: &Store) -> Result<(), Failure> {
+    let workers = [worker(empty).await?, worker(shared).await?];
+    let (alone, beside) = (workers[0].mutex("work")?, workers[1].mutex("work")?);
+    let _held = workers[1].mutex(idle::LOCK)?.acquire().await?;
+    pairs(&alone, WARM_UP_PAIRS).await?;
+    pairs(&beside, WARM_UP_PAIRS).await?;
+    let (sizes, is_file) =
+        if shared.server.is_some() { (&SIZES[..], false) } else { (&SIZES_ON_A_FILE[..], true) };
+    let (mut fleet, mut figures) = (Fleet::default(), Vec::new());
+    println!(
+        "\n{backend}: nodes  pairs/s  to alone  median µs  99 % µs  server %  node %  KiB/node  join ms/node"
+    );
+    for size in sizes.iter().copied() {
+        let (began, added) = (now(), size - fleet.size());
+        fleet.grow(&shared.url, size, is_file)?;
+        let join = began.elapsed().as_secs_f64() * 1e3 / added as f64;
+
+        let server: Vec<u32> = shared.server.into_iter().collect();
+        let before = (usage::seconds(&server)?, usage::seconds(&fleet.processes())?);
+        tokio::time::sleep(QUIET).await;
+        let percent = |seconds: f64| seconds / QUIET.as_secs_f64() * 100.0;
+        let server = percent(usage::seconds(&server)? - before.0);
+        let node = percent(usage::seconds(&fleet.processes())? - before.1) / size as f64;
+        let memory = usage::own_kib(&fleet.processes())? / size as f64;
+
+        let (ratio, mut times) = compare(&alone, &beside).await?;
+        let rate = times.len() as f64 / times.iter().sum::<f64>();
+        let [median, slow] = [50, 99].map(|percent| percentile(&mut times, percent) * 1e6);
+        println!(
+            "{size:>width$} {rate:>8.0} {ratio:>9.2} {median:>10.0} {slow:>8.0} {server:>9.1} {node:>7.3} {memory:>9.0} {join:>13.1}",
+            width = backend.len() + 7,
+        );
+        figures.push(format!(
+            "figure {backend}_mutex_beside_{size}_idle_to_alone {ratio:.3} ratio target >= 0.8"
+        ));
+    }
+    println!("{}", figures.join("\n"));
+    Ok(())
+}
+
+async fn worker(store: &Store) -> Result<Coordinator, Failure> {
+    Ok(ha::builder().node("worker").connect(&store.url).await?)
+}
+
+/// The rate beside the fleet in relation to that alone, and the time of each pair beside it.
+async fn compare(alone: &Mutex, beside: &Mutex) -> Result<(f64, Vec<f64>), Failure> {
+    let (mut ratios, mut all) = (Vec::new(), Vec::new());
+    for _ in 0..ROUNDS {
+        let (without, with) = (pairs(alone, PAIRS).await?, pairs(beside, PAIRS).await?);
+        ratios.push(without.iter().sum::<f64>() / with.iter().sum::<f64>());
+        all.extend(with);
+    }
+    Ok((percentile(&mut ratios, 50), all))
+}
+
+/// The seconds that each acquire and release has taken.
+async fn pairs(mutex: &Mutex, count: usize) -> Result<Vec<f64>, Failure> {
+    let mut times = Vec::with_capacity(count);
+    for _ in 0..count {
+        let began = now();
+        mutex.acquire().await?.release().await?;
+        times.push(began.elapsed().as_secs_f64());
+    }
+    Ok(times)
+}
+
+fn percentile(values: &mut [f64], percent: usize) -> f64 {
+    values.sort_by(f64::total_cmp);
+    values[(values.len() * percent).div_ceil(100) - 1]
+}
+
+#[expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
+fn now() -> Instant {
+    Instant::now()
+}
