@@ -289,7 +289,7 @@ pub(crate) fn figure(what: impl fmt::Display, mut times: Vec<Duration>) {
     times.sort();
     if let Some(longest) = times.last().filter(|_| is_soak()) {
         println!(
-            "\nfigure: {what}: {} rounds, median {:.0?}, longest {longest:.0?}",
+            "\nfigure: {what}: {} rounds, median {:.2?}, longest {longest:.2?}",
             times.len(),
             times[times.len() / 2]
         );
