@@ -1,7 +1,5 @@
 //! Notifications for units of `Type=notify`. Without systemd they go nowhere.
 
-use std::os::linux::net::SocketAddrExt;
-use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::time::Duration;
 
 use ha::spi::Visible;
@@ -27,18 +25,8 @@ pub(crate) async fn feed_watchdog() {
     }
 }
 
-fn notify(text: &str) {
-    let Ok(path) = std::env::var("NOTIFY_SOCKET") else { return };
-    let send = || {
-        let address = match path.strip_prefix('@') {
-            Some(name) => SocketAddr::from_abstract_name(name),
-            None => SocketAddr::from_pathname(&path),
-        }?;
-        let socket = UnixDatagram::unbound()?;
-        socket.set_nonblocking(true)?;
-        socket.send_to_addr(text.as_bytes(), &address)
-    };
-    if let Err(error) = send() {
-        tracing::debug!(%error, "systemd was not notified");
+fn notify(state: &str) {
+    if let Err(error) = ha::systemd::notify(state) {
+        tracing::debug!("{error}");
     }
 }
