@@ -1,10 +1,11 @@
 use crate::failure::Failure;
 use crate::stage::{self, Stage};
 use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{examples, setup, sim, soak, suite, verify};
+use crate::{examples, python, setup, sim, soak, suite, verify};
 
 const BEFORE_VERIFY: &[Stage] = &[Stage::new("setup", 3, setup::run)];
 pub(crate) const AFTER_VERIFY: &[Stage] = &[
+    Stage::new("python", 1, python::run),
     Stage::new("fuzz", 1, soak::fuzz_stage),
     Stage::new("sim", 10, sim::stage).beside_others(),
     Stage::new("examples", 3, examples::run),

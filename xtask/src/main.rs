@@ -21,6 +21,7 @@ mod fix;
 mod licences;
 mod manifest;
 mod package;
+mod python;
 mod release;
 mod second_try;
 mod setup;

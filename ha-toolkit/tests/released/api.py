@@ -53,7 +53,8 @@ class Crate:
     def __init__(self, argument):
         path, _, part = argument.partition(":")
         self.has_modules = part != "root"
-        data = json.load(open(path))
+        with open(path) as file:
+            data = json.load(file)
         self.index, self.paths = data["index"], data["paths"]
         self.root = self.item(data["root"])
         self.name = self.root["name"]
@@ -352,9 +353,7 @@ class Crate:
             self.impls(path, inner["impls"])
         elif kind == "trait":
             self.implement(path, item)
-        elif kind == "type_alias":
-            self.say(f"use {path} as {self.next()};")
-        elif kind == "macro":
+        elif kind in ("type_alias", "macro"):
             self.say(f"use {path} as {self.next()};")
         else:
             raise ValueError(kind)
