@@ -34,7 +34,7 @@ enum Command {
     Run(Box<run::Options>),
     /// Writes files from members, leaders and the store, and reloads a service
     Render(Box<render::Options>),
-    /// Does all [[run]] and [[render]] tables of the file of settings, in one session
+    /// Does all `[[run]]` and `[[render]]` tables of the file of settings, in one session
     Serve(serve::Options),
     #[command(flatten)]
     Operate(operate::Command),

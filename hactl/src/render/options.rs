@@ -18,7 +18,7 @@ use crate::settings::{duration, name, named_number};
 #[derive(Clone, Debug, clap::Args)]
 #[command(group(ArgGroup::new("how").args(["reload", "unit", "signal"])))]
 pub(crate) struct Options {
-    /// A template and its file, such as upstream.j2:/etc/nginx/conf.d/upstream.conf; default: the [[render]] tables
+    /// A template and its file, such as upstream.j2:/etc/nginx/conf.d/upstream.conf; default: those of the file of settings
     #[arg(value_name = "TEMPLATE:FILE", value_parser = pair)]
     pub(super) files: Vec<Pair>,
     /// Renders once and exits
