@@ -16,6 +16,7 @@ use ha_examples::service::now;
 use ha_examples::sql;
 use serde_json::{Value, json};
 use site::{BOXES, COUNTING, LONG, Outside, Site, assert_complete, place_of, program, until};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 /// An action that notes its own and its grandchild's process id, and waits for the file `go`.
 const WAITING: &str = r#"['sh', '-c', 'sleep 100 & echo $$ $! >> FOLDER/$HA_EXECUTION; until [ -e FOLDER/go ]; do sleep 0.1; done']"#;
@@ -216,6 +217,9 @@ async fn only_users_are_served_and_a_node_with_other_users_than_most_is_not_read
     }
     assert_eq!(site.client.get(&format!("{api}/rules")).await.unwrap().0, 401);
     assert_eq!(site.client.get(&format!("{api}/health")).await.unwrap().0, 200);
+    let _stream = site.start("box-1", "stream");
+    let events = format!("{}/events", site.address("box-1", "stream").await);
+    assert_eq!(site.client.get(&events).await.unwrap().0, 401);
     std::fs::write(site.file("settings.toml"), site.text("settings.toml").replace("foo = '2", "foo = '3"))
         .unwrap();
     let _odd = site.start("box-3", "api");
@@ -656,4 +660,47 @@ async fn benchmark() {
         drop((daemons, site));
         std::fs::remove_dir_all(disk).unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_sensor_starts_again_although_a_stray_process_keeps_its_output_open() {
+    let stray = "['sh', '-c', 'setsid sh -c \"echo >FOLDER/left; for i in $(seq 120); do [ -e FOLDER ] && sleep 1; done\" & \
+                 until [ -e FOLDER/left ]; do sleep 0.1; done']";
+    let site = Site::local(&format!("[sensors.run]\nleaky.command = {stray}")).await;
+    let _sensors = site.start("box-1", "sensors");
+    site.logs("box-1", "sensors", "starts the sensor \"leaky\" again").await;
+}
+
+#[tokio::test]
+async fn a_stream_ends_when_its_node_cannot_read() {
+    let site = Site::local("").await;
+    let _stream = site.start("box-1", "stream");
+    let address = site.address("box-1", "stream").await.replace("http://", "");
+    let mut client = tokio::net::TcpStream::connect(address).await.unwrap();
+    client.write_all(b"GET /events HTTP/1.0\r\n\r\n").await.unwrap();
+    let mut status = [0; 12];
+    client.read_exact(&mut status).await.unwrap();
+    assert!(status.ends_with(b"200"));
+    let records = rusqlite::Connection::open(&site.place).unwrap();
+    records.execute_batch("ALTER TABLE events RENAME COLUMN seq TO broken").unwrap();
+    let ended = tokio::time::timeout(LONG, client.read_to_end(&mut Vec::new())).await;
+    assert!(ended.is_ok(), "the client is kept, and gets nothing");
+}
+
+#[tokio::test]
+async fn a_name_that_could_pass_for_another_id_is_refused() {
+    let (site, _api, api) = with_api("").await;
+    assert_eq!(site.send("POST", &format!("{api}/webhooks/a:b"), json!({})).await.0, 400);
+    let execution = json!({ "id": "rule@timer.t:1", "action": "noop" });
+    assert_eq!(site.send("POST", &format!("{api}/executions"), execution).await.0, 400);
+}
+
+#[tokio::test]
+async fn records_that_other_hosts_cannot_share_are_refused() {
+    let site = Site::local("").await;
+    let _hosts = site.launch("box-1", "api", &["HA_REQUIRE=hosts"], &[]);
+    site.logs("box-1", "api", "each host would have records of its own").await;
+    let _libpq = site.launch("box-2", "api", &["HA_DATABASE=host=db password=s3cret"], &[]);
+    site.logs("box-2", "api", "write the database as a URL").await;
+    assert!(!site.text("box-2-api.log").contains("s3cret"));
 }

@@ -1,5 +1,6 @@
 """A chat bot: posts the end of each execution. It knows nothing of elections."""
 
+import os
 import sys
 import time
 from http.client import HTTPException
@@ -9,11 +10,12 @@ from urllib.request import Request, urlopen
 PLATFORM, CHAT = sys.argv[1:]
 CURSOR = f"{PLATFORM}/keys/bot-cursor"
 JSON = {"Content-Type": "application/json"}
+USER = {"Authorization": f"Bearer {os.environ.get('PLATFORM_KEY', 'none')}"}
 
 
 def cursor() -> str:
     try:
-        with urlopen(CURSOR, timeout=3) as answer:
+        with urlopen(Request(CURSOR, headers=USER), timeout=3) as answer:
             return str(int(answer.read()))
     except HTTPError as error:
         if error.code == 404:
@@ -22,7 +24,7 @@ def cursor() -> str:
 
 
 def follow() -> None:
-    request = Request(f"{PLATFORM}/events", headers={"Last-Event-ID": cursor()})
+    request = Request(f"{PLATFORM}/events", headers=USER | {"Last-Event-ID": cursor()})
     with urlopen(request, timeout=3) as lines:
         event: dict[bytes, bytes] = {}
         for line in lines:
@@ -31,7 +33,7 @@ def follow() -> None:
             if field == b"data" and event[b"event"] == b"execution":
                 key = {"Idempotency-Key": f"chat-{event[b'id'].decode()}"}
                 urlopen(Request(CHAT, value, JSON | key), timeout=3).close()
-                save = Request(CURSOR, event[b"id"], JSON, method="PUT")
+                save = Request(CURSOR, event[b"id"], JSON | USER, method="PUT")
                 urlopen(save, timeout=3).close()
 
 

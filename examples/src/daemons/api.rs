@@ -55,14 +55,6 @@ struct Options {
 /// # Errors
 /// When its table cannot be read, or the store refuses this node.
 pub async fn run(service: Service) -> Result<()> {
-    let options: Options = service.settings.table("api")?;
-    for (user, hash) in &options.users {
-        let is_hash = hash.len() == 64 && hash.bytes().all(|byte| byte.is_ascii_hexdigit());
-        ensure!(
-            is_hash,
-            "the user {user:?} needs the SHA-256 of a key, as `printf %s KEY | sha256sum` prints it"
-        );
-    }
     let routes = Router::new()
         .route("/executions", post(request))
         .route("/executions/{id}", get(execution))
@@ -71,10 +63,25 @@ pub async fn run(service: Service) -> Result<()> {
         .route("/webhooks/{name}", post(webhook))
         .route("/keys/{name}", get(key).put(put_key).delete(delete_key))
         .route("/keys/{name}/add", post(add_to_key))
-        .layer(DefaultBodyLimit::max(BODY_BYTES))
-        .route_layer(from_fn_with_state(Arc::new(options), authenticate))
-        .with_state(service.clone());
+        .layer(DefaultBodyLimit::max(BODY_BYTES));
+    let routes = only_for_users(&service, routes)?.with_state(service.clone());
     service.serve(routes, None, service.until_stopped(compare_users(&service))).await
+}
+
+/// Lets `routes` answer only the users of the table `[api]`, if it has any.
+pub(super) fn only_for_users<S: Clone + Send + Sync + 'static>(
+    service: &Service,
+    routes: Router<S>,
+) -> Result<Router<S>> {
+    let options: Options = service.settings.table("api")?;
+    for (user, hash) in &options.users {
+        let is_hash = hash.len() == 64 && hash.bytes().all(|byte| byte.is_ascii_hexdigit());
+        ensure!(
+            is_hash,
+            "the user {user:?} needs the SHA-256 of a key, as `printf %s KEY | sha256sum` prints it"
+        );
+    }
+    Ok(routes.route_layer(from_fn_with_state(Arc::new(options), authenticate)))
 }
 
 async fn authenticate(State(options): State<Arc<Options>>, request: Request, next: Next) -> Response {
@@ -137,7 +144,7 @@ struct Requested {
 async fn request(State(service): State<Service>, Json(requested): Json<Requested>) -> Answer {
     let Requested { id, action, input, notify } = requested;
     let id = id.unwrap_or_else(|| random_id(&service));
-    check("the id", &id)?;
+    check_part("the id", &id, '@')?;
     check("the action", &action)?;
     notify.iter().try_for_each(|hook| check("the hook", hook))?;
     let execution = Execution { id, action, input, notify: notify.unwrap_or_default() };
@@ -165,7 +172,7 @@ async fn put_rule(
     headers: HeaderMap,
     Json(rule): Json<Rule>,
 ) -> Answer {
-    check("the name", &name)?;
+    check_part("the name", &name, '@')?;
     rule.check().map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))?;
     let (Writer { node, token }, body) = (member(&service), json!(rule));
     let put = "INSERT INTO rules VALUES ($1, $2, $3, $4, $5, $6)
@@ -189,7 +196,7 @@ async fn webhook(
 ) -> Answer {
     let key = headers.get("idempotency-key").map(|key| String::from_utf8_lossy(key.as_bytes()).into_owned());
     let key = key.unwrap_or_else(|| random_id(&service));
-    check("the name", &name)?;
+    check_part("the name", &name, ':')?;
     check("the Idempotency-Key", &key)?;
     let trigger = Trigger { id: format!("webhook.{name}:{key}"), kind: format!("webhook.{name}"), payload };
     let added = commit(&service, member(&service).trigger(Change::default(), &trigger)).await?;
@@ -278,6 +285,14 @@ fn random_id(service: &Service) -> String {
 
 fn check(what: &str, name: &str) -> Result<(), Refusal> {
     check_name(what, name).map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))
+}
+
+/// Ids are joined by `separator`. A part that has it could pass for another record, which would be dropped.
+fn check_part(what: &str, name: &str, separator: char) -> Result<(), Refusal> {
+    if name.contains(separator) {
+        return Err(Refusal(StatusCode::BAD_REQUEST, anyhow!("{what} cannot contain {separator:?}")));
+    }
+    check(what, name)
 }
 
 fn absent(what: &str, name: &str) -> Refusal {

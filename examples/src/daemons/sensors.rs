@@ -39,6 +39,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::process::ChildStdout;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
+use tokio_util::sync::CancellationToken;
 
 use super::records::{self, Trigger, Writer, check_name, commit};
 use super::{AGAIN, persist};
@@ -92,6 +93,7 @@ pub async fn run(service: Service) -> Result<()> {
     ensure!(!options.run.is_empty(), "there is no sensor; add a table [sensors.run.NAME]");
     for (name, sensor) in &options.run {
         check_name("the name of a sensor", name)?;
+        anyhow::ensure!(!name.contains(':'), "the name of the sensor {name:?} cannot contain ':'");
         let can_require = matches!(options.strategy, Strategy::Even | Strategy::Elect);
         ensure!(
             can_require || sensor.requires.is_empty(),
@@ -255,8 +257,20 @@ impl<'a> Owner<'a> {
             drop(timeout(TERM_WAIT, child.wait()).await);
             Ok(())
         };
-        // What the sensor has printed before its end is recorded too.
-        tokio::join!(life, self.record_all(output)).0
+        // What the sensor has printed before its end is recorded too. But a process that has left its
+        // group can keep the pipe open for ever.
+        let is_over = CancellationToken::new();
+        let life = async {
+            let ended = life.await;
+            is_over.run_until_cancelled(sleep(TERM_WAIT)).await;
+            is_over.cancel();
+            ended
+        };
+        let reading = async {
+            self.record_all(output, &is_over).await;
+            is_over.cancel();
+        };
+        tokio::join!(life, reading).0
     }
 
     /// Shuts earlier owners out, and only then reads how far they have come.
@@ -265,11 +279,19 @@ impl<'a> Owner<'a> {
         Ok(records::cursor(self.service, &self.kind).await?.unwrap_or_default())
     }
 
-    /// While the database is away, the pipe fills and the sensor waits.
-    async fn record_all(&self, output: ChildStdout) {
+    /// While the database is away, the pipe fills and the sensor waits. Once the sensor `is_over`,
+    /// this reads only what is there already.
+    async fn record_all(&self, output: ChildStdout, is_over: &CancellationToken) {
         let (mut output, mut line) = (BufReader::new(output), Vec::new());
         let (mut is_whole, mut rubbish) = (true, 0_u64);
-        while let Ok(1..) = (&mut output).take(LINE_BYTES).read_until(b'\n', &mut line).await {
+        loop {
+            let mut limited = (&mut output).take(LINE_BYTES);
+            let read = tokio::select! {
+                biased;
+                read = limited.read_until(b'\n', &mut line) => read,
+                () = is_over.cancelled() => return,
+            };
+            let Ok(1..) = read else { return };
             let was_whole = std::mem::replace(&mut is_whole, line.ends_with(b"\n"));
             match serde_json::from_slice::<Json>(&line) {
                 _ if !self.grant.is_valid() => return,
@@ -290,6 +312,8 @@ impl<'a> Owner<'a> {
                 }
             }
             line.clear();
+            // The sensors of a box share a task, and a flood of rubbish must not starve their guards.
+            tokio::task::yield_now().await;
         }
     }
 

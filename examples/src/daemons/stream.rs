@@ -2,7 +2,7 @@
 //!
 //! All nodes read the same table, so a client that sends its `Last-Event-ID` goes on at any node.
 //! Without that header it begins with the next event. If the collector has deleted events that
-//! the client has not seen, an event `gap` says so.
+//! the client has not seen, an event `gap` says so. The users of the API are those of the stream.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -21,9 +21,9 @@ use serde_json::json;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::api::Refusal;
+use super::api::{Refusal, only_for_users};
 use super::http::Client;
-use super::{AGAIN, persist, records};
+use super::{AGAIN, records};
 use crate::service::Service;
 use crate::sql;
 
@@ -39,13 +39,15 @@ pub(super) const DELETED: &str = "deleted events";
 /// Runs the daemon.
 ///
 /// # Errors
-/// When the store refuses this node.
+/// When the table `[api]` cannot be read, or the store refuses this node.
 pub async fn run(service: Service) -> Result<()> {
-    let (newest, changes) = watch::channel(0);
-    let routes = Router::new().route("/events", get(events)).with_state((service.clone(), changes));
+    let (newest, changes) = watch::channel(Some(0));
+    let routes = only_for_users(&service, Router::new().route("/events", get(events)))?
+        .with_state((service.clone(), changes));
     let look = async {
         loop {
-            let seq = persist(|| newest_event(&service)).await;
+            // `None` sends the clients to a node that can read.
+            let seq = newest_event(&service).await.ok();
             newest.send_if_modified(|known| std::mem::replace(known, seq) != seq);
             sleep(LOOK).await;
         }
@@ -65,7 +67,7 @@ async fn deleted(service: &Service) -> Result<u64> {
 }
 
 async fn events(
-    State((service, newest)): State<(Service, watch::Receiver<u64>)>,
+    State((service, newest)): State<(Service, watch::Receiver<Option<u64>>)>,
     headers: HeaderMap,
 ) -> Result<impl IntoResponse, Refusal> {
     let last = match headers.get("last-event-id") {
@@ -89,14 +91,15 @@ async fn events(
 /// The place of one client.
 struct Reader {
     service: Service,
-    newest: watch::Receiver<u64>,
+    newest: watch::Receiver<Option<u64>>,
     last: u64,
 }
 
 impl Reader {
     async fn next_page(&mut self) -> Result<Vec<Event>> {
         let last = self.last;
-        drop(self.newest.wait_for(|newest| *newest > last).await?);
+        let newest = *self.newest.wait_for(|newest| newest.is_none_or(|newest| newest > last)).await?;
+        newest.context("the database is away")?;
         let query = "SELECT seq, kind, body FROM events WHERE seq > $1 ORDER BY seq LIMIT 200";
         let rows = self.service.database.read(sql!(query, last)).await?;
         // After the rows, so that no deletion can hide between the two reads.
@@ -129,7 +132,7 @@ pub struct Received {
 }
 
 /// A client: calls `receive` for each event behind the id `after`, for ever. It finds the nodes in
-/// `group`, and goes on at another one when its node fails or falls silent.
+/// `group`, and goes on at another one when its node fails or falls silent. It sends no key.
 ///
 /// # Errors
 /// When the coordinator of the group is shut down.

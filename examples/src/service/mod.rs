@@ -51,7 +51,7 @@ pub use settings::{Settings, Span};
 
 /// How often a daemon looks at its database, and tries again to connect or to listen.
 const PULSE: Duration = Duration::from_secs(1);
-/// A daemon whose tasks stand still for so long gives up all that it holds.
+/// A daemon whose main thread blocks for so long gives up all that it holds.
 const HUNG: Duration = Duration::from_secs(30);
 /// A daemon whose database is away for so long is not ready, and leads nothing.
 const DATABASE_AWAY: Duration = Duration::from_secs(4);
@@ -84,7 +84,9 @@ pub fn main<F: Future<Output = Result<()>>>(
     // A full disk must not end the daemon. A program around it may have set up logs of its own.
     drop(logs.log_internal_errors(false).try_init());
     let tokio = tokio::runtime::Runtime::new().context("cannot start tokio");
-    match tokio.and_then(|tokio| tokio.block_on(live(settings, daemon))) {
+    match tokio
+        .and_then(|tokio| tokio.block_on(with_pulse(async |alive| live(settings, alive, daemon).await)))
+    {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!("{error:#}");
@@ -93,12 +95,30 @@ pub fn main<F: Future<Output = Result<()>>>(
     }
 }
 
+/// Gives signs of life from the thread of `work`, so that they end when that thread blocks.
+async fn with_pulse(work: impl AsyncFnOnce(Heartbeat) -> Result<()>) -> Result<()> {
+    let alive = Heartbeat::new(HUNG)?;
+    let pulse = async {
+        loop {
+            alive.feed();
+            tell_systemd("WATCHDOG=1");
+            sleep(PULSE).await;
+        }
+    };
+    tokio::select! {
+        ended = Box::pin(work(alive.clone())) => ended,
+        never = pulse => never,
+    }
+}
+
 async fn live<F: Future<Output = Result<()>>>(
     settings: Settings,
+    alive: Heartbeat,
     daemon: impl FnOnce(Service) -> F,
 ) -> Result<()> {
     let stopping = stop_on_signal()?;
-    let Some(service) = stopping.run_until_cancelled(Service::start(settings, stopping.clone())).await else {
+    let Some(service) = stopping.run_until_cancelled(Service::start(settings, alive, stopping.clone())).await
+    else {
         return Ok(());
     };
     let service = service?;
@@ -153,18 +173,10 @@ pub struct Service {
 }
 
 impl Service {
-    async fn start(settings: Settings, stopping: CancellationToken) -> Result<Self> {
+    async fn start(settings: Settings, alive: Heartbeat, stopping: CancellationToken) -> Result<Self> {
         let recorder = Recorder::install()?;
         let database = Database::open(&settings.database)?;
-        let (alive, has_database) = (Heartbeat::new(HUNG)?, Heartbeat::new(DATABASE_AWAY)?);
-        let beating = alive.clone();
-        tokio::spawn(async move {
-            loop {
-                beating.feed();
-                tell_systemd("WATCHDOG=1");
-                sleep(PULSE).await;
-            }
-        });
+        let has_database = Heartbeat::new(DATABASE_AWAY)?;
         tokio::spawn(watch_database(database.clone(), has_database.clone()));
         let node = loop {
             let (builder, url) = settings.store.clone().into_builder()?;

@@ -75,6 +75,14 @@ impl Settings {
         store.node = Some(format!("{}/{role}", store.node.take().unwrap_or_else(host)));
         drop(store.clone().into_builder()?);
 
+        let database = given("database").or(common.database).unwrap_or("records.db".into());
+        if !database.contains("://") {
+            // Such a text would become the name of a file, with its password.
+            let is_of_libpq = ["host=", "password=", "dbname="].iter().any(|field| database.contains(field));
+            ensure!(!is_of_libpq, "write the database as a URL: postgres://USER:PASSWORD@HOST/NAME");
+            let has_hosts = store.require == Some(ha::spi::Scope::Hosts);
+            ensure!(!has_hosts, "each host would have records of its own; give --database a postgres:// URL");
+        }
         let listen = given("listen").or(common.listen.remove(role)).unwrap_or("127.0.0.1:0".into());
         let listen: SocketAddr =
             listen.parse().with_context(|| format!("listen {listen:?}: give IP:PORT"))?;
@@ -89,7 +97,7 @@ impl Settings {
         Ok(Self {
             role: role.into(),
             store,
-            database: given("database").or(common.database).unwrap_or("records.db".into()),
+            database,
             listen,
             advertise,
             stop_timeout: ha::setting::duration(&stop_timeout).context("stop timeout")?,

@@ -22,6 +22,8 @@ const SCHEMA: &str = include_str!("schema.sql");
 const PATIENCE: Duration = Duration::from_secs(10);
 /// The most changes in one transaction, during which other processes cannot write.
 const BATCH: usize = 256;
+/// The most requests that wait. A database that hangs takes none of them, while callers try again.
+const WAITING: usize = 2_048;
 
 /// Makes a [`Statement`](crate::service::database::Statement) of SQL and the values of `$1`, `$2`, ….
 #[macro_export]
@@ -34,8 +36,8 @@ macro_rules! sql {
 /// The connection of a process to the records. Cheap to clone. It connects again by itself.
 #[derive(Clone, Debug)]
 pub struct Database {
-    reads: mpsc::Sender<Request<Statement, Vec<Row>>>,
-    writes: mpsc::Sender<Request<Change, Option<u64>>>,
+    reads: mpsc::SyncSender<Request<Statement, Vec<Row>>>,
+    writes: mpsc::SyncSender<Request<Change, Option<u64>>>,
     cannot_write: Arc<AtomicBool>,
 }
 
@@ -48,7 +50,8 @@ impl Database {
     /// # Errors
     /// When `place` names no database that this build can use.
     pub fn open(place: &str) -> Result<Self> {
-        let ((reads, to_read), (writes, to_write)) = (mpsc::channel(), mpsc::channel());
+        let ((reads, to_read), (writes, to_write)) =
+            (mpsc::sync_channel(WAITING), mpsc::sync_channel(WAITING));
         let (reader, writer) = (Link::to(place)?, Link::to(place)?);
         std::thread::Builder::new().name("sql-reads".into()).spawn(move || reader.read_all(&to_read))?;
         std::thread::Builder::new().name("sql-writes".into()).spawn(move || writer.write_all(&to_write))?;
@@ -91,9 +94,9 @@ impl Database {
     }
 }
 
-async fn ask<Q, A>(thread: &mpsc::Sender<Request<Q, A>>, question: Q) -> Result<A> {
+async fn ask<Q, A>(thread: &mpsc::SyncSender<Request<Q, A>>, question: Q) -> Result<A> {
     let (sender, answer) = oneshot::channel();
-    thread.send((question, sender)).ok().context("the database thread has ended")?;
+    thread.try_send((question, sender)).ok().context("too many requests wait for the database")?;
     tokio::time::timeout(PATIENCE, answer).await.context("the database does not answer")??
 }
 

@@ -8,7 +8,8 @@ CREATE TABLE IF NOT EXISTS refusals (
     node TEXT NOT NULL, token BIGINT NOT NULL, at BIGINT NOT NULL
 );
 
--- The records that a daemon still has to work on. `token` is that of the latest claim.
+-- The records that a daemon still has to work on. `token` is that of the latest claim
+-- that has begun a command.
 CREATE TABLE IF NOT EXISTS queue (
     seq SERIAL_KEY, kind TEXT NOT NULL, id TEXT NOT NULL,
     offered BIGINT NOT NULL DEFAULT 0, token BIGINT NOT NULL DEFAULT 0, UNIQUE (kind, id)
