@@ -8,7 +8,7 @@ use crate::history::{Event, Recipe};
 
 pub(super) const INVARIANT: Invariant = Invariant {
     id: "E6",
-    sentence: "after the last disturbance a healthy candidate leads within the bound if nobody does, and while the store answers nobody no campaign that began meanwhile is won",
+    sentence: "after the last disturbance a healthy candidate leads within the bound if no node does, and while the store answers no node, no campaign that began meanwhile is won",
     guarantees: "R7, R9, R10",
     judge,
 };

@@ -15,7 +15,7 @@ const PLACES_AHEAD: usize = 2;
 
 pub(super) const INVARIANT: Invariant = Invariant {
     id: "L5",
-    sentence: "after the last disturbance a healthy waiter gets a free lock within the bound; callers of one process are served in order, and nobody is overtaken again and again",
+    sentence: "after the last disturbance a healthy waiter gets a free lock within the bound; callers of one process are served in order, and no caller is overtaken again and again",
     guarantees: "R5, R9, R10",
     judge,
 };

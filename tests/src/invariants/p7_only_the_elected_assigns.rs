@@ -9,7 +9,7 @@ use super::violation::Broken;
 
 pub(super) const INVARIANT: Invariant = Invariant {
     id: "P7",
-    sentence: "whatever changes what members are assigned is committed by the one who is elected to assign at that instant, and a number that it gives the plan is larger than every one before it",
+    sentence: "each change of the assignments is committed by the member that is elected to assign at that instant, and a number that it gives the plan is larger than every one before it",
     guarantees: "R11, G174",
     judge,
 };

@@ -8,7 +8,7 @@ use crate::history::Recipe;
 
 pub(super) const INVARIANT: Invariant = Invariant {
     id: "S2",
-    sentence: "after the last disturbance a slot that nobody holds is given within the bound to a healthy process that wants one, if it was ever held",
+    sentence: "after the last disturbance a free slot is given within the bound to a healthy process that wants one, if it was ever held",
     guarantees: "R7, R9, R10, G210, G212",
     judge,
 };

@@ -8,7 +8,7 @@ use crate::history::{Stage, Verdict};
 
 pub(super) const INVARIANT: Invariant = Invariant {
     id: "W2",
-    sentence: "an item that is new to whoever added it was begun once for it, and it is there, done within the retention or not done, until it has been done for that long or somebody asked to forget it",
+    sentence: "an item that is new to the process that added it was begun once for it, and it is there, done within the retention or not done, until it has been done for that long or a caller asked to forget it",
     guarantees: "G191, G202",
     judge,
 };

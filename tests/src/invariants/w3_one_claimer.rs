@@ -10,7 +10,7 @@ use crate::history::{Recipe, Stage};
 
 pub(super) const INVARIANT: Invariant = Invariant {
     id: "W3",
-    sentence: "at every instant at most one worker believes in its claim of an item, with a larger token and a later attempt than every earlier one; an item is claimed only when it is ready and its time has come, and nobody takes it back while its holder believes in it",
+    sentence: "at every instant at most one worker believes in its claim of an item, with a larger token and a later attempt than every earlier one; an item is claimed only when it is ready and its time has come, and no worker takes it back while its holder believes in it",
     guarantees: "R1, R2, R3, G192, G193, G196",
     judge,
 };

@@ -8,7 +8,7 @@ use crate::history::{Recipe, Settlement, Stage, Verdict};
 
 pub(super) const INVARIANT: Invariant = Invariant {
     id: "W4",
-    sentence: "a settlement that was applied changed the item from the very claim to what it says, one that is stale or failed did not complete it, and a result that somebody else stored is that of the claim it names",
+    sentence: "a settlement that was applied changed the item from the very claim to what it says, one that is stale or failed did not complete it, and a result that another worker stored is that of the claim it names",
     guarantees: "G190, G193, G194",
     judge,
 };

@@ -8,7 +8,7 @@ use crate::history::{Recipe, Stage};
 
 pub(super) const INVARIANT: Invariant = Invariant {
     id: "W6",
-    sentence: "after the last disturbance an item whose time has come, or whose claim nobody believes in any more, is taken up within the bound, if a healthy worker wants items",
+    sentence: "after the last disturbance an item whose time has come, or whose claim no worker believes in any more, is taken up within the bound, if a healthy worker wants items",
     guarantees: "R7, R9, G192, G195, G196, G200",
     judge,
 };
