@@ -3,6 +3,7 @@
 use std::process::Stdio;
 use std::time::Duration;
 
+use ha::inspect::LockInfo;
 use ha::lock::{Mutex, MutexGuard};
 use ha::spi::Txn;
 use serde_json::json;
@@ -90,7 +91,9 @@ async fn fail_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Ve
         operator.settings.pass_on(command.as_std_mut(), true);
         let holder = command.stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true).spawn();
         let holder = holder.map_err(Failure::own("start a holder"))?;
-        places(operator, lock, 1).await?;
+        // For a moment this process may still have a place of the round before.
+        let own = operator.node.node();
+        until(operator, lock, |lock| lock.holders.first().is_some_and(|it| it.holder.node != own)).await?;
         let (held, time) = take_over(operator, lock, async { drop(holder) }).await?;
         held.release().await?;
         times.push(time);
@@ -105,7 +108,7 @@ async fn take_over(
     end: impl Future<Output = ()>,
 ) -> Result<(MutexGuard, Duration)> {
     let ended = async {
-        places(operator, lock, 2).await?;
+        until(operator, lock, |lock| !lock.waiters.is_empty()).await?;
         let began = clock::now();
         end.await;
         Ok::<_, Failure>(began)
@@ -115,12 +118,12 @@ async fn take_over(
     Ok((held, granted.saturating_since(began)))
 }
 
-/// Waits until the lock has so many holders and waiters.
-async fn places(operator: &Operator, lock: &Mutex, count: usize) -> Result<()> {
+/// Waits until the queue of the lock is as wanted.
+async fn until(operator: &Operator, lock: &Mutex, wanted: impl Fn(&LockInfo) -> bool) -> Result<()> {
     let limit = clock::now() + operator.settings.patience() * 2;
     while clock::now() < limit {
         let found = operator.settings.read(operator.node.inspect().lock(lock.name())).await?.found;
-        if found.is_some_and(|lock| lock.holders.len() + lock.waiters.len() == count) {
+        if found.is_some_and(|lock| wanted(&lock)) {
             return Ok(());
         }
         tokio::time::sleep(Duration::from_millis(2)).await;
