@@ -102,7 +102,8 @@ async fn a_twin_and_a_file_for_several_hosts_are_refused_and_a_restart_takes_ove
     let _original = site.launch("box-3", "api", &["HA_TTL=5s"], &[]);
     let address = site.address("box-3", "api").await;
     assert_eq!(exit_code(&mut site.launch("box-3", "api", &[], &["--ttl", "2s"])).await, Some(1));
-    assert_eq!(exit_code(&mut site.launch("box-2", "api", &[], &["--require", "hosts"])).await, Some(1));
+    let shared = ["--require", "hosts", "--database", "postgres://127.0.0.1:1/records"];
+    assert_eq!(exit_code(&mut site.launch("box-2", "api", &[], &shared)).await, Some(1));
     assert_eq!(site.address("box-3", "api").await, address);
     // The restart would not come within the test's patience if it waited for this ttl.
     let mut first = site.launch("box-1", "api", &["HA_TTL=5m"], &[]);
