@@ -665,7 +665,7 @@ async fn benchmark() {
 
 #[tokio::test]
 async fn a_sensor_starts_again_although_a_stray_process_keeps_its_output_open() {
-    let stray = "['sh', '-c', 'setsid sh -c \"echo >FOLDER/left; for i in $(seq 120); do [ -e FOLDER ] && sleep 1; done\" & \
+    let stray = "['sh', '-c', 'setsid sh -c \"echo >FOLDER/left; while echo; do sleep 3; done\" & \
                  until [ -e FOLDER/left ]; do sleep 0.1; done']";
     let site = Site::local(&format!("[sensors.run]\nleaky.command = {stray}")).await;
     let _sensors = site.start("box-1", "sensors");
