@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::names::Key;
-use crate::spi::{Change, Entry, Revision, WatchEvent};
+use crate::spi::{Change, Entry, Revision, Stamp, WatchEvent};
 
 /// The latest state that a watch has shown. Empty and unknown until the first snapshot.
 #[derive(Debug, Default)]
@@ -37,14 +37,16 @@ impl View {
             Change::Put(entry) => {
                 self.entries.insert(entry.key().clone(), entry);
             }
-            Change::Removed(stamp) => {
-                let same = |entry: &Entry| entry.created() <= stamp.created();
-                if self.entries.get(stamp.key()).is_some_and(same) {
-                    self.entries.remove(stamp.key());
-                }
-            }
+            Change::Removed(stamp) => self.remove(&stamp),
             // What it says now follows.
             Change::Touched(_) => {}
+        }
+    }
+
+    /// The incarnation of `stamp` is gone. A newer one stays.
+    pub(crate) fn remove(&mut self, stamp: &Stamp) {
+        if self.entries.get(stamp.key()).is_some_and(|entry| entry.created() <= stamp.created()) {
+            self.entries.remove(stamp.key());
         }
     }
 
@@ -65,6 +67,10 @@ impl View {
 
     pub(crate) fn get(&self, key: &Key) -> Option<&Entry> {
         self.entries.get(key)
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.entries.len()
     }
 
     pub(crate) fn entries(&self) -> impl Iterator<Item = &Entry> {

@@ -23,6 +23,8 @@ pub(super) struct Keys {
     pub(super) claims: Collection,
     /// The workers: entries that vanish with their sessions, under names that are never used again.
     pub(super) workers: Collection,
+    /// The workers that sleep until a lookout deletes their entry. Each vanishes with its session.
+    pub(super) idle: Collection,
     /// Lists of items that were completed together, the earliest first.
     pub(super) done: Collection,
     /// The dead letters, by id.
@@ -40,6 +42,7 @@ impl Keys {
             later: of("later"),
             claims: of("claim"),
             workers: of("worker"),
+            idle: of("idle"),
             done: of("done"),
             dead: of("dead"),
             tallies: of("tally"),
@@ -241,6 +244,9 @@ pub(super) struct Worker {
     pub(super) claims: bool,
     /// When something is due that it has put off, in milliseconds since 1970; 0 for nothing. Whoever waits looks then.
     pub(super) due: u64,
+    /// Whether it wakes sleepers for what is ready. Written last and only if so: releases without
+    /// lookouts read no further.
+    pub(super) is_lookout: bool,
 }
 
 impl Worker {
@@ -248,6 +254,7 @@ impl Worker {
         let mut writer = Writer::default();
         [u64::from(FORMAT), u64::from(self.claims), self.due]
             .into_iter()
+            .chain(self.is_lookout.then_some(1))
             .for_each(|number| writer.number(number));
         writer.finish().into()
     }
@@ -255,8 +262,30 @@ impl Worker {
     pub(super) fn decode(value: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
-        let worker = Self { claims: reader.number()? == 1, due: reader.number()? };
-        is_known.then_some(worker)
+        let (claims, due) = (reader.number()? == 1, reader.number()?);
+        is_known.then_some(Self { claims, due, is_lookout: reader.number() == Some(1) })
+    }
+}
+
+/// What a worker says while it sleeps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Sleeper {
+    /// How many items it takes when it is woken.
+    pub(super) wanted: usize,
+}
+
+impl Sleeper {
+    pub(super) fn encode(self) -> Bytes {
+        let mut writer = Writer::default();
+        writer.number(u64::from(FORMAT));
+        writer.number(self.wanted as u64);
+        writer.finish().into()
+    }
+
+    pub(super) fn decode(value: &[u8]) -> Option<Self> {
+        let mut reader = Reader::new(value);
+        let is_known = reader.number()? == u64::from(FORMAT);
+        is_known.then_some(Self { wanted: usize::try_from(reader.number()?).ok()? })
     }
 }
 

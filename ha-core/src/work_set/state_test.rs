@@ -4,6 +4,8 @@
 mod impatient;
 #[path = "state_test/rules.rs"]
 mod rules;
+#[path = "state_test/standby.rs"]
+mod standby;
 
 use std::time::Duration;
 
@@ -33,6 +35,10 @@ fn other() -> Name {
 fn add(caller: u64) -> Request {
     let items = vec![(item(), Record::ready(0, 0, Bytes::from_static(b"1")))];
     Request::Add { caller, items, policy: policy() }
+}
+
+fn is_in(entry: &Entry, part: &str) -> bool {
+    entry.key().collection().segments().last().is_some_and(|last| last.as_str() == part)
 }
 
 /// Whoever dies does so for other reasons than the item.
@@ -66,7 +72,8 @@ impl Play for State {
     }
 
     fn stays(entry: &Entry) -> bool {
-        entry.key().collection().segments().last().is_some_and(|part| part.as_str() == "worker")
+        // A rollback can bring back the entry of a sleeper.
+        is_in(entry, "worker") || is_in(entry, "idle")
     }
 
     fn meddle(caller: u64, random: &mut Random) -> Option<(Request, bool)> {
@@ -196,10 +203,7 @@ fn complete(caller: u64, claim: u64, id: Name) -> Request {
 }
 
 fn lists_of_claims(scene: &Scene<State>) -> usize {
-    let is_list = |entry: &&Entry| {
-        entry.key().collection().segments().last().is_some_and(|part| part.as_str() == "claim")
-    };
-    scene.store.entries().filter(is_list).count()
+    scene.store.entries().filter(|entry| is_in(entry, "claim")).count()
 }
 
 #[test]

@@ -181,7 +181,7 @@ async fn entries_that_nobody_can_read_are_in_nobodys_way(cx: Context) {
     let (node, hand) = (cx.node("node").await, cx.session().await);
     let part = |part: &str| Collection::parse(&["work", NAME, part]).unwrap();
     let key = |of: &str, name: &str| part(of).key(Name::parse(name).unwrap());
-    for of in ["ready", "later", "claim", "worker", "done", "dead", "tally", "item"] {
+    for of in ["ready", "later", "claim", "worker", "idle", "done", "dead", "tally", "item"] {
         for name in ["0", "127-000000000000-nobody.00000001", "nobody-1.00000001"] {
             hand.put(&key(of, name), "\u{1}\u{7f}nothing").await;
         }

@@ -16,6 +16,7 @@ crate::case::cases! {
     an_item_that_was_put_off_since_is_not_claimed_before_its_time { guarantee: "G192" }
     whoever_waits_is_woken_by_what_is_added { guarantee: "G200" }
     one_item_wakes_one_of_many_that_wait { guarantee: "G200" }
+    one_item_leaves_most_of_a_large_fleet_asleep { guarantee: "G200" }
     workers_that_wait_ask_for_nothing { guarantee: "G200" }
     a_stream_holds_no_more_than_it_may { guarantee: "G200" }
     the_deadline_of_a_claim_begins_when_a_stream_hands_it_out { guarantee: "G197" }
@@ -85,6 +86,37 @@ async fn one_item_wakes_one_of_many_that_wait(cx: Context) {
         assert!(claimed.try_recv().is_err(), "one item, one worker");
     }
     assert_eq!(seen.len(), 5);
+}
+
+async fn one_item_leaves_most_of_a_large_fleet_asleep(cx: Context) {
+    const WORKERS: usize = 10;
+    let (sender, mut completed) = tokio::sync::mpsc::unbounded_channel();
+    let (mut workers, mut counts) = (tokio::task::JoinSet::new(), Vec::new());
+    for at in 0..WORKERS {
+        let name = format!("node-{at}");
+        let (backend, count) = Counting::wrap(cx.connect_as(&name));
+        let (node, sender) = (cx.builder_on(backend, &name).connect().await.unwrap(), sender.clone());
+        counts.push(count);
+        workers.spawn(async move {
+            let work = work(&node);
+            loop {
+                let claims = work.next(1).await.unwrap();
+                sender.send(claims[0].complete(&()).await.unwrap()).unwrap();
+            }
+        });
+    }
+    let adder = cx.node("adder").await;
+    let requests = || counts.iter().map(|count| count.others()).collect::<Vec<_>>();
+    // Lookouts have to volunteer first, and a slow claim has another sleeper woken.
+    let mut asked = Vec::new();
+    while asked.last().is_none_or(|workers| *workers > 2) {
+        assert!(asked.len() < 30, "so many of {WORKERS} workers sent requests for one item: {asked:?}");
+        let before = cx.settled("all wait", requests).await;
+        assert!(work(&adder).add(&format!("e-{}", asked.len()), &1).await.unwrap().is_new());
+        assert!(cx.within("one completes it", 10, completed.recv()).await.unwrap().is_applied());
+        let after = cx.settled("all wait again", requests).await;
+        asked.push(before.iter().zip(after).filter(|(before, after)| **before != *after).count());
+    }
 }
 
 async fn workers_that_wait_ask_for_nothing(cx: Context) {

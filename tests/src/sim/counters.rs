@@ -116,6 +116,8 @@ counters! {
     Completed = "items completed",
     /// An item became a dead letter.
     DeadLetter = "dead letters",
+    /// A lookout deleted the entry of a sleeper.
+    SleeperWoken = "sleepers woken",
     /// What was done was forgotten, or begun anew.
     ForgottenItem = "items forgotten or begun anew after they were done",
     /// A claimed item was given back, or taken back.
@@ -190,6 +192,7 @@ impl Counter {
     pub(super) const OF_WORK: &'static [Self] = &[
         Self::Completed,
         Self::DeadLetter,
+        Self::SleeperWoken,
         Self::ForgottenItem,
         Self::GivenBack,
         Self::StaleClaim,

@@ -19,6 +19,7 @@ pub(super) const SET: &str = "jobs";
 pub(super) const ITEMS: &[&str] = &["work", SET, "item"];
 pub(super) const WORKERS: &[&str] = &["work", SET, "worker"];
 const CLAIMS: &[&str] = &["work", SET, "claim"];
+const IDLE: &[&str] = &["work", SET, "idle"];
 pub(super) const DONE: &[&str] = &["work", SET, "done"];
 pub(super) const DEAD: &[&str] = &["work", SET, "dead"];
 pub(super) const TALLIES: &[&str] = &["work", SET, "tally"];
@@ -29,6 +30,7 @@ pub(super) struct Items {
     items: Option<Collection>,
     workers: Option<Collection>,
     claims: Option<Collection>,
+    idle: Option<Collection>,
     /// The latest state of each that is there.
     known: Mutex<BTreeMap<String, Known>>,
 }
@@ -45,7 +47,13 @@ struct Known {
 impl Default for Items {
     fn default() -> Self {
         let of = |part| Collection::parse(part).ok();
-        Self { items: of(ITEMS), workers: of(WORKERS), claims: of(CLAIMS), known: Mutex::default() }
+        Self {
+            items: of(ITEMS),
+            workers: of(WORKERS),
+            claims: of(CLAIMS),
+            idle: of(IDLE),
+            known: Mutex::default(),
+        }
     }
 }
 
@@ -69,6 +77,12 @@ impl Witness for ItemWitness {
                 && Some(key.collection()) == cluster.items.claims.as_ref()
             {
                 cluster.claimed(session, &claims_in(value), revision);
+            }
+            if let Operation::Delete { stamp } = operation
+                && Some(stamp.key().collection()) == cluster.items.idle.as_ref()
+                && !stamp.key().name().as_str().starts_with(&format!("{session}-"))
+            {
+                cluster.counters.add(Counter::SleeperWoken);
             }
         }
         for operation in operations.iter().filter(of_items) {

@@ -6,10 +6,11 @@ use std::sync::atomic::Ordering;
 use super::extending::Extend;
 use super::hunting::{Hunt, is_put_off};
 use super::rescue::Rescue;
+use super::standby::Standby;
 use super::sweeping::Sweep;
 use super::{
-    Answer, Asked, Delivery, Editing, Outcomes, Outputs, READY, Request, State, Verdict, WORKERS,
-    adding::Add, answered,
+    Answer, Asked, Delivery, Editing, OWN_SLEEP, Outcomes, Outputs, READY, Request, SLEEPERS, State, Verdict,
+    WORKERS, adding::Add, answered,
 };
 use crate::coordinator::{Context, Input, LossReason, Machine, Output, closed};
 use crate::error::{Effect, Error, ErrorKind};
@@ -22,9 +23,10 @@ use crate::work_set::records::Worker;
 use crate::zoo::{Bug, planted};
 
 /// The kinds of things to be done, in turn, so that none of them is starved.
-const JOBS: [fn(&mut State, &Context<'_>, &mut Outputs) -> bool; 7] = [
+const JOBS: [fn(&mut State, &Context<'_>, &mut Outputs) -> bool; 8] = [
     |state, context, out| state.clear_letters(out) || state.send_settles(context, out),
     State::hunt,
+    State::stand_by,
     |state, _, out| state.check(out),
     State::rescue,
     |state, context, out| state.read_ids(out) || state.add(context, out),
@@ -66,7 +68,8 @@ impl Machine for State {
 
     fn next_wake(&self) -> Option<Instant> {
         let waiting = if self.wants.is_empty() { None } else { self.hunt.next_wake() };
-        [self.retry_at, self.hold_until, waiting, self.first_deadline].into_iter().flatten().min()
+        let standby = self.standby.next_wake();
+        [self.retry_at, self.hold_until, waiting, standby, self.first_deadline].into_iter().flatten().min()
     }
 
     fn is_idle(&self) -> bool {
@@ -75,7 +78,7 @@ impl Machine for State {
             && self.adds.is_empty()
             && self.edits.is_empty()
             && self.extends.is_empty()
-            && self.asked.is_none()
+            && !self.is_awaited()
     }
 }
 
@@ -96,6 +99,7 @@ impl State {
         self.refuse_in_hold(out);
         self.answer_while_stopped(out);
         self.watch_workers(out);
+        self.keep_standby(now, out);
         self.watch_ready(out);
         if self.asked.is_some() || self.retry_at.is_some() || self.reconcile(out) {
             return;
@@ -118,6 +122,16 @@ impl State {
         self.watch_ready(out);
     }
 
+    /// Whether a request is under way, or other workers rely on this one. The end of the session
+    /// ends that part too, so a shutdown does not wait for it.
+    fn is_awaited(&self) -> bool {
+        match &self.asked {
+            Some((_, Asked::Standby(_))) => !self.closing,
+            Some(_) => true,
+            None => self.standby.has_part() && !self.closing,
+        }
+    }
+
     /// Whether there is something to be written.
     fn needs_name(&self) -> bool {
         let is_ending = self.settles.iter().any(|settle| self.held.contains_key(&settle.claim));
@@ -129,7 +143,7 @@ impl State {
         let Some(session) = &self.session else { return };
         let number = context.numbers.fetch_add(1, Ordering::Relaxed);
         let name = Name::internal(format!("{session}-{number:x}"));
-        let record = Worker { claims: !self.wants.is_empty(), due: 0 };
+        let record = Worker { claims: !self.wants.is_empty(), ..Worker::default() };
         let key = self.keys.workers.key(name.clone());
         let txn = Txn::new().create_owned(key, record.encode(), Naming::Unique);
         self.ask(Asked::Enlist { name, record }, txn, out);
@@ -162,6 +176,7 @@ impl State {
         self.watching = false;
         self.workers.reset();
         self.hunt = Hunt::default();
+        self.standby = Standby::default();
         self.rescue = Rescue::default();
         self.sweep = Sweep::default();
         self.reconcile = None;
@@ -243,17 +258,25 @@ impl State {
     }
 
     fn watched(&mut self, slot: u8, event: WatchEvent, context: &Context<'_>, out: &mut Outputs) {
-        if slot == READY {
-            self.ready_changed(event, context.now);
-            return;
+        match slot {
+            READY => self.ready_changed(event, context.now),
+            SLEEPERS => self.sleepers_changed(event, context.now),
+            OWN_SLEEP => self.own_sleep_changed(&event, out),
+            _ => self.workers_changed(event, context.now, out),
         }
+    }
+
+    fn workers_changed(&mut self, event: WatchEvent, now: Instant, out: &mut Outputs) {
         if self.somebody_left(&event) {
             self.rescue.begin();
         }
-        if is_put_off(&self.workers, &event) {
+        let is_put_off = is_put_off(&self.workers, &event);
+        if is_put_off {
             self.hunt.stir();
         }
+        self.standby.note_lookouts(&event);
         self.workers.apply(event);
+        self.fleet_changed(is_put_off, now);
         self.look_for_names(out);
     }
 

@@ -45,6 +45,7 @@ impl State {
             Asked::EditWrite(sending) => self.edited(sending, &committed),
             Asked::Rescue(step) => self.rescued(step, committed, context, out),
             Asked::Sweep(step) => self.swept(step, committed, context, out),
+            Asked::Standby(step) => self.stood_by(step, committed, context, out),
             Asked::Letter(id) => self.letter_read(&id, committed, out),
             Asked::LetterGone => {}
             Asked::Reconcile(step) => self.reconciled(step, committed, out),
@@ -76,6 +77,7 @@ impl State {
             Asked::Reconcile(Step::Claims { claims, .. }) => self.items_lost(&claims, conflict, out),
             Asked::EditWrite(_) | Asked::LetterGone => {}
             Asked::Rescue(step) => self.rescue_conflicted(step, conflict),
+            Asked::Standby(step) => self.standby_conflicted(step, conflict, context.now, out),
             // Others do the same: what is left is looked at again.
             Asked::Sweep(_) => self.sweep.again(context.now),
             _ => self.retry_at = Some(context.now + PAUSE),
@@ -112,6 +114,7 @@ impl State {
                 self.refuse_impatient(error, out);
             }
             Asked::Sweep(_) => self.sweep.again(context.now),
+            Asked::Standby(step) => self.standby_failed(&step, context.now),
             Asked::Reconcile(_) => self.look_again(),
         }
     }

@@ -134,7 +134,7 @@ impl State {
         if self.wants.is_empty() || self.hunt.idle || self.hold_until.is_some() || !self.workers.is_known() {
             return false;
         }
-        if self.me.is_none() || self.restraint != Restraint::Free {
+        if self.me.is_none() || self.restraint != Restraint::Free || self.is_asleep() {
             return false;
         }
         let wanted = self.wanted();
@@ -176,7 +176,7 @@ impl State {
     }
 
     /// How many items are taken at once, at most.
-    fn wanted(&self) -> usize {
+    pub(super) fn wanted(&self) -> usize {
         let limits = self.wants.iter().map(|want| want.limit);
         limits.fold(0_usize, usize::saturating_add).min(self.limits.reads)
     }

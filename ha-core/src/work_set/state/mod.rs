@@ -15,6 +15,7 @@ mod reconcile;
 mod rescue;
 mod settling;
 mod shares;
+mod standby;
 mod sweeping;
 mod verdict;
 
@@ -37,13 +38,18 @@ use editing::Editing;
 use hunting::Hunt;
 use rescue::Rescue;
 use settling::{Batch, OwnList, Settle};
+use standby::Standby;
 use sweeping::Sweep;
 pub(super) use verdict::Verdict;
 
 /// The entries of the workers are watched in this slot.
 const WORKERS: u8 = 0;
-/// The lists of what is ready are watched in this one, while somebody waits and there is nothing.
+/// The lists of what is ready are watched in this one, while a caller here or a sleeper waits.
 const READY: u8 = 1;
+/// A lookout watches the entries of the sleepers in this one.
+const SLEEPERS: u8 = 2;
+/// A sleeper watches its own entry in this one.
+const OWN_SLEEP: u8 = 3;
 /// How long nothing is asked after an error.
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -181,6 +187,7 @@ enum Asked {
     /// In which round of the search.
     Rescue((u64, rescue::Step)),
     Sweep(sweeping::Step),
+    Standby(standby::Step),
     /// Whose a letter is that is in the way.
     Letter(Name),
     LetterGone,
@@ -237,6 +244,7 @@ pub(super) struct State {
     look_at_ids: bool,
     wants: VecDeque<Want>,
     hunt: Hunt,
+    standby: Standby,
     /// Boxed, because a map moves its values when others come and go.
     held: BTreeMap<u64, Box<Held>>,
     /// No deadline of a claim is earlier; one that is over may have had this one.
@@ -277,6 +285,7 @@ impl State {
             look_at_ids: false,
             wants: VecDeque::new(),
             hunt: Hunt::default(),
+            standby: Standby::default(),
             held: BTreeMap::new(),
             first_deadline: None,
             lists: BTreeMap::new(),

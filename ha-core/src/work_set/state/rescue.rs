@@ -122,6 +122,10 @@ impl State {
         if self.rescue.phase == Phase::Rest || !self.workers.is_known() || self.me.is_none() {
             return false;
         }
+        if !self.rescue.own && self.is_asleep() {
+            // The lookouts search. This process goes on when it is woken.
+            return false;
+        }
         if self.rescue.phase == Phase::Tallies {
             let page = match self.rescue.cursor.clone() {
                 Some(after) => Page::after(after, TALLIES),
@@ -223,7 +227,7 @@ impl State {
     }
 
     /// Whether it is a name of this process in this session: there is nothing of its own that it does not know, unless the store went back.
-    fn is_own(&self, worker: &Name) -> bool {
+    pub(super) fn is_own(&self, worker: &Name) -> bool {
         let session = self.session.as_ref().map(|session| session.as_str());
         worker.as_str().rsplit_once('-').map(|(of, _)| of) == session
     }

@@ -68,9 +68,10 @@ impl State {
         })
     }
 
-    /// Watches what is ready while somebody waits and there is nothing.
+    /// Watches what is ready while a caller waits and there is nothing, or on behalf of sleepers.
     pub(super) fn watch_ready(&mut self, out: &mut Outputs) {
-        let wanted = self.hunt.idle && self.session.is_some() && !self.wants.is_empty();
+        let is_waiting = self.hunt.idle && !self.wants.is_empty() && !self.relies_on_lookouts();
+        let wanted = self.session.is_some() && (is_waiting || self.standby.guards_sleepers());
         if wanted == self.hunt.watching {
             return;
         }
@@ -84,12 +85,19 @@ impl State {
 
     pub(super) fn ready_changed(&mut self, event: WatchEvent, now: Instant) {
         self.hunt.seen.apply(event);
+        self.attend_to_ready(now);
+    }
+
+    /// Sees to it that some worker takes the lists that the watch shows.
+    pub(super) fn attend_to_ready(&mut self, now: Instant) {
+        if self.plan_turns(now) || self.hunt.seen.len() == 0 {
+            return self.hunt.leave_until(None);
+        }
         let shares = Shares::of(self);
-        let lists: Vec<_> = self.hunt.seen.entries().map(|entry| shares.has(entry.key().name())).collect();
-        if lists.contains(&true) {
+        if self.hunt.seen.entries().any(|entry| shares.has(entry.key().name())) {
             self.hunt.stir();
         } else {
-            self.hunt.leave_until((!lists.is_empty()).then_some(now + COURTESY));
+            self.hunt.leave_until(Some(now + COURTESY));
         }
     }
 }

@@ -1,0 +1,199 @@
+//! A large fleet of idle workers: who is woken, and what a frozen or lost one costs.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::{CALM, FORGETTING, LOSSES, Request, State, claim, is_in, policy};
+use crate::coordinator::model_test::{Scene, World};
+use crate::coordinator::{Input, Machine};
+use crate::error::ErrorKind;
+use crate::names::Name;
+use crate::work_set::records::Record;
+
+const WORKERS: usize = 12;
+/// The process behind the workers.
+const ADDER: usize = WORKERS;
+const TURN: Duration = Duration::from_millis(100);
+
+/// Twelve workers that wait for one item each.
+fn idle_fleet() -> Scene<State> {
+    let mut scene: Scene<State> = Scene::of(WORKERS + 1);
+    (0..WORKERS).for_each(|at| scene.call(at, 1, claim(1)));
+    pass(&mut scene, Duration::from_secs(1));
+    scene
+}
+
+fn pass(scene: &mut Scene<State>, time: Duration) {
+    for _ in 0..time.as_millis() / 5 {
+        scene.settle();
+        scene.wait(Duration::from_millis(5));
+    }
+    scene.settle();
+}
+
+fn add(scene: &mut Scene<State>, ids: std::ops::Range<u64>, due: u64) {
+    let item = |id| (Name::internal(format!("i{id}")), Record::ready(0, due, Bytes::from_static(b"1")));
+    let caller = ids.start + 100;
+    scene.call(ADDER, caller, Request::Add { caller, items: ids.map(item).collect(), policy: policy() });
+    scene.settle_behind(ADDER, 0);
+}
+
+fn those(scene: &Scene<State>, are: impl Fn(&State) -> bool) -> Vec<usize> {
+    (0..WORKERS).filter(|at| are(&scene.processes[*at].machine)).collect()
+}
+
+fn lookouts(scene: &Scene<State>) -> Vec<usize> {
+    those(scene, |state| state.me.as_ref().is_some_and(|me| me.record.is_lookout))
+}
+
+fn holders(scene: &Scene<State>) -> usize {
+    (0..WORKERS).filter(|at| scene.holds(*at)).count()
+}
+
+/// The sleepers that send a request while `act` is done, and half a second afterwards.
+fn woken_by(scene: &mut Scene<State>, act: impl FnOnce(&mut Scene<State>)) -> usize {
+    let asleep = those(scene, State::is_asleep);
+    let requests = |scene: &Scene<State>| -> Vec<u64> {
+        asleep.iter().map(|at| scene.processes[*at].machine.next).collect()
+    };
+    let before = requests(scene);
+    act(scene);
+    pass(scene, TURN * 5);
+    requests(scene).into_iter().zip(before).filter(|(after, before)| after != before).count()
+}
+
+/// Lets everything arrive that does not come from the `frozen` workers.
+fn settle_without(scene: &mut Scene<State>, frozen: &[usize]) {
+    for _ in 0..5 {
+        (0..WORKERS).filter(|at| !frozen.contains(at)).for_each(|at| scene.settle_behind(at, 0));
+    }
+}
+
+#[test]
+fn all_but_the_lookouts_sleep_and_send_nothing() {
+    let mut scene = idle_fleet();
+    assert_eq!(lookouts(&scene).len(), 3);
+    assert_eq!(those(&scene, State::is_asleep).len(), WORKERS - 3);
+    assert_eq!(woken_by(&mut scene, |scene| pass(scene, Duration::from_secs(2))), 0);
+}
+
+#[test]
+fn items_wake_no_more_sleepers_than_they_need() {
+    let mut scene = idle_fleet();
+    for (ids, held) in [(0..1, 1), (1..2, 2), (2..6, 6)] {
+        let needed = ids.clone().count();
+        let woken = woken_by(&mut scene, |scene| add(scene, ids, 0));
+        assert!(woken <= needed, "{woken} sleepers for {needed} items");
+        assert_eq!(holders(&scene), held);
+    }
+    add(&mut scene, 6..20, 0);
+    pass(&mut scene, TURN);
+    assert_eq!(holders(&scene), WORKERS, "the lookouts take the rest");
+}
+
+#[test]
+fn a_delayed_item_wakes_one_sleeper_when_it_is_due() {
+    let mut scene = idle_fleet();
+    for lookout in lookouts(&scene) {
+        scene.give_up(lookout, 1);
+    }
+    let due = scene.now.since_start().as_millis() as u64 + 800;
+    assert_eq!((woken_by(&mut scene, |scene| add(scene, 0..1, due)), holders(&scene)), (0, 0));
+    assert_eq!((woken_by(&mut scene, |_| {}), holders(&scene)), (1, 1));
+}
+
+#[test]
+fn a_producer_that_leaves_wakes_no_sleeper() {
+    let mut scene = idle_fleet();
+    add(&mut scene, 0..1, 0);
+    pass(&mut scene, TURN);
+    let leave = |scene: &mut Scene<State>| {
+        let (session, _) = scene.lose(ADDER);
+        scene.store.end(&session);
+        scene.reopen(ADDER);
+    };
+    assert_eq!(woken_by(&mut scene, leave), 0);
+}
+
+#[test]
+fn an_item_passes_frozen_lookouts_and_sleepers() {
+    let mut scene = idle_fleet();
+    let (lookouts, sleepers) = (lookouts(&scene), those(&scene, State::is_asleep));
+    scene.give_up(lookouts[0], 1);
+    let frozen = [&lookouts[1..], &sleepers[1..]].concat();
+    add(&mut scene, 0..1, 0);
+    for _ in 0..15 {
+        settle_without(&mut scene, &frozen);
+        scene.wait(TURN);
+    }
+    assert!(scene.holds(sleepers[0]), "the one sleeper that can hear has it");
+}
+
+#[test]
+fn sleepers_take_over_from_lookouts_that_are_gone() {
+    let mut scene = idle_fleet();
+    for lookout in lookouts(&scene) {
+        scene.give_up(lookout, 1);
+        let (session, _) = scene.lose(lookout);
+        scene.store.end(&session);
+        scene.reopen(lookout);
+    }
+    add(&mut scene, 0..1, 0);
+    pass(&mut scene, Duration::from_secs(1));
+    assert_eq!((holders(&scene), lookouts(&scene).len()), (1, 3));
+}
+
+#[test]
+fn workers_without_callers_leave_nothing_and_can_be_dropped() {
+    let mut scene = idle_fleet();
+    (0..WORKERS).for_each(|at| scene.give_up(at, 1));
+    scene.settle();
+    assert!(!scene.store.entries().any(|entry| is_in(entry, "idle")));
+    scene.wait(Duration::from_secs(31));
+    scene.settle();
+    assert!(lookouts(&scene).is_empty());
+    assert_eq!(those(&scene, Machine::is_idle).len(), WORKERS);
+}
+
+#[test]
+fn a_worker_that_may_not_sleep_watches_by_itself_and_does_not_poll() {
+    let mut scene = idle_fleet();
+    let worker = those(&scene, State::is_asleep)[0];
+    scene.give_up(worker, 1);
+    scene.settle();
+    scene.call(worker, 2, claim(2));
+    while scene.txn(worker, 0).operations().is_empty() {
+        scene.execute(worker, 0);
+        scene.answer(worker, 0);
+    }
+    scene.refuse_as(worker, 0, ErrorKind::Unavailable);
+    scene.wait(Duration::from_secs(2));
+    assert_eq!(scene.in_flight(worker), 0);
+    assert!(scene.processes[worker].machine.hunt.watching);
+}
+
+#[test]
+fn a_shutdown_waits_neither_for_a_sleeper_nor_for_a_lookout() {
+    let mut scene = idle_fleet();
+    scene.processes.iter_mut().for_each(|process| process.feed(Input::Closing));
+    assert_eq!(those(&scene, Machine::is_idle).len(), WORKERS);
+}
+
+#[test]
+fn an_earlier_name_of_a_worker_does_not_stay_a_lookout() {
+    let mut scene = idle_fleet();
+    let lookout = lookouts(&scene)[0];
+    let earlier = scene.processes[lookout].machine.me.take().unwrap();
+    scene.call(lookout, 2, claim(2));
+    scene.settle();
+    let entry = scene.store.entries().find(|entry| entry.key() == earlier.stamp.key()).unwrap();
+    assert!(!super::super::Worker::decode(entry.value()).unwrap().is_lookout);
+}
+
+#[test]
+fn every_caller_of_a_large_fleet_is_served_through_losses_and_rollbacks() {
+    for (seed, faults) in (0..300).zip([CALM, LOSSES, FORGETTING].into_iter().cycle()) {
+        World::<State>::new(seed, 7, faults).run(900, 1 + (seed % 2) as usize);
+    }
+}
