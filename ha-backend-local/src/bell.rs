@@ -1,9 +1,16 @@
-//! How the processes hear of each other's commits: whoever commits writes a byte to a file that all others watch (inotify).
+//! How a commit reaches the processes that watch what it changed, and hardly any other.
 //!
-//! A process can die, or be stopped, between its commit and the bell; therefore everybody also looks by itself now and then. Where a user
-//! has used up the inotify instances that the kernel grants, its processes look often instead.
+//! A bell is a file that processes watch with inotify. Each [`Topic`] has one, which its first
+//! listener creates and a writer rings by opening it. The common bell is rung by a write, and every
+//! process hears it. It tells of sessions that begin or end. While a release without topics has a
+//! session, it tells of every commit.
+//!
+//! A listener adds its watch before it reads, and a writer rings after it commits. So a change is
+//! either read or heard. A writer can be stopped between the two, so each process also looks by
+//! itself now and then. A process that cannot listen looks often.
 
-use std::fs::File;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
 use std::io;
 use std::mem::MaybeUninit;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -11,70 +18,157 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
+use rustix::fs::inotify::{self, CreateFlags, ReadFlags, WatchFlags};
+use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
 
 use crate::access;
 use crate::filesystem::{BLOCK, keep_in_place};
+use crate::keys::Place;
 
-/// How often to look where the bell is heard.
+/// How often to look where the bells are heard.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// How often to look where it is not.
+/// How often to look where they are not.
 const LOOK_OFTEN: Duration = Duration::from_millis(6);
 
-/// The end of the bell that is rung.
-#[derive(Debug)]
-pub(crate) struct Bell(File);
+/// Names a bell. Targets share topics by a hash, which bounds the number of files.
+///
+/// The hash and the two numbers are part of the format: processes that disagree hear each other late.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Topic(u16);
 
-impl Bell {
-    /// Hangs up the bell, if nobody has.
-    pub(crate) fn open(folder: &Path) -> io::Result<Self> {
-        let file = access::options().write(true).create(true).truncate(false).open(path(folder))?;
-        if file.metadata()?.len() == 0 {
-            keep_in_place(&file);
-            file.write_all_at(&[b'!'; BLOCK], 0)?;
-        }
-        Ok(Self(file))
+impl Topic {
+    const COUNT: u64 = 4_096;
+    /// The entries of one collection share so many topics.
+    const PER_COLLECTION: u64 = 32;
+
+    /// Any change in a collection.
+    pub(crate) fn of_collection(place: &Place) -> Self {
+        Self::of(place, Self::PER_COLLECTION)
     }
 
-    /// Gives it to those who may write what is at `model`.
-    pub(crate) fn share(&self, model: &Path) {
-        access::share(&self.0, model);
+    /// So many changes in a collection that they are not told one by one.
+    pub(crate) fn of_crowd(place: &Place) -> Self {
+        Self::of(place, Self::PER_COLLECTION + 1)
     }
 
-    /// Tells everybody that something was committed.
-    pub(crate) fn ring(&self) {
-        // With a full disk too: the byte has its place since the first time. Whoever cannot be told looks by itself.
-        if let Err(error) = self.0.write_all_at(b"!", 0) {
-            tracing::debug!(%error, "cannot ring the bell of the local store; others hear of the commit later");
-        }
+    pub(crate) fn of_entry(place: &Place, name: &[u8]) -> Self {
+        Self::of(place, hash(name) % Self::PER_COLLECTION)
+    }
+
+    fn of(place: &Place, offset: u64) -> Self {
+        // An odd step of its own for each collection: two of them then share few topics, if any.
+        let drawn = hash(place.as_bytes());
+        Self((drawn.wrapping_add(offset * (drawn >> 32 | 1)) % Self::COUNT) as u16)
+    }
+
+    fn path(self, folder: &Path) -> PathBuf {
+        folder.join(format!("bell-{:03x}", self.0))
     }
 }
 
-/// The end of the bell that is heard.
+/// FNV-1a, with its upper bits folded into the lower ones.
+fn hash(bytes: &[u8]) -> u64 {
+    let mix = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3);
+    let mixed = bytes.iter().fold(0xcbf2_9ce4_8422_2325, mix);
+    mixed ^ mixed >> 29
+}
+
+/// Who has to hear of some commits.
+#[derive(Debug, Default)]
+pub(crate) struct Audience {
+    pub(crate) topics: BTreeSet<Topic>,
+    pub(crate) is_everyone: bool,
+}
+
+impl Audience {
+    pub(crate) fn add(&mut self, other: Self) {
+        self.topics.extend(other.topics);
+        self.is_everyone |= other.is_everyone;
+    }
+}
+
+/// The bells, as a writer rings them.
 #[derive(Debug)]
-pub(crate) struct Ear(Option<OwnedFd>);
+pub(crate) struct Bells {
+    folder: PathBuf,
+    common: File,
+}
+
+impl Bells {
+    /// Creates the common bell, unless it is there.
+    pub(crate) fn open(folder: &Path) -> io::Result<Self> {
+        let common = access::options().write(true).create(true).truncate(false).open(common(folder))?;
+        if common.metadata()?.len() == 0 {
+            keep_in_place(&common);
+            common.write_all_at(&[b'!'; BLOCK], 0)?;
+        }
+        Ok(Self { folder: folder.to_owned(), common })
+    }
+
+    /// Gives the common bell to those who may write what is at `model`.
+    pub(crate) fn share(&self, model: &Path) {
+        access::share(&self.common, model);
+    }
+
+    /// Works on a full disk too: no bell grows.
+    pub(crate) fn ring(&self, audience: &Audience) {
+        if !audience.is_everyone && audience.topics.iter().all(|topic| self.ring_topic(*topic)) {
+            return;
+        }
+        if let Err(error) = self.common.write_all_at(b"!", 0) {
+            tracing::debug!(%error, "cannot ring the bell of the local store; others hear of the commit later");
+        }
+    }
+
+    /// Whether its listeners have heard it. A topic without a file has none.
+    fn ring_topic(&self, topic: Topic) -> bool {
+        let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+        matches!(rustix::fs::open(topic.path(&self.folder), flags, Mode::empty()), Ok(_) | Err(Errno::NOENT))
+    }
+}
+
+/// The bells, as the reader hears them.
+#[derive(Debug)]
+pub(crate) struct Ear {
+    folder: PathBuf,
+    instance: Option<OwnedFd>,
+    /// The topics that are heard, each with the number of its watch.
+    heard: BTreeMap<Topic, i32>,
+    /// Those that are wanted, and not heard.
+    missing: BTreeSet<Topic>,
+    /// Those whose bells this process has replaced. Two users must not do that to each other for ever.
+    replaced: BTreeSet<Topic>,
+    has_warned: bool,
+}
 
 impl Ear {
-    /// Begins to listen.
+    /// Begins to listen to the common bell.
     pub(crate) fn open(folder: &Path) -> Self {
         let listen = || {
             let instance = inotify::init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC)?;
-            inotify::add_watch(&instance, path(folder), WatchFlags::MODIFY)?;
+            inotify::add_watch(&instance, common(folder), WatchFlags::MODIFY)?;
             Ok::<_, Errno>(instance)
         };
-        let heard = listen();
-        if let Err(error) = &heard {
+        let instance = listen().inspect_err(|error| {
             tracing::warn!(%error, "no inotify for the local store, so it is looked at every {LOOK_OFTEN:?}; raise \
                 fs.inotify.max_user_instances");
+        });
+        let (heard, missing, replaced) = Default::default();
+        Self {
+            folder: folder.to_owned(),
+            instance: instance.ok(),
+            heard,
+            missing,
+            replaced,
+            has_warned: false,
         }
-        Self(heard.ok())
     }
 
-    /// Also wakes up when the file at `path` is moved or deleted: whoever looks then sees that.
+    /// Also wakes up when the file at `path` is moved or deleted: the next look then sees that.
     pub(crate) fn watch_over(&self, path: &Path) {
-        let Some(instance) = &self.0 else { return };
+        let Some(instance) = &self.instance else { return };
         // ATTRIB tells of the deletion of a file that is still open.
         let gone = WatchFlags::MOVE_SELF | WatchFlags::DELETE_SELF | WatchFlags::ATTRIB;
         if let Err(error) = inotify::add_watch(instance, path, gone) {
@@ -82,25 +176,147 @@ impl Ear {
         }
     }
 
-    /// What becomes readable when the bell rings.
+    /// Listens to these topics from the next [`take`](Self::take) on, and to no others.
+    pub(crate) fn want(&mut self, mut topics: BTreeSet<Topic>) {
+        let Some(instance) = &self.instance else { return };
+        self.heard.retain(|topic, watch| {
+            let stays = topics.remove(topic);
+            if !stays {
+                // The watch of a deleted file is gone already.
+                inotify::remove_watch(instance, *watch).ok();
+            }
+            stays
+        });
+        self.missing = topics;
+    }
+
+    /// Whether a bell has rung since the last call, or may have rung unheard. The caller reads afterwards.
+    pub(crate) fn take(&mut self) -> bool {
+        let Some(instance) = &self.instance else { return true };
+        let mut has_rung = false;
+        let mut buffer = [MaybeUninit::uninit(); 1024];
+        let mut events = inotify::Reader::new(instance, &mut buffer);
+        while let Ok(event) = events.next() {
+            if !event.events().contains(ReadFlags::IGNORED) {
+                has_rung = true;
+            } else if let Some((&topic, _)) = self.heard.iter().find(|(_, watch)| **watch == event.wd()) {
+                // A cleaner has deleted the file.
+                self.heard.remove(&topic);
+                self.missing.insert(topic);
+                has_rung = true;
+            }
+        }
+        while let Some(topic) = self.missing.first().copied() {
+            match listen(instance, &self.folder, topic, &mut self.replaced) {
+                Ok(watch) => drop((self.heard.insert(topic, watch), self.missing.remove(&topic))),
+                Err(_) if self.has_warned => return true,
+                Err(error) => {
+                    self.has_warned = true;
+                    tracing::warn!(%error, "cannot listen to a bell of the local store, so it is looked at every \
+                        {LOOK_OFTEN:?}; look at fs.inotify.max_user_watches, and at the disk");
+                    return true;
+                }
+            }
+        }
+        has_rung
+    }
+
+    /// What becomes readable when a bell rings.
     pub(crate) fn descriptor(&self) -> Option<BorrowedFd<'_>> {
-        self.0.as_ref().map(AsFd::as_fd)
+        self.instance.as_ref().map(AsFd::as_fd)
     }
 
     /// How long to sleep at the most without having heard anything.
     pub(crate) fn look_every(&self) -> Duration {
-        if self.0.is_some() { LOOK_EVERY } else { LOOK_OFTEN }
-    }
-
-    /// Forgets what was heard so far.
-    pub(crate) fn clear(&self) {
-        let Some(instance) = &self.0 else { return };
-        let mut buffer = [MaybeUninit::uninit(); 1024];
-        let mut events = inotify::Reader::new(instance, &mut buffer);
-        while events.next().is_ok() {}
+        if self.instance.is_some() && self.missing.is_empty() { LOOK_EVERY } else { LOOK_OFTEN }
     }
 }
 
-fn path(folder: &Path) -> PathBuf {
+/// Watches the bell of `topic`, and creates it if that is needed.
+fn listen(
+    instance: &OwnedFd,
+    folder: &Path,
+    topic: Topic,
+    replaced: &mut BTreeSet<Topic>,
+) -> io::Result<i32> {
+    let path = topic.path(folder);
+    let watch = || inotify::add_watch(instance, &path, WatchFlags::OPEN | WatchFlags::DONT_FOLLOW);
+    match watch() {
+        Err(Errno::NOENT) => {}
+        // It is from before the store was shared with this user. Its listeners change to the new one.
+        Err(Errno::ACCESS) if replaced.insert(topic) => fs::remove_file(&path)?,
+        result => return Ok(result?),
+    }
+    match access::options().write(true).create_new(true).open(&path) {
+        Ok(file) => access::share(&file, folder),
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+        Err(error) => return Err(error),
+    }
+    Ok(watch()?)
+}
+
+fn common(folder: &Path) -> PathBuf {
     folder.join("bell")
+}
+
+#[cfg(test)]
+mod tests {
+    use ha_conformance::servers::Folder;
+
+    use super::{Audience, Bells, Ear, Topic};
+    use crate::keys::Place;
+
+    fn only(topic: Topic) -> Audience {
+        Audience { topics: [topic].into(), is_everyone: false }
+    }
+
+    fn listening(folder: &Folder, topic: Topic) -> Ear {
+        let mut ear = Ear::open(folder.path());
+        ear.want([topic].into());
+        assert!(!ear.take());
+        ear
+    }
+
+    #[test]
+    fn a_topic_is_heard_by_its_listeners_and_the_common_bell_by_all() {
+        let folder = Folder::new("bells");
+        let bells = Bells::open(folder.path()).unwrap();
+        let mut ears = [Topic(1), Topic(2)].map(|topic| listening(&folder, topic));
+        bells.ring(&only(Topic(1)));
+        bells.ring(&only(Topic(3)));
+        assert_eq!(ears.each_mut().map(Ear::take), [true, false]);
+        ears[0].want([].into());
+        bells.ring(&only(Topic(1)));
+        assert_eq!(ears.each_mut().map(Ear::take), [false, false]);
+        bells.ring(&Audience { is_everyone: true, ..Audience::default() });
+        assert_eq!(ears.each_mut().map(Ear::take), [true, true]);
+    }
+
+    #[test]
+    fn a_deleted_bell_is_created_again() {
+        let folder = Folder::new("bells");
+        let (bells, mut ear) = (Bells::open(folder.path()).unwrap(), listening(&folder, Topic(1)));
+        std::fs::remove_file(Topic(1).path(folder.path())).unwrap();
+        assert!(ear.take(), "a commit may have gone unheard");
+        assert!(!ear.take());
+        bells.ring(&only(Topic(1)));
+        assert!(ear.take());
+    }
+
+    #[test]
+    fn a_bell_that_cannot_be_rung_is_replaced_by_the_common_one() {
+        let folder = Folder::new("bells");
+        let bells = Bells::open(folder.path()).unwrap();
+        std::os::unix::fs::symlink("elsewhere", Topic(1).path(folder.path())).unwrap();
+        let mut ear = listening(&folder, Topic(1));
+        bells.ring(&only(Topic(1)));
+        assert!(ear.take());
+    }
+
+    #[test]
+    fn topics_are_those_that_other_releases_use() {
+        let place = Place::from_bytes(b"\x02ha\x05locks".to_vec());
+        let topics = [Topic::of_collection(&place), Topic::of_crowd(&place), Topic::of_entry(&place, b"a")];
+        assert_eq!(topics, [Topic(0xa5e), Topic(0xf4b), Topic(0x426)]);
+    }
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ha_core::spi::{Collection, Name, Operation, Txn};
 use rusqlite::{Connection, params};
 
+use crate::bell::{Audience, Topic};
 use crate::error::Failure;
 use crate::keys::Place;
 use crate::rows;
@@ -28,24 +29,34 @@ pub(crate) struct Changes {
 }
 
 impl Changes {
-    /// Reads what was listed after the revision `since`; nothing if that is more than `most`.
-    pub(crate) fn after(since: i64, most: usize, connection: &Connection) -> Result<Option<Self>, Failure> {
-        let mut statement = connection.prepare_cached(
-            "SELECT place, name, created FROM changes WHERE revision > ?1 ORDER BY revision LIMIT ?2",
-        )?;
-        let limit = i64::try_from(most + 1).unwrap_or(i64::MAX);
-        let mut rows = statement.query([since, limit])?;
+    /// Reads what was listed for watched places after the revision `since`; nothing if that is more than `most`.
+    pub(crate) fn after(
+        since: i64,
+        most: usize,
+        is_watched: impl Fn(&Place) -> bool,
+        connection: &Connection,
+    ) -> Result<Option<Self>, Failure> {
+        let sql = "SELECT place, name, created FROM changes WHERE revision > ?1 ORDER BY revision";
+        let mut statement = connection.prepare_cached(sql)?;
+        let mut rows = statement.query([since])?;
         let (mut changes, mut count) = (Self::default(), 0);
         while let Some(row) = rows.next()? {
-            let (place, name) = (Place::from_bytes(row.get(0)?), row.get::<_, Vec<u8>>(1)?);
+            let place = Place::from_bytes(row.get(0)?);
+            if !is_watched(&place) {
+                continue;
+            }
+            count += 1;
+            if count > most {
+                return Ok(None);
+            }
+            let name: Vec<u8> = row.get(1)?;
             if name == CROWD {
                 changes.crowds.insert(place);
             } else {
                 changes.entries.insert((place, rows::name_of(&name)?), row.get(2)?);
             }
-            count += 1;
         }
-        Ok((count <= most).then_some(changes))
+        Ok(Some(changes))
     }
 }
 
@@ -55,6 +66,7 @@ pub(crate) fn note_all(
     revision: i64,
     namespace: &Name,
     txn: &Txn,
+    audience: &mut Audience,
 ) -> Result<(), Failure> {
     let mut places: BTreeMap<&Collection, Vec<&Operation>> = BTreeMap::new();
     for operation in txn.operations() {
@@ -64,6 +76,7 @@ pub(crate) fn note_all(
         let place = Place::of(namespace, collection);
         if operations.len() > LISTED_MAX {
             insert(connection, revision, &place, CROWD, revision)?;
+            audience.topics.extend([Topic::of_collection(&place), Topic::of_crowd(&place)]);
             continue;
         }
         for operation in operations {
@@ -73,7 +86,7 @@ pub(crate) fn note_all(
                 }
                 _ => revision,
             };
-            note(connection, revision, &place, operation.key().name(), created)?;
+            note(connection, revision, &place, operation.key().name(), created, audience)?;
         }
     }
     Ok(())
@@ -86,8 +99,11 @@ pub(crate) fn note(
     place: &Place,
     name: &Name,
     created: i64,
+    audience: &mut Audience,
 ) -> Result<(), Failure> {
-    insert(connection, revision, place, name.as_str().as_bytes(), created)
+    let name = name.as_str().as_bytes();
+    audience.topics.extend([Topic::of_collection(place), Topic::of_entry(place, name)]);
+    insert(connection, revision, place, name, created)
 }
 
 fn insert(

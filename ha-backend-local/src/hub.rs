@@ -1,11 +1,12 @@
 //! The watches of this process: what each has still to be told.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 
 use ha_core::spi::{Change, Entry, Lineage, Name, Revision, WatchEvent, WatchTarget};
 
+use crate::bell::Topic;
 use crate::keys::Place;
 use crate::sync::lock;
 
@@ -61,6 +62,9 @@ struct State {
     opened: WatchId,
     /// By place, and by name where one entry is watched.
     by_target: BTreeMap<(Place, Option<Name>), Vec<WatchId>>,
+    /// How many watches need each bell.
+    topics: BTreeMap<Topic, usize>,
+    has_other_topics: bool,
 }
 
 impl Hub {
@@ -70,6 +74,10 @@ impl Hub {
         state.opened += 1;
         let id = state.opened;
         state.by_target.entry(spot(&place, &target)).or_default().push(id);
+        for topic in topics(&place, &target) {
+            state.has_other_topics |= !state.topics.contains_key(&topic);
+            *state.topics.entry(topic).or_default() += 1;
+        }
         let target = Arc::new(target);
         let watch = Watch { holder, target, place, untold: Untold::Wanted, interrupted: false, waker: None };
         state.watches.insert(id, watch);
@@ -122,6 +130,24 @@ impl Hub {
     /// The watch that was opened last.
     pub(crate) fn newest(&self) -> WatchId {
         lock(&self.state).opened
+    }
+
+    /// The topics of all watches, if they have changed since the last call.
+    pub(crate) fn changed_topics(&self) -> Option<BTreeSet<Topic>> {
+        let mut state = lock(&self.state);
+        std::mem::take(&mut state.has_other_topics).then(|| state.topics.keys().copied().collect())
+    }
+
+    /// Whether some watch has one of these topics.
+    pub(crate) fn wants_any(&self, topics: &BTreeSet<Topic>) -> bool {
+        let state = lock(&self.state);
+        topics.iter().any(|topic| state.topics.contains_key(topic))
+    }
+
+    /// Whether anything at `place` is watched.
+    pub(crate) fn watches_in(&self, place: &Place) -> bool {
+        let state = lock(&self.state);
+        state.by_target.range((place.clone(), None)..).next().is_some_and(|((at, _), _)| at == place)
     }
 
     /// The watches that wait for a snapshot, up to the one that was opened as `newest`.
@@ -228,6 +254,14 @@ impl State {
                 self.by_target.remove(&spot);
             }
         }
+        for topic in topics(&watch.place, &watch.target) {
+            let count = self.topics.entry(topic).or_insert(1);
+            *count -= 1;
+            if *count == 0 {
+                self.topics.remove(&topic);
+                self.has_other_topics = true;
+            }
+        }
         watch.waker
     }
 }
@@ -262,6 +296,16 @@ fn spot(place: &Place, target: &WatchTarget) -> (Place, Option<Name>) {
         _ => None,
     };
     (place.clone(), name)
+}
+
+/// The bells that tell of changes of a target.
+fn topics(place: &Place, target: &WatchTarget) -> Vec<Topic> {
+    match target {
+        WatchTarget::Entry(key) => {
+            vec![Topic::of_entry(place, key.name().as_str().as_bytes()), Topic::of_crowd(place)]
+        }
+        _ => vec![Topic::of_collection(place)],
+    }
 }
 
 /// Wakes outside of the lock: waking can run code that uses the hub.

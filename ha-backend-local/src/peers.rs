@@ -80,13 +80,29 @@ impl Peer {
     }
 }
 
+/// A process as its sessions name it. Releases without topics pass over the additional field.
+pub(crate) fn describe(process: &Process) -> serde_json::Result<String> {
+    let mut fields: serde_json::Map<_, _> = serde_json::from_value(serde_json::to_value(process)?)?;
+    fields.insert("topics".into(), true.into());
+    serde_json::to_string(&fields)
+}
+
+/// Whether the process of some session hears only the common bell.
+pub(crate) fn is_any_without_topics(connection: &Connection) -> rusqlite::Result<bool> {
+    connection
+        .prepare_cached(r#"SELECT 1 FROM sessions WHERE instr(process, '"topics":true') = 0"#)?
+        .exists([])
+}
+
 /// What the row of a session says of its process.
 ///
 /// With a served process it is a list of both. A release that expects one process cannot read that,
 /// and waits for the deadline.
 pub(crate) fn text_of(shared: &Shared, served: Option<&Process>) -> String {
     match served {
-        Some(served) => serde_json::to_string(&[&shared.process, served]).unwrap_or_default(),
+        Some(served) => {
+            format!("[{},{}]", shared.process_text, serde_json::to_string(served).unwrap_or_default())
+        }
         None => shared.process_text.clone(),
     }
 }
@@ -185,10 +201,16 @@ impl Peers {
     }
 
     /// The sessions whose deadline has passed.
+    ///
+    /// When one file has to be read, those are read too whose turn would come soon. Otherwise each
+    /// process would wake up once for each session in each ttl.
     fn due(&mut self) -> Vec<Due> {
         let now = self.shared.clock.now();
         let mut due = Vec::new();
-        for session in self.sessions.values_mut().filter(|session| session.look_at <= now) {
+        if self.sessions.values().all(|session| now < session.look_at) {
+            return due;
+        }
+        for session in self.sessions.values_mut().filter(|session| session.look_at <= now + session.ttl / 2) {
             let deadline = session.deadline(&self.shared);
             if deadline <= now {
                 session.look_at = now + AGAIN;

@@ -10,9 +10,10 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use crate::age::Age;
 use crate::bell::Ear;
 use crate::changes::Changes;
+use crate::clock::Moment;
 use crate::connection;
 use crate::error::Failure;
-use crate::hub::Standing;
+use crate::hub::{Standing, WatchId};
 use crate::peers::Peers;
 use crate::rows;
 use crate::schema::State;
@@ -21,7 +22,10 @@ use crate::site::Shared;
 /// How many changes are looked up one by one. With more, each watch is given a snapshot.
 const CHANGES_MAX: usize = 2_048;
 
-/// After the bell rang for nothing of interest here, the next look waits so long, and each time twice as long: processes that commit very often must
+/// While no bell rings, a reader that is further behind than that catches up only so often.
+const CATCH_UP_EVERY: Duration = Duration::from_secs(10);
+
+/// After a bell rang for nothing of interest here, the next look waits so long, and each time twice as long: processes that commit very often must
 /// not keep all others busy.
 const CALM_MIN: Duration = Duration::from_millis(1);
 const CALM_MAX: Duration = Duration::from_millis(8);
@@ -42,6 +46,8 @@ pub(crate) struct Reader {
     connection: Connection,
     ear: Ear,
     seen: Option<State>,
+    /// When the watches were last told all that there was.
+    caught_up: Moment,
     peers: Peers,
     age: Age,
     failures: u32,
@@ -63,6 +69,7 @@ pub(crate) fn serve(shared: &Arc<Shared>) {
         connection,
         ear,
         seen: None,
+        caught_up: Moment::default(),
         peers,
         age: Age::default(),
         failures: 0,
@@ -100,7 +107,7 @@ fn open(shared: &Shared) -> Option<Connection> {
 impl Reader {
     /// Sleeps until there is something to do, and does it. False once nobody asks any more.
     fn turn(&mut self) -> bool {
-        let heard = self.sleep();
+        self.sleep();
         let found = self.shared.inbox.take();
         if found.stopped {
             return false;
@@ -108,14 +115,18 @@ impl Reader {
         for question in found.questions {
             question(self);
         }
-        if heard {
-            self.ear.clear();
+        // A watch that is opened from now on waits for the next look: its bell may not be heard
+        // yet, and it may have to show more than what is read here.
+        let newest = self.shared.hub.newest();
+        if let Some(topics) = self.shared.hub.changed_topics() {
+            self.ear.want(topics);
         }
+        let heard = self.ear.take();
         if self.shared.is_moved() {
             self.shared.end_moved();
             return false;
         }
-        let told = self.look();
+        let told = self.look(newest, heard || found.committed || found.wanted);
         self.is_deaf = heard && !told;
         if told {
             self.calm = Duration::ZERO;
@@ -127,8 +138,8 @@ impl Reader {
         true
     }
 
-    /// Sleeps until somebody asks, commits or dies, or it is time to look. Tells whether the bell rang, or may have rung unheard.
-    fn sleep(&self) -> bool {
+    /// Sleeps until somebody asks, commits or dies, or it is time to look.
+    fn sleep(&self) {
         let longest = match self.failures {
             _ if self.is_deaf => self.calm,
             0 => {
@@ -143,7 +154,6 @@ impl Reader {
         sources.extend(self.peers.descriptors().map(|peer| PollFd::from_borrowed_fd(peer, PollFlags::IN)));
         let ready = wait(sources, Some(longest));
         self.peers.note_deaths(ready.get(bells..).unwrap_or_default());
-        ready.get(1..bells).is_some_and(|bell| bell.contains(&true))
     }
 
     /// Answers from one state of the database.
@@ -169,8 +179,8 @@ impl Reader {
     }
 
     /// Finds out what has changed, and tells those who want to know. Whether there were any.
-    fn look(&mut self) -> bool {
-        match self.try_look() {
+    fn look(&mut self, newest: WatchId, has_cause: bool) -> bool {
+        match self.try_look(newest, has_cause || self.failures > 0) {
             Ok(told) => {
                 self.failures = 0;
                 told
@@ -186,16 +196,20 @@ impl Reader {
         }
     }
 
-    fn try_look(&mut self) -> Result<bool, Failure> {
+    fn try_look(&mut self, newest: WatchId, has_cause: bool) -> Result<bool, Failure> {
         let shared = Arc::clone(&self.shared);
-        // One that is opened from now on may have to show more than what is read here: it waits for the next look.
-        let newest = shared.hub.newest();
         let step = self.connection.transaction()?;
         let state = State::load(&step)?;
-        let standing = Standing {
-            revision: rows::revision(state.revision),
-            lineage: state.lineage(shared.clock, shared.clock.now()),
+        let now = shared.clock.now();
+        let is_only_busy = |seen: State| {
+            seen.membership == state.membership && state.revision - seen.revision > CHANGES_MAX as i64
         };
+        if !has_cause && self.seen.is_some_and(is_only_busy) && now < self.caught_up + CATCH_UP_EVERY {
+            // Others commit fast, and none has rung for this process.
+            return Ok(false);
+        }
+        let standing =
+            Standing { revision: rows::revision(state.revision), lineage: state.lineage(shared.clock, now) };
         if self.seen.is_none_or(|seen| seen.membership != state.membership) {
             self.peers.reload(&step, state.revision)?;
         }
@@ -216,14 +230,15 @@ impl Reader {
             shared.hub.put_snapshot(watch, entries, standing);
         }
         step.commit()?;
-        self.seen = Some(state);
+        (self.seen, self.caught_up) = (Some(state), now);
         Ok(told)
     }
 }
 
 /// Tells the watches what was changed after `since`. Whether there were any that it concerns.
 fn tell_changes(shared: &Shared, step: &Connection, since: i64, standing: Standing) -> Result<bool, Failure> {
-    let Some(changes) = Changes::after(since, CHANGES_MAX, step)? else {
+    let Some(changes) = Changes::after(since, CHANGES_MAX, |place| shared.hub.watches_in(place), step)?
+    else {
         shared.hub.begin_again(false);
         return Ok(true);
     };

@@ -12,7 +12,7 @@ use ha_core::runtime::{ForkGuard, LocalProcesses, Process, Processes};
 use ha_core::{Error, ErrorKind};
 
 use crate::access;
-use crate::bell::Bell;
+use crate::bell::Bells;
 use crate::clock::MachineClock;
 use crate::config::LocalConfig;
 use crate::filesystem::{refuse_network, refuse_second_path};
@@ -24,7 +24,7 @@ use crate::life::Boot;
 use crate::mark::Inodes;
 use crate::queue::{Queue, Refusal};
 use crate::sync::lock;
-use crate::{reader, writer};
+use crate::{peers, reader, writer};
 
 const OPEN: &str = "open the local store";
 
@@ -40,7 +40,7 @@ pub(crate) struct Shared {
     /// The same as sessions say it.
     pub(crate) process_text: String,
     pub(crate) gate: Gate,
-    pub(crate) bell: Bell,
+    pub(crate) bells: Bells,
     pub(crate) queue: Arc<Queue>,
     pub(crate) inbox: Inbox,
     pub(crate) hub: Hub,
@@ -155,7 +155,7 @@ impl Shared {
             Error::new(ErrorKind::Unsupported, OPEN)
                 .because("the boot of this machine has no id in /proc/sys/kernel/random/boot_id")
         })?;
-        let process_text = serde_json::to_string(&process).map_err(|error| {
+        let process_text = peers::describe(&process).map_err(|error| {
             Error::new(ErrorKind::Unsupported, OPEN)
                 .because("this process cannot be described")
                 .with_source(error)
@@ -168,7 +168,7 @@ impl Shared {
         }
         Ok(Self {
             gate: Gate::open(&folder).map_err(at)?,
-            bell: Bell::open(&folder).map_err(at)?,
+            bells: Bells::open(&folder).map_err(at)?,
             inbox: Inbox::new().map_err(at)?,
             folder,
             clock,

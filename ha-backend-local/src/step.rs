@@ -6,11 +6,13 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use rusqlite::{Connection, params};
 
+use crate::bell::Audience;
 use crate::changes;
 use crate::clock::{MachineClock, Moment};
 use crate::error::Failure;
 use crate::keys::{Number, Place};
 use crate::life::Boot;
+use crate::peers;
 use crate::rows::{self, Incarnation};
 use crate::schema::{self, State};
 
@@ -26,29 +28,51 @@ pub(crate) struct Step<'a> {
     clock: MachineClock,
     state: State,
     loaded: State,
-    ended: Vec<Number>,
+    effects: Effects,
+}
+
+/// What is to be done once the steps are committed.
+#[derive(Debug, Default)]
+pub(crate) struct Effects {
+    pub(crate) audience: Audience,
+    /// The sessions that have ended.
+    pub(crate) ended: Vec<Number>,
+}
+
+/// Whether a release without topics had a session, and at which [membership](State::membership).
+#[derive(Debug, Default)]
+pub(crate) struct Company {
+    membership: Option<i64>,
+    has_earlier_release: bool,
 }
 
 impl<'a> Step<'a> {
     /// Begins on `connection`, in a write transaction.
     pub(crate) fn begin(connection: &'a Connection, clock: MachineClock) -> rusqlite::Result<Self> {
         let state = State::load(connection)?;
-        Ok(Self { connection, clock, state, loaded: state, ended: Vec::new() })
+        Ok(Self { connection, clock, state, loaded: state, effects: Effects::default() })
     }
 
-    /// Writes down where the store stands now. Tells whether anything has changed, and which sessions have ended.
-    pub(crate) fn end(mut self) -> rusqlite::Result<(bool, Vec<Number>)> {
-        let changed = self.state != self.loaded;
+    /// Writes down where the store stands now.
+    pub(crate) fn end(mut self, company: &mut Company) -> rusqlite::Result<Effects> {
+        if self.state == self.loaded {
+            return Ok(self.effects);
+        }
         if self.state.revision > self.state.trimmed + 2 * LISTED {
             self.state.trimmed = self.state.revision - LISTED;
             self.connection
                 .prepare_cached("DELETE FROM changes WHERE revision <= ?1")?
                 .execute([self.state.trimmed])?;
         }
-        if changed {
-            self.state.save(self.connection)?;
+        self.state.save(self.connection)?;
+        let membership = self.state.membership;
+        if membership == self.loaded.membership && company.membership != Some(membership) {
+            let has_earlier_release = peers::is_any_without_topics(self.connection)?;
+            *company = Company { membership: Some(membership), has_earlier_release };
         }
-        Ok((changed, self.ended))
+        self.effects.audience.is_everyone =
+            membership != self.loaded.membership || company.has_earlier_release;
+        Ok(self.effects)
     }
 
     /// The present moment. Read after the write lock was taken.
@@ -113,7 +137,7 @@ impl<'a> Step<'a> {
             .execute([number.0, self.state.revision])?;
         self.connection.prepare_cached("DELETE FROM entries WHERE owner = ?1")?.execute([number.0])?;
         self.connection.prepare_cached("DELETE FROM sessions WHERE number = ?1")?.execute([number.0])?;
-        self.ended.push(number);
+        self.effects.ended.push(number);
         Ok(())
     }
 
@@ -146,7 +170,7 @@ impl<'a> Step<'a> {
         for operation in txn.operations() {
             stamps.push(self.apply(number, namespace, operation)?);
         }
-        changes::note_all(self.connection, self.state.revision, namespace, txn)?;
+        changes::note_all(self.connection, self.state.revision, namespace, txn, &mut self.effects.audience)?;
         let reads: Result<Vec<_>, _> =
             txn.reads().iter().map(|read| self.read_back(namespace, read)).collect();
         let revision = rows::revision(self.state.revision);
@@ -162,7 +186,14 @@ impl<'a> Step<'a> {
                 self.state.revision += 1;
                 let (revision, name) = (self.state.revision, stamp.key().name());
                 self.delete(&place, name)?;
-                changes::note(self.connection, revision, &place, name, found.created)?;
+                changes::note(
+                    self.connection,
+                    revision,
+                    &place,
+                    name,
+                    found.created,
+                    &mut self.effects.audience,
+                )?;
             }
         }
         Ok(())

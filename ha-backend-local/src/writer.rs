@@ -14,14 +14,13 @@ use crate::config::Durability;
 use crate::connection;
 use crate::error::{Failure, is_busy};
 use crate::filesystem::keep_in_place;
-use crate::keys::Number;
 use crate::life;
 use crate::mark::{Inodes, Mark};
 use crate::peers;
 use crate::queue::{Job, Refusal};
 use crate::schema::{self, Found, Legacy, State};
 use crate::site::{Shared, beside, folder_of};
-use crate::step::Step;
+use crate::step::{Company, Effects, Step};
 
 const OPEN: &str = "open the local store";
 const COMMIT: &str = "commit";
@@ -40,7 +39,7 @@ pub(crate) fn serve(shared: &Arc<Shared>) {
         Err(error) => return shared.end(&Refusal::of(&error)),
     };
     shared.inbox.want();
-    let mut checkpoints = Checkpoints::new();
+    let (mut checkpoints, mut company) = (Checkpoints::new(), Company::default());
     while shared.queue.wait() {
         let inside = match shared.gate.enter() {
             Ok(inside) => inside,
@@ -56,7 +55,7 @@ pub(crate) fn serve(shared: &Arc<Shared>) {
         if shared.is_moved() {
             return shared.end_moved();
         }
-        let done = batch(shared, &mut connection);
+        let done = batch(shared, &mut connection, &mut company);
         drop(inside);
         done.publish(shared);
         checkpoints.after_batch(shared, &connection);
@@ -72,38 +71,36 @@ pub(crate) fn serve(shared: &Arc<Shared>) {
 #[derive(Default)]
 struct Done {
     jobs: Vec<(Box<dyn Job>, Option<Error>)>,
-    changed: bool,
-    ended: Vec<Number>,
+    effects: Effects,
 }
 
 impl Done {
     fn publish(self, shared: &Shared) {
-        if self.changed {
-            shared.bell.ring();
-        }
+        let Effects { audience, ended } = self.effects;
+        shared.bells.ring(&audience);
         for (job, failed) in self.jobs {
             job.answer(failed);
         }
-        for number in self.ended {
+        for number in ended {
             life::remove(&shared.folder, number);
         }
-        if self.changed {
+        if audience.is_everyone || shared.hub.wants_any(&audience.topics) {
             shared.inbox.committed();
         }
     }
 }
 
 /// Does what waits, in one transaction; each step on its own if that fails.
-fn batch(shared: &Shared, connection: &mut Connection) -> Done {
+fn batch(shared: &Shared, connection: &mut Connection, company: &mut Company) -> Done {
     let mut jobs = match begin(connection) {
         Ok(()) => shared.queue.take(BATCH_MAX),
         Err(error) if is_busy(&error) => return Done::default(),
         Err(error) => return refuse(shared.queue.take(BATCH_MAX), &failed(shared, error)),
     };
-    match attempt(shared, connection, &mut jobs) {
-        Ok((changed, ended)) => {
+    match attempt(shared, connection, &mut jobs, company) {
+        Ok(effects) => {
             let jobs = jobs.into_iter().map(|job| (job, None)).collect();
-            return Done { jobs, changed, ended };
+            return Done { jobs, effects };
         }
         Err(error) if jobs.len() == 1 => return refuse(jobs, &failed(shared, error)),
         Err(error) => tracing::debug!(%error, "a batch is rolled back, and its steps are done one by one"),
@@ -111,11 +108,11 @@ fn batch(shared: &Shared, connection: &mut Connection) -> Done {
     let mut all = Done::default();
     for job in jobs {
         let mut alone = vec![job];
-        let done = begin(connection).and_then(|()| attempt(shared, connection, &mut alone));
+        let done = begin(connection).and_then(|()| attempt(shared, connection, &mut alone, company));
         match done {
-            Ok((changed, ended)) => {
-                all.changed |= changed;
-                all.ended.extend(ended);
+            Ok(Effects { audience, ended }) => {
+                all.effects.audience.add(audience);
+                all.effects.ended.extend(ended);
                 all.jobs.extend(alone.into_iter().map(|job| (job, None)));
             }
             Err(error) => all.jobs.extend(refuse(alone, &failed(shared, error)).jobs),
@@ -133,8 +130,9 @@ fn attempt(
     shared: &Shared,
     connection: &Connection,
     jobs: &mut [Box<dyn Job>],
-) -> rusqlite::Result<(bool, Vec<Number>)> {
-    let done = run(shared, connection, jobs);
+    company: &mut Company,
+) -> rusqlite::Result<Effects> {
+    let done = run(shared, connection, jobs, company);
     // SQLite has rolled back by itself after some errors.
     if done.is_err() && !connection.is_autocommit() {
         connection.execute_batch("ROLLBACK")?;
@@ -146,10 +144,11 @@ fn run(
     shared: &Shared,
     connection: &Connection,
     jobs: &mut [Box<dyn Job>],
-) -> rusqlite::Result<(bool, Vec<Number>)> {
+    company: &mut Company,
+) -> rusqlite::Result<Effects> {
     let mut step = Step::begin(connection, shared.clock)?;
     jobs.iter_mut().try_for_each(|job| job.run(&mut step))?;
-    let done = step.end()?;
+    let done = step.end(company)?;
     connection.prepare_cached("COMMIT")?.execute([])?;
     Ok(done)
 }
@@ -226,7 +225,7 @@ fn share(shared: &Shared) {
         );
     }
     shared.gate.share(path);
-    shared.bell.share(path);
+    shared.bells.share(path);
     for other in [&shared.folder, &shared.folder.join("mark")] {
         if let Ok(file) = access::options().read(true).open(other) {
             access::share(&file, path);

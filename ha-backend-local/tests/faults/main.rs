@@ -4,6 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 #![expect(clippy::print_stdout, reason = "what a visitor says is read by the test that sent it")]
 
+mod bells;
 mod containers;
 mod cut;
 mod disk;
@@ -90,6 +91,7 @@ fn main() -> ExitCode {
         power::TESTS,
         disk::TESTS,
         released::TESTS,
+        bells::TESTS,
         gates::TESTS,
         forks::TESTS,
         users::TESTS,

@@ -1,0 +1,81 @@
+//! A commit wakes the processes that watch what it changed, and those of a release without topics.
+
+use std::fs::{self, File};
+use std::time::{Duration, SystemTime};
+
+use ha_conformance::history::Recipe;
+use ha_conformance::servers::holder::Work;
+use rusqlite::Connection;
+
+use crate::Test;
+use crate::site::{self, FOR_EVER, LONG, Place};
+
+pub(crate) const TESTS: &[Test] = &[
+    ("bells::a_waiter_sleeps_through_commits_elsewhere_and_hears_its_turn", sleeps_through),
+    ("bells::every_commit_rings_the_common_bell_while_an_earlier_release_has_a_session", earlier_release),
+];
+
+/// More than the list of changes keeps.
+const COMMITS: usize = 9_000;
+
+fn sleeps_through() {
+    let place = Place::new();
+    let scene = place.scene_with(FOR_EVER);
+    let mut holder = scene.start("a", 1, Work::hold(Recipe::Mutex, "m"));
+    holder.wait_for_grant(1, LONG);
+    let mut waiter = scene.start("b", 1, Work::hold(Recipe::Mutex, "m"));
+    let (wake_ups, seconds) = site::run(async {
+        let session = site::session(&*place.backend(), FOR_EVER).await;
+        while places(&place) < 2 {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        let (before, began) = (sleeps_of_reader(waiter.id()), tokio::time::Instant::now());
+        for number in 0..COMMITS {
+            site::store(&*session, &number.to_string(), "").await;
+        }
+        (sleeps_of_reader(waiter.id()) - before, began.elapsed().as_secs())
+    });
+    // It looks by itself once a second, and may still have been opening its watches.
+    assert!(wake_ups <= 20 + 2 * seconds, "woken {wake_ups} times in {seconds} s");
+    holder.end();
+    waiter.wait_for_grant(1, LONG);
+}
+
+/// How many processes hold the mutex or wait for it.
+fn places(place: &Place) -> i64 {
+    let sql = "SELECT count(*) FROM entries WHERE instr(place, cast('lock' AS BLOB)) > 0";
+    database(place).query_row(sql, [], |row| row.get(0)).unwrap()
+}
+
+fn database(place: &Place) -> Connection {
+    Connection::open(place.path()).unwrap()
+}
+
+fn sleeps_of_reader(process: u32) -> u64 {
+    let threads = fs::read_dir(format!("/proc/{process}/task")).unwrap();
+    let mut statuses =
+        threads.filter_map(|thread| fs::read_to_string(thread.ok()?.path().join("status")).ok());
+    let reader = statuses.find(|status| status.contains("ha-local-read")).unwrap();
+    let count = reader.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"));
+    count.unwrap().trim().parse().unwrap()
+}
+
+fn earlier_release() {
+    let place = Place::new();
+    site::run(async {
+        let session = site::session(&*place.backend(), FOR_EVER).await;
+        let bell = File::open(place.folder().join("ha.db-live/bell")).unwrap();
+        let rings = async |name| {
+            bell.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+            site::store(&*session, name, "").await;
+            bell.metadata().unwrap().modified().unwrap() != SystemTime::UNIX_EPOCH
+        };
+        assert!(!rings("alone").await);
+        let earlier = site::session(&*place.backend(), FOR_EVER).await;
+        let sql = "UPDATE sessions SET process = '{}' WHERE number = (SELECT max(number) FROM sessions)";
+        database(&place).execute(sql, []).unwrap();
+        assert!(rings("beside").await);
+        earlier.close().await.unwrap();
+        assert!(!rings("alone again").await);
+    });
+}
