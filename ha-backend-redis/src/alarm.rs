@@ -13,7 +13,12 @@ use crate::scripts::{Call, Script};
 use crate::sync::lock;
 
 /// So much later, by chance, so that not everybody comes at once; the first one does it for all.
-const SPREAD: Duration = Duration::from_millis(8);
+const SPREAD_MIN: Duration = Duration::from_millis(8);
+/// When a host dies, its sessions end one after the other, and every process would look for each.
+const SPREAD_MAX: Duration = Duration::from_millis(256);
+/// A look that follows another one within this time doubles the spread. The deadline of a session
+/// that lives is further away than that, from a ttl of half a second on.
+const SOON: Duration = Duration::from_millis(300);
 
 /// When to look next.
 #[derive(Debug, Default)]
@@ -42,16 +47,33 @@ impl Alarm {
     }
 }
 
+/// How long a look may be put off.
+#[derive(Debug, Default)]
+struct Spread {
+    /// The last look, and the spread for one that follows soon.
+    last: Option<(Instant, Duration)>,
+}
+
+impl Spread {
+    fn at(&self, due: Instant) -> Duration {
+        self.last.filter(|(at, _)| due < *at + SOON).map_or(SPREAD_MIN, |(_, spread)| spread)
+    }
+
+    fn looked(&mut self, now: Instant) {
+        self.last = Some((now, (self.at(now) * 2).min(SPREAD_MAX)));
+    }
+}
+
 /// Looks whenever a session may be over, until the own one is.
 pub(crate) async fn watch(link: Arc<Link>) {
-    let mut backoff = Backoff::patient();
+    let (mut backoff, mut spread) = (Backoff::patient(), Spread::default());
     loop {
         let runtime = Arc::clone(link.runtime());
         let due = link.alarm.due();
-        let spread = Duration::from_micros(runtime.random() % u64::try_from(SPREAD.as_micros()).unwrap_or(1));
+        let chance = (runtime.random() % 1_000) as u32;
         let asleep = async {
             match due {
-                Some(due) => runtime.sleep_until(due + spread).await,
+                Some(due) => runtime.sleep_until(due + spread.at(due) * chance / 1_000).await,
                 None => std::future::pending().await,
             }
         };
@@ -65,6 +87,7 @@ pub(crate) async fn watch(link: Arc<Link>) {
             // It was renewed meanwhile.
             continue;
         }
+        spread.looked(link.now());
         match look(&link, &mut backoff).await {
             Ok(true) => backoff = Backoff::patient(),
             Ok(false) => backoff.wait(&*runtime).await,
@@ -98,9 +121,21 @@ async fn look(link: &Link, backoff: &mut Backoff) -> Result<bool, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use super::Alarm;
+    use super::{Alarm, Spread};
     use ha_core::runtime::Instant;
     use std::time::Duration;
+
+    #[test]
+    fn looks_in_quick_succession_are_spread_wider_until_there_is_a_pause() {
+        let mut spread = Spread::default();
+        let spreads = [0, 100, 200, 300, 400, 500, 600, 1_200].map(|millis| {
+            let now = Instant::from_start(Duration::from_millis(millis));
+            let before = spread.at(now);
+            spread.looked(now);
+            before.as_millis()
+        });
+        assert_eq!(spreads, [8, 16, 32, 64, 128, 256, 256, 8]);
+    }
 
     #[test]
     fn the_earliest_end_counts_until_the_server_says_otherwise() {

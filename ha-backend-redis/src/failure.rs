@@ -165,6 +165,11 @@ impl Failure {
         self.said == Some(UPGRADE)
     }
 
+    /// Whether the server does not know a script.
+    pub(crate) fn lacks_script(&self) -> bool {
+        self.said == Some("NOSCRIPT")
+    }
+
     /// What an error reply says.
     pub(crate) fn of_reply(text: &str) -> Self {
         let begins = text.split_ascii_whitespace().next().unwrap_or_default();

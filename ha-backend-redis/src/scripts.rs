@@ -63,7 +63,14 @@ impl Script {
         &SOURCES[self.index()]
     }
 
-    /// Joins its parts. Each connection loads all scripts, so comments and indentation are left out.
+    /// The name by which a server knows it.
+    fn name(self) -> &'static str {
+        static NAMES: LazyLock<[String; Script::ALL.len()]> =
+            LazyLock::new(|| Script::ALL.map(|script| name_of(script.source())));
+        &NAMES[self.index()]
+    }
+
+    /// Joins its parts. Comments and indentation are left out: the server keeps the text.
     fn assemble(self) -> String {
         let (is_thorough, parts): (bool, &[&str]) = match self {
             Self::Open => (true, &[include_str!("scripts/open.lua")]),
@@ -102,9 +109,15 @@ impl Script {
 /// For how long it need not be looked up again whether the server was a replica for a while, for a plain commit, in microseconds.
 const CHECKED_FOR: u64 = 100_000;
 
-/// The names that a server gave to the scripts.
-#[derive(Clone, Debug)]
-pub(crate) struct Loaded(pub(crate) Vec<Vec<u8>>);
+/// A script that does nothing, and is loaded behind all others. A server that has it has those too,
+/// so a new connection need not send their 200 KiB.
+pub(crate) fn marker() -> String {
+    format!("-- {}\nreturn 1", Script::ALL.map(Script::name).join(" "))
+}
+
+pub(crate) fn name_of(source: &str) -> String {
+    sha1_smol::Sha1::from(source).digest().to_string()
+}
 
 /// What every script is told of what this process knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -195,13 +208,7 @@ impl Call {
     }
 
     /// The command for the server.
-    pub(crate) fn command(
-        &self,
-        loaded: &Loaded,
-        layout: &Layout,
-        config: &RedisConfig,
-        known: Known,
-    ) -> Vec<u8> {
+    pub(crate) fn command(&self, layout: &Layout, config: &RedisConfig, known: Known) -> Vec<u8> {
         let Self { script, fields, arguments, excuses_replicas: _ } = self;
         let keys = layout.keys();
         let trust = u8::from(config.trusts_first_use);
@@ -215,7 +222,7 @@ impl Call {
         let mut command = Vec::with_capacity(512 + fields.bytes.len() + arguments.bytes.len());
         resp::encode_count(&mut command, 5 + keys.len() + fields.count + arguments.count);
         resp::encode_part(&mut command, b"EVALSHA");
-        resp::encode_part(&mut command, &loaded.0[script.index()]);
+        resp::encode_part(&mut command, script.name().as_bytes());
         resp::encode_part(&mut command, keys.len().to_string().as_bytes());
         keys.iter().for_each(|key| resp::encode_part(&mut command, key.as_bytes()));
         resp::encode_part(&mut command, &known);

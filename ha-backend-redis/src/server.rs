@@ -17,7 +17,7 @@ use crate::connection::Connection;
 use crate::failure::{Failure, FailureKind};
 use crate::keys::Layout;
 use crate::resp::{self, Reply};
-use crate::scripts::{Call, Known, Loaded, Script};
+use crate::scripts::{self, Call, Known, Script};
 use crate::site::Address;
 use crate::sync::lock;
 use crate::tls::RedisTls;
@@ -37,7 +37,6 @@ pub(crate) struct Server {
 #[derive(Debug)]
 pub(crate) struct Live {
     connection: Connection,
-    loaded: Loaded,
     nature: Nature,
     place: Arc<Place>,
     /// When a script has looked up here what the server is, by its clock in microseconds.
@@ -118,15 +117,14 @@ impl Server {
         let connection = self.reach(&place.address, security, place.connection()).await?;
         let greeted = self.in_time(&place.address, self.config.timeout, self.greet(&connection)).await;
         let user = self.config.login.as_ref().and_then(|login| login.user.as_deref()).unwrap_or("default");
-        let (nature, loaded) =
-            greeted.map_err(|failure| failure.of_user(user, &place.address).before_any_request())?;
+        let nature = greeted.map_err(|failure| failure.of_user(user, &place.address).before_any_request())?;
         if !nature.is_primary {
             return Err(Failure::new(FailureKind::Elsewhere, "this server is not the primary"));
         }
         if self.config.checks_name {
             place.saw_replicas(nature.replicas, self.runtime.now());
         }
-        Ok(Live { loaded, connection, nature, place: Arc::clone(place), checked: AtomicU64::new(0) })
+        Ok(Live { connection, nature, place: Arc::clone(place), checked: AtomicU64::new(0) })
     }
 
     /// A new connection, on which nothing was said yet. It ends with `broken`.
@@ -157,22 +155,24 @@ impl Server {
         })
     }
 
-    /// Logs in, finds out what the server is, and loads the scripts, in one round trip.
-    async fn greet(&self, connection: &Connection) -> Result<(Nature, Loaded), Failure> {
-        let introduced = self.introduce(connection);
-        let loading: Vec<_> = Script::ALL
-            .iter()
-            .map(|script| send(connection, &[b"SCRIPT", b"LOAD", script.source().as_bytes()]))
-            .collect();
+    /// Logs in, finds out what the server is, and loads the scripts if it lacks them.
+    async fn greet(&self, connection: &Connection) -> Result<Nature, Failure> {
+        let load = |source: &str| send(connection, &[b"SCRIPT", b"LOAD", source.as_bytes()]);
+        let (introduced, marker) = (self.introduce(connection), scripts::marker());
+        // A user who may not load scripts is told now, and not after the next restart of the server.
+        let may_load = load("return 0");
+        let has_marker = send(connection, &[b"EVALSHA", scripts::name_of(&marker).as_bytes(), b"0"]);
         let nature = introduced.await?;
-        let mut names = Vec::with_capacity(loading.len());
-        for name in loading {
-            match name.await? {
-                Reply::Text(name) => names.push(name.to_vec()),
-                _ => return Err(strange("a script has no name")),
-            }
+        may_load.await?;
+        if has_marker.await.is_ok() && !self.topology.lacked_script.load(Ordering::Relaxed) {
+            return Ok(nature);
         }
-        Ok((nature, Loaded(names)))
+        let sources = Script::ALL.into_iter().map(|script| script.source()).chain([marker.as_str()]);
+        for name in sources.map(load).collect::<Vec<_>>() {
+            let Reply::Text(_) = name.await? else { return Err(strange("a script has no name")) };
+        }
+        self.topology.lacked_script.store(false, Ordering::Relaxed);
+        Ok(nature)
     }
 
     /// Logs in, and asks the server what it is.
@@ -263,7 +263,7 @@ impl Server {
     ) -> Result<Answer, Failure> {
         let replicas = if call.excuses_replicas { 0 } else { self.wanted_replicas(live) };
         let known = Known { replicas, checked: live.checked.load(Ordering::Relaxed), ..known };
-        let command = call.command(&live.loaded, &self.layout, &self.config, known);
+        let command = call.command(&self.layout, &self.config, known);
         let answer = self.answered(live, command, limit).await?;
         let answer = Answer::parse(answer).inspect_err(|_| live.leave())?;
         if known.is_checked_by(answer.now) {
@@ -296,6 +296,9 @@ impl Server {
             Err(Failure::new(FailureKind::Unknown, format_args!("no answer of {address} in {limit:?}")))
         });
         answer.inspect_err(|failure| {
+            if failure.lacks_script() {
+                self.topology.lacked_script.store(true, Ordering::Relaxed);
+            }
             if failure.breaks_connection() {
                 // It may be half open: then it would swallow whatever comes next.
                 live.leave();

@@ -170,6 +170,26 @@ async fn a_server_that_has_forgotten_the_scripts_is_told_them_again() {
 }
 
 #[tokio::test]
+async fn later_sessions_send_no_scripts_and_wake_no_other_process() {
+    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let first = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
+    let mut watch = first.watch(WatchTarget::Collection(collection()));
+    watch.next().await.unwrap();
+    redis.server(0).tell(&["CONFIG", "RESETSTAT"]);
+    let mut later = Vec::new();
+    for _ in 0..10 {
+        later.push(open(&RedisBackend::new(config(&redis))).await.unwrap());
+    }
+    let stats = redis.server(0).tell(&["INFO", "stats"]).concat();
+    let received = stats.split_once("total_net_input_bytes:").unwrap().1;
+    let received: u64 = received.split(|c: char| !c.is_ascii_digit()).next().unwrap().parse().unwrap();
+    assert!(received < 200_000, "{received} bytes");
+    // Each of them ends later than the first session, for which the others look anyway. On a slow
+    // machine one may not, and a mailbox begins with one record.
+    assert!(calls(&redis, "xadd") < 20, "{} records", calls(&redis, "xadd"));
+}
+
+#[tokio::test]
 async fn a_server_that_was_a_replica_between_two_requests_is_another_history_and_decides_nothing_meanwhile() {
     let Some(redis) = or_skip(Redis::builder().start()) else { return };
     let server = redis.server(0);

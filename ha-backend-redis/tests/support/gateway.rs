@@ -43,6 +43,9 @@ const SCRIPTS: [(&[u8], Kind); 5] = [
     (b"-- Watch\n", Kind::Watch),
 ];
 
+/// A call of a script that no server has.
+const NO_SCRIPT: &[u8] = b"*3\r\n$7\r\nEVALSHA\r\n$1\r\n0\r\n$1\r\n0\r\n";
+
 /// A way to a server, until this is dropped. Connections that are open last longer.
 #[derive(Debug)]
 pub(crate) struct Gateway {
@@ -156,7 +159,7 @@ fn commands(
                 Fate::LoseReply => is_mute.store(true, Ordering::SeqCst),
                 Fate::LoseRequest => return swallow(from),
             }
-            to.write_all(&bytes[..length])?;
+            to.write_all(if names.needs_loading(&parts) { NO_SCRIPT } else { &bytes[..length] })?;
             bytes.drain(..length);
         }
         let count = from.read(&mut piece)?;
@@ -211,6 +214,12 @@ impl Names {
         let mut answer = [0; 47];
         connection.read_exact(&mut answer).unwrap();
         known.push((answer[5..45].to_vec(), kind));
+    }
+
+    /// Whether a client asks if its scripts are there, before their names are known here.
+    fn needs_loading(&self, parts: &[&[u8]]) -> bool {
+        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner).len();
+        matches!(parts, [b"EVALSHA", _, b"0"]) && known < SCRIPTS.len()
     }
 
     fn kind(&self, parts: &[&[u8]]) -> Kind {
