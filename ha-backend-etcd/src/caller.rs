@@ -13,6 +13,9 @@ use crate::pool::{Lane, Member, Pool};
 /// For how long a request is tried whose caller waits, before it is said to be not done.
 const PATIENCE: Duration = Duration::from_secs(5);
 
+/// No attempt is prolonged beyond this for a slow member.
+const LONGEST: Duration = Duration::from_secs(4);
+
 /// How the requests of one session reach the cluster.
 #[derive(Debug)]
 pub(crate) struct Caller {
@@ -20,19 +23,23 @@ pub(crate) struct Caller {
     pub(crate) runtime: Arc<dyn Runtime>,
     pub(crate) continuity: Arc<Continuity>,
     timeout: Duration,
+    /// How long an attempt may take at a member that is slow.
+    longest: Duration,
     /// Answers of our cluster in a row that do not continue the history.
     doubts: AtomicU32,
 }
 
 impl Caller {
-    /// Each attempt of a request may take `timeout`.
+    /// Each attempt of a request may take `timeout`, and up to a third of the ttl at a slow member.
     pub(crate) fn new(
         pool: Pool,
         runtime: Arc<dyn Runtime>,
         continuity: Arc<Continuity>,
         timeout: Duration,
+        ttl: Option<Duration>,
     ) -> Self {
-        Self { pool, runtime, continuity, timeout, doubts: AtomicU32::new(0) }
+        let longest = ttl.map_or(LONGEST, |ttl| ttl / 3).min(LONGEST);
+        Self { pool, runtime, continuity, timeout, longest, doubts: AtomicU32::new(0) }
     }
 
     pub(crate) fn now(&self) -> Instant {
@@ -42,6 +49,11 @@ impl Caller {
     /// How long one attempt may take.
     pub(crate) fn timeout(&self) -> Duration {
         self.timeout
+    }
+
+    /// `limit`, or as much of `wanted` as a slow member is given.
+    pub(crate) fn prolong(&self, limit: Duration, wanted: Duration) -> Duration {
+        limit.max(wanted.min(self.longest))
     }
 
     /// When a request that begins now is given up.
@@ -65,11 +77,15 @@ impl Caller {
         if !connection.is_logged_in() {
             Box::pin(self.log_in(member, &connection, limit)).await.map_err(at_member)?;
         }
+        // A shorter limit than the usual one has a reason of its own.
+        let limit = if limit < self.timeout { limit } else { self.prolong(limit, member.patience()) };
+        let began = self.now();
         // The futures of requests are large.
         let answer = within(&*self.runtime, limit, Box::pin(request(connection))).await;
         let result = answer.map(|result| result.map_err(at_member)).unwrap_or_else(|| {
             // It may be half open: then it would swallow whatever comes next.
             member.leave(lane, number);
+            member.timed_out_after(limit);
             let address = member.address();
             Err(Failure::new(FailureKind::Unknown, format_args!("no answer of {address} in {limit:?}")))
         });
@@ -81,9 +97,15 @@ impl Caller {
                 if member.has_tls() || failure.kind == FailureKind::Refused {
                     member.leave(lane, number);
                 }
+                if failure.kind == FailureKind::NotSent {
+                    member.note_down();
+                }
                 self.pool.failed(member, self.now());
             }
-            _ => self.pool.answered(member),
+            _ => {
+                member.answered_after(self.now().saturating_since(began));
+                self.pool.answered(member);
+            }
         }
         result
     }

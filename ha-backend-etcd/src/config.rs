@@ -119,7 +119,8 @@ impl EtcdConfig {
         if fits { Ok(self) } else { Err(invalid("a prefix is like /ha or /platform/ha")) }
     }
 
-    /// How long one attempt of a request may take before another member is asked.
+    /// How long one attempt of a request may take before another member is asked. A member that
+    /// was slow or silent before gets more, up to a third of the ttl or four seconds.
     ///
     /// # Errors
     /// `InvalidInput` below 50 ms or above 60 s.

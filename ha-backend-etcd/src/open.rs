@@ -37,14 +37,17 @@ pub(crate) async fn open(backend: &EtcdBackend, request: SessionRequest) -> Resu
         return Ok(link);
     };
     let give_up = caller(backend, &request)?.give_up_at();
-    let mut backoff = Backoff::urgent();
+    let (mut backoff, mut waited) = (Backoff::urgent(), Duration::ZERO);
     loop {
         // Each attempt has an id of its own: what became of an earlier one can never be mistaken for this one.
         let caller = caller(backend, &request)?;
+        caller.pool.members().iter().for_each(|member| member.timed_out_after(waited));
+        let began = caller.now();
         let failure = match attempt(caller, &layout, &request, ttl).await? {
             Ok(link) => return Ok(link),
             Err(failure) => failure,
         };
+        waited = request.runtime.now().saturating_since(began);
         // Another attempt has another lease.
         let is_of_lease = matches!(failure.kind, FailureKind::LeaseExists | FailureKind::LeaseNotFound);
         if !(failure.is_transient() || is_of_lease) || request.runtime.now() >= give_up {
@@ -65,7 +68,7 @@ fn caller(backend: &EtcdBackend, request: &SessionRequest) -> Result<Caller, Err
     let endpoints = config.endpoints.iter().map(endpoint).collect();
     let runtime = Arc::clone(&request.runtime);
     let pool = Pool::new(endpoints, runtime.random());
-    Ok(Caller::new(pool, runtime, Arc::clone(continuity), config.timeout))
+    Ok(Caller::new(pool, runtime, Arc::clone(continuity), config.timeout, request.ttl))
 }
 
 /// A positive number that was hardly ever used before. The server refuses it if a lease has it now.

@@ -15,6 +15,8 @@ use crate::sync::lock;
 /// How long a member is avoided after its first failure; twice as long after each further one.
 const AVOIDED_FIRST: Duration = Duration::from_millis(200);
 const AVOIDED_MOST: Duration = Duration::from_secs(5);
+/// The longest latency that is remembered: one freeze is soon forgotten.
+const LATENCY_MOST: Duration = Duration::from_millis(1_500);
 
 /// What a connection is for. Renewals have their own, so that they never wait behind other requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +32,7 @@ pub(crate) struct Member {
     requests: Mutex<Line>,
     renewals: Mutex<Line>,
     health: Mutex<Health>,
+    pace: Mutex<Pace>,
 }
 
 #[derive(Debug)]
@@ -45,10 +48,26 @@ struct Health {
     avoided_until: Option<Instant>,
 }
 
+/// How slow a member has been. Fixed timeouts would keep an overloaded member overloaded: each
+/// request that is given up comes again, on a new connection.
+#[derive(Clone, Copy, Debug, Default)]
+struct Pace {
+    /// How long its answers take. It rises at once, and falls by a quarter with each quick answer.
+    latency: Duration,
+    /// The longest wait in vain since then.
+    timed_out: Duration,
+}
+
 impl Member {
     fn new(endpoint: Endpoint, random: u64) -> Self {
         let line = || Mutex::new(Line { number: random, connection: None });
-        Self { endpoint, requests: line(), renewals: line(), health: Mutex::default() }
+        Self {
+            endpoint,
+            requests: line(),
+            renewals: line(),
+            health: Mutex::default(),
+            pace: Mutex::default(),
+        }
     }
 
     pub(crate) fn endpoint(&self) -> &Endpoint {
@@ -90,6 +109,33 @@ impl Member {
         for lane in [Lane::Requests, Lane::Renewals] {
             lock(self.line(lane)).connection = None;
         }
+    }
+
+    pub(crate) fn answered_after(&self, latency: Duration) {
+        let mut pace = lock(&self.pace);
+        let latency = latency.min(LATENCY_MOST).max(pace.latency * 3 / 4);
+        *pace = Pace { latency, timed_out: Duration::ZERO };
+    }
+
+    /// It turns requests away. When it is back all its clients come at once, so it will be slow.
+    pub(crate) fn note_down(&self) {
+        lock(&self.pace).latency = LATENCY_MOST;
+    }
+
+    pub(crate) fn timed_out_after(&self, limit: Duration) {
+        let mut pace = lock(&self.pace);
+        pace.timed_out = pace.timed_out.max(limit);
+    }
+
+    /// Within which time its next answer can be expected.
+    pub(crate) fn usual_wait(&self) -> Duration {
+        lock(&self.pace).latency * 3
+    }
+
+    /// The same, and twice as long as the last wait in vain.
+    pub(crate) fn patience(&self) -> Duration {
+        let timed_out = lock(&self.pace).timed_out;
+        self.usual_wait().max(timed_out * 2)
     }
 
     fn line(&self, lane: Lane) -> &Mutex<Line> {

@@ -37,7 +37,8 @@ impl Link {
                 open += 1;
             }
             let is_last = asked > self.caller.pool.len();
-            let wait = if is_last { grant.ttl } else { patience(grant.ttl) };
+            let usual = busy.as_ref().map_or(Duration::ZERO, |asked| asked.member.usual_wait());
+            let wait = if is_last { grant.ttl } else { self.caller.prolong(patience(grant.ttl), usual) };
             let late = self.runtime().sleep_until(self.caller.now() + wait);
             let answer = tokio::select! {
                 biased;
@@ -90,12 +91,14 @@ impl Link {
         let (number, connection) = member.connection(Lane::Renewals)?;
         let (link, asked) = (Arc::clone(self), Arc::clone(&member));
         self.spawn("etcd-renew", async move {
+            let began = link.caller.now();
             let answer =
                 within(&**link.runtime(), grant.ttl, Box::pin(link.renew_at(&asked, connection, grant)))
                     .await;
             let late = || Err(Failure::new(FailureKind::Unknown, "no answer within the ttl"));
             let answer = answer.unwrap_or_else(late);
             if answer.is_ok() {
+                asked.answered_after(link.caller.now().saturating_since(began));
                 link.caller.pool.answered(&asked);
             }
             // The renewal may have been answered by another member meanwhile.

@@ -17,6 +17,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("proxies::locks_are_free_again_though_each_commit_is_sent_twice", twice),
     ("proxies::a_member_without_a_leader_is_left_for_another_one_behind_the_same_address", no_leader),
     ("proxies::whoever_waits_behind_a_proxy_of_etcd_is_woken", proxy_of_etcd),
+    ("proxies::a_member_that_is_slower_than_the_timeout_is_given_more_time", slow_member),
     ("proxies::a_refused_login_names_member_and_user_and_repeats_no_password", repeated_password),
     ("proxies::a_refused_request_repeats_no_token", repeated_token),
     ("proxies::an_answer_of_millions_of_empty_keys_is_not_decoded", empty_keys),
@@ -49,6 +50,18 @@ fn twice() {
         for node in [here, there] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
+    });
+}
+
+fn slow_member() {
+    let etcd = site::start(Etcd::builder());
+    let way = Proxy::start(etcd.member(0).client_address());
+    way.delay(Duration::from_millis(250), Duration::ZERO);
+    site::runtime().block_on(async {
+        let backend = site::connect(&format!("etcd://{}?timeout=200ms", way.address()));
+        let builder = Coordinator::builder(backend).node("node").ttl(Duration::from_secs(15));
+        let node = builder.connect_timeout(site::LONG).connect().await.unwrap();
+        node.mutex("m").unwrap().acquire_timeout(site::LONG).await.unwrap().release().await.unwrap();
     });
 }
 
