@@ -1,4 +1,7 @@
-//! What idle nodes cost one worker, the store and themselves: `cargo xtask bench fleet [BACKEND ..]`.
+//! What a large fleet costs: `cargo xtask bench fleet [BACKEND ..] [PART ..]`.
+//!
+//! The parts `joins` and `items` have a file each. The part `idle` measures what idle nodes cost one
+//! worker, the store and themselves.
 //!
 //! A third of the idle nodes observe an election, a third are members of a group, and a third wait
 //! for a lock. The worker takes another lock, in turn on their store and on an empty one. So a ratio
@@ -6,6 +9,9 @@
 #![expect(clippy::print_stdout, reason = "figures are printed")]
 
 mod idle;
+mod items;
+mod joins;
+mod stores;
 mod usage;
 
 use std::time::{Duration, Instant};
@@ -13,15 +19,13 @@ use std::time::{Duration, Instant};
 use ha::Coordinator;
 use ha::lock::Mutex;
 use ha_conformance::figures::Failure;
-use ha_conformance::servers::Folder;
-use ha_conformance::servers::etcd::Etcd;
-use ha_conformance::servers::redis::Redis;
-use ha_conformance::servers::zookeeper::ZooKeeper;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimit};
 
 use idle::Fleet;
+use stores::Store;
 
 const BACKENDS: [&str; 4] = ["local", "etcd", "zk", "redis"];
+const PARTS: [&str; 3] = ["idle", "joins", "items"];
 const SIZES: [usize; 4] = [1, 50, 200, 1_000];
 /// On a file each node is a process.
 const SIZES_ON_A_FILE: [usize; 3] = [1, 50, 100];
@@ -33,13 +37,6 @@ const WARM_UP_PAIRS: usize = 3_000;
 /// One period of renewals at the default ttl.
 const QUIET: Duration = Duration::from_millis(3_270);
 
-/// A store of its own, until this is dropped.
-struct Store {
-    url: String,
-    server: Option<u32>,
-    _keeps: Box<dyn std::any::Any>,
-}
-
 fn main() -> Result<(), Failure> {
     let most = getrlimit(Resource::Nofile).maximum;
     setrlimit(Resource::Nofile, Rlimit { current: most, maximum: most })?;
@@ -48,44 +45,44 @@ fn main() -> Result<(), Failure> {
         return runtime.block_on(stay);
     }
     let named: Vec<String> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
-    if let Some(unknown) = named.iter().find(|name| !BACKENDS.contains(&name.as_str())) {
-        return Err(format!("unknown backend {unknown:?}; there are {}", BACKENDS.join(", ")).into());
+    let is_known = |name: &&String| BACKENDS.contains(&name.as_str()) || PARTS.contains(&name.as_str());
+    if let Some(unknown) = named.iter().find(|name| !is_known(name)) {
+        let (backends, parts) = (BACKENDS.join(", "), PARTS.join(", "));
+        return Err(
+            format!("unknown word {unknown:?}; the backends are {backends}, the parts {parts}").into()
+        );
     }
-    for backend in BACKENDS.into_iter().filter(|it| named.is_empty() || named.iter().any(|name| name == it)) {
-        match (start(backend), start(backend)) {
-            (Ok(empty), Ok(shared)) => runtime.block_on(measure(backend, &empty, &shared))?,
-            (Err(missing), _) | (_, Err(missing)) => println!("no figures of {backend}: {missing}"),
+    // Real nodes have machines of their own. Here their threads, which inherit this priority, leave
+    // the processors to the server.
+    let mut fleet = tokio::runtime::Builder::new_multi_thread();
+    let fleet = fleet.on_thread_start(|| setpriority_process(None, 19).unwrap_or(())).enable_all().build()?;
+    for backend in chosen(&BACKENDS, &named) {
+        let shared = match Store::start(backend, false) {
+            Ok(store) => store,
+            Err(missing) => {
+                println!("no figures of {backend}: {missing}");
+                continue;
+            }
+        };
+        let (parts, has_server) = (chosen(&PARTS, &named), shared.address().is_some());
+        if parts.contains(&"idle") {
+            runtime.block_on(measure(backend, &Store::start(backend, false)?, &shared))?;
+        }
+        drop(shared);
+        if has_server && parts.contains(&"joins") {
+            runtime.block_on(joins::measure(backend, fleet.handle()))?;
+        }
+        if has_server && parts.contains(&"items") {
+            runtime.block_on(items::measure(backend))?;
         }
     }
     Ok(())
 }
 
-fn start(backend: &str) -> Result<Store, ha_conformance::Missing> {
-    Ok(match backend {
-        "etcd" => {
-            let etcd = Etcd::builder().start()?;
-            let url = format!("etcd://{}", etcd.member(0).client_address());
-            Store { url, server: etcd.member(0).process_id(), _keeps: Box::new(etcd) }
-        }
-        "zk" => {
-            let zookeeper = ZooKeeper::builder().start()?;
-            let url = format!("zk://{}", zookeeper.addresses().join(","));
-            Store { url, server: zookeeper.member(0).process_id(), _keeps: Box::new(zookeeper) }
-        }
-        "redis" => {
-            let redis = Redis::builder().without_persistence().start()?;
-            let url = format!("redis://{}?first_use=grant", redis.server(0).address());
-            Store { url, server: redis.server(0).process_id(), _keeps: Box::new(redis) }
-        }
-        _ => {
-            let folder = Folder::new("fleet");
-            Store {
-                url: format!("local://{}/ha.db", folder.path().display()),
-                server: None,
-                _keeps: Box::new(folder),
-            }
-        }
-    })
+/// Those of `all` that are named, or all if none is.
+fn chosen(all: &[&'static str], named: &[String]) -> Vec<&'static str> {
+    let some: Vec<_> = all.iter().copied().filter(|word| named.iter().any(|name| name == word)).collect();
+    if some.is_empty() { all.to_vec() } else { some }
 }
 
 async fn measure(backend: &str, empty: &Store, shared: &Store) -> Result<(), Failure> {
@@ -95,17 +92,17 @@ async fn measure(backend: &str, empty: &Store, shared: &Store) -> Result<(), Fai
     pairs(&alone, WARM_UP_PAIRS).await?;
     pairs(&beside, WARM_UP_PAIRS).await?;
     let (sizes, is_file) =
-        if shared.server.is_some() { (&SIZES[..], false) } else { (&SIZES_ON_A_FILE[..], true) };
+        if shared.address().is_some() { (&SIZES[..], false) } else { (&SIZES_ON_A_FILE[..], true) };
     let (mut fleet, mut figures) = (Fleet::default(), Vec::new());
     println!(
         "\n{backend}: nodes  pairs/s  to alone  median µs  99 % µs  server %  node %  KiB/node  join ms/node"
     );
     for size in sizes.iter().copied() {
         let (began, added) = (now(), size - fleet.size());
-        fleet.grow(&shared.url, size, is_file)?;
+        fleet.grow(&shared.url(), size, is_file)?;
         let join = began.elapsed().as_secs_f64() * 1e3 / added as f64;
 
-        let server: Vec<u32> = shared.server.into_iter().collect();
+        let server: Vec<u32> = shared.process_id().into_iter().collect();
         let before = (usage::seconds(&server)?, usage::seconds(&fleet.processes())?);
         tokio::time::sleep(QUIET).await;
         let percent = |seconds: f64| seconds / QUIET.as_secs_f64() * 100.0;
@@ -129,13 +126,15 @@ async fn measure(backend: &str, empty: &Store, shared: &Store) -> Result<(), Fai
 }
 
 async fn worker(store: &Store) -> Result<Coordinator, Failure> {
-    Ok(ha::builder().node("worker").connect(&store.url).await?)
+    Ok(ha::builder().node("worker").connect(&store.url()).await?)
 }
 
 /// The rate beside the fleet in relation to that alone, and the time of each pair beside it.
 async fn compare(alone: &Mutex, beside: &Mutex) -> Result<(f64, Vec<f64>), Failure> {
     let (mut ratios, mut all) = (Vec::new(), Vec::new());
-    for _ in 0..ROUNDS {
+    let began = now();
+    // Idle nodes do some things once a second, or once in a period of renewals.
+    while ratios.len() < ROUNDS || began.elapsed() < QUIET {
         let (without, with) = (pairs(alone, PAIRS).await?, pairs(beside, PAIRS).await?);
         ratios.push(without.iter().sum::<f64>() / with.iter().sum::<f64>());
         all.extend(with);
