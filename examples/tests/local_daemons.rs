@@ -524,6 +524,16 @@ async fn a_sensor_that_prints_rubbish_or_cannot_start_stops_no_other() {
 }
 
 #[tokio::test]
+async fn a_flood_of_rubbish_starves_neither_another_sensor_nor_the_end_of_the_daemon() {
+    let site = Site::local(&format!("[sensors.run]\na.command = ['yes']\nb.command = {COUNTING}")).await;
+    let mut sensors = site.start("box-1", "sensors");
+    site.logs("box-1", "sensors", "(1024 times)").await;
+    let before = site.count("SELECT count(*) FROM triggers").await;
+    site.reaches("SELECT count(*) FROM triggers", before + 2).await;
+    assert_eq!(sensors.terminate(LONG).and_then(|status| status.code()), Some(0));
+}
+
+#[tokio::test]
 async fn when_the_assigning_box_dies_only_its_sensors_move_and_lose_no_event() {
     let site = Site::local(&sensors("'even'", "abcdef")).await;
     let mut boxes = site.three("sensors").await;

@@ -85,7 +85,7 @@ pub fn main<F: Future<Output = Result<()>>>(
     drop(logs.log_internal_errors(false).try_init());
     let tokio = tokio::runtime::Runtime::new().context("cannot start tokio");
     match tokio
-        .and_then(|tokio| tokio.block_on(with_pulse(async |alive| live(settings, alive, daemon).await)))
+        .and_then(|tokio| tokio.block_on(with_pulse(HUNG, async |alive| live(settings, alive, daemon).await)))
     {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -96,8 +96,8 @@ pub fn main<F: Future<Output = Result<()>>>(
 }
 
 /// Gives signs of life from the thread of `work`, so that they end when that thread blocks.
-async fn with_pulse(work: impl AsyncFnOnce(Heartbeat) -> Result<()>) -> Result<()> {
-    let alive = Heartbeat::new(HUNG)?;
+async fn with_pulse(limit: Duration, work: impl AsyncFnOnce(Heartbeat) -> Result<()>) -> Result<()> {
+    let alive = Heartbeat::new(limit)?;
     let pulse = async {
         loop {
             alive.feed();
@@ -339,4 +339,26 @@ fn tell_systemd(state: &str) {
 #[expect(clippy::disallowed_methods, reason = "for timers and the age of records; it decides no ownership")]
 pub fn now() -> u64 {
     Span(SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default()).millis()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Duration, PULSE, sleep, with_pulse};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_daemon_whose_thread_blocks_loses_its_lock_although_other_threads_run() {
+        let limit = PULSE * 3;
+        let daemon = async |alive| {
+            let node = ha::builder().node("box-1").heartbeat(alive).connect("memory:").await?;
+            let guard = node.mutex("m")?.acquire().await?;
+            sleep(limit + PULSE).await;
+            assert!(guard.is_valid(), "to wait is not to hang");
+            let (lost, is_lost) = std::sync::mpsc::channel();
+            let grant = guard.grant().clone();
+            tokio::spawn(async move { lost.send(grant.lost().await) });
+            is_lost.recv_timeout(Duration::from_secs(60)).expect("the lock is lost while the thread blocks");
+            Ok(())
+        };
+        with_pulse(limit, daemon).await.unwrap();
+    }
 }

@@ -327,7 +327,7 @@ impl Link {
 mod tests {
     use ha_conformance::servers::Folder;
 
-    use super::{Change, Database, Json};
+    use super::{BATCH, Change, Database, Json, WAITING};
 
     fn open(folder: &Folder) -> Database {
         Database::open(folder.path().join("records.db").to_str().unwrap()).unwrap()
@@ -353,6 +353,22 @@ mod tests {
         assert_eq!(runs.iter().map(|row| row.number(0)).collect::<Vec<_>>(), [1, 3]);
         let refusal = database.first(sql!("SELECT token, highest FROM refusals")).await.unwrap().unwrap();
         assert_eq!((refusal.number(0), refusal.number(1)), (6, 7));
+    }
+
+    #[tokio::test]
+    async fn a_database_that_hangs_collects_no_more_requests_than_may_wait() {
+        let folder = Folder::new("hung");
+        let database = open(&folder);
+        database.write(run(1, 0)).await.unwrap();
+        let other = rusqlite::Connection::open(folder.path().join("records.db")).unwrap();
+        other.execute_batch("BEGIN IMMEDIATE").unwrap();
+        let mut writes = tokio::task::JoinSet::new();
+        for due in 0..=WAITING + BATCH {
+            let database = database.clone();
+            writes.spawn(async move { database.write(run(1, due as u64 + 1)).await });
+        }
+        let first = writes.join_next().await.unwrap().unwrap().unwrap_err();
+        assert!(format!("{first:#}").contains("too many requests"), "{first:#}");
     }
 
     #[tokio::test]
