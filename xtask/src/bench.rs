@@ -11,13 +11,19 @@ use crate::command;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
 
+/// The parts of the benchmark `engine`, which can be named without it.
+const ENGINE_PARTS: [&str; 4] = ["memory", "planner", "simulation", "work_set"];
+
 /// Runs the benchmarks that `arguments` name, or all. Further words go to the benchmark.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
     let (options, words): (Vec<&str>, Vec<&str>) = arguments.iter().partition(|word| word.starts_with('-'));
     if let Some(unknown) = options.iter().find(|option| **option != "--check") {
         return Err(Failure::new(format!("unknown option `{unknown}`; there is --check")));
     }
-    let (name, parts) = words.split_first().unwrap_or((&"*", &[]));
+    let (name, parts) = match words.split_first() {
+        Some((part, _)) if ENGINE_PARTS.contains(part) => (&"engine", &words[..]),
+        named => named.unwrap_or((&"*", &[])),
+    };
     let figures = measure(workspace, name, parts)?;
     println!("\n{}", table(&figures));
     if options.is_empty() { Ok(()) } else { compare(&figures) }

@@ -6,7 +6,7 @@ use crate::{examples, python, setup, sim, soak, suite, verify};
 const BEFORE_VERIFY: &[Stage] = &[Stage::new("setup", 3, setup::run)];
 pub(crate) const AFTER_VERIFY: &[Stage] = &[
     Stage::new("python", 1, python::run),
-    Stage::new("fuzz", 1, soak::fuzz_stage),
+    Stage::new("fuzz", 1, soak::fuzz_stage).beside_others(),
     Stage::new("sim", 10, sim::stage).beside_others(),
     Stage::new("examples", 3, examples::run),
     Stage::new("hactl", 6, suite::hactl),

@@ -2,8 +2,6 @@
 //!
 //! Each line `figure <name> <value> <unit> target <op> <target>` is one measurement, the best of three.
 
-#![expect(clippy::print_stdout, reason = "figures are printed")]
-
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,7 +14,7 @@ const ROUNDS: usize = 3;
 const BATCH: usize = 100;
 const WORKERS: usize = 8;
 
-fn main() -> ExitCode {
+pub(super) fn run() -> ExitCode {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let measured = runtime
         .map_err(|error| error.to_string())

@@ -1,13 +1,13 @@
-//! How many seeds of the simulation two cores run in a minute, all checkers included. `cargo xtask bench` runs it.
+//! How many seeds of the simulation two cores run in a minute, all checkers included.
 
-#![expect(clippy::print_stdout, reason = "a benchmark says what it measured")]
+use std::process::ExitCode;
 
 use ha_conformance::sim::Subject;
 use ha_conformance::sim::batch::{self, Batch};
 
 const SEEDS: u64 = 4_000;
 
-fn main() {
+pub(super) fn run() -> ExitCode {
     for subject in Subject::ALL {
         let mut batch = Batch::default();
         // Seeds that no test runs, so that nothing of them is tuned to this.
@@ -22,4 +22,5 @@ fn main() {
         }
         assert!(outcome.failed.is_empty(), "{}", outcome.failed[0]);
     }
+    ExitCode::SUCCESS
 }

@@ -2,8 +2,6 @@
 //!
 //! Each line `figure <name> <value> <unit> target <op> <target>` is one measurement of about a second, the best of three.
 
-#![expect(clippy::print_stdout, reason = "figures are printed")]
-
 use std::future::Future;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -18,7 +16,7 @@ use ha_core::{Coordinator, Error};
 const MEASURED: Duration = Duration::from_secs(1);
 const ROUNDS: usize = 3;
 
-fn main() -> ExitCode {
+pub(super) fn run() -> ExitCode {
     match measure() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -2,8 +2,6 @@
 //!
 //! Each line `figure <name> <value> <unit> target <op> <target>` is the best of five.
 
-#![expect(clippy::print_stdout, reason = "figures are printed")]
-
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -15,7 +13,7 @@ use ha_core::{Coordinator, Error, ErrorKind};
 
 const ROUNDS: usize = 5;
 
-fn main() -> ExitCode {
+pub(super) fn run() -> ExitCode {
     one_joins("plan_100k_1k_one_joins", &Sticky::new(), 100_000, 1_000, 5.0);
     one_joins("plan_1m_5k_one_joins", &Sticky::new(), 1_000_000, 5_000, 100.0);
     let zoned = Sticky::new().standbys(1);
