@@ -11,6 +11,11 @@ use crate::command;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
 
+/// What the benchmarks need. `metrics` is left out, as it is by default: it would be measured too.
+const FEATURES: &str = "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/redis,ha-toolkit/zk";
+/// These would turn on more features.
+const WITHOUT_BENCHMARKS: [&str; 3] = ["ha-examples", "hactl", "xtask"];
+
 /// The parts of the benchmark `engine`, which can be named without it.
 const ENGINE_PARTS: [&str; 4] = ["memory", "planner", "simulation", "work_set"];
 
@@ -33,7 +38,8 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
 fn measure(workspace: &Workspace, name: &str, parts: &[&str]) -> Result<Vec<Figure>, Failure> {
     // Benchmark targets only: `cargo bench` alone would start the unit tests as well. With the same
     // features for all of them, each library is compiled once.
-    let mut cargo = workspace.cargo_on_all(&["bench"]);
+    let mut cargo = workspace.cargo(["bench", "--locked", "--workspace", "--features", FEATURES]);
+    cargo.args(WITHOUT_BENCHMARKS.iter().flat_map(|package| ["--exclude", package]));
     cargo.args(["--bench", name, "--"]).args(parts);
     println!("$ {}", command::line(&cargo));
     let attempt = command::line(&cargo);
