@@ -1,7 +1,7 @@
 //! The backend of the contract.
 
 use std::fmt;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -23,6 +23,8 @@ pub struct EtcdBackend {
     pub(crate) continuity: Arc<Continuity>,
     /// One for all sessions.
     pub(crate) login: Option<Arc<Login>>,
+    /// How long the last attempt to open a session took, if it failed. The next one gets more time.
+    pub(crate) waited_in_vain: Arc<Mutex<Duration>>,
 }
 
 impl EtcdBackend {
@@ -32,7 +34,12 @@ impl EtcdBackend {
         let continuity = Continuity::default();
         continuity.expect_ttl(config.recovery_hold.unwrap_or_default());
         let login = config.credentials.clone().map(|(user, password)| Arc::new(Login::new(user, password)));
-        Self { config: Arc::new(config), continuity: Arc::new(continuity), login }
+        Self {
+            config: Arc::new(config),
+            continuity: Arc::new(continuity),
+            login,
+            waited_in_vain: Arc::default(),
+        }
     }
 }
 

@@ -73,7 +73,7 @@ impl Link {
     }
 
     /// One attempt. A lease that is not there is revoked; ids are used once, so that it cannot come again.
-    async fn revoke(&self, lease: i64) -> Result<(), Failure> {
+    pub(crate) async fn revoke(&self, lease: i64) -> Result<(), Failure> {
         let member = self.caller.pool.pick(self.caller.now());
         let revoked =
             self.caller.attempt(&member, Lane::Requests, self.caller.timeout(), |connection| async move {

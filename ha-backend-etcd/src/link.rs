@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use ha_core::runtime::{Backoff, Runtime};
+use ha_core::runtime::{Backoff, Instant, Runtime};
 use ha_core::spi::{
     Collection, CollectionNames, CollectionPage, Cursor, Lineage, Listing, Page, Revision, SessionId,
 };
@@ -50,6 +50,8 @@ pub(crate) struct Link {
     /// How many transactions were in doubt, because their answers were lost, until it was found out what became of them.
     pub(crate) doubts: AtomicU64,
     pub(crate) over: Over,
+    /// When the latest renewal began, while it is under way.
+    pub(crate) renewing_since: std::sync::Mutex<Option<Instant>>,
     /// The history that the session belongs to. In another one it is over.
     generation: u64,
     operations: AtomicU64,
@@ -95,6 +97,7 @@ impl Link {
             joint: Joint::default(),
             doubts: AtomicU64::new(0),
             over: Over::default(),
+            renewing_since: std::sync::Mutex::default(),
             operations: AtomicU64::new(0),
             alive_at: AtomicU64::new(0),
             past: Past::default(),

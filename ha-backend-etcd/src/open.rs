@@ -19,6 +19,7 @@ use crate::page::session_text;
 use crate::plan::STEPS_MAX;
 use crate::pool::{Lane, Pool};
 use crate::record;
+use crate::sync::lock;
 use crate::version::Version;
 
 const OPERATION: &str = "open a session";
@@ -37,17 +38,18 @@ pub(crate) async fn open(backend: &EtcdBackend, request: SessionRequest) -> Resu
         return Ok(link);
     };
     let give_up = caller(backend, &request)?.give_up_at();
-    let (mut backoff, mut waited) = (Backoff::urgent(), Duration::ZERO);
+    let mut backoff = Backoff::urgent();
     loop {
         // Each attempt has an id of its own: what became of an earlier one can never be mistaken for this one.
         let caller = caller(backend, &request)?;
+        let waited = std::mem::take(&mut *lock(&backend.waited_in_vain));
         caller.pool.members().iter().for_each(|member| member.timed_out_after(waited));
         let began = caller.now();
         let failure = match attempt(caller, &layout, &request, ttl).await? {
             Ok(link) => return Ok(link),
             Err(failure) => failure,
         };
-        waited = request.runtime.now().saturating_since(began);
+        *lock(&backend.waited_in_vain) = request.runtime.now().saturating_since(began);
         // Another attempt has another lease.
         let is_of_lease = matches!(failure.kind, FailureKind::LeaseExists | FailureKind::LeaseNotFound);
         if !(failure.is_transient() || is_of_lease) || request.runtime.now() >= give_up {
@@ -59,7 +61,7 @@ pub(crate) async fn open(backend: &EtcdBackend, request: SessionRequest) -> Resu
 }
 
 fn caller(backend: &EtcdBackend, request: &SessionRequest) -> Result<Caller, Error> {
-    let EtcdBackend { config, continuity, login } = backend;
+    let EtcdBackend { config, continuity, login, .. } = backend;
     let tls = config.tls.clone().map(Arc::new);
     // What cannot be used at all is said at once.
     tls.as_deref().map(crate::tls::EtcdTls::client).transpose()?;
@@ -200,10 +202,19 @@ async fn check_version(caller: &Caller) -> Result<(), Error> {
     }
 }
 
-/// Revokes, in the background, what an attempt may have left.
+/// Tries once, in the background, to revoke the lease that an attempt may have left.
+///
+/// The lease owns no entry, and ends by its ttl. Retries would pile up with each failed attempt,
+/// and keep an overloaded server from ever recovering.
 fn abandon(link: Arc<Link>) {
     let runtime = Arc::clone(link.runtime());
-    runtime.spawn("etcd-abandon", Box::pin(async move { link.revoke_own().await }));
+    let revoking = async move {
+        let Some(grant) = link.grant else { return };
+        if let Err(failure) = link.revoke(grant.lease).await {
+            tracing::debug!(session = %link.id, %failure, "the unused lease is left to its ttl");
+        }
+    };
+    runtime.spawn("etcd-abandon", Box::pin(revoking));
 }
 
 /// An attempt that is not finished: dropped like that, its lease is revoked.

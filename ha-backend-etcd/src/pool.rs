@@ -238,6 +238,17 @@ mod tests {
     }
 
     #[test]
+    fn a_member_that_was_down_gets_more_time_until_it_answers_quickly() {
+        let (member, usual) = (pool(0).pick(at(0)), Duration::from_secs(1));
+        assert!(member.patience() < usual);
+        member.note_down();
+        member.answered_after(Duration::from_millis(1));
+        assert!(member.patience() > usual * 3, "one quick answer does not end the rush of its clients");
+        (0..10).for_each(|_| member.answered_after(Duration::from_millis(1)));
+        assert!(member.patience() < usual);
+    }
+
+    #[test]
     fn after_a_failure_another_one_is_asked_and_stays() {
         let pool = pool(0);
         pool.failed(&pool.pick(at(0)), at(0));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::Error;
-use ha_core::runtime::within;
+use ha_core::runtime::{Instant, within};
 use ha_core::spi::Renewal;
 use tokio::sync::mpsc;
 
@@ -12,6 +12,7 @@ use crate::client::{Connection, Failure, FailureKind, Read};
 use crate::link::{Grant, Link};
 use crate::over::Why;
 use crate::pool::{Lane, Member};
+use crate::sync::lock;
 
 const OPERATION: &str = "renew the session";
 
@@ -26,6 +27,7 @@ impl Link {
     pub(crate) async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
         self.check(OPERATION)?;
         let grant = self.require_lease(OPERATION)?;
+        let _renewing = Renewing::begin(self, grant.ttl)?;
         let (answers, mut answered) = mpsc::unbounded_channel();
         let (mut asked, mut open) = (0, 0);
         let mut busy: Option<Asked> = None;
@@ -134,6 +136,37 @@ impl Link {
         } else {
             Ok(())
         }
+    }
+}
+
+/// A renewal that is under way.
+struct Renewing<'a> {
+    link: &'a Link,
+    since: Instant,
+}
+
+impl<'a> Renewing<'a> {
+    /// Refuses to repeat a renewal whose answer a slow member can still be expected to give. If all
+    /// sessions did that, an overloaded server would get three times as many renewals as usual.
+    fn begin(link: &'a Link, ttl: Duration) -> Result<Self, Error> {
+        let now = link.caller.now();
+        let member = link.caller.pool.pick(now);
+        let expected = link.caller.prolong(patience(ttl), member.usual_wait());
+        let mut since = lock(&link.renewing_since);
+        let waited = since.map(|since| now.saturating_since(since));
+        if let Some(waited) = waited.filter(|waited| expected > patience(ttl) && *waited < expected) {
+            let address = member.address();
+            let why = format_args!("{address} is slow, and has not answered the last renewal in {waited:?}");
+            return Err(Failure::new(FailureKind::Busy, why).into_error(OPERATION));
+        }
+        *since = Some(now);
+        Ok(Self { link, since: now })
+    }
+}
+
+impl Drop for Renewing<'_> {
+    fn drop(&mut self) {
+        lock(&self.link.renewing_since).take_if(|since| *since == self.since);
     }
 }
 

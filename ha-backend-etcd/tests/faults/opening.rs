@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use ha_conformance::kinds::key;
 use ha_conformance::servers::etcd::Etcd;
-use ha_conformance::servers::{Call, Fate, Gateway};
+use ha_conformance::servers::{Call, Direction, Fate, Gateway, Proxy};
 use ha_conformance::verbs::Verbs;
+use ha_core::runtime::TokioRuntime;
+use ha_core::spi::{Name, SessionRequest};
 use ha_core::{Coordinator, ErrorKind};
 use tokio::task::JoinSet;
 
@@ -16,6 +18,7 @@ use super::{Test, site};
 
 pub(crate) const TESTS: &[Test] = &[
     ("opening::a_session_opens_and_leaves_nothing_else_whichever_answer_is_lost", lost_replies),
+    ("opening::failed_attempts_leave_no_retries_behind", silent_server),
     ("opening::a_server_that_takes_too_short_transactions_is_refused_with_what_to_do", short_transactions),
     ("opening::a_node_lives_as_long_as_the_server_has_granted", longer_ttl),
 ];
@@ -55,6 +58,24 @@ fn lost_replies() {
             session.close().await.unwrap();
         }
         wait_for_leases(&etcd, 0).await;
+    });
+}
+
+fn silent_server() {
+    let etcd = site::start(Etcd::builder());
+    let way = Proxy::start(etcd.member(0).client_address());
+    way.hold(Direction::ToClient);
+    site::runtime().block_on(async {
+        let backend = site::connect(&format!("etcd://{}?timeout=100ms", way.address()));
+        let runtime = Arc::new(TokioRuntime::current().unwrap());
+        let name = |text| Name::parse(text).unwrap();
+        let request = SessionRequest::observer(name(site::NAMESPACE), name("node"), runtime);
+        assert!(backend.open_session(request.with_ttl(site::TTL)).await.is_err());
+        // The last attempt still tries to revoke its lease.
+        tokio::time::sleep(site::TTL).await;
+        let connections = way.connections();
+        tokio::time::sleep(site::TTL).await;
+        assert_eq!(way.connections(), connections);
     });
 }
 
