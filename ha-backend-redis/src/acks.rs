@@ -28,11 +28,19 @@ pub enum Acks {
 impl Link {
     /// Calls a script that renews or opens the session. Its answer counts once the replicas have it that it takes.
     pub(crate) async fn prove(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {
+        // All of it is repeated: a `WAIT` covers only what was written before it.
+        match self.prove_if_loaded(live, call, limit).await {
+            Err(failure) if failure.lacks_script() => self.prove_if_loaded(live, call, limit).await,
+            answered => answered,
+        }
+    }
+
+    async fn prove_if_loaded(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {
         let wanted = self.server.wanted_replicas(live);
         if wanted == 0 {
             // Both begin after the renewal was asked for: where the URL led to this server by then, no other one had begun.
             let (answer, limited, named) = tokio::join!(
-                self.call_on(live, call, limit),
+                self.call_if_loaded(live, call, limit),
                 self.server.check_replicas(live, limit),
                 self.server.check_name(live, limit),
             );
@@ -48,7 +56,7 @@ impl Link {
         let waiting: [&[u8]; 3] = [b"WAIT", count.as_bytes(), wait.as_bytes()];
         let (limited, answer, acknowledged, replication) = tokio::join!(
             self.server.check_replicas(live, limit),
-            self.call_on(live, call, limit),
+            self.call_if_loaded(live, call, limit),
             self.server.send(live, &waiting, limit),
             self.server.send(live, &[b"INFO", b"replication"], limit),
         );

@@ -165,6 +165,11 @@ impl Failure {
         self.said == Some(UPGRADE)
     }
 
+    /// Whether the server is still loading its data.
+    pub(crate) fn is_starting(&self) -> bool {
+        self.said == Some("LOADING")
+    }
+
     /// Whether the server does not know a script.
     pub(crate) fn lacks_script(&self) -> bool {
         self.said == Some("NOSCRIPT")

@@ -153,6 +153,19 @@ impl Link {
 
     /// The same on one connection.
     pub(crate) async fn call_on(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {
+        match self.call_if_loaded(live, call, limit).await {
+            Err(failure) if failure.lacks_script() => self.call_if_loaded(live, call, limit).await,
+            answered => answered,
+        }
+    }
+
+    /// The same without a second try. If the server lacks the script, it has it for the next call.
+    pub(crate) async fn call_if_loaded(
+        &self,
+        live: &Live,
+        call: &Call,
+        limit: Duration,
+    ) -> Result<Answer, Failure> {
         let answer = self.server.call(live, call, self.history.known(), limit).await?;
         let now = self.now();
         let Ok(lineage) = self.history.learn(&answer, now) else {

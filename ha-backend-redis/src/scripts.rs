@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use ha_core::spi::{SessionId, Stamp};
+use sha1_smol::Sha1;
 
 use crate::clock::micros;
 use crate::config::RedisConfig;
@@ -66,7 +67,7 @@ impl Script {
     /// The name by which a server knows it.
     fn name(self) -> &'static str {
         static NAMES: LazyLock<[String; Script::ALL.len()]> =
-            LazyLock::new(|| Script::ALL.map(|script| name_of(script.source())));
+            LazyLock::new(|| Script::ALL.map(|script| Sha1::from(script.source()).digest().to_string()));
         &NAMES[self.index()]
     }
 
@@ -101,23 +102,14 @@ impl Script {
         source
     }
 
-    fn index(self) -> usize {
+    /// Its place in [`Self::ALL`].
+    pub(crate) fn index(self) -> usize {
         Self::ALL.iter().position(|script| *script == self).unwrap_or_default()
     }
 }
 
 /// For how long it need not be looked up again whether the server was a replica for a while, for a plain commit, in microseconds.
 const CHECKED_FOR: u64 = 100_000;
-
-/// A script that does nothing, and is loaded behind all others. A server that has it has those too,
-/// so a new connection need not send their 200 KiB.
-pub(crate) fn marker() -> String {
-    format!("-- {}\nreturn 1", Script::ALL.map(Script::name).join(" "))
-}
-
-pub(crate) fn name_of(source: &str) -> String {
-    sha1_smol::Sha1::from(source).digest().to_string()
-}
 
 /// What every script is told of what this process knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -174,6 +166,10 @@ impl Call {
         let mut call = Self { script, fields, arguments, excuses_replicas: false };
         call.read(format!("s{}", session.map(SessionId::as_str).unwrap_or_default()).as_bytes());
         call
+    }
+
+    pub(crate) fn script(&self) -> Script {
+        self.script
     }
 
     /// Ends sessions whose time is up also while replicas are missing: somebody has vouched for the primary.

@@ -7,7 +7,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use ha_core::Error;
-use ha_core::runtime::{Runtime, within};
+use ha_core::runtime::{Instant, Runtime, within};
 use ha_core::tls::TlsClient;
 use tokio_util::sync::CancellationToken;
 
@@ -17,12 +17,18 @@ use crate::connection::Connection;
 use crate::failure::{Failure, FailureKind};
 use crate::keys::Layout;
 use crate::resp::{self, Reply};
-use crate::scripts::{self, Call, Known, Script};
+use crate::scripts::{Call, Known, Script};
 use crate::site::Address;
 use crate::sync::lock;
 use crate::tls::RedisTls;
 use crate::topology::{Place, Topology};
 use crate::wire;
+
+/// Has no effect. A server refuses it while it starts, and to a user who may not load scripts.
+const TRIAL: &[&[u8]] = &[b"SCRIPT", b"LOAD", b"return 0"];
+
+/// How long a connection to a starting server is kept. By then its name may lead to another one.
+const STARTING_KEPT: Duration = Duration::from_secs(5);
 
 /// Where the server is, and who asks.
 #[derive(Debug)]
@@ -31,9 +37,11 @@ pub(crate) struct Server {
     pub(crate) layout: Layout,
     pub(crate) runtime: Arc<dyn Runtime>,
     topology: Arc<Topology>,
+    /// A connection to a server that is still loading its data, and until when it is kept.
+    starting: Mutex<Option<(Arc<Connection>, Instant)>>,
 }
 
-/// A connection on which the scripts are loaded.
+/// A connection that is logged in to a primary.
 #[derive(Debug)]
 pub(crate) struct Live {
     connection: Connection,
@@ -41,6 +49,8 @@ pub(crate) struct Live {
     place: Arc<Place>,
     /// When a script has looked up here what the server is, by its clock in microseconds.
     checked: AtomicU64,
+    /// How often each script was sent here.
+    loads: Mutex<[u32; Script::ALL.len()]>,
 }
 
 /// What a server says of itself.
@@ -84,7 +94,7 @@ impl Server {
         topology: Arc<Topology>,
     ) -> Result<Self, Error> {
         config.tls.as_ref().map(RedisTls::load).transpose()?;
-        Ok(Self { config, layout, runtime, topology })
+        Ok(Self { config, layout, runtime, topology, starting: Mutex::default() })
     }
 
     /// What TLS needs, as it is now: certificates are renewed while a session lives.
@@ -113,18 +123,42 @@ impl Server {
     }
 
     async fn connect_to(&self, place: &Arc<Place>) -> Result<Live, Failure> {
+        self.check_started(&place.address).await?;
         let security = self.security()?;
         let connection = self.reach(&place.address, security, place.connection()).await?;
         let greeted = self.in_time(&place.address, self.config.timeout, self.greet(&connection)).await;
         let user = self.config.login.as_ref().and_then(|login| login.user.as_deref()).unwrap_or("default");
-        let nature = greeted.map_err(|failure| failure.of_user(user, &place.address).before_any_request())?;
+        let nature = match greeted {
+            Ok(nature) => nature,
+            Err(failure) => {
+                if failure.is_starting() {
+                    *lock(&self.starting) = Some((Arc::new(connection), self.runtime.now() + STARTING_KEPT));
+                }
+                return Err(failure.of_user(user, &place.address).before_any_request());
+            }
+        };
         if !nature.is_primary {
             return Err(Failure::new(FailureKind::Elsewhere, "this server is not the primary"));
         }
         if self.config.checks_name {
             place.saw_replicas(nature.replicas, self.runtime.now());
         }
-        Ok(Live { connection, nature, place: Arc::clone(place), checked: AtomicU64::new(0) })
+        let (checked, loads) = (AtomicU64::new(0), Mutex::default());
+        Ok(Live { connection, nature, place: Arc::clone(place), checked, loads })
+    }
+
+    /// Fails while the server that was loading its data still is. It is asked on the same connection:
+    /// new connections of a fleet would take so much of its time that the loading lasts for a ttl.
+    async fn check_started(&self, address: &Address) -> Result<(), Failure> {
+        let kept = lock(&self.starting).clone().filter(|(_, until)| self.runtime.now() < *until);
+        if let Some((connection, _)) = kept {
+            let answer = self.in_time(address, self.config.timeout, send(&connection, TRIAL)).await;
+            if let Some(failure) = answer.err().filter(Failure::is_starting) {
+                return Err(failure.before_any_request());
+            }
+        }
+        *lock(&self.starting) = None;
+        Ok(())
     }
 
     /// A new connection, on which nothing was said yet. It ends with `broken`.
@@ -155,23 +189,13 @@ impl Server {
         })
     }
 
-    /// Logs in, finds out what the server is, and loads the scripts if it lacks them.
+    /// Logs in, and finds out what the server is, in one round trip.
     async fn greet(&self, connection: &Connection) -> Result<Nature, Failure> {
-        let load = |source: &str| send(connection, &[b"SCRIPT", b"LOAD", source.as_bytes()]);
-        let (introduced, marker) = (self.introduce(connection), scripts::marker());
+        let introduced = self.introduce(connection);
         // A user who may not load scripts is told now, and not after the next restart of the server.
-        let may_load = load("return 0");
-        let has_marker = send(connection, &[b"EVALSHA", scripts::name_of(&marker).as_bytes(), b"0"]);
+        let may_load = send(connection, TRIAL);
         let nature = introduced.await?;
         may_load.await?;
-        if has_marker.await.is_ok() && !self.topology.lacked_script.load(Ordering::Relaxed) {
-            return Ok(nature);
-        }
-        let sources = Script::ALL.into_iter().map(|script| script.source()).chain([marker.as_str()]);
-        for name in sources.map(load).collect::<Vec<_>>() {
-            let Reply::Text(_) = name.await? else { return Err(strange("a script has no name")) };
-        }
-        self.topology.lacked_script.store(false, Ordering::Relaxed);
         Ok(nature)
     }
 
@@ -248,10 +272,13 @@ impl Server {
     pub(crate) async fn send(&self, live: &Live, parts: &[&[u8]], limit: Duration) -> Result<Reply, Failure> {
         let mut command = Vec::new();
         resp::encode(&mut command, parts);
-        self.answered(live, command, limit).await
+        self.answered(live, &command, limit).await
     }
 
     /// Calls a script, and waits for its answer at most for `limit`.
+    ///
+    /// A server that lacks the script is sent it, and the caller tries again. If each new connection
+    /// brought all 200 KiB of scripts, a fleet would overload a server that has just restarted.
     ///
     /// Dropped before its end, the call may or may not be done.
     pub(crate) async fn call(
@@ -264,7 +291,12 @@ impl Server {
         let replicas = if call.excuses_replicas { 0 } else { self.wanted_replicas(live) };
         let known = Known { replicas, checked: live.checked.load(Ordering::Relaxed), ..known };
         let command = call.command(&self.layout, &self.config, known);
-        let answer = self.answered(live, command, limit).await?;
+        let loads_before = lock(&live.loads)[call.script().index()];
+        let answer = self.answered(live, &command, limit).await.inspect_err(|failure| {
+            if failure.lacks_script() {
+                live.load(call.script(), loads_before);
+            }
+        })?;
         let answer = Answer::parse(answer).inspect_err(|_| live.leave())?;
         if known.is_checked_by(answer.now) {
             live.checked.store(answer.now, Ordering::Relaxed);
@@ -289,17 +321,14 @@ impl Server {
         self.in_time(&live.place.address, self.config.timeout, all).await.inspect_err(|_| live.leave())
     }
 
-    async fn answered(&self, live: &Live, command: Vec<u8>, limit: Duration) -> Result<Reply, Failure> {
-        let answer = within(&*self.runtime, limit, live.connection.send(&command)).await;
+    async fn answered(&self, live: &Live, command: &[u8], limit: Duration) -> Result<Reply, Failure> {
+        let answer = within(&*self.runtime, limit, live.connection.send(command)).await;
         let answer = answer.unwrap_or_else(|| {
             let address = &live.place.address;
             Err(Failure::new(FailureKind::Unknown, format_args!("no answer of {address} in {limit:?}")))
         });
         answer.inspect_err(|failure| {
-            if failure.lacks_script() {
-                self.topology.lacked_script.store(true, Ordering::Relaxed);
-            }
-            if failure.breaks_connection() {
+            if failure.breaks_connection() && !failure.lacks_script() {
                 // It may be half open: then it would swallow whatever comes next.
                 live.leave();
             }
@@ -316,6 +345,16 @@ impl Live {
     /// By which policy the server forgets grants when its memory is full; `None` if it does not.
     pub(crate) fn eviction(&self) -> Option<&str> {
         self.nature.eviction.as_deref()
+    }
+
+    /// Sends `script`, unless another call has done that since it was sent `loads_before` times.
+    fn load(&self, script: Script, loads_before: u32) {
+        let loads = &mut lock(&self.loads)[script.index()];
+        if *loads == loads_before {
+            *loads = loads.wrapping_add(1);
+            // The next call shows whether it has worked.
+            drop(send(&self.connection, &[b"SCRIPT", b"LOAD", script.source().as_bytes()]));
+        }
     }
 
     /// Nobody uses it any more.

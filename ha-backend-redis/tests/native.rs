@@ -170,6 +170,41 @@ async fn a_server_that_has_forgotten_the_scripts_is_told_them_again() {
 }
 
 #[tokio::test]
+async fn a_server_without_scripts_is_sent_only_those_that_are_called_and_each_once() {
+    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
+    redis.server(0).tell(&["SCRIPT", "FLUSH"]);
+    redis.server(0).tell(&["CONFIG", "RESETSTAT"]);
+    let list = |_| {
+        let session = Arc::clone(&session);
+        async move { session.list(&collection(), Page::by_name(1)).await.unwrap() }
+    };
+    (0..50).map(list).collect::<tokio::task::JoinSet<_>>().join_all().await;
+    // Beside that of the lists: what a new connection tries, and what looks for dead sessions.
+    let loads = calls(&redis, "script|load");
+    assert!((1..=4).contains(&loads), "{loads} scripts");
+}
+
+#[tokio::test]
+async fn a_server_that_loads_its_data_gets_no_new_connection_for_each_attempt() {
+    let Some(redis) = or_skip(Redis::builder().setting("key-load-delay 100").start()) else { return };
+    let server = redis.server(0);
+    let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
+    server.tell(&["EVAL", "for key = 1, 20000 do redis.call('SET', key, '') end", "0"]);
+    server.kill();
+    server.launch();
+    let mut refusals = 0;
+    while let Some(error) = session.renew().await.err().filter(Error::is_transient) {
+        refusals += usize::from(error.to_string().contains("the server is starting"));
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    let stats = server.tell(&["INFO", "stats"]).concat();
+    let connections = stats.split_once("total_connections_received:").unwrap().1;
+    let connections: usize = connections.split_whitespace().next().unwrap().parse().unwrap();
+    assert!(connections < 2 * refusals, "{connections} connections for {refusals} refused renewals");
+}
+
+#[tokio::test]
 async fn later_sessions_send_no_scripts_and_wake_no_other_process() {
     let Some(redis) = or_skip(Redis::builder().start()) else { return };
     let first = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();

@@ -9,7 +9,6 @@ pub(crate) mod cluster;
 mod place;
 pub(crate) mod sentinel;
 
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -44,8 +43,6 @@ pub(crate) struct Topology {
     named: Vec<Address>,
     known: Mutex<Known>,
     asking: tokio::sync::Mutex<()>,
-    /// A server has lacked a script, so the next connection loads all of them in any case.
-    pub(crate) lacked_script: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -80,13 +77,7 @@ impl Topology {
             pauses: Backoff::urgent(),
             nodes: Vec::new(),
         };
-        Self {
-            question,
-            named,
-            known: Mutex::new(known),
-            asking: tokio::sync::Mutex::default(),
-            lacked_script: AtomicBool::new(false),
-        }
+        Self { question, named, known: Mutex::new(known), asking: tokio::sync::Mutex::default() }
     }
 
     /// Finds the primary, for a new connection. Whoever comes while somebody is asked waits for the same answer.

@@ -3,10 +3,11 @@
 //! The protocol answers in order, so that nothing can be lost *within* a connection: what loses a command or an answer loses all that follows on the same one, as
 //! a broken network does. A command that is late is passed on even if its sender has long given the connection up.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// What a command is, as far as faults tell them apart.
@@ -58,9 +59,9 @@ type Decide = Arc<dyn Fn(Kind) -> Fate + Send + Sync>;
 /// What stands for what in answers: addresses, each as long as the one in its place. An answer that tells of them comes in one piece.
 pub(crate) type Renames = Vec<(String, String)>;
 
-/// The names that the server has given to the scripts that faults are about.
+/// The scripts that were loaded through this way, by their names.
 #[derive(Debug, Default)]
-struct Names(Mutex<Vec<(Vec<u8>, Kind)>>);
+struct Names(Mutex<BTreeMap<Vec<u8>, Kind>>);
 
 impl Gateway {
     /// Passes on to `server` what `decide` lets pass.
@@ -88,9 +89,7 @@ impl Gateway {
                 // A connection that breaks ends its threads, and that is all.
                 std::thread::spawn(move || answers(from, to, &renames, &mute).ok());
                 let (decide, names) = (Arc::clone(&decide), Arc::clone(&names));
-                std::thread::spawn(move || {
-                    commands(client, upstream, server, &decide, &names, &is_mute).ok()
-                });
+                std::thread::spawn(move || commands(client, upstream, &decide, &names, &is_mute).ok());
             }
         });
         Self { address, is_closed }
@@ -141,7 +140,6 @@ fn rename(bytes: &mut [u8], old: &[u8], new: &[u8]) {
 fn commands(
     mut from: TcpStream,
     mut to: TcpStream,
-    server: SocketAddr,
     decide: &Decide,
     names: &Names,
     is_mute: &AtomicBool,
@@ -150,8 +148,8 @@ fn commands(
     let (mut bytes, mut piece) = (Vec::new(), vec![0; 64 * 1024]);
     loop {
         while let Some((length, parts)) = command(&bytes) {
-            names.learn(server, &parts);
-            let kind = names.kind(&parts);
+            names.learn(&parts);
+            let (needs_loading, kind) = (names.needs_loading(&parts), names.kind(&parts));
             let fate = if is_mute.load(Ordering::SeqCst) { Fate::Pass } else { decide(kind) };
             match fate {
                 Fate::Pass => {}
@@ -159,7 +157,7 @@ fn commands(
                 Fate::LoseReply => is_mute.store(true, Ordering::SeqCst),
                 Fate::LoseRequest => return swallow(from),
             }
-            to.write_all(if names.needs_loading(&parts) { NO_SCRIPT } else { &bytes[..length] })?;
+            to.write_all(if needs_loading { NO_SCRIPT } else { &bytes[..length] })?;
             bytes.drain(..length);
         }
         let count = from.read(&mut piece)?;
@@ -199,27 +197,21 @@ fn command(bytes: &[u8]) -> Option<(usize, Vec<&[u8]>)> {
 }
 
 impl Names {
-    /// Asks the server under which name it knows a script that is being loaded.
-    fn learn(&self, server: SocketAddr, parts: &[&[u8]]) {
+    /// Notes the name of a script that is being loaded.
+    fn learn(&self, parts: &[&[u8]]) {
         let [b"SCRIPT", b"LOAD", source] = parts else { return };
-        let Some((_, kind)) = SCRIPTS.into_iter().find(|(line, _)| source.starts_with(line)) else { return };
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.iter().any(|(_, other)| *other == kind) {
-            return;
-        }
-        let mut connection = TcpStream::connect(server).unwrap();
-        let head = format!("*3\r\n$6\r\nSCRIPT\r\n$4\r\nLOAD\r\n${}\r\n", source.len());
-        connection.write_all(&[head.as_bytes(), source, b"\r\n"].concat()).unwrap();
-        // `$40`, and 40 hexadecimal digits.
-        let mut answer = [0; 47];
-        connection.read_exact(&mut answer).unwrap();
-        known.push((answer[5..45].to_vec(), kind));
+        let found = SCRIPTS.into_iter().find(|(line, _)| source.starts_with(line));
+        let name = sha1_smol::Sha1::from(source).digest().to_string();
+        self.known().insert(name.into_bytes(), found.map_or(Kind::Other, |(_, kind)| kind));
     }
 
-    /// Whether a client asks if its scripts are there, before their names are known here.
+    /// Whether a client calls a script that is not known here. It has to be told to send that.
     fn needs_loading(&self, parts: &[&[u8]]) -> bool {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner).len();
-        matches!(parts, [b"EVALSHA", _, b"0"]) && known < SCRIPTS.len()
+        matches!(parts, [b"EVALSHA", name, ..] if !self.known().contains_key(*name))
+    }
+
+    fn known(&self) -> MutexGuard<'_, BTreeMap<Vec<u8>, Kind>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn kind(&self, parts: &[&[u8]]) -> Kind {
@@ -227,7 +219,6 @@ impl Names {
             return Kind::Mailbox;
         }
         let [b"EVALSHA", name, ..] = parts else { return Kind::Other };
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        known.iter().find(|(known, _)| known == name).map_or(Kind::Other, |(_, kind)| *kind)
+        self.known().get(*name).copied().unwrap_or(Kind::Other)
     }
 }

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use ha_backend_redis::{RedisBackend, RedisConfig};
+use ha_backend_redis::{Acks, RedisBackend, RedisConfig};
 use ha_conformance::servers::or_skip;
 use ha_conformance::servers::redis::Redis;
 use ha_core::{ErrorKind, Secret};
 
 use super::service::Service;
-use super::{lineage, names, open, own};
+use super::{lineage, names, open, own, until};
 
 /// Longer than anything here takes.
 const TTL: Duration = Duration::from_secs(30);
@@ -39,7 +39,7 @@ async fn a_session_follows_its_name_to_the_next_primary_though_its_connections_s
 
     // Whoever says so is content with any server.
     service.lead_to(first.address());
-    let content = RedisBackend::new(config(&service).acks(ha_backend_redis::Acks::None).unwrap());
+    let content = RedisBackend::new(config(&service).acks(Acks::None).unwrap());
     let session = open(&content, TTL).await.unwrap();
     let before = lineage(&session).await;
     service.lead_to(second.address());
@@ -108,4 +108,23 @@ async fn a_release_that_takes_what_scripts_write_without_replicas_renews_nobody_
     is_alone.store(true, Ordering::SeqCst);
     let error = session.renew().await.unwrap_err();
     assert!(error.to_string().contains("min-replicas-to-write"), "{error}");
+}
+
+#[tokio::test]
+async fn a_renewal_that_has_to_send_its_script_still_waits_for_replicas() {
+    let Some(redis) = or_skip(Redis::builder().replicas(1).start()) else { return };
+    let config = super::config(redis.server(0)).acks(Acks::AtLeast(1.try_into().unwrap())).unwrap();
+    let session = open(&RedisBackend::new(config), TTL).await.unwrap();
+    session.renew().await.unwrap();
+    redis.server(0).tell(&["SCRIPT", "FLUSH"]);
+    // From then on a `WAIT` is satisfied at once, unless it follows the renewal.
+    until("the replica to acknowledge everything", async || {
+        let info = redis.server(0).tell(&["INFO", "replication"]).join("\n");
+        let written = info.lines().find_map(|line| line.strip_prefix("master_repl_offset:")).unwrap();
+        info.contains(&format!(",offset={written},"))
+    })
+    .await;
+    redis.server(1).stop();
+    let error = session.renew().await.expect_err("unsafe: no replica has the renewal");
+    assert!(error.to_string().contains("0 of the 1 replicas"), "{error}");
 }
