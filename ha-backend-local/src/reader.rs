@@ -138,7 +138,7 @@ impl Reader {
         true
     }
 
-    /// Sleeps until somebody asks, commits or dies, or it is time to look.
+    /// Sleeps until there is a request, a commit or a dead process, or it is time to look.
     fn sleep(&self) {
         let longest = match self.failures {
             _ if self.is_deaf => self.calm,

@@ -106,7 +106,8 @@ async fn cost(
     phase: impl Future<Output = Result<(), Failure>>,
 ) -> Result<Cost, Failure> {
     let (began, bytes_before, connections_before) = (now(), usage::loopback_bytes()?, usage::connections()?);
-    tokio::time::timeout(PATIENCE, phase).await??;
+    let ended = tokio::time::timeout(PATIENCE, phase).await;
+    ended.map_err(|late| format!("{size} members were not done within {PATIENCE:?}: {late}"))??;
     let millis = began.elapsed().as_secs_f64() * 1e3;
     tokio::time::sleep(AFTERWARDS).await;
     let size = size as f64;
