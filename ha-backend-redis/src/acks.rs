@@ -29,10 +29,7 @@ impl Link {
     /// Calls a script that renews or opens the session. Its answer counts once the replicas have it that it takes.
     pub(crate) async fn prove(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {
         // All of it is repeated: a `WAIT` covers only what was written before it.
-        match self.prove_if_loaded(live, call, limit).await {
-            Err(failure) if failure.lacks_script() => self.prove_if_loaded(live, call, limit).await,
-            answered => answered,
-        }
+        live.again_with_script(|| self.prove_if_loaded(live, call, limit)).await
     }
 
     async fn prove_if_loaded(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {

@@ -153,10 +153,7 @@ impl Link {
 
     /// The same on one connection.
     pub(crate) async fn call_on(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {
-        match self.call_if_loaded(live, call, limit).await {
-            Err(failure) if failure.lacks_script() => self.call_if_loaded(live, call, limit).await,
-            answered => answered,
-        }
+        live.again_with_script(|| self.call_if_loaded(live, call, limit)).await
     }
 
     /// The same without a second try. If the server lacks the script, it has it for the next call.

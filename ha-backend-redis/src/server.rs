@@ -347,6 +347,22 @@ impl Live {
         self.nature.eviction.as_deref()
     }
 
+    /// Repeats `attempt` once if the server lacked a script, which it has been sent by then.
+    pub(crate) async fn again_with_script<F>(&self, attempt: impl Fn() -> F) -> Result<Answer, Failure>
+    where
+        F: Future<Output = Result<Answer, Failure>>,
+    {
+        let mut answered = attempt().await;
+        if answered.as_ref().is_err_and(Failure::lacks_script) {
+            answered = attempt().await;
+        }
+        if answered.as_ref().is_err_and(Failure::lacks_script) {
+            // The greeting of the next connection shows why it takes no script.
+            self.leave();
+        }
+        answered
+    }
+
     /// Sends `script`, unless another call has done that since it was sent `loads_before` times.
     fn load(&self, script: Script, loads_before: u32) {
         let loads = &mut lock(&self.loads)[script.index()];

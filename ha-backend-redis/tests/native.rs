@@ -170,6 +170,16 @@ async fn a_server_that_has_forgotten_the_scripts_is_told_them_again() {
 }
 
 #[tokio::test]
+async fn a_user_who_has_lost_the_right_to_load_scripts_is_told_that() {
+    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
+    redis.server(0).tell(&["SCRIPT", "FLUSH"]);
+    redis.server(0).tell(&["ACL", "SETUSER", "default", "-script"]);
+    let error = session.list(&collection(), Page::by_name(1)).await.unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::Denied, "{error}");
+}
+
+#[tokio::test]
 async fn a_server_without_scripts_is_sent_only_those_that_are_called_and_each_once() {
     let Some(redis) = or_skip(Redis::builder().start()) else { return };
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
