@@ -204,10 +204,13 @@ async fn a_server_that_loads_its_data_gets_no_new_connection_for_each_attempt() 
     server.kill();
     server.launch();
     let mut refusals = 0;
-    while let Some(error) = session.renew().await.err().filter(Error::is_transient) {
-        refusals += usize::from(error.to_string().contains("the server is starting"));
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    let renewing = async {
+        while let Some(error) = session.renew().await.err().filter(Error::is_transient) {
+            refusals += usize::from(error.to_string().contains("the server is starting"));
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::time::timeout(TTL * 30, renewing).await.expect("the session does not reach the started server");
     let stats = server.tell(&["INFO", "stats"]).concat();
     let connections = stats.split_once("total_connections_received:").unwrap().1;
     let connections: usize = connections.split_whitespace().next().unwrap().parse().unwrap();
