@@ -77,6 +77,10 @@ impl Runtime for StandIn {
     fn random(&self) -> u64 {
         self.runtime.random()
     }
+
+    fn tokio(&self) -> Option<&tokio::runtime::Handle> {
+        self.runtime.tokio()
+    }
 }
 
 impl fmt::Debug for StandIn {

@@ -1,32 +1,65 @@
 //! A service is told to end, and ends in good order. A file of its own: the signal goes to the whole process.
 #![cfg(target_os = "linux")]
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use std::process::Command;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::{Context, Waker};
 use std::time::Duration;
 
-/// The bit of SIGTERM in the masks of `/proc`.
-const SIGTERM: u64 = 1 << 14;
+use ha_core::Coordinator;
+use ha_core::memory::MemoryBackend;
+use ha_core::runtime::TokioRuntime;
+use rustix::process::{Signal, getpid, kill_process};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::timeout;
 
-fn catches_sigterm() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigCgt:"));
-    mask.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).is_ok_and(|caught| caught & SIGTERM != 0))
+const LONG: Duration = Duration::from_secs(20);
+
+fn waits(call: Pin<&mut impl Future>) -> bool {
+    call.poll(&mut Context::from_waker(Waker::noop())).is_pending()
 }
 
+fn send(signal: Signal) {
+    kill_process(getpid(), signal).unwrap();
+}
+
+/// The tasks of the coordinator share the thread of the test, so none of them runs before a signal is sent.
+async fn a_signal_right_after_the_first_poll_is_caught() {
+    let builder = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1");
+    let node = builder.runtime(Arc::new(TokioRuntime::current().unwrap())).connect().await.unwrap();
+    let mut terminated = pin!(node.terminated());
+    assert!(waits(terminated.as_mut()));
+    send(Signal::TERM);
+    timeout(LONG, terminated).await.unwrap().unwrap();
+}
+
+async fn a_signal_between_two_calls_ends_the_second(node: &Coordinator) {
+    assert!(waits(pin!(node.terminated())));
+    let mut witness = signal(SignalKind::terminate()).unwrap();
+    send(Signal::TERM);
+    witness.recv().await;
+    timeout(LONG, node.terminated()).await.expect("the signal is lost").unwrap();
+}
+
+async fn the_next_signal_ends_all_calls_that_wait(node: &Coordinator) {
+    let clone = node.clone();
+    let (mut one, mut other) = (pin!(node.terminated()), pin!(clone.terminated()));
+    assert!(waits(one.as_mut()) && waits(other.as_mut()), "a signal counts twice");
+    send(Signal::INT);
+    timeout(LONG, one).await.unwrap().unwrap();
+    timeout(LONG, other).await.unwrap().unwrap();
+}
+
+// One test: a second one in this process would get the signals of the first.
 #[tokio::test]
-async fn a_service_that_gets_sigterm_shuts_down_by_itself() {
+async fn a_service_misses_no_signal_and_shuts_down_by_itself() {
+    a_signal_right_after_the_first_poll_is_caught().await;
+
     let node = ha::builder().node("box-1").connect("memory:terminated").await.unwrap();
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
-    let ender = std::thread::spawn(|| {
-        // Earlier the signal would end the process.
-        while !catches_sigterm() {
-            std::thread::park_timeout(Duration::from_millis(5));
-        }
-        let pid = std::process::id().to_string();
-        assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());
-    });
-    node.terminated().await.unwrap();
-    ender.join().unwrap();
+    a_signal_between_two_calls_ends_the_second(&node).await;
+    the_next_signal_ends_all_calls_that_wait(&node).await;
     drop(guard);
     node.shutdown(Duration::from_secs(5)).await.unwrap();
 }

@@ -47,6 +47,7 @@ pub(crate) use lifetime::Lifetime;
 pub(crate) use machine::{Context, Driver, Input, Machine, Output, closed};
 pub(crate) use renewal::Validity;
 
+use self::signal::Termination;
 use crate::election::Election;
 use crate::error::{Error, ErrorKind};
 use crate::group::Group;
@@ -111,11 +112,12 @@ struct Owner {
     dropped: CancellationToken,
     /// How an observer gets a session that can write a wish.
     writer: Option<CoordinatorBuilder>,
+    termination: Termination,
 }
 
 impl Owner {
     fn new(hub: Arc<Hub>, writer: Option<CoordinatorBuilder>) -> Self {
-        Self { hub, dropped: CancellationToken::new(), writer }
+        Self { hub, dropped: CancellationToken::new(), writer, termination: Termination::default() }
     }
 }
 
@@ -344,16 +346,19 @@ impl Coordinator {
         self.0.hub.unreleased()
     }
 
-    /// Waits for SIGTERM or SIGINT, then returns; call [`shutdown`](Self::shutdown) next. From the first call on these signals no longer end
-    /// the process by themselves.
+    /// Waits for SIGTERM or SIGINT, then returns; call [`shutdown`](Self::shutdown) next.
+    ///
+    /// Once a call has been polled, these signals no longer end the process by themselves. A signal
+    /// ends all calls that wait. If none waits, it ends the next one.
     ///
     /// # Errors
-    /// `Unsupported` when signals cannot be received, or after a shutdown.
+    /// `Unsupported` when signals cannot be received, or after a shutdown. `Closed` in a fork.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped, but the signals stay redirected.
     pub async fn terminated(&self) -> Result<(), Error> {
-        signal::terminated(self.0.hub.runtime()).await
+        self.0.hub.refuse_fork(signal::OPERATION, self.node())?;
+        self.0.termination.wait(&**self.0.hub.runtime()).await
     }
 
     /// Raises what is added to every token of the namespace, from the next session of each node on, to at least `base`; returns the

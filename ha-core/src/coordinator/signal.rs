@@ -1,41 +1,103 @@
 //! Being told to end.
 
-use std::sync::Arc;
+use std::io;
+use std::sync::Mutex;
 
-use tokio::sync::oneshot;
+use tokio::sync::watch;
 
 use crate::error::{Error, ErrorKind};
 use crate::runtime::Runtime;
+use crate::sync::lock;
 
-/// Waits, on the I/O runtime, for SIGTERM or SIGINT.
-pub(super) async fn terminated(runtime: &Arc<dyn Runtime>) -> Result<(), Error> {
-    let (fired, signal) = oneshot::channel();
+pub(super) const OPERATION: &str = "wait for SIGTERM";
+
+/// Receives SIGTERM and SIGINT from the first wait on, so that none is lost between two waits.
+#[derive(Debug, Default)]
+pub(super) struct Termination {
+    /// Has seen the signals that a wait has returned for.
+    arrivals: Mutex<Option<Arrivals>>,
+}
+
+/// Changes with each signal. It has an error if signals cannot be received.
+#[expect(clippy::disallowed_types, reason = "no simulated run gets a signal")]
+type Arrivals = watch::Receiver<Option<io::Error>>;
+
+impl Termination {
+    /// Waits for a signal that no earlier wait has returned for.
+    pub(super) async fn wait(&self, runtime: &dyn Runtime) -> Result<(), Error> {
+        let failed = |reason: String| Error::new(ErrorKind::Unsupported, OPERATION).because(reason);
+        let mut arrivals = lock(&self.arrivals).get_or_insert_with(|| listen(runtime)).clone();
+        let has_arrived = arrivals.changed().await.is_ok();
+        if let Some(error) = &*arrivals.borrow() {
+            return Err(failed(error.to_string()));
+        }
+        if !has_arrived {
+            return Err(failed("the coordinator's runtime has ended".into()));
+        }
+        if let Some(kept) = &mut *lock(&self.arrivals) {
+            kept.mark_unchanged();
+        }
+        Ok(())
+    }
+}
+
+/// Redirects the signals, and starts the task that receives them.
+fn listen(runtime: &dyn Runtime) -> Arrivals {
+    // Here and not in the task: until that runs, a signal would still end the process.
+    let caught = runtime.tokio().map(|tokio| {
+        let _entered = tokio.enter();
+        Signals::catch()
+    });
+    let (arrived, arrivals) = watch::channel(None);
     let task = async move {
-        // A receiver that is gone no longer wants to know.
-        drop(fired.send(wait().await));
+        let mut signals = match caught.unwrap_or_else(Signals::catch) {
+            Ok(signals) => signals,
+            Err(error) => return drop(arrived.send(Some(error))),
+        };
+        loop {
+            tokio::select! {
+                biased;
+                Some(()) = signals.next() => drop(arrived.send(None)),
+                () = arrived.closed() => return,
+            }
+        }
     };
     runtime.spawn("signal", Box::pin(task));
-    let failed = |reason: String| Error::new(ErrorKind::Unsupported, "wait for SIGTERM").because(reason);
-    match signal.await {
-        Ok(result) => result.map_err(|error| failed(error.to_string())),
-        Err(_stopped) => Err(failed("the coordinator's runtime has ended".into())),
-    }
+    arrivals
 }
 
 #[cfg(unix)]
-async fn wait() -> std::io::Result<()> {
-    use tokio::signal::unix::{SignalKind, signal};
-    let mut terminate = signal(SignalKind::terminate())?;
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    tokio::select! {
-        biased;
-        _ = terminate.recv() => {}
-        _ = interrupt.recv() => {}
+struct Signals {
+    terminate: tokio::signal::unix::Signal,
+    interrupt: tokio::signal::unix::Signal,
+}
+
+#[cfg(unix)]
+impl Signals {
+    fn catch() -> io::Result<Self> {
+        use tokio::signal::unix::{SignalKind, signal};
+        Ok(Self { terminate: signal(SignalKind::terminate())?, interrupt: signal(SignalKind::interrupt())? })
     }
-    Ok(())
+
+    async fn next(&mut self) -> Option<()> {
+        tokio::select! {
+            biased;
+            arrived = self.terminate.recv() => arrived,
+            arrived = self.interrupt.recv() => arrived,
+        }
+    }
 }
 
 #[cfg(not(unix))]
-async fn wait() -> std::io::Result<()> {
-    tokio::signal::ctrl_c().await
+struct Signals(tokio::signal::windows::CtrlC);
+
+#[cfg(not(unix))]
+impl Signals {
+    fn catch() -> io::Result<Self> {
+        tokio::signal::windows::ctrl_c().map(Self)
+    }
+
+    async fn next(&mut self) -> Option<()> {
+        self.0.recv().await
+    }
 }

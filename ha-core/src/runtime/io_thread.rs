@@ -74,6 +74,10 @@ impl Runtime for TokioRuntime {
     fn random(&self) -> u64 {
         clock::random()
     }
+
+    fn tokio(&self) -> Option<&tokio::runtime::Handle> {
+        Some(&self.handle)
+    }
 }
 
 const IO_THREAD: &str = "ha-io";

@@ -54,4 +54,10 @@ pub trait Runtime: Send + Sync + fmt::Debug + 'static {
 
     /// A random number; it need not be fit for cryptography.
     fn random(&self) -> u64;
+
+    /// The tokio runtime that runs the tasks, if there is one. With it,
+    /// [`terminated`](crate::Coordinator::terminated) redirects signals at once, and not in a task.
+    fn tokio(&self) -> Option<&tokio::runtime::Handle> {
+        None
+    }
 }
