@@ -194,6 +194,8 @@ impl Holder {
     /// # Panics
     /// If it does not end, or not with success; the message ends with its log.
     pub fn end(&mut self) {
+        // Until it has connected, the signal would kill it.
+        self.wait_for("connected", 1, ENDED_WITHIN, |event| matches!(event, Event::SessionOpened { .. }));
         let ended = self.process.terminate(ENDED_WITHIN);
         assert!(
             ended.is_some_and(|status| status.success()),

@@ -1,12 +1,14 @@
 //! What runs in the process of a holder.
 
+use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use ha_core::spi::Backend;
-use ha_core::{Coordinator, Error};
-use tokio::sync::watch;
+use ha_core::{Coordinator, Error, Observer};
+use tokio::sync::{mpsc, watch};
 
 use super::Orders;
 use super::turns::Turns;
@@ -49,20 +51,37 @@ fn serve(orders: &str, connect: impl Fn(&str) -> Arc<dyn Backend>) -> Result<(),
     Ok(())
 }
 
+/// Passes events on to a task.
+struct Forward(mpsc::UnboundedSender<ha_core::Event>);
+
+impl Observer for Forward {
+    fn on_event(&self, event: &ha_core::Event) {
+        // The task is gone when the process ends.
+        drop(self.0.send(event.clone()));
+    }
+}
+
 /// Takes turns until the process is asked to end.
 async fn work(orders: &Orders, backend: Arc<dyn Backend>, recorder: Arc<Recorder>) -> Result<(), Error> {
+    // `Coordinator::events` would miss the first session, and so would the search for its leftovers.
+    let (forward, mut events) = mpsc::unbounded_channel();
     let coordinator = Coordinator::builder(Arc::clone(&backend))
+        .report_to(Forward(forward))
         .namespace(&orders.namespace)
         .node(&orders.node)
         .ttl(orders.ttl)
         .connect_timeout(Duration::from_secs(60))
         .connect()
         .await?;
-    let mut events = coordinator.events();
+    // The test may send SIGTERM as soon as anything is recorded, so the signal is redirected first.
+    if let Poll::Ready(ended) = pin!(coordinator.terminated()).poll(&mut Context::from_waker(Waker::noop())) {
+        ended?;
+        return coordinator.shutdown(SHUTDOWN).await;
+    }
     let sessions = Arc::clone(&recorder);
     let (opened, latest) = watch::channel(String::new());
     tokio::spawn(async move {
-        while let Some(event) = events.next().await {
+        while let Some(event) = events.recv().await {
             eprintln!("{} {event:?}", Recorder::now());
             if let ha_core::Event::SessionOpened { session, ttl } = event {
                 let ttl = u64::try_from(ttl.unwrap_or_default().as_nanos()).unwrap_or(u64::MAX);
