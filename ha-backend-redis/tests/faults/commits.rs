@@ -16,6 +16,9 @@ use ha_conformance::servers::redis::Redis;
 pub(crate) const TESTS: &[Test] = &[
     ("commits::a_request_or_reply_that_is_lost_with_each_kind_of_commit_changes_nothing", lost),
     ("commits::a_copy_that_arrives_when_its_guard_is_true_again_is_not_applied", late_copies),
+    ("commits::one_whose_script_is_lost_is_applied_once", || lost_scripts(Fate::LoseRequest)),
+    ("commits::one_whose_script_is_not_answered_is_applied_once", || lost_scripts(Fate::LoseReply)),
+    ("commits::one_whose_script_is_late_is_applied_once", late_scripts),
     ("commits::a_worker_has_what_it_took_though_nobody_told_it", takes),
     ("commits::a_take_that_arrives_when_there_is_something_again_takes_nothing", late_takes),
 ];
@@ -69,6 +72,36 @@ fn late_copies() {
         kinds::survive_late_copies(&*session, &*judge, hold, tokio::time::sleep(LATE * 3 / 2)).await;
         session.close().await.unwrap();
         judge.close().await.unwrap();
+    });
+}
+
+/// The server forgets its scripts, and the one that the next commit sends meets `fate`.
+fn miss_script(servers: &Servers, next: &Next, fate: Fate) {
+    assert!(next.lock().unwrap().replace(fate).is_none(), "the last commit sent no script");
+    servers.primary_of(site::NAMESPACE).tell(&["SCRIPT", "FLUSH"]);
+}
+
+fn lost_scripts(fate: Fate) {
+    let servers = site::one();
+    site::runtime().block_on(async {
+        let next = Next::default();
+        let ways = ways(&servers, Kind::Load, &next);
+        let session = site::session(&format!("{}&timeout=300ms", ways.url()), "node").await;
+        let lose = || miss_script(&servers, &next, fate);
+        kinds::survive_lost_replies(&*session, lose, || next.lock().unwrap().is_none()).await;
+    });
+}
+
+/// The repeated commit follows its script on the same connection, and is as late.
+fn late_scripts() {
+    let servers = site::one();
+    site::runtime().block_on(async {
+        let next = Next::default();
+        let ways = ways(&servers, Kind::Load, &next);
+        let session = site::session(&format!("{}&timeout=300ms", ways.url()), "node").await;
+        let judge = site::session(&servers.url(), "judge").await;
+        let hold = || miss_script(&servers, &next, Fate::Delay(LATE));
+        kinds::survive_late_copies(&*session, &*judge, hold, tokio::time::sleep(LATE * 3 / 2)).await;
     });
 }
 

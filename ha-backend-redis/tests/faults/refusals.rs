@@ -5,13 +5,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use ha_conformance::kinds::key;
+use ha_conformance::servers::redis::Redis;
 use ha_conformance::verbs::{Verbs, refused};
 use ha_core::spi::{Change, Naming, Txn, WatchEvent, WatchStream, WatchTarget};
 use ha_core::{Coordinator, Effect, ErrorKind, Event};
 
 use crate::gateway::{Fate, Kind};
 use crate::mailboxes::stream;
-use crate::servers::{Ways, connect};
+use crate::servers::{Deployment, Ways, connect};
 use crate::site::{self, LONG, TTL, Test};
 
 pub(crate) const TESTS: &[Test] = &[
@@ -19,6 +20,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("refusals::a_server_that_cannot_save_is_named_and_the_advised_setting_brings_sessions_back", unsaved),
     ("refusals::a_server_that_is_made_a_replica_for_a_moment_costs_no_grant", read_only),
     ("refusals::a_server_that_wants_a_password_from_now_on_says_so", locked),
+    ("refusals::a_session_comes_back_though_its_question_to_a_starting_server_is_lost", starting),
     ("refusals::a_mailbox_that_is_trimmed_hides_nothing_from_who_watches", trimmed),
     ("refusals::what_somebody_else_has_in_the_place_of_a_namespace_is_left_alone", foreign),
 ];
@@ -26,6 +28,40 @@ pub(crate) const TESTS: &[Test] = &[
 async fn node(url: &str, name: &str) -> Coordinator {
     let builder = Coordinator::builder(connect(url)).namespace(site::NAMESPACE).node(name);
     builder.ttl(TTL).connect().await.unwrap()
+}
+
+fn starting() {
+    let servers = site::start(Deployment::One, Redis::builder().setting("key-load-delay 100"));
+    let server = servers.primary_of(site::NAMESPACE);
+    let loses_next = Arc::new(AtomicBool::new(false));
+    let loses = Arc::clone(&loses_next);
+    let ways =
+        Ways::to(
+            &servers,
+            move |_| {
+                if loses.swap(false, Ordering::SeqCst) { Fate::LoseRequest } else { Fate::Pass }
+            },
+        );
+    site::runtime().block_on(async {
+        let session = site::session(&format!("{}&timeout=1s", ways.url()), "node").await;
+        server.tell(&["EVAL", "for key = 1, 20000 do redis.call('SET', key, '') end", "0"]);
+        server.kill();
+        server.launch();
+        let mut refusals = 0;
+        let renewing = async {
+            while let Err(error) = session.renew().await {
+                assert!(error.is_transient(), "{error}");
+                if error.to_string().contains("the server is starting") {
+                    refusals += 1;
+                    // By the second one, the session has the connection on which it asks.
+                    loses_next.fetch_or(refusals == 2, Ordering::SeqCst);
+                }
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+        };
+        tokio::time::timeout(LONG, renewing).await.expect("it waits for the lost answer");
+        assert!(refusals >= 2 && !loses_next.load(Ordering::SeqCst), "no question was lost");
+    });
 }
 
 fn full() {

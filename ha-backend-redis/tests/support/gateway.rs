@@ -23,6 +23,8 @@ pub(crate) enum Kind {
     Watch,
     /// A reading of a mailbox that waits.
     Mailbox,
+    /// Sends the script of commits to a server that lacks it.
+    Load,
     Other,
 }
 
@@ -217,6 +219,9 @@ impl Names {
     fn kind(&self, parts: &[&[u8]]) -> Kind {
         if parts.first() == Some(&&b"XREAD"[..]) && parts.contains(&&b"BLOCK"[..]) {
             return Kind::Mailbox;
+        }
+        if matches!(parts, [b"SCRIPT", b"LOAD", source] if source.starts_with(b"-- Commit\n")) {
+            return Kind::Load;
         }
         let [b"EVALSHA", name, ..] = parts else { return Kind::Other };
         self.known().get(*name).copied().unwrap_or(Kind::Other)
