@@ -19,9 +19,14 @@ use super::{Test, site};
 pub(crate) const TESTS: &[Test] = &[
     ("opening::a_session_opens_and_leaves_nothing_else_whichever_answer_is_lost", lost_replies),
     ("opening::failed_attempts_leave_no_retries_behind", silent_server),
+    ("opening::a_lease_that_cannot_be_revoked_is_left_to_its_ttl", unrevoked),
+    ("opening::the_next_attempt_waits_longer_for_a_slow_server", slow_server),
     ("opening::a_server_that_takes_too_short_transactions_is_refused_with_what_to_do", short_transactions),
     ("opening::a_node_lives_as_long_as_the_server_has_granted", longer_ttl),
 ];
+
+const GRANT: &str = "/etcdserverpb.Lease/LeaseGrant";
+const REVOKE: &str = "/etcdserverpb.Lease/LeaseRevoke";
 
 /// Fewer requests than it takes to open a session and to own something.
 const REQUESTS: usize = 5;
@@ -76,6 +81,41 @@ fn silent_server() {
         let connections = way.connections();
         tokio::time::sleep(site::TTL).await;
         assert_eq!(way.connections(), connections);
+    });
+}
+
+fn unrevoked() {
+    let etcd = site::start(Etcd::builder());
+    let (grants, revocations) = (AtomicUsize::new(0), Arc::new(AtomicUsize::new(0)));
+    let lost = Arc::clone(&revocations);
+    let way = Gateway::start(etcd.member(0).client_address(), move |call: &Call<'_>| match call.path {
+        GRANT if grants.fetch_add(1, Ordering::SeqCst) == 0 => Fate::LoseReply,
+        REVOKE => {
+            lost.fetch_add(1, Ordering::SeqCst);
+            Fate::LoseRequest
+        }
+        _ => Fate::Pass,
+    });
+    site::runtime().block_on(async {
+        let backend = site::connect(&format!("etcd://{}", way.address()));
+        let builder = Coordinator::builder(backend).namespace(site::NAMESPACE).node("node");
+        let node = builder.ttl(site::TTL * 2).connect().await.unwrap();
+        let guard = node.mutex("kept").unwrap().acquire().await.unwrap();
+        wait_for_leases(&etcd, 1).await;
+        assert!(revocations.load(Ordering::SeqCst) > 0, "no attempt has failed");
+        assert!(guard.is_valid(), "the lease of the session has ended in its place");
+    });
+}
+
+fn slow_server() {
+    let etcd = site::start(Etcd::builder());
+    let way = Gateway::start(etcd.member(0).client_address(), |call: &Call<'_>| match call.path {
+        GRANT => Fate::Delay(Duration::from_millis(500)),
+        _ => Fate::Pass,
+    });
+    site::runtime().block_on(async {
+        let backend = site::connect(&format!("etcd://{}?timeout=200ms", way.address()));
+        site::session(&*backend, "node").await.own(&key("entry"), "").await;
     });
 }
 
