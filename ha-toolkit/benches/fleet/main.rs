@@ -24,7 +24,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimi
 use idle::Fleet;
 use stores::Store;
 
-const BACKENDS: [&str; 4] = ["local", "etcd", "zk", "redis"];
+const BACKENDS: [&str; 5] = ["local", "etcd", "etcd-3.5", "zk", "redis"];
 const PARTS: [&str; 3] = ["idle", "joins", "items"];
 const SIZES: [usize; 4] = [1, 50, 200, 1_000];
 /// On a file each node is a process.
@@ -36,6 +36,9 @@ const PAIRS: usize = 50;
 const WARM_UP_PAIRS: usize = 3_000;
 /// One period of renewals at the default ttl.
 const QUIET: Duration = Duration::from_millis(3_270);
+/// Nodes that joined together renew together, and on etcd they probe their watches every 5 s. So a
+/// single period shows only a part of their load.
+const COMPARED: Duration = QUIET.saturating_mul(5);
 
 fn main() -> Result<(), Failure> {
     let most = getrlimit(Resource::Nofile).maximum;
@@ -133,8 +136,7 @@ async fn worker(store: &Store) -> Result<Coordinator, Failure> {
 async fn compare(alone: &Mutex, beside: &Mutex) -> Result<(f64, Vec<f64>), Failure> {
     let (mut ratios, mut all) = (Vec::new(), Vec::new());
     let began = now();
-    // Idle nodes do some things once a second, or once in a period of renewals.
-    while ratios.len() < ROUNDS || began.elapsed() < QUIET {
+    while ratios.len() < ROUNDS || began.elapsed() < COMPARED {
         let (without, with) = (pairs(alone, PAIRS).await?, pairs(beside, PAIRS).await?);
         ratios.push(without.iter().sum::<f64>() / with.iter().sum::<f64>());
         all.extend(with);

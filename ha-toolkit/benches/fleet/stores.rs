@@ -25,7 +25,7 @@ impl Store {
 
     fn try_start(backend: &str, persists: bool) -> Result<Self, Missing> {
         Ok(match backend {
-            "etcd" => Self::Etcd(Etcd::builder().start()?),
+            "etcd" | "etcd-3.5" => Self::Etcd(Etcd::builder().program(backend).start()?),
             "zk" => Self::ZooKeeper(ZooKeeper::builder().start()?),
             "redis" if persists => Self::Redis(Redis::builder().start()?),
             "redis" => Self::Redis(Redis::builder().without_persistence().start()?),
