@@ -296,9 +296,10 @@ async fn what_is_kept_is_given_away_when_the_node_stays_away(cx: Context) {
     let held: [OwnedPartition; 2] = take(&cx, &mut owned).await;
     let span = Duration::from_millis(300);
     owned.announce_restart(span).await.unwrap();
+    // The span begins when the node is gone, which may be long before its shutdown returns.
+    let watch = Stopwatch::start();
     drop((held, owned));
     b.shutdown(Duration::from_secs(5)).await.unwrap();
-    let watch = Stopwatch::start();
     floor.until(&cx, ["a"], [4]).await;
     assert!(watch.elapsed() >= span - Duration::from_millis(50), "{:?}", watch.elapsed());
 }
