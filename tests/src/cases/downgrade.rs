@@ -177,7 +177,8 @@ async fn a_downgrade_that_was_forgotten_is_made_again(cx: Context) {
     let before = places(&*judge, "config").await.remove(0);
     cx.inject(Fault::Forget(cx.ttl())).await;
     let forgotten = places(&*judge, "config").await.remove(0);
-    assert_ne!(forgotten.value(), before.value(), "the store forgot it");
+    // The node may have written it again already.
+    assert_ne!(forgotten.stamp().modified(), before.stamp().modified(), "the store forgot it");
     let again = async || places(&*judge, "config").await.remove(0).value() == before.value();
     cx.until("the store is told again", 5, again).await;
     assert!(reading.is_valid(), "its entry was there all the time");
