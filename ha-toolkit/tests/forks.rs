@@ -71,6 +71,7 @@ fn a_child_leaves_its_parent_alone(url: &str, connects_anew: bool) {
             wait(parent.mutex("new").unwrap().try_acquire()).map(drop),
             wait(parent.election("timers").unwrap().campaign()).map(drop),
             wait(parent.group("workers").unwrap().view()).map(drop),
+            wait(parent.terminated()),
             wait(parent.work_set::<u32>("items").unwrap().add("one", &1)).map(drop),
         ];
         for refused in refused {

@@ -1,7 +1,7 @@
 //! Answers that are lost while a session is opened.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use ha_conformance::kinds::key;
@@ -21,6 +21,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("opening::failed_attempts_leave_no_retries_behind", silent_server),
     ("opening::a_lease_that_cannot_be_revoked_is_left_to_its_ttl", unrevoked),
     ("opening::the_next_attempt_waits_longer_for_a_slow_server", slow_server),
+    ("opening::the_call_after_a_failed_one_begins_with_the_longer_wait", second_call),
     ("opening::a_server_that_takes_too_short_transactions_is_refused_with_what_to_do", short_transactions),
     ("opening::a_node_lives_as_long_as_the_server_has_granted", longer_ttl),
 ];
@@ -116,6 +117,30 @@ fn slow_server() {
     site::runtime().block_on(async {
         let backend = site::connect(&format!("etcd://{}?timeout=200ms", way.address()));
         site::session(&*backend, "node").await.own(&key("entry"), "").await;
+    });
+}
+
+fn second_call() {
+    let etcd = site::start(Etcd::builder());
+    let (is_silent, grants) = (Arc::new(AtomicBool::new(true)), Arc::new(AtomicUsize::new(0)));
+    let (loses, delayed) = (Arc::clone(&is_silent), Arc::clone(&grants));
+    let way = Gateway::start(etcd.member(0).client_address(), move |call: &Call<'_>| match call.path {
+        GRANT if loses.load(Ordering::SeqCst) => Fate::LoseRequest,
+        GRANT => {
+            delayed.fetch_add(1, Ordering::SeqCst);
+            Fate::Delay(Duration::from_millis(300))
+        }
+        _ => Fate::Pass,
+    });
+    site::runtime().block_on(async {
+        let backend = site::connect(&format!("etcd://{}?timeout=200ms", way.address()));
+        let runtime = Arc::new(TokioRuntime::current().unwrap());
+        let name = |text| Name::parse(text).unwrap();
+        let request = SessionRequest::observer(name(site::NAMESPACE), name("node"), runtime);
+        assert!(backend.open_session(request.with_ttl(site::LONG)).await.is_err());
+        is_silent.store(false, Ordering::SeqCst);
+        site::session(&*backend, "node").await;
+        assert_eq!(grants.load(Ordering::SeqCst), 1, "an attempt gave up after the usual timeout");
     });
 }
 
