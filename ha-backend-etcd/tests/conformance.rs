@@ -5,9 +5,8 @@ mod support;
 
 use std::process::ExitCode;
 
-/// What needs a store that forgets and goes on: one that was restored from a backup ends all sessions instead. And watches of touches: here they tell what was written.
-const IGNORED: usize = 46;
+use ha_conformance::servers::etcd::Etcd;
 
 fn main() -> ExitCode {
-    support::harness::run("etcd, one member", "etcd", 1, IGNORED)
+    support::deployment::run("etcd, one member", Etcd::builder())
 }

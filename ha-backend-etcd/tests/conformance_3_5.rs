@@ -5,9 +5,8 @@ mod support;
 
 use std::process::ExitCode;
 
-/// As on the older one.
-const IGNORED: usize = 46;
+use ha_conformance::servers::etcd::Etcd;
 
 fn main() -> ExitCode {
-    support::harness::run("etcd 3.5, one member", "etcd-3.5", 1, IGNORED)
+    support::deployment::run("etcd 3.5, one member", Etcd::builder().program("etcd-3.5"))
 }

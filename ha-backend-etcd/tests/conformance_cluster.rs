@@ -5,9 +5,8 @@ mod support;
 
 use std::process::ExitCode;
 
-/// As on one member.
-const IGNORED: usize = 46;
+use ha_conformance::servers::etcd::Etcd;
 
 fn main() -> ExitCode {
-    support::harness::run("etcd, three members", "etcd", 3, IGNORED)
+    support::deployment::run("etcd, three members", Etcd::builder().members(3))
 }

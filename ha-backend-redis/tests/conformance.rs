@@ -5,6 +5,8 @@ mod support;
 
 use std::process::ExitCode;
 
+use support::servers::Topology;
+
 fn main() -> ExitCode {
-    support::harness::run("redis, one server")
+    support::deployment::run("Redis, one server", "redis-server", Topology::One)
 }

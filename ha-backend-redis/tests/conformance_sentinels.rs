@@ -5,6 +5,8 @@ mod support;
 
 use std::process::ExitCode;
 
+use support::servers::Topology;
+
 fn main() -> ExitCode {
-    support::harness::run("redis, sentinels")
+    support::deployment::run("Redis, sentinels", "redis-server", Topology::Sentinels)
 }

@@ -5,6 +5,8 @@ mod support;
 
 use std::process::ExitCode;
 
+use support::servers::Topology;
+
 fn main() -> ExitCode {
-    support::harness::run("valkey, one server")
+    support::deployment::run("Valkey, one server", "valkey-server", Topology::One)
 }

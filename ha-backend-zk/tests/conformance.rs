@@ -5,9 +5,6 @@ mod support;
 
 use std::process::ExitCode;
 
-/// What needs a store that forgets and goes on: an ensemble that was restored from a backup ends all sessions instead.
-const IGNORED: usize = 45;
-
 fn main() -> ExitCode {
-    support::harness::run("ZooKeeper, one server", 1, IGNORED)
+    support::deployment::run("ZooKeeper, one server", 1)
 }

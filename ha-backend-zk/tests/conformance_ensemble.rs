@@ -5,9 +5,6 @@ mod support;
 
 use std::process::ExitCode;
 
-/// As on one server.
-const IGNORED: usize = 45;
-
 fn main() -> ExitCode {
-    support::harness::run("ZooKeeper, three servers", 3, IGNORED)
+    support::deployment::run("ZooKeeper, three servers", 3)
 }

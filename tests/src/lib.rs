@@ -74,6 +74,8 @@
 //! A case that the backend or its harness cannot serve shows as ignored, with its reason, and the number of ignored cases is pinned by the caller: it cannot grow unseen.
 //! Without a store all cases show as ignored; with `HA_TEST_REQUIRE=1` in the environment they fail.
 //!
+//! [`run_short`] runs one case for each guarantee, for a quick check on a slow store.
+//!
 //! Faults on the way of a node to the store need nothing but the contract: [`Ways`] makes them for any backend.
 //!
 //! Each case has a namespace, a runtime and a bound in time of its own, so that a server can be shared by all of them. The command line is that of
@@ -109,6 +111,7 @@ mod pace;
 mod patience;
 #[cfg(feature = "servers")]
 pub mod released;
+mod selection;
 #[cfg(feature = "servers")]
 pub mod servers;
 #[cfg(feature = "sim")]
@@ -124,6 +127,7 @@ pub use context::Context;
 pub use faults::{CommitFault, Fault, FaultKind, Faults};
 pub use harness::{Harness, Missing, Store};
 pub use memory::MemoryHarness;
-pub use suite::run;
+pub use selection::is_short_run;
+pub use suite::{run, run_short};
 pub use verdict::{Verdict, judge};
 pub use ways::Ways;

@@ -11,11 +11,31 @@ use crate::context::name;
 use crate::harness::{Harness, missing_is_a_failure};
 use crate::pace::Pace;
 use crate::patience::patient;
+use crate::selection::{self, is_short_run, one_per_guarantee};
 use crate::untaking::Untaking;
 use crate::verdict::{Verdict, judge};
 
 /// More threads than cores: a case mostly waits.
 const THREADS: usize = 8;
+
+/// On a file or a server a case waits even more, for ttls of seconds.
+const THREADS_ON_A_SLOW_STORE: usize = 16;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Selection {
+    All,
+    OnePerGuarantee,
+}
+
+impl Selection {
+    #[cfg_attr(not(debug_assertions), inline)]
+    fn cases(self, can_run: impl Fn(&Case) -> bool) -> Vec<&'static Case> {
+        match self {
+            Self::All => cases::all().collect(),
+            Self::OnePerGuarantee => one_per_guarantee(cases::all(), can_run),
+        }
+    }
+}
 
 /// Judges a backend by all cases: the `main` of a test target with `harness = false`.
 ///
@@ -25,42 +45,65 @@ const THREADS: usize = 8;
 /// When the harness has no store, all cases show as ignored with the reason; with `HA_TEST_REQUIRE=1` that is a failure.
 #[must_use]
 pub fn run(harness: impl Harness, ignored: usize) -> ExitCode {
+    run_selection(Arc::new(harness), Selection::All, THREADS, ignored)
+}
+
+/// Judges a backend as [`run`] does, but by one case for each guarantee.
+///
+/// With `HA_TEST_ALL=1` in the environment it runs all cases. A filter on the command line also
+/// chooses among all cases.
+#[must_use]
+pub fn run_short(harness: impl Harness, ignored: usize) -> ExitCode {
+    let selection = if is_short_run() {
+        eprintln!("{}: one case for each guarantee; {}=1 runs all", harness.name(), selection::ALL);
+        Selection::OnePerGuarantee
+    } else {
+        Selection::All
+    };
+    run_selection(Arc::new(harness), selection, THREADS_ON_A_SLOW_STORE, ignored)
+}
+
+#[cfg_attr(not(debug_assertions), inline)]
+fn run_selection(
+    harness: Arc<dyn Harness>,
+    selection: Selection,
+    threads: usize,
+    ignored: usize,
+) -> ExitCode {
     let mut arguments = Arguments::from_args();
-    let threads = *arguments.test_threads.get_or_insert(THREADS);
-    let harness = patient(Arc::new(harness));
-    libtest_mimic::run(&arguments, trials(&harness, threads, ignored)).exit_code()
+    let threads = *arguments.test_threads.get_or_insert(threads);
+    libtest_mimic::run(&arguments, trials(&patient(harness), selection, threads, ignored)).exit_code()
 }
 
 // What lists the cases is inlined for the reason that stands at `cases::all`.
 #[cfg_attr(not(debug_assertions), inline)]
-fn trials(harness: &Arc<dyn Harness>, threads: usize, ignored: usize) -> Vec<Trial> {
+fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, ignored: usize) -> Vec<Trial> {
     let store = match harness.store() {
         Ok(store) => store,
         Err(missing) => {
             let reason = format!("no store for {}: {missing}", harness.name());
-            return trials_without_store(&reason, missing_is_a_failure());
+            return trials_without_store(selection, &reason, missing_is_a_failure());
         }
     };
     let backend = store.connect_straight(&name("judge"));
-    let mut unmet: Vec<(&'static Case, Option<String>)> = cases::all()
-        .map(|case| (case, case.unmet(backend.capabilities(), store.faults().as_deref())))
-        .collect();
-    let reasons: Vec<String> = unmet
-        .iter()
-        .filter_map(|(case, reason)| reason.as_ref().map(|reason| format!("{}: {reason}", case.name)))
-        .collect();
+    let faults = store.faults();
+    let unmet = |case: &Case| case.unmet(backend.capabilities(), faults.as_deref());
+    let reasons: Vec<String> =
+        cases::all().filter_map(|case| Some(format!("{}: {}", case.name, unmet(case)?))).collect();
     let pinned = Trial::test("suite::the_number_of_ignored_cases_is_the_expected_one", move || {
         if reasons.len() == ignored {
             return Ok(());
         }
         Err(Failed::from(format!("{} instead of {ignored}:\n{}", reasons.len(), reasons.join("\n"))))
     });
-    // Whoever loses requests waits longest, so that begins first.
-    unmet.sort_by_key(|(case, _)| !case.breaks_ways());
+    let mut chosen = selection.cases(|case| unmet(case).is_none());
+    // A case that loses requests waits longest, so it begins first.
+    chosen.sort_by_key(|case| !case.breaks_ways());
     let pace = Pace::of(store, threads);
-    let without = trials_without_takes(harness, &pace, backend.capabilities().takes);
-    let judged = unmet.into_iter().map(|(case, reason)| {
-        let (harness, pace) = (Arc::clone(harness), Arc::clone(&pace));
+    let takes = selection == Selection::All && backend.capabilities().takes;
+    let without = trials_without_takes(harness, &pace, takes);
+    let judged = chosen.into_iter().map(|case| {
+        let (harness, pace, reason) = (Arc::clone(harness), Arc::clone(&pace), unmet(case));
         Trial::ignorable_test(case.name, move || match reason {
             Some(reason) => Ok(Completion::ignored_with(reason)),
             None => judge_in_turn(case, &harness, &pace),
@@ -99,7 +142,7 @@ fn trials_without_takes(harness: &Arc<dyn Harness>, pace: &Arc<Pace>, takes: boo
 }
 
 #[cfg_attr(not(debug_assertions), inline)]
-fn trials_without_store(reason: &str, required: bool) -> Vec<Trial> {
+fn trials_without_store(selection: Selection, reason: &str, required: bool) -> Vec<Trial> {
     let trial = |case: &Case| {
         let reason = reason.to_owned();
         Trial::ignorable_test(case.name, move || match required {
@@ -107,7 +150,7 @@ fn trials_without_store(reason: &str, required: bool) -> Vec<Trial> {
             false => Ok(Completion::ignored_with(reason)),
         })
     };
-    cases::all().map(trial).collect()
+    selection.cases(|_| true).into_iter().map(trial).collect()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use libtest_mimic::{Arguments, Conclusion};
 
-use super::{trials, trials_without_store};
+use super::{Selection, trials, trials_without_store};
 use crate::case::{Case, Need};
 use crate::cases;
 use crate::context::Context;
@@ -90,19 +90,19 @@ fn a_wrong_number_of_ignored_cases_fails() {
     let unmet = cases::all().filter(|case| case.unmet(backend.capabilities(), None).is_some()).count();
     assert!(unmet > 0, "some cases need faults");
     for (pinned, failed) in [(unmet, 0), (unmet - 1, 1), (unmet + 1, 1), (0, 1)] {
-        let conclusion = run("suite::", trials(&harness, 2, pinned));
+        let conclusion = run("suite::", trials(&harness, Selection::All, 2, pinned));
         assert_eq!((conclusion.num_passed + conclusion.num_failed, conclusion.num_failed), (1, failed));
     }
-    let conclusion = run("discontinuity::the_generation", trials(&harness, 2, unmet));
+    let conclusion = run("discontinuity::the_generation", trials(&harness, Selection::All, 2, unmet));
     assert_eq!((conclusion.num_ignored, conclusion.num_failed), (1, 0));
 }
 
 #[test]
 fn a_missing_store_ignores_all_cases_or_fails_them_all() {
     let all = u64::try_from(cases::all().count()).unwrap();
-    let conclusion = run("", trials_without_store("no server", false));
+    let conclusion = run("", trials_without_store(Selection::All, "no server", false));
     assert_eq!((conclusion.num_ignored, conclusion.num_failed), (all, 0));
-    let conclusion = run("", trials_without_store("no server", true));
+    let conclusion = run("", trials_without_store(Selection::All, "no server", true));
     assert_eq!((conclusion.num_ignored, conclusion.num_failed), (0, all));
 }
 

@@ -9,6 +9,7 @@ use ha_core::Coordinator;
 
 use super::Test;
 use super::site;
+use super::site::TESTBED;
 
 pub(crate) const TESTS: &[Test] = &[
     ("endpoints::an_endpoint_that_refuses_costs_no_error", refuses),
@@ -47,7 +48,7 @@ fn cut_off() {
     let ways: Vec<Proxy> =
         etcd.members().iter().map(|member| Proxy::start(member.client_address())).collect();
     let hosts: Vec<String> = ways.iter().map(|way| way.address().to_string()).collect();
-    let scene = site::scene(&etcd);
+    let scene = TESTBED.scene(&etcd);
     let mut first =
         scene.start_at(&format!("etcd://{}", hosts.join(",")), "first", Work::hold(Recipe::Mutex, "kept"));
     first.wait_for_grant(1, site::LONG);
@@ -64,7 +65,7 @@ fn cut_off() {
     scene.healed(fault);
     second.end();
     first.wait_for_grant(2, site::LONG);
-    site::end(&scene, &mut [first]);
+    TESTBED.end(&scene, &mut [first]);
 }
 
 /// Works while each endpoint in turn is broken, first before anybody is connected and then while it is used.

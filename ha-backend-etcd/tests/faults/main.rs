@@ -24,26 +24,23 @@ mod restore;
 mod security;
 mod site;
 mod space;
+#[path = "../support/url.rs"]
+mod url;
 mod watches;
 #[path = "../support/wire.rs"]
 mod wire;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{holder, trial};
-use libtest_mimic::Arguments;
+use ha_conformance::servers::{Test, holder, run_trials, trials};
 
 /// Fewer than a suite has: each test brings three servers, and several holders.
 const THREADS: usize = 4;
 
-type Test = (&'static str, fn());
-
 fn main() -> ExitCode {
-    if let Some(ended) = holder::main(broken::connect) {
+    if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
         return ended;
     }
-    let mut arguments = Arguments::from_args();
-    arguments.test_threads = Some(arguments.test_threads.map_or(THREADS, |threads| threads.min(THREADS)));
     let tests = [
         members::TESTS,
         opening::TESTS,
@@ -62,11 +59,12 @@ fn main() -> ExitCode {
         released::TESTS,
         broken::TESTS,
     ];
-    let trials = tests.into_iter().flatten().map(|&(name, test)| trial(name, &["etcd"], test));
-    let newer = newer::TESTS.iter().map(|&(name, test)| trial(name, &["etcd-3.5"], test));
-    let conclusion = libtest_mimic::run(&arguments, trials.chain(newer).collect());
-    if conclusion.num_failed == 0 && !leftovers::are_none() {
-        return ExitCode::FAILURE;
+    let mut chosen = trials(&["etcd"], &tests);
+    if ha_conformance::is_short_run() {
+        eprintln!("the faults on one release of etcd; HA_TEST_ALL=1 adds those on etcd 3.5");
+    } else {
+        chosen.extend(trials(&["etcd-3.5"], &[newer::TESTS]));
     }
-    conclusion.exit_code()
+    let code = run_trials(THREADS, chosen);
+    if code == ExitCode::SUCCESS && !leftovers::are_none() { ExitCode::FAILURE } else { code }
 }

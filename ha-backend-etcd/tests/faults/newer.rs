@@ -2,14 +2,15 @@
 
 use ha_conformance::servers::etcd::Etcd;
 
-use super::{Test, compaction, late, members, security, site};
+use super::site::TESTBED;
+use super::{Test, compaction, late, security, site};
 
 pub(crate) const TESTS: &[Test] = &[
     ("newer::nobody_overlaps_while_the_leader_and_each_other_member_is_killed", || {
-        members::killed(&cluster())
+        TESTBED.kill_each_member(&cluster());
     }),
     ("newer::nobody_overlaps_while_the_leader_is_frozen_and_goes_on_again_and_again", || {
-        members::leader_comes_back(&cluster());
+        TESTBED.freeze_leaders_briefly(&cluster());
     }),
     ("newer::a_copy_that_arrives_when_its_guard_is_true_again_is_not_applied", || {
         late::late_copies_on(&cluster(), &|backend| backend);

@@ -5,14 +5,14 @@ use std::process::{Command, Stdio};
 
 use ha_backend_etcd::client::grpc::Method;
 use ha_backend_etcd::client::messages::{Done, PutRequest, RangeRequest};
-use ha_conformance::servers::Program;
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::{Program, need};
 
 use super::bare::ask;
 
 /// Runs `etcdctl` with these arguments, and gives it what it asks for. What it prints.
 pub(crate) fn etcdctl(arguments: &[&str], asked_for: &str) -> String {
-    let program = Program::find("etcdctl").unwrap_or_else(|missing| panic!("{missing}"));
+    let program = need(Program::find("etcdctl"));
     let mut command = Command::new(program.path());
     command.env("ETCDCTL_API", "3").args(arguments);
     let mut running =

@@ -7,7 +7,7 @@ use std::time::Duration;
 use ha_backend_etcd::client::grpc;
 use ha_backend_etcd::client::messages::RangeRequest;
 use ha_conformance::servers::etcd::Etcd;
-use ha_conformance::servers::{Address, Call, Fate, Gateway, Process, Program, Proxy};
+use ha_conformance::servers::{Address, Call, Fate, Gateway, Process, Program, Proxy, need};
 use ha_core::{Coordinator, Error};
 use tonic::transport::Channel;
 
@@ -90,7 +90,7 @@ fn no_leader() {
 fn proxy_of_etcd() {
     let etcd = site::start(Etcd::builder());
     let address = Address::free(&[2379]).port(2379);
-    let program = Program::find("etcd").unwrap_or_else(|missing| panic!("{missing}"));
+    let program = need(Program::find("etcd"));
     let arguments = [
         "grpc-proxy".to_owned(),
         "start".to_owned(),

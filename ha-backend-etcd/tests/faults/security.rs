@@ -7,7 +7,7 @@ use std::time::Duration;
 use ha_conformance::kinds::{collection, key};
 use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::etcd::{Etcd, Member};
-use ha_conformance::servers::{Authority, Call, Fate, Gateway};
+use ha_conformance::servers::{Authority, Call, Fate, Gateway, need};
 use ha_conformance::verbs::{Verbs, refused};
 use ha_core::lock::MutexGuard;
 use ha_core::spi::WatchTarget;
@@ -194,7 +194,7 @@ fn slow_logins() {
 }
 
 fn certificates() {
-    let authority = Authority::new().unwrap_or_else(|missing| panic!("{missing}"));
+    let authority = need(Authority::new());
     let ca = authority.certificate().display().to_string();
     // Their places are known before they are there.
     let folder = authority.certificate().with_file_name("server");
@@ -236,7 +236,7 @@ fn certificates() {
         let node = node.ttl(Duration::from_secs(30)).connect().await.unwrap();
         let guard = node.mutex("m").unwrap().acquire().await.unwrap();
         etcd.members().iter().for_each(|member| member.kill());
-        let renewed = Authority::new().unwrap_or_else(|missing| panic!("{missing}"));
+        let renewed = need(Authority::new());
         drop((renewed.certify("server", &addresses.join(",")), renewed.certify("app", "DNS:app")));
         for file in ["ca.pem", "server.pem", "server.key", "app.pem", "app.key"] {
             let [from, to] = [&renewed, &authority].map(|one| one.certificate().with_file_name(file));

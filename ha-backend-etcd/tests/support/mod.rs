@@ -1,5 +1,6 @@
-//! etcd for the tests of this crate: servers, ways to them that can be broken, and the suite's harness on both.
+//! What the shared harness needs to know of etcd.
 
 pub(crate) mod bare;
-pub(crate) mod harness;
+pub(crate) mod deployment;
+pub(crate) mod url;
 pub(crate) mod wire;

@@ -8,17 +8,16 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_backend_local::{LocalBackend, LocalConfig};
-use ha_conformance::servers::Folder;
+use ha_conformance::servers::{Folder, administrator};
 use ha_conformance::{Fault, FaultKind, Faults, Harness, Missing, Store, Ways};
-use ha_core::runtime::TokioRuntime;
-use ha_core::spi::{Backend, Name, Outcome, Page, Session, SessionRequest, Txn};
+use ha_core::spi::{Backend, Name};
 use rusqlite::Connection;
 
 /// What needs a store that forgets and goes on. A file that goes back ends all sessions instead: `faults` has a loss of power, and files that are deleted or replaced. And watches of touches: to read what was written takes no time here.
 const IGNORED: usize = 46;
 
 fn main() -> ExitCode {
-    ha_conformance::run(LocalHarness, IGNORED)
+    ha_conformance::run_short(LocalHarness, IGNORED)
 }
 
 /// How long a request waits for the file, as by default.
@@ -64,14 +63,6 @@ impl LocalStore {
         database.busy_timeout(Duration::from_secs(10)).unwrap();
         database.execute("UPDATE store SET revision = revision + 1, trimmed = revision + 1", []).unwrap();
     }
-
-    /// A session of the administrator.
-    async fn administrator(&self, namespace: &Name) -> Arc<dyn Session> {
-        let runtime = Arc::new(TokioRuntime::current().unwrap());
-        let node = Name::parse("administrator").unwrap();
-        let request = SessionRequest::observer(namespace.clone(), node, runtime);
-        self.backend().open_session(request.with_ttl(Duration::from_secs(60))).await.unwrap()
-    }
 }
 
 impl Store for LocalStore {
@@ -93,23 +84,8 @@ impl Faults for LocalStore {
     async fn inject(&self, fault: Fault) {
         match fault {
             Fault::InterruptWatches(_) => self.forget_changes(),
-            Fault::Expire(session) => {
-                let administrator = self.administrator(&Name::parse("any").unwrap()).await;
-                administrator.end(&session).await.unwrap();
-                administrator.close().await.unwrap();
-            }
-            Fault::Delete(namespace, key) => {
-                let administrator = self.administrator(&namespace).await;
-                let listing =
-                    administrator.list(key.collection(), Page::by_name(Page::MAX_LIMIT)).await.unwrap();
-                let entry = listing.entries().iter().find(|entry| *entry.key() == key).unwrap();
-                let deleted = administrator.commit(Txn::new().delete(entry.stamp().clone())).await.unwrap();
-                assert!(
-                    matches!(deleted, Outcome::Committed(_)),
-                    "{key} changed at that moment: {deleted:?}"
-                );
-                administrator.close().await.unwrap();
-            }
+            Fault::Expire(session) => administrator::end(&*self.backend(), &session).await,
+            Fault::Delete(namespace, key) => administrator::delete(&*self.backend(), &namespace, &key).await,
             other => self.ways.inject(other).await,
         }
     }

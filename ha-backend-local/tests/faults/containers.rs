@@ -6,7 +6,7 @@ use ha_conformance::history::{Event, Recipe};
 use ha_conformance::servers::holder::Work;
 
 use super::Test;
-use super::site::{self, FOR_EVER, LONG, Place, TTL};
+use super::site::{self, FOR_EVER, LONG, Place, TESTBED, TTL};
 use super::start::{self, CONTAINED, OTHER_BOOT};
 
 /// All of them need the right to mount.
@@ -38,7 +38,7 @@ fn other_boot() {
     first.end();
     second.wait_for_grant(1, LONG);
     second.end();
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
 }
 
 /// The holder is inside, and opened the store first, so that the file has the other name of the boot.
@@ -54,7 +54,7 @@ fn from_there() {
     first.kill();
     second.wait_for_grant(1, LONG);
     second.end();
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
 }
 
 /// A script that mounts `from` at `to` for the visitor alone.

@@ -25,8 +25,8 @@ mod users;
 use std::process::ExitCode;
 use std::sync::{PoisonError, RwLock};
 
-use ha_conformance::servers::holder;
-use libtest_mimic::{Arguments, Trial};
+use ha_conformance::servers::{Test, holder, run_trials};
+use libtest_mimic::Trial;
 
 /// Each test has several processes.
 const THREADS: usize = 4;
@@ -38,8 +38,6 @@ const CROWDED: [&str; 2] = [
 ];
 /// Held to write by those, and to read by all others.
 static MACHINE: RwLock<()> = RwLock::new(());
-
-type Test = (&'static str, fn());
 
 /// Runs a test, those of [`CROWDED`] by themselves.
 fn run(name: &str, test: fn()) {
@@ -80,8 +78,6 @@ fn main() -> ExitCode {
     {
         return ended;
     }
-    let mut arguments = Arguments::from_args();
-    arguments.test_threads = Some(arguments.test_threads.map_or(THREADS, |threads| threads.min(THREADS)));
     let tests = [
         processes::TESTS,
         stopped::TESTS,
@@ -109,5 +105,5 @@ fn main() -> ExitCode {
             Some(reason) => trial.with_ignored_flag(true).with_kind(reason),
         }
     });
-    libtest_mimic::run(&arguments, trials.collect()).exit_code()
+    run_trials(THREADS, trials.collect())
 }

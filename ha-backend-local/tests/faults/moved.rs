@@ -11,7 +11,7 @@ use ha_core::ErrorKind;
 use ha_core::spi::{Naming, Txn, WatchTarget};
 
 use super::Test;
-use super::site::{self, FOR_EVER, LONG, Place};
+use super::site::{self, FOR_EVER, LONG, Place, TESTBED};
 use super::start;
 
 pub(crate) const TESTS: &[Test] = &[
@@ -208,7 +208,7 @@ fn replaced() {
     second.end();
     first.wait_for_grant(2, LONG);
     first.end();
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
     site::run(async {
         let session = site::session(&*place.backend(), FOR_EVER).await;
         let txn =

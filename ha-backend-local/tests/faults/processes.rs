@@ -7,7 +7,7 @@ use ha_conformance::servers::holder::{Holder, Work};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::Test;
-use super::site::{self, FOR_EVER, LONG, Place, TTL};
+use super::site::{self, FOR_EVER, LONG, Place, TESTBED, TTL};
 use super::start::{self, FORKS, SHIFTED};
 
 pub(crate) const TESTS: &[Test] = &[
@@ -44,7 +44,7 @@ fn killed() {
     first.kill();
     second.wait_for_grant(1, AT_ONCE);
     second.end();
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
 }
 
 fn forked() {
@@ -62,7 +62,7 @@ fn forked() {
     first.kill();
     second.wait_for_grant(1, AT_ONCE);
     second.end();
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
 }
 
 fn turns(recipe: Recipe) -> Work {
@@ -130,5 +130,5 @@ fn crowd() {
         holder.wait_for_grant(1, LONG);
     }
     holders.iter_mut().for_each(Holder::end);
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
 }

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_backend_local::{LocalBackend, LocalConfig};
-use ha_conformance::history::Event;
-use ha_conformance::invariants::Bounds;
 use ha_conformance::servers::holder::{Holder, Site};
+pub(crate) use ha_conformance::servers::testbed::{LONG, grants, run};
+use ha_conformance::servers::testbed::{NAMESPACE, Testbed, wait_for_more_grants};
 use ha_conformance::servers::{Folder, Scene};
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Backend, Collection, Key, Name, Session, SessionRequest, Txn};
@@ -19,11 +19,7 @@ pub(crate) const TTL: Duration = Duration::from_secs(2);
 /// A ttl that nobody waits for.
 pub(crate) const FOR_EVER: Duration = Duration::from_secs(600);
 
-/// How long anything may take that happens at all, on a busy machine.
-pub(crate) const LONG: Duration = Duration::from_secs(60);
-
-/// The namespace of every test: each has a file of its own.
-const NAMESPACE: &str = "faults";
+pub(crate) const TESTBED: Testbed<Place> = Testbed::new(Place::url, connect, TTL);
 
 /// A place for a store.
 #[derive(Debug)]
@@ -75,20 +71,6 @@ pub(crate) fn connect(url: &str) -> Arc<dyn Backend> {
     Arc::new(LocalBackend::new(LocalConfig::from_url(&url).unwrap()))
 }
 
-/// What histories on a busy machine are judged by. Tight is what must never happen; what must happen may be late.
-pub(crate) fn bounds() -> Bounds {
-    let mut bounds = Bounds::new(TTL);
-    bounds.loss_notice = 500_000_000;
-    bounds.recovery = u64::try_from(LONG.as_nanos()).unwrap();
-    bounds.expiry_slack = u64::try_from((TTL * 3).as_nanos()).unwrap();
-    bounds
-}
-
-/// Runs the body of a test.
-pub(crate) fn run<T>(test: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap().block_on(test)
-}
-
 /// A session of this process.
 pub(crate) async fn try_session(backend: &dyn Backend, ttl: Duration) -> Result<Arc<dyn Session>, Error> {
     let runtime = Arc::new(TokioRuntime::current().unwrap());
@@ -115,18 +97,10 @@ pub(crate) fn collection() -> Collection {
     Collection::parse(&["c"]).unwrap()
 }
 
-/// How often `holder` was granted what it wants.
-pub(crate) fn grants(holder: &Holder) -> usize {
-    holder.count(|event| matches!(event, Event::Granted { .. }))
-}
-
 /// Lets each of the holders get something once more, then ends them, and judges all that happened.
 pub(crate) fn finish(scene: &Scene, holders: &mut [Holder]) {
     scene.calm();
-    for holder in holders.iter_mut() {
-        let so_far = grants(holder);
-        holder.wait_for_grant(so_far + 1, LONG);
-    }
+    wait_for_more_grants(holders, 1);
     holders.iter_mut().for_each(Holder::end);
-    scene.judge(&bounds());
+    scene.judge(&TESTBED.bounds());
 }

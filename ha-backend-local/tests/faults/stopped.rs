@@ -9,7 +9,7 @@ use ha_core::{Effect, ErrorKind};
 use rustix::process::{Flock, FlockOffsetType, FlockType, Pid, fcntl_getlk};
 
 use super::Test;
-use super::site::{self, LONG, Place, TTL};
+use super::site::{self, LONG, Place, TESTBED, TTL};
 
 pub(crate) const TESTS: &[Test] = &[
     ("stopped::a_stopped_holder_is_followed_after_its_ttl", stopped),
@@ -33,7 +33,7 @@ fn stopped() {
     second.end();
     first.wait_for_grant(2, LONG);
     first.end();
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
 }
 
 /// The process inside the gate of the store.
@@ -99,5 +99,5 @@ fn in_transaction() {
     });
     assert_eq!(keeper.count(has_ended), 0);
     keeper.end();
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
 }

@@ -9,7 +9,7 @@ use ha_core::spi::Session;
 use ha_core::work_set::{Added, Item};
 
 use crate::gateway::{Fate, Kind};
-use crate::servers::{Deployment, Servers, Ways, connect};
+use crate::servers::{Servers, Topology, Ways, connect};
 use crate::site::{self, Test};
 use ha_conformance::servers::redis::Redis;
 
@@ -46,9 +46,9 @@ async fn session(servers: &Servers, next: &Next) -> (Arc<dyn Session>, Ways) {
 
 fn lost() {
     for (deployment, fate) in [
-        (Deployment::One, Fate::LoseReply),
-        (Deployment::One, Fate::LoseRequest),
-        (Deployment::Sentinels, Fate::LoseReply),
+        (Topology::One, Fate::LoseReply),
+        (Topology::One, Fate::LoseRequest),
+        (Topology::Sentinels, Fate::LoseReply),
     ] {
         let servers = site::start(deployment, Redis::builder());
         site::runtime().block_on(async {

@@ -12,8 +12,8 @@ use ha_conformance::servers::redis::{Member, Redis, RedisBuilder};
 use ha_conformance::servers::{Direction, Proxy, Scene};
 
 use crate::gateway::Fate;
-use crate::servers::{Deployment, Servers, Ways};
-use crate::site::{self, LONG, NAMESPACE, TTL};
+use crate::servers::{Servers, Topology, Ways};
+use crate::site::{self, LONG, NAMESPACE, TESTBED, TTL};
 use crate::turns::fail_over;
 
 /// How the servers are set up, and what a renewal takes.
@@ -138,6 +138,10 @@ pub(crate) fn the_readme_says_so() {
 }
 
 impl Cell {
+    pub(crate) fn is_of_a_common_setup(self) -> bool {
+        matches!(self.setup, Setup::One | Setup::Acknowledged)
+    }
+
     pub(crate) fn name(self) -> String {
         let what = if self.overlaps { "two_hold_it" } else { "nobody_overlaps" };
         format!("deployments::{:?}::{:?}::{what}", self.setup, self.blow).to_lowercase()
@@ -154,7 +158,8 @@ impl Cell {
     /// False if an overlap was to be shown, and the servers took longer to replace the primary than the first holder believes.
     fn attempt(self) -> bool {
         let servers = site::start(self.setup.deployment(), self.builder());
-        let (scene, ways) = (site::scene(self.setup.url(&servers.url())), Ways::to(&servers, |_| Fate::Pass));
+        let (scene, ways) =
+            (TESTBED.scene_at(self.setup.url(&servers.url())), Ways::to(&servers, |_| Fate::Pass));
         let keep = || Work::hold(Recipe::Mutex, "kept");
         let mut first = scene.start_at(&self.setup.url(&ways.url()), "first", keep());
         first.wait_for_grant(1, LONG);
@@ -276,7 +281,7 @@ impl Cell {
 
     /// Judges by all invariants. Where two may hold the same thing, the one about that has to find it, and the resource that they write to has to refuse the first one.
     fn judge(self, scene: &Scene) {
-        let mut bounds = site::bounds();
+        let mut bounds = TESTBED.bounds();
         bounds.exclusive_in_time = !self.overlaps;
         let history = scene.judge(&bounds);
         let count = |is_one: fn(&Event) -> bool| {
@@ -286,7 +291,7 @@ impl Cell {
         if self.overlaps {
             let exclusion = ALL.iter().find(|invariant| invariant.id == "L3").unwrap();
             assert!(
-                exclusion.check(&history, &site::bounds()).is_err(),
+                exclusion.check(&history, &TESTBED.bounds()).is_err(),
                 "it was not recorded that two hold it"
             );
             let refused = count(|event| matches!(event, Event::Wrote { answer: Answer::Refused, .. }));
@@ -297,8 +302,8 @@ impl Cell {
 
 /// One server that is cut off from everybody but the holder: nobody takes its place, and the others wait.
 fn alone() {
-    let servers = site::start(Deployment::One, Redis::builder());
-    let (scene, ways) = (site::scene(servers.url()), Ways::to(&servers, |_| Fate::Pass));
+    let servers = site::start(Topology::One, Redis::builder());
+    let (scene, ways) = (TESTBED.scene_at(servers.url()), Ways::to(&servers, |_| Fate::Pass));
     let keep = || Work::hold(Recipe::Mutex, "kept");
     let mut first = scene.start("first", 1, keep());
     first.wait_for_grant(1, LONG);
@@ -313,15 +318,15 @@ fn alone() {
     first.end();
     second.wait_for_grant(1, LONG);
     second.end();
-    scene.judge(&site::bounds());
+    scene.judge(&TESTBED.bounds());
 }
 
 impl Setup {
-    fn deployment(self) -> Deployment {
+    fn deployment(self) -> Topology {
         match self {
-            Self::One => Deployment::One,
-            Self::Unacknowledged | Self::Limited | Self::Acknowledged => Deployment::Sentinels,
-            Self::Cluster => Deployment::Cluster,
+            Self::One => Topology::One,
+            Self::Unacknowledged | Self::Limited | Self::Acknowledged => Topology::Sentinels,
+            Self::Cluster => Topology::Cluster,
         }
     }
 

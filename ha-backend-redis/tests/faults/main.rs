@@ -19,8 +19,8 @@ mod turns;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{holder, trial};
-use libtest_mimic::{Arguments, Trial};
+use ha_conformance::servers::{holder, run_trials, trial, trials};
+use libtest_mimic::Trial;
 
 /// Fewer than a suite has: each test brings up to six servers, and several holders.
 const THREADS: usize = 6;
@@ -32,8 +32,6 @@ fn main() -> ExitCode {
     if let Some(ended) = holder::main(servers::connect) {
         return ended;
     }
-    let mut arguments = Arguments::from_args();
-    arguments.test_threads = Some(arguments.test_threads.map_or(THREADS, |threads| threads.min(THREADS)));
     let tests = [
         turns::TESTS,
         commits::TESTS,
@@ -43,11 +41,16 @@ fn main() -> ExitCode {
         released::TESTS,
         mailboxes::TESTS,
     ];
-    let plain = tests.into_iter().flatten().map(|&(name, test)| trial(name, &PROGRAMS, test));
-    let cells = deployments::cells().map(|cell| trial(cell.name(), &PROGRAMS, move || cell.test()));
+    let plain = trials(&PROGRAMS, &tests);
+    let is_short = ha_conformance::is_short_run();
+    if is_short {
+        eprintln!("the table of faults for one server and for sentinels; HA_TEST_ALL=1 adds its other rows");
+    }
+    let cells = deployments::cells().filter(|cell| !is_short || cell.is_of_a_common_setup());
+    let cells = cells.map(|cell| trial(cell.name(), &PROGRAMS, move || cell.test()));
     let readme = Trial::test("deployments::the_readme_says_what_is_tested", || {
         deployments::the_readme_says_so();
         Ok(())
     });
-    libtest_mimic::run(&arguments, cells.chain(plain).chain([readme]).collect()).exit_code()
+    run_trials(THREADS, cells.chain(plain).chain([readme]).collect())
 }

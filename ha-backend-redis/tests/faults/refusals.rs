@@ -12,7 +12,7 @@ use ha_core::{Coordinator, Effect, ErrorKind, Event};
 
 use crate::gateway::{Fate, Kind};
 use crate::mailboxes::stream;
-use crate::servers::{Deployment, Ways, connect};
+use crate::servers::{Topology, Ways, connect};
 use crate::site::{self, LONG, TTL, Test};
 
 pub(crate) const TESTS: &[Test] = &[
@@ -31,7 +31,7 @@ async fn node(url: &str, name: &str) -> Coordinator {
 }
 
 fn starting() {
-    let servers = site::start(Deployment::One, Redis::builder().setting("key-load-delay 100"));
+    let servers = site::start(Topology::One, Redis::builder().setting("key-load-delay 100"));
     let server = servers.primary_of(site::NAMESPACE);
     let loses_next = Arc::new(AtomicBool::new(false));
     let loses = Arc::clone(&loses_next);

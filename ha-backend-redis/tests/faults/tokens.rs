@@ -6,7 +6,7 @@ use ha_conformance::servers::redis::Redis;
 use ha_core::{Coordinator, Event, LossReason, Token};
 
 use crate::gateway::Fate;
-use crate::servers::{Deployment, Servers, Ways, connect};
+use crate::servers::{Servers, Topology, Ways, connect};
 use crate::site::{self, LONG, NAMESPACE, TTL, Test};
 
 pub(crate) const TESTS: &[Test] = &[
@@ -20,7 +20,7 @@ pub(crate) const TESTS: &[Test] = &[
 const STEP: i64 = 3_600_000;
 
 fn server() -> Servers {
-    site::start(Deployment::One, Redis::builder().without_persistence().own_clocks())
+    site::start(Topology::One, Redis::builder().without_persistence().own_clocks())
 }
 
 fn forget(servers: &Servers) {
@@ -72,7 +72,7 @@ fn seen() {
 }
 
 fn behind() {
-    let servers = site::start(Deployment::Sentinels, Redis::builder().own_clocks());
+    let servers = site::start(Topology::Sentinels, Redis::builder().own_clocks());
     let primary = servers.primary_of(NAMESPACE);
     let Servers::Watched(redis) = &servers else { unreachable!("sentinels watch them") };
     redis
@@ -92,7 +92,7 @@ fn behind() {
 }
 
 fn forgotten() {
-    let servers = site::start(Deployment::Sentinels, Redis::builder());
+    let servers = site::start(Topology::Sentinels, Redis::builder());
     let primary = servers.primary_of(NAMESPACE);
     // They lead to the primary also while nobody else reaches it.
     let ways = Ways::to(&servers, |_| Fate::Pass);

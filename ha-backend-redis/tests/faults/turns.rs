@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use ha_conformance::history::Recipe;
-use ha_conformance::servers::holder::{Holder, Work};
+use ha_conformance::servers::holder::Holder;
 use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::testbed::{turns, wait_for_more_grants};
 
-use crate::servers::{Deployment, Servers};
-use crate::site::{self, LONG, Test};
+use crate::servers::{Servers, Topology};
+use crate::site::{self, TESTBED, Test};
 
 pub(crate) const TESTS: &[Test] = &[
     ("turns::nobody_overlaps_while_sentinels_replace_primaries", sentinels),
@@ -19,25 +20,23 @@ const ASKED: usize = 10;
 const LOOKED: usize = 300;
 
 fn sentinels() {
-    replaced(Deployment::Sentinels);
+    replaced(Topology::Sentinels);
 }
 
 fn cluster() {
-    replaced(Deployment::Cluster);
+    replaced(Topology::Cluster);
 }
 
 /// Kills the primary, then freezes the next one, which goes on once it was replaced, and has the third one replaced as planned.
-fn replaced(deployment: Deployment) {
-    let servers = site::start(deployment, Redis::builder());
-    let scene = site::scene(servers.url());
-    let turns =
-        |recipe| Work::take_turns(recipe, "shared", 2, Duration::from_millis(60), Duration::from_millis(30));
+fn replaced(topology: Topology) {
+    let servers = site::start(topology, Redis::builder());
+    let scene = TESTBED.scene_at(servers.url());
     let mut holders = [
         scene.start("a", 1, turns(Recipe::Mutex)),
         scene.start("b", 1, turns(Recipe::Mutex)),
         scene.start("c", 1, turns(Recipe::Election)),
     ];
-    all_are_granted(&mut holders);
+    wait_for_more_grants(&mut holders, 2);
     for kind in ["kill the primary", "freeze the primary", "replace the primary"] {
         let primary = servers.primary_of(site::NAMESPACE);
         let fault = scene.fault(kind, None);
@@ -55,7 +54,7 @@ fn replaced(deployment: Deployment) {
             _ => fail_over(&servers),
         }
         // Behind the time for which grants are held back.
-        all_are_granted(&mut holders);
+        wait_for_more_grants(&mut holders, 2);
         match &servers {
             Servers::Watched(redis) => redis.wait_until_ready(),
             Servers::Cluster(cluster) => cluster.wait_until_ready(),
@@ -63,14 +62,9 @@ fn replaced(deployment: Deployment) {
         scene.healed(fault);
     }
     scene.calm();
-    all_are_granted(&mut holders);
+    wait_for_more_grants(&mut holders, 2);
     holders.iter_mut().for_each(Holder::end);
-    scene.judge(&site::bounds());
-}
-
-fn all_are_granted(holders: &mut [Holder]) {
-    let so_far: Vec<usize> = holders.iter().map(site::grants).collect();
-    holders.iter_mut().zip(so_far).for_each(|(holder, so_far)| holder.wait_for_grant(so_far + 2, LONG));
+    scene.judge(&TESTBED.bounds());
 }
 
 /// Has a replica take the place of the primary that serves the namespace, and waits until it has. Servers that are too slow for their plan give it up without a word, so they are asked again.

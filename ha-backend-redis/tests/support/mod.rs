@@ -1,4 +1,7 @@
+//! What the shared harness needs to know of Redis.
+
+pub(crate) mod deployment;
 pub(crate) mod forget;
 pub(crate) mod gateway;
-pub(crate) mod harness;
+#[expect(dead_code, reason = "each program uses one topology")]
 pub(crate) mod servers;

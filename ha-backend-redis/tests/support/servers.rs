@@ -14,7 +14,7 @@ use super::gateway::{Fate, Gateway, Kind, Renames};
 
 /// How the servers are set up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Deployment {
+pub(crate) enum Topology {
     One,
     /// A primary with two replicas and three sentinels.
     Sentinels,
@@ -30,11 +30,11 @@ pub(crate) enum Servers {
 }
 
 impl Servers {
-    pub(crate) fn start(deployment: Deployment, builder: RedisBuilder) -> Result<Self, Missing> {
-        Ok(match deployment {
-            Deployment::One => Self::Watched(builder.start()?),
-            Deployment::Sentinels => Self::Watched(builder.replicas(2).sentinels(3).start()?),
-            Deployment::Cluster => Self::Cluster(builder.replicas(1).start_cluster(3)?),
+    pub(crate) fn start(topology: Topology, builder: RedisBuilder) -> Result<Self, Missing> {
+        Ok(match topology {
+            Topology::One => Self::Watched(builder.start()?),
+            Topology::Sentinels => Self::Watched(builder.replicas(2).sentinels(3).start()?),
+            Topology::Cluster => Self::Cluster(builder.replicas(1).start_cluster(3)?),
         })
     }
 

@@ -11,7 +11,7 @@ use ha_conformance::servers::holder::{Holder, Work};
 use ha_conformance::servers::zookeeper::ZooKeeper;
 
 use super::Test;
-use super::site::{self, LONG};
+use super::site::{self, LONG, TESTBED};
 
 pub(crate) const TESTS: &[Test] = &[
     ("cut_off::a_holder_on_a_follower_without_its_leader_stops_before_the_next_one_begins", follower),
@@ -51,7 +51,7 @@ fn leader() {
 /// Cuts the server off on which somebody holds a lock, and lets another one have it while that server still says that the first one is there. `sync`
 /// says whether it also goes on answering that.
 fn overlapped_by_none(zookeeper: &ZooKeeper, alone: usize, sync: bool, others_go_on: impl FnOnce()) {
-    let scene = site::scene(zookeeper);
+    let scene = TESTBED.scene(zookeeper);
     let addresses = zookeeper.addresses();
     let (cut_off, others): (Vec<_>, Vec<_>) =
         addresses.into_iter().enumerate().partition(|(member, _)| *member == alone);
@@ -79,7 +79,7 @@ fn overlapped_by_none(zookeeper: &ZooKeeper, alone: usize, sync: bool, others_go
     second.end();
     // On a session of its own, behind the one that it lost its lock to.
     first.wait_for_grant(2, LONG);
-    site::end(&scene, &mut [first]);
+    TESTBED.end(&scene, &mut [first]);
 }
 
 /// When it was granted what it wants for the first time, on the clock of the records.

@@ -14,7 +14,7 @@ use ha_core::{Coordinator, LossReason};
 use tokio::sync::Notify;
 
 use super::Test;
-use super::site::{self, LONG, TTL, Wrap};
+use super::site::{self, LONG, TESTBED, TTL, Wrap};
 
 pub(crate) const TESTS: &[Test] = &[
     ("links::a_server_that_falls_silent_costs_no_grant", silence),
@@ -190,7 +190,7 @@ fn back_in_time() {
 fn away() {
     let zookeeper = site::ensemble();
     let ways = Ways::to(&zookeeper);
-    let scene = site::scene(&zookeeper);
+    let scene = TESTBED.scene(&zookeeper);
     let mut first = scene.start_at(&ways.url(), "first", Work::hold(Recipe::Mutex, "kept"));
     first.wait_for_grant(1, LONG);
     let mut second = scene.start("second", 1, Work::hold(Recipe::Mutex, "kept"));
@@ -206,5 +206,5 @@ fn away() {
     // Its first one was there before it recorded anything.
     let sessions = first.count(|event| matches!(event, Event::SessionOpened { .. }));
     assert!(sessions >= 1, "what it has now belongs to a session that was over");
-    site::end(&scene, &mut [first]);
+    TESTBED.end(&scene, &mut [first]);
 }

@@ -15,25 +15,22 @@ mod removed;
 mod restore;
 mod security;
 mod site;
+#[path = "../support/url.rs"]
+mod url;
 #[path = "../support/wire.rs"]
 mod wire;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{holder, trial};
-use libtest_mimic::Arguments;
+use ha_conformance::servers::{Test, holder, run_trials, trials};
 
 /// Fewer than a suite has: each test brings three servers, and several holders.
 const THREADS: usize = 5;
 
-type Test = (&'static str, fn());
-
 fn main() -> ExitCode {
-    if let Some(ended) = holder::main(broken::connect) {
+    if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
         return ended;
     }
-    let mut arguments = Arguments::from_args();
-    arguments.test_threads = Some(arguments.test_threads.map_or(THREADS, |threads| threads.min(THREADS)));
     let tests = [
         members::TESTS,
         cut_off::TESTS,
@@ -47,6 +44,5 @@ fn main() -> ExitCode {
         security::TESTS,
         broken::TESTS,
     ];
-    let trials = tests.into_iter().flatten().map(|&(name, test)| trial(name, &["zookeeper"], test));
-    libtest_mimic::run(&arguments, trials.collect()).exit_code()
+    run_trials(THREADS, trials(&["zookeeper"], &tests))
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use ha_backend_zk::raw::{self, Client};
 use ha_conformance::kinds::key;
 use ha_conformance::servers::zookeeper::{Member, ZooKeeper, ZooKeeperBuilder};
-use ha_conformance::servers::{Authority, Folder};
+use ha_conformance::servers::{Authority, Folder, need};
 use ha_conformance::verbs::{Verbs, refused};
 use ha_core::spi::{Naming, Session, Txn};
 use ha_core::steer::Answer;
@@ -151,7 +151,7 @@ fn left_behind(url: &str) -> Arc<dyn Session> {
 }
 
 fn certificates() {
-    let authority = Authority::new().unwrap_or_else(|missing| panic!("{missing}"));
+    let authority = need(Authority::new());
     let ca = authority.certificate();
     // Its place is known before it is there.
     let identity = ca.with_file_name("server.both.pem");
@@ -168,7 +168,7 @@ fn certificates() {
     let anonymous = format!("zks://{}/faults?ca={}", hosts.join(","), ca.display());
     let known = format!("{anonymous}&cert={}&key={}", app.certificate.display(), app.key.display());
     ends_a_dead_session(&format!("{known}&acl=creator"));
-    let stranger = Authority::new().unwrap_or_else(|missing| panic!("{missing}"));
+    let stranger = need(Authority::new());
     site::runtime().block_on(async {
         // Whoever has a certificate is somebody, so what it creates can be its own.
         let node = connect(&format!("{known}&acl=creator")).await.unwrap();

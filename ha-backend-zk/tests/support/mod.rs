@@ -1,4 +1,5 @@
-//! ZooKeeper for the tests of this crate: servers, ways to them that can be broken, and the suite's harness on both.
+//! What the shared harness needs to know of ZooKeeper.
 
-pub(crate) mod harness;
+pub(crate) mod deployment;
+pub(crate) mod url;
 pub(crate) mod wire;

@@ -14,12 +14,16 @@
 //! | [`Proxy`] | a way to a server that can be cut, reset, held, delayed, made deaf or mute |
 //! | [`Gateway`] | a way to a gRPC server on which single requests are lost, held, answered late or never |
 //! | [`holder`], [`Scene`], [`Recorder`] | processes that hold things, what is done to them, and one history of it all |
-//! | [`trial`](trial()) | a test that needs some of this, and ends |
+//! | [`trial`](trial()), [`need`] | a test that needs some of this, and shows as ignored without it |
+//! | [`setup`] | the suite on servers, with faults on the route of each node |
+//! | [`testbed`] | tests that kill and freeze servers and holders, and judge the history |
+//! | [`administrator`] | entries that are deleted and sessions that are ended from outside |
 //! | [`dropping`] | futures that are dropped wherever they are |
 //! | [`broken`] | backends with a defect, to see that tests catch it |
 //! | [`etcd`], [`redis`], [`zookeeper`] | one server or several |
 
 mod address;
+pub mod administrator;
 mod authority;
 pub mod broken;
 pub mod dropping;
@@ -36,6 +40,8 @@ mod proxy;
 mod recorder;
 pub mod redis;
 mod scene;
+pub mod setup;
+pub mod testbed;
 mod trial;
 mod watchdog;
 pub mod zookeeper;
@@ -50,7 +56,7 @@ pub use program::Program;
 pub use proxy::{Direction, Proxy};
 pub use recorder::{Recorder, recorded};
 pub use scene::Scene;
-pub use trial::trial;
+pub use trial::{Test, need, run_trials, trial, trials};
 
 use crate::harness::{Missing, missing_is_a_failure};
 
@@ -58,6 +64,7 @@ use crate::harness::{Missing, missing_is_a_failure};
 ///
 /// # Panics
 /// With `HA_TEST_REQUIRE=1`, if something is missing.
+#[deprecated = "the test then shows as passed; use `need` in a `trial`, which shows as ignored"]
 pub fn or_skip<T>(found: Result<T, Missing>) -> Option<T> {
     match found {
         Ok(found) => Some(found),

@@ -26,6 +26,10 @@ impl Program {
         if servers_are_left_out() {
             return Err(Missing::new(format!("{name} is not looked for, since {SWITCH} is 0")));
         }
+        Self::search(name)
+    }
+
+    fn search(name: &str) -> Result<Self, Missing> {
         let named = env::var_os(DIRECTORY).map(PathBuf::from);
         let unpacked = env::current_exe().ok().and_then(|program| tools_above(&program));
         let path = env::var_os("PATH").unwrap_or_default();
@@ -71,12 +75,12 @@ mod tests {
 
     #[test]
     fn a_program_of_the_machine_is_found_on_the_path() {
-        assert!(Program::find("sh").unwrap().path().ends_with("sh"));
+        assert!(Program::search("sh").unwrap().path().ends_with("sh"));
     }
 
     #[test]
     fn a_missing_program_is_named_with_the_way_to_get_it() {
-        let missing = Program::find("no-such-server").unwrap_err().to_string();
+        let missing = Program::search("no-such-server").unwrap_err().to_string();
         assert!(
             missing.starts_with("no-such-server is not on this machine; `cargo xtask ci setup`"),
             "{missing}"

@@ -1,40 +1,101 @@
-//! One test that brings servers of its own.
+//! Tests that bring servers of their own, and show as ignored where a server is missing.
+//!
+//! The standard harness cannot ignore a test at run time: it reports one that returns early as
+//! passed. So these tests run in programs with `harness = false`.
 
-use std::panic::resume_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::process::ExitCode;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
-use libtest_mimic::{Completion, Failed, Trial};
+use libtest_mimic::{Arguments, Completion, Failed, Trial};
 
 use super::Program;
 use super::watchdog::Watchdog;
-use crate::harness::missing_is_a_failure;
+use crate::harness::{Missing, missing_is_a_failure};
 
 /// What takes longer on any machine will not end at all, and would keep back what the other tests have found.
 const OVER_WITHIN: Duration = Duration::from_secs(300);
 
-/// A test that needs `programs`: ignored with the reason where one is missing, which is a failure with `HA_TEST_REQUIRE=1`. It fails as well when it is not over after five minutes.
+/// The name of a test, and its body.
+pub type Test = (&'static str, fn());
+
+/// Lists functions as [`Test`](crate::servers::Test)s under their own names.
+///
+/// ```
+/// use ha_conformance::servers::{Test, testbed};
+///
+/// fn two_is_even() {}
+/// async fn a_timer_ends() {}
+///
+/// const PLAIN: &[Test] = ha_conformance::tests!("numbers": two_is_even);
+/// const ASYNC: &[Test] = ha_conformance::tests!("time", testbed::run: a_timer_ends);
+/// assert_eq!((PLAIN[0].0, ASYNC[0].0), ("numbers::two_is_even", "time::a_timer_ends"));
+/// ```
+#[macro_export]
+macro_rules! tests {
+    ($module:literal: $($name:ident),+ $(,)?) => {
+        &[$((concat!($module, "::", stringify!($name)), $name)),+]
+    };
+    ($module:literal, $run:path: $($name:ident),+ $(,)?) => {
+        &[$((concat!($module, "::", stringify!($name)), || $run($name()))),+]
+    };
+}
+
+/// Returns what was found. If it is missing, the [`trial`] ends here and shows as ignored.
+///
+/// # Panics
+/// Outside of a trial, if it is missing.
+pub fn need<T>(found: Result<T, Missing>) -> T {
+    found.unwrap_or_else(|missing| resume_unwind(Box::new(missing)))
+}
+
+/// A test that needs `programs`, and all that it asks for by [`need`].
+///
+/// Where something is missing, the test is ignored with the reason; with `HA_TEST_REQUIRE=1` it
+/// fails. It also fails when it is not over after five minutes.
 pub fn trial(
     name: impl Into<String>,
     programs: &'static [&'static str],
     test: impl FnOnce() + Send + 'static,
 ) -> Trial {
     Trial::ignorable_test(name, move || {
-        let missing = programs.iter().find_map(|program| Program::find(program).err());
-        match missing {
-            Some(missing) if missing_is_a_failure() => Err(Failed::from(missing)),
-            Some(missing) => Ok(Completion::ignored_with(missing.to_string())),
-            None => match within(OVER_WITHIN, test) {
-                Ok(()) => Ok(Completion::Completed),
-                Err(endless) => {
-                    // Its folders are never dropped. Among them is what its servers have written.
-                    Watchdog::get().keep_all();
-                    Err(endless)
-                }
-            },
-        }
+        let with_programs = move || {
+            programs.iter().for_each(|program| drop(need(Program::find(program))));
+            test();
+        };
+        complete(missing_is_a_failure(), || {
+            // Its folders are never dropped. Among them is what its servers have written.
+            within(OVER_WITHIN, with_programs).inspect_err(|_| Watchdog::get().keep_all())
+        })
     })
+}
+
+/// The trials of these `tests`, all of which need `programs`.
+pub fn trials(programs: &'static [&'static str], tests: &[&[Test]]) -> Vec<Trial> {
+    tests.concat().into_iter().map(|(name, test)| trial(name, programs, test)).collect()
+}
+
+/// Runs `trials` as the command line says, and at most `threads` at a time.
+#[must_use]
+pub fn run_trials(threads: usize, trials: Vec<Trial>) -> ExitCode {
+    let mut arguments = Arguments::from_args();
+    arguments.test_threads = Some(arguments.test_threads.map_or(threads, |asked| asked.min(threads)));
+    libtest_mimic::run(&arguments, trials).exit_code()
+}
+
+/// Runs `test`, and tells a test that misses something from one that fails.
+fn complete(is_required: bool, test: impl FnOnce() -> Result<(), Failed>) -> Result<Completion, Failed> {
+    let panic = match catch_unwind(AssertUnwindSafe(test)) {
+        Ok(ended) => return ended.map(|()| Completion::Completed),
+        Err(panic) => panic,
+    };
+    match panic.downcast::<Missing>() {
+        Ok(missing) if is_required => Err(Failed::from(missing)),
+        Ok(missing) => Ok(Completion::ignored_with(missing)),
+        Err(other) => resume_unwind(other),
+    }
 }
 
 /// Runs `test` to its end, or leaves it where it is when `bound` has passed: its servers end with the process.
@@ -52,9 +113,17 @@ fn within(bound: Duration, test: impl FnOnce() + Send + 'static) -> Result<(), F
 
 #[cfg(test)]
 mod tests {
-    use std::panic::catch_unwind;
-
     use super::*;
+
+    #[test]
+    fn a_test_that_misses_a_server_is_ignored_with_the_reason_and_never_passes() {
+        let test = || within(OVER_WITHIN, || need(Err::<(), _>(Missing::new("no etcd here"))));
+        let ignored = complete(false, test);
+        assert!(matches!(ignored, Ok(Completion::Ignored { reason: Some(why) }) if why == "no etcd here"));
+        assert_eq!(complete(true, test).err().unwrap().message(), Some("no etcd here"));
+        assert!(matches!(complete(false, || Ok(())), Ok(Completion::Completed)));
+        assert!(catch_unwind(|| complete(false, || panic!("a defect"))).is_err());
+    }
 
     #[test]
     fn a_test_that_never_ends_fails_and_any_other_ends_as_it_would() {

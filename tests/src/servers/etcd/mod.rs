@@ -95,7 +95,3 @@ impl Drop for Etcd {
         host::end(&self.members);
     }
 }
-
-#[cfg(test)]
-#[path = "etcd_test.rs"]
-mod tests;

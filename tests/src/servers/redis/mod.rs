@@ -138,7 +138,3 @@ impl Drop for Redis {
         host::end(self.all());
     }
 }
-
-#[cfg(test)]
-#[path = "redis_test.rs"]
-mod tests;

@@ -118,7 +118,3 @@ impl Drop for ZooKeeper {
         host::end(&self.members);
     }
 }
-
-#[cfg(test)]
-#[path = "zookeeper_test.rs"]
-mod tests;

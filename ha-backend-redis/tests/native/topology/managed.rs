@@ -5,12 +5,21 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use ha_backend_redis::{Acks, RedisBackend, RedisConfig};
-use ha_conformance::servers::or_skip;
 use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::{Test, need, testbed};
 use ha_core::{ErrorKind, Secret};
 
 use super::service::Service;
 use super::{lineage, names, open, own, until};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("topology::managed", testbed::run_on_one_thread:
+    a_session_follows_its_name_to_the_next_primary_though_its_connections_stay_open,
+    a_renewal_does_not_count_while_the_name_leads_nowhere,
+    a_service_that_lacks_a_command_is_named_as_the_cause,
+    a_server_that_repeats_the_login_brings_no_password_into_an_error,
+    a_release_that_takes_what_scripts_write_without_replicas_renews_nobody_then,
+    a_renewal_that_has_to_send_its_script_still_waits_for_replicas,
+);
 
 /// Longer than anything here takes.
 const TTL: Duration = Duration::from_secs(30);
@@ -20,9 +29,8 @@ fn config(service: &Service) -> RedisConfig {
     RedisConfig::new(address.ip().to_string(), address.port()).trust_first_use()
 }
 
-#[tokio::test]
 async fn a_session_follows_its_name_to_the_next_primary_though_its_connections_stay_open() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).start());
     let (first, second) = (redis.server(0), redis.server(1));
     let service = Service::start(first.address(), |_| None);
     let session = open(&RedisBackend::new(config(&service)), TTL).await.unwrap();
@@ -46,9 +54,8 @@ async fn a_session_follows_its_name_to_the_next_primary_though_its_connections_s
     assert_eq!(lineage(&session).await.generation(), before.generation());
 }
 
-#[tokio::test]
 async fn a_renewal_does_not_count_while_the_name_leads_nowhere() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).start());
     let service = Service::start(redis.server(0).address(), |_| None);
     let session = open(&RedisBackend::new(config(&service)), TTL).await.unwrap();
     session.renew().await.unwrap();
@@ -61,9 +68,8 @@ async fn a_renewal_does_not_count_while_the_name_leads_nowhere() {
     session.renew().await.unwrap();
 }
 
-#[tokio::test]
 async fn a_service_that_lacks_a_command_is_named_as_the_cause() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let service = Service::start(redis.server(0).address(), |command| {
         let refused =
             "-ERR This Redis command is not allowed from script script: 0a, on @user_script:14.\r\n";
@@ -74,9 +80,8 @@ async fn a_service_that_lacks_a_command_is_named_as_the_cause() {
     assert!(error.to_string().contains("managed services"), "{error}");
 }
 
-#[tokio::test]
 async fn a_server_that_repeats_the_login_brings_no_password_into_an_error() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let service = Service::start(redis.server(0).address(), |command| {
         let arguments = command.strip_prefix("AUTH ")?;
         Some(format!("-ERR unknown command 'AUTH', with args beginning with: {arguments}\r\n"))
@@ -88,9 +93,8 @@ async fn a_server_that_repeats_the_login_brings_no_password_into_an_error() {
     assert!(error.to_string().contains("as \"app\" at 127."), "{error}");
 }
 
-#[tokio::test]
 async fn a_release_that_takes_what_scripts_write_without_replicas_renews_nobody_then() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let is_alone = Arc::new(AtomicBool::new(false));
     let alone = Arc::clone(&is_alone);
     let service = Service::start(redis.server(0).address(), move |command| {
@@ -110,9 +114,8 @@ async fn a_release_that_takes_what_scripts_write_without_replicas_renews_nobody_
     assert!(error.to_string().contains("min-replicas-to-write"), "{error}");
 }
 
-#[tokio::test]
 async fn a_renewal_that_has_to_send_its_script_still_waits_for_replicas() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).start());
     let config = super::config(redis.server(0)).acks(Acks::AtLeast(1.try_into().unwrap())).unwrap();
     let session = open(&RedisBackend::new(config), TTL).await.unwrap();
     session.renew().await.unwrap();

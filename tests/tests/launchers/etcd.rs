@@ -1,13 +1,20 @@
-use super::*;
+//! The launcher of etcd.
 
-/// The cluster, or `None`, with the reason on the standard error, where there is no etcd and none is required.
-fn cluster(members: usize) -> Option<Etcd> {
-    crate::servers::or_skip(Etcd::builder().members(members).start())
+use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::{Test, need};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("etcd":
+    a_member_is_stopped_continued_killed_and_restarted_at_its_address,
+    a_cluster_elects_another_leader_when_its_leader_is_killed_or_frozen,
+    the_folder_of_a_cluster_goes_with_it_and_so_do_its_processes,
+);
+
+fn cluster(members: usize) -> Etcd {
+    need(Etcd::builder().members(members).start())
 }
 
-#[test]
 fn a_member_is_stopped_continued_killed_and_restarted_at_its_address() {
-    let Some(etcd) = cluster(1) else { return };
+    let etcd = cluster(1);
     let member = etcd.member(0);
     assert!(member.is_healthy() && member.leads());
     let first = member.process_id();
@@ -25,9 +32,8 @@ fn a_member_is_stopped_continued_killed_and_restarted_at_its_address() {
     assert!(!member.is_running());
 }
 
-#[test]
 fn a_cluster_elects_another_leader_when_its_leader_is_killed_or_frozen() {
-    let Some(etcd) = cluster(3) else { return };
+    let etcd = cluster(3);
     let first = etcd.leader();
     etcd.member(first).kill();
     let second = etcd.leader();
@@ -41,9 +47,8 @@ fn a_cluster_elects_another_leader_when_its_leader_is_killed_or_frozen() {
     etcd.wait_until_ready();
 }
 
-#[test]
 fn the_folder_of_a_cluster_goes_with_it_and_so_do_its_processes() {
-    let Some(etcd) = cluster(1) else { return };
+    let etcd = cluster(1);
     let folder = etcd.folder().path().to_path_buf();
     let process = etcd.member(0).process_id().unwrap();
     drop(etcd);

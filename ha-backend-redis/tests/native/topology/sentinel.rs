@@ -3,11 +3,18 @@
 use std::time::Duration;
 
 use ha_backend_redis::{Acks, RedisBackend, RedisConfig};
-use ha_conformance::servers::or_skip;
 use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::{Test, need, testbed};
 use ha_core::ErrorKind;
 
 use super::{config, lineage, names, open, own, renewed_after, until};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("topology::sentinel", testbed::run_on_one_thread:
+    a_session_survives_the_primary_that_is_killed_and_the_one_that_stands_still,
+    a_renewal_counts_when_replicas_have_it_or_the_sentinels_vouch_for_the_primary,
+    who_cannot_be_asked_for_the_primary_is_named,
+    a_session_ends_for_its_deadline_at_a_primary_with_its_replicas_or_one_that_is_vouched_for,
+);
 
 /// Longer than a failover takes.
 const TTL: Duration = Duration::from_secs(15);
@@ -18,9 +25,8 @@ fn site(redis: &Redis) -> RedisConfig {
     RedisConfig::sentinel(sentinels, Redis::MASTER).unwrap().trust_first_use()
 }
 
-#[tokio::test]
 async fn a_session_survives_the_primary_that_is_killed_and_the_one_that_stands_still() {
-    let Some(redis) = or_skip(Redis::builder().replicas(2).sentinels(3).start()) else { return };
+    let redis = need(Redis::builder().replicas(2).sentinels(3).start());
     let session = open(&RedisBackend::new(site(&redis)), TTL).await.unwrap();
     own(&session, "a").await.unwrap();
     let before = lineage(&session).await;
@@ -45,9 +51,8 @@ async fn a_session_survives_the_primary_that_is_killed_and_the_one_that_stands_s
     assert_eq!(names(&session).await, ["a"]);
 }
 
-#[tokio::test]
 async fn a_renewal_counts_when_replicas_have_it_or_the_sentinels_vouch_for_the_primary() {
-    let Some(redis) = or_skip(Redis::builder().replicas(2).sentinels(3).start()) else { return };
+    let redis = need(Redis::builder().replicas(2).sentinels(3).start());
     let one = Acks::AtLeast(1.try_into().unwrap());
     let all = open(&RedisBackend::new(site(&redis)), TTL).await.unwrap();
     let some = open(&RedisBackend::new(site(&redis).acks(one).unwrap()), TTL).await.unwrap();
@@ -72,9 +77,8 @@ async fn a_renewal_counts_when_replicas_have_it_or_the_sentinels_vouch_for_the_p
     until("the replicas to follow again", async || all.renew().await.is_ok()).await;
 }
 
-#[tokio::test]
 async fn who_cannot_be_asked_for_the_primary_is_named() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).sentinels(1).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).sentinels(1).start());
     let sentinel = redis.sentinels()[0].address();
     let unknown = RedisConfig::sentinel([(sentinel.ip().to_string(), sentinel.port())], "other").unwrap();
     let error = open(&RedisBackend::new(unknown), TTL).await.unwrap_err();
@@ -86,9 +90,8 @@ async fn who_cannot_be_asked_for_the_primary_is_named() {
     open(&RedisBackend::new(config(redis.server(0))), TTL).await.unwrap();
 }
 
-#[tokio::test]
 async fn a_session_ends_for_its_deadline_at_a_primary_with_its_replicas_or_one_that_is_vouched_for() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).sentinels(3).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).sentinels(3).start());
     let backend = RedisBackend::new(site(&redis));
     let watching = open(&backend, TTL * 2).await.unwrap();
     // It dies without a word.

@@ -4,10 +4,16 @@ use std::time::Duration;
 
 use ha_backend_redis::RedisBackend;
 use ha_conformance::servers::redis::{Member, Redis};
-use ha_conformance::servers::{Proxy, or_skip};
+use ha_conformance::servers::{Proxy, Test, need, testbed};
 use ha_core::ErrorKind;
 
 use super::{config, lineage, open, own, same_data, until};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("topology::lineage", testbed::run_on_one_thread:
+    a_replica_that_takes_over_begins_another_history_and_holds_grants_back,
+    one_that_was_replaced_for_a_while_begins_another_history_even_if_nobody_used_the_other_one,
+    a_process_that_has_seen_the_later_history_is_not_talked_back_by_the_earlier_one,
+);
 
 const TTL: Duration = Duration::from_secs(2);
 
@@ -20,9 +26,8 @@ fn follow(one: &Member, other: Option<&Member>) {
     one.tell(&["REPLICAOF", &ip, &port]);
 }
 
-#[tokio::test]
 async fn a_replica_that_takes_over_begins_another_history_and_holds_grants_back() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).start());
     let (first, second) = (redis.server(0), redis.server(1));
     // It outlives the patience with which a replica is asked.
     let old = open(&RedisBackend::new(config(first).trust_first_use()), TTL * 10).await.unwrap();
@@ -40,9 +45,8 @@ async fn a_replica_that_takes_over_begins_another_history_and_holds_grants_back(
     assert_eq!(lineage(&old).await.generation(), before.generation(), "the old one knows nothing of it");
 }
 
-#[tokio::test]
 async fn one_that_was_replaced_for_a_while_begins_another_history_even_if_nobody_used_the_other_one() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).start());
     let (first, second) = (redis.server(0), redis.server(1));
     let backend = RedisBackend::new(config(first).trust_first_use());
     let session = open(&backend, TTL).await.unwrap();
@@ -57,9 +61,8 @@ async fn one_that_was_replaced_for_a_while_begins_another_history_even_if_nobody
     assert!(after.generation() > before.generation() && after.hold_until().is_some(), "{before:?} {after:?}");
 }
 
-#[tokio::test]
 async fn a_process_that_has_seen_the_later_history_is_not_talked_back_by_the_earlier_one() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).start());
     let (first, second) = (redis.server(0), redis.server(1));
     let way = Proxy::start(first.address());
     let address = way.address();

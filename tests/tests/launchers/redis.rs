@@ -1,9 +1,23 @@
-use super::Redis;
-use crate::servers::or_skip;
+//! The launcher of Redis.
 
-#[test]
+use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::{Test, need};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("redis":
+    one_server_keeps_its_data_across_a_restart,
+    one_without_persistence_is_empty_after_a_restart,
+    sentinels_replace_a_primary_that_is_killed_and_it_comes_back_as_a_replica,
+    a_primary_that_is_frozen_is_replaced_and_hears_of_it_when_it_goes_on,
+    a_cluster_replaces_a_primary_that_is_killed_and_it_comes_back_as_a_replica,
+    a_slot_is_moved_with_its_keys,
+    valkey_is_started_likewise,
+    a_primary_that_is_cut_off_goes_on_for_those_on_its_side_while_another_one_takes_over,
+    a_cluster_goes_on_without_a_primary_that_is_cut_off,
+    the_clock_of_a_server_is_stepped_while_it_runs,
+);
+
 fn one_server_keeps_its_data_across_a_restart() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let server = redis.server(0);
     server.tell(&["SET", "a", "1"]);
     server.end();
@@ -13,9 +27,8 @@ fn one_server_keeps_its_data_across_a_restart() {
     assert_eq!(redis.primary(), 0);
 }
 
-#[test]
 fn one_without_persistence_is_empty_after_a_restart() {
-    let Some(redis) = or_skip(Redis::builder().without_persistence().start()) else { return };
+    let redis = need(Redis::builder().without_persistence().start());
     let server = redis.server(0);
     server.tell(&["SET", "a", "1"]);
     server.kill();
@@ -23,9 +36,8 @@ fn one_without_persistence_is_empty_after_a_restart() {
     assert_eq!(server.tell(&["DBSIZE"]), ["0"]);
 }
 
-#[test]
 fn sentinels_replace_a_primary_that_is_killed_and_it_comes_back_as_a_replica() {
-    let Some(redis) = or_skip(Redis::builder().replicas(2).sentinels(3).start()) else { return };
+    let redis = need(Redis::builder().replicas(2).sentinels(3).start());
     assert_eq!(redis.primary(), 0);
     redis.server(0).kill();
     let next = redis.primary();
@@ -37,9 +49,8 @@ fn sentinels_replace_a_primary_that_is_killed_and_it_comes_back_as_a_replica() {
     assert_eq!(redis.server(0).tell(&["GET", "a"]), ["1"]);
 }
 
-#[test]
 fn a_primary_that_is_frozen_is_replaced_and_hears_of_it_when_it_goes_on() {
-    let Some(redis) = or_skip(Redis::builder().replicas(2).sentinels(3).start()) else { return };
+    let redis = need(Redis::builder().replicas(2).sentinels(3).start());
     redis.server(0).stop();
     let next = redis.primary();
     assert_ne!(next, 0);
@@ -49,9 +60,8 @@ fn a_primary_that_is_frozen_is_replaced_and_hears_of_it_when_it_goes_on() {
     assert!(!redis.server(0).is_primary());
 }
 
-#[test]
 fn a_cluster_replaces_a_primary_that_is_killed_and_it_comes_back_as_a_replica() {
-    let Some(cluster) = or_skip(Redis::builder().replicas(1).start_cluster(3)) else { return };
+    let cluster = need(Redis::builder().replicas(1).start_cluster(3));
     let primary = cluster.primary_of("a");
     cluster.server(primary).tell(&["SET", "a", "1"]);
     let replicas = cluster.replicas_of(primary);
@@ -64,9 +74,8 @@ fn a_cluster_replaces_a_primary_that_is_killed_and_it_comes_back_as_a_replica() 
     assert_eq!(cluster.replicas_of(primary + 3), [primary]);
 }
 
-#[test]
 fn a_slot_is_moved_with_its_keys() {
-    let Some(cluster) = or_skip(Redis::builder().start_cluster(2)) else { return };
+    let cluster = need(Redis::builder().start_cluster(2));
     let from = cluster.primary_of("{a}1");
     cluster.server(from).tell(&["MSET", "{a}1", "1", "{a}2", "2"]);
     cluster.move_slot_of("{a}1", 1 - from);
@@ -75,18 +84,16 @@ fn a_slot_is_moved_with_its_keys() {
     assert!(cluster.server(from).ask(&["GET", "{a}1"]).is_none(), "it is not there any more");
 }
 
-#[test]
 fn valkey_is_started_likewise() {
     let builder = Redis::builder().program("valkey-server").replicas(1).sentinels(1);
-    let Some(valkey) = or_skip(builder.start()) else { return };
+    let valkey = need(builder.start());
     let info = valkey.server(0).tell(&["INFO", "server"]).remove(0);
     assert!(info.contains("valkey_version:"), "{info}");
     assert_eq!(valkey.primary(), 0);
 }
 
-#[test]
 fn a_primary_that_is_cut_off_goes_on_for_those_on_its_side_while_another_one_takes_over() {
-    let Some(redis) = or_skip(Redis::builder().replicas(2).sentinels(3).start()) else { return };
+    let redis = need(Redis::builder().replicas(2).sentinels(3).start());
     redis.server(0).cut_off();
     assert_ne!(redis.primary(), 0);
     redis.server(0).tell(&["SET", "a", "1"]);
@@ -95,9 +102,8 @@ fn a_primary_that_is_cut_off_goes_on_for_those_on_its_side_while_another_one_tak
     assert!(!redis.server(0).is_primary());
 }
 
-#[test]
 fn a_cluster_goes_on_without_a_primary_that_is_cut_off() {
-    let Some(cluster) = or_skip(Redis::builder().replicas(1).start_cluster(3)) else { return };
+    let cluster = need(Redis::builder().replicas(1).start_cluster(3));
     let primary = cluster.primary_of("a");
     cluster.cut_off(primary);
     let next = cluster.primary_of("a");
@@ -108,9 +114,8 @@ fn a_cluster_goes_on_without_a_primary_that_is_cut_off() {
     assert_eq!(cluster.replicas_of(next), [primary]);
 }
 
-#[test]
 fn the_clock_of_a_server_is_stepped_while_it_runs() {
-    let Some(redis) = or_skip(Redis::builder().own_clocks().start()) else { return };
+    let redis = need(Redis::builder().own_clocks().start());
     let now = || redis.server(0).tell(&["TIME"])[0].parse::<i64>().unwrap();
     let right = now();
     for ahead in [3_600, -3_600, 0] {

@@ -1,11 +1,9 @@
 //! More than one server: which one is the primary, and what another one has forgotten.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-mod cluster;
-mod lineage;
-mod managed;
-mod sentinel;
-#[path = "../support/service.rs"]
+pub(crate) mod cluster;
+pub(crate) mod lineage;
+pub(crate) mod managed;
+pub(crate) mod sentinel;
 mod service;
 
 use std::sync::Arc;

@@ -1,5 +1,4 @@
 //! The short way that plain transactions go: it leaves on the server what the long one does, and is taken only as long as that is safe.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,13 +6,21 @@ use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
 use ha_conformance::mirror::Mirror;
-use ha_conformance::servers::or_skip;
 use ha_conformance::servers::redis::{Member, Redis};
+use ha_conformance::servers::{Test, need, testbed};
 use ha_core::ErrorKind;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{
     Backend, Collection, Key, Lineage, Name, Naming, Page, Session, SessionRequest, Stamp, Txn, WatchTarget,
 };
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("plain", testbed::run_on_one_thread:
+    it_leaves_what_the_long_way_does,
+    it_hides_nothing_from_a_watcher,
+    it_is_not_open_to_who_is_not_the_only_one_nor_for_what_is_gone,
+    what_only_reads_goes_the_long_way_with_those_beside_it,
+    a_replica_has_no_say_and_one_that_was_a_replica_is_found_out_in_a_moment,
+);
 
 /// For how long the way is open after the server has been looked at.
 const CHECKED_FOR: Duration = Duration::from_millis(100);
@@ -105,9 +112,8 @@ fn numbers(text: &str) -> Vec<String> {
     found
 }
 
-#[tokio::test]
 async fn it_leaves_what_the_long_way_does() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let server = redis.server(0);
     let (session, lineage) = open(server, "long").await;
     // A guard is not plain.
@@ -133,9 +139,8 @@ async fn it_leaves_what_the_long_way_does() {
     panic!("it was never taken");
 }
 
-#[tokio::test]
 async fn it_hides_nothing_from_a_watcher() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let (session, lineage) = open(redis.server(0), "n").await;
     for target in [WatchTarget::Entry(place("a")), WatchTarget::Collection(queue("a"))] {
         let mut view = Mirror::open(&*session, target).await;
@@ -153,9 +158,8 @@ async fn it_hides_nothing_from_a_watcher() {
     }
 }
 
-#[tokio::test]
 async fn it_is_not_open_to_who_is_not_the_only_one_nor_for_what_is_gone() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let (session, lineage) = open(redis.server(0), "n").await;
     let (other, _) = open(redis.server(0), "n").await;
     let own =
@@ -175,9 +179,8 @@ async fn it_is_not_open_to_who_is_not_the_only_one_nor_for_what_is_gone() {
     assert!(!release().await.unwrap().is_committed(), "it is gone");
 }
 
-#[tokio::test]
 async fn what_only_reads_goes_the_long_way_with_those_beside_it() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let (session, lineage) = open(redis.server(0), "n").await;
     let read = async || {
         let txn = Txn::new().read_back(queue("a"), Page::newest(2)).asked_in(lineage);
@@ -189,9 +192,8 @@ async fn what_only_reads_goes_the_long_way_with_those_beside_it() {
     assert_eq!(tokio::join!(read(), read(), take("b"), read(), take("c")), (1, 1, true, 1, true));
 }
 
-#[tokio::test]
 async fn a_replica_has_no_say_and_one_that_was_a_replica_is_found_out_in_a_moment() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let server = redis.server(0);
     let (session, lineage) = open(server, "n").await;
     for lock in ["a", "b"] {

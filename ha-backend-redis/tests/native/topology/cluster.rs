@@ -6,11 +6,18 @@ use ha_backend_redis::{RedisBackend, RedisConfig};
 use ha_conformance::kinds::collection;
 use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::redis::{Member, Redis, RedisCluster};
-use ha_conformance::servers::{Authority, or_skip};
+use ha_conformance::servers::{Authority, Test, need, testbed};
 use ha_core::StoreUrl;
 use ha_core::spi::WatchTarget;
 
 use super::{lineage, names, open, own, renewed_after, until};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("topology::cluster", testbed::run_on_one_thread:
+    a_session_follows_its_namespace_to_a_replica_and_to_another_node,
+    the_only_session_is_renewed_while_its_slot_is_on_its_way_and_nothing_is_left_behind,
+    a_mailbox_that_moves_ahead_of_its_namespace_fails_no_request_and_hides_nothing,
+    nodes_are_reached_over_tls_at_the_ports_that_they_tell,
+);
 
 /// Longer than a failover takes.
 const TTL: Duration = Duration::from_secs(20);
@@ -22,9 +29,8 @@ fn site(cluster: &RedisCluster) -> RedisConfig {
     RedisConfig::cluster([(address.ip().to_string(), address.port())]).unwrap().trust_first_use()
 }
 
-#[tokio::test]
 async fn a_session_follows_its_namespace_to_a_replica_and_to_another_node() {
-    let Some(cluster) = or_skip(Redis::builder().replicas(1).start_cluster(3)) else { return };
+    let cluster = need(Redis::builder().replicas(1).start_cluster(3));
     let backend = RedisBackend::new(site(&cluster));
     let session = open(&backend, TTL).await.unwrap();
     own(&session, "a").await.unwrap();
@@ -52,9 +58,8 @@ async fn a_session_follows_its_namespace_to_a_replica_and_to_another_node() {
     .await;
 }
 
-#[tokio::test]
 async fn the_only_session_is_renewed_while_its_slot_is_on_its_way_and_nothing_is_left_behind() {
-    let Some(cluster) = or_skip(Redis::builder().start_cluster(2)) else { return };
+    let cluster = need(Redis::builder().start_cluster(2));
     let backend = RedisBackend::new(site(&cluster));
     let session = open(&backend, TTL).await.unwrap();
     own(&session, "a").await.unwrap();
@@ -74,9 +79,8 @@ async fn the_only_session_is_renewed_while_its_slot_is_on_its_way_and_nothing_is
     assert!(names(&open(&backend, TTL).await.unwrap()).await.is_empty());
 }
 
-#[tokio::test]
 async fn a_mailbox_that_moves_ahead_of_its_namespace_fails_no_request_and_hides_nothing() {
-    let Some(cluster) = or_skip(Redis::builder().start_cluster(2)) else { return };
+    let cluster = need(Redis::builder().start_cluster(2));
     let session = open(&RedisBackend::new(site(&cluster)), TTL).await.unwrap();
     let mut view = Mirror::open(&*session, WatchTarget::Collection(collection())).await;
     let first = cluster.primary_of(KEY);
@@ -94,9 +98,8 @@ async fn a_mailbox_that_moves_ahead_of_its_namespace_fails_no_request_and_hides_
     tokio::time::timeout(TTL, view.until(|view| view.entries().len() == 1)).await.unwrap();
 }
 
-#[tokio::test]
 async fn nodes_are_reached_over_tls_at_the_ports_that_they_tell() {
-    let Some(authority) = or_skip(Authority::new()) else { return };
+    let authority = need(Authority::new());
     let node = authority.certify("node", "DNS:redis");
     let ca = authority.certificate().display().to_string();
     let settings = [
@@ -108,7 +111,7 @@ async fn nodes_are_reached_over_tls_at_the_ports_that_they_tell() {
         format!("tls-key-file {}", node.key.display()),
     ];
     let builder = settings.into_iter().fold(Redis::builder(), |builder, line| builder.setting(line));
-    let Some(cluster) = or_skip(builder.start_cluster(1)) else { return };
+    let cluster = need(builder.start_cluster(1));
     let host = cluster.server(0).address().ip();
     let connect = async |options: &str| {
         let url = format!("rediss+cluster://{host}:6380?first_use=grant&timeout=2s{options}");

@@ -1,5 +1,4 @@
 //! What only this server can do wrong.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,8 +6,8 @@ use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
 use ha_conformance::mirror::Mirror;
-use ha_conformance::servers::or_skip;
 use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::{Test, need, testbed};
 use ha_conformance::verbs::Verbs;
 use ha_core::election::Observation;
 use ha_core::runtime::{Runtime as _, TokioRuntime};
@@ -17,6 +16,28 @@ use ha_core::spi::{
     WatchStream, WatchTarget,
 };
 use ha_core::{Coordinator, Error, ErrorKind};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("server", testbed::run_on_one_thread:
+    a_new_namespace_grants_nothing_before_a_ttl_unless_it_is_trusted_to_be_new,
+    a_server_that_is_emptied_is_another_history_for_those_who_saw_the_one_before,
+    a_lock_is_held_once_though_the_index_is_deleted_and_one_key_of_many_is_missed_at_once,
+    sessions_go_on_and_the_dead_vanish_though_the_deadlines_are_deleted,
+    a_full_server_takes_at_once_what_needs_no_more_room,
+    a_server_without_the_database_says_so_and_one_without_a_free_place_is_tried_again,
+    a_server_that_has_forgotten_the_scripts_is_told_them_again,
+    a_user_who_has_lost_the_right_to_load_scripts_is_told_that,
+    a_server_without_scripts_is_sent_only_those_that_are_called_and_each_once,
+    a_server_that_loads_its_data_gets_no_new_connection_for_each_attempt,
+    later_sessions_send_no_scripts_and_wake_no_other_process,
+    a_server_that_was_a_replica_between_two_requests_is_another_history_and_decides_nothing_meanwhile,
+    an_observer_that_came_first_makes_nobody_wait_longer_than_the_longest_ttl,
+    commits_that_go_together_are_decided_each_by_itself,
+    a_lock_is_released_on_a_thread_without_a_runtime_though_the_connection_broke,
+    an_idle_process_renews_its_session_and_reads_its_mailbox_once_in_a_while_however_much_it_watches,
+    commits_wake_no_process_that_watches_something_else,
+    a_server_that_evicts_any_key_is_refused_unless_that_is_accepted,
+    a_watch_tells_of_values_that_are_too_long_for_a_mailbox_and_goes_on_when_the_mailbox_is_gone,
+);
 
 const TTL: Duration = Duration::from_secs(2);
 
@@ -46,9 +67,8 @@ fn own(name: &str, value: impl Into<bytes::Bytes>) -> Txn {
     Txn::new().create_owned(key(name), value, Naming::Reusable)
 }
 
-#[tokio::test]
 async fn a_new_namespace_grants_nothing_before_a_ttl_unless_it_is_trusted_to_be_new() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let session = open(&RedisBackend::new(config(&redis))).await.unwrap();
     let error = session.commit(own("a", "")).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Recovering, "{error}");
@@ -63,9 +83,8 @@ async fn a_new_namespace_grants_nothing_before_a_ttl_unless_it_is_trusted_to_be_
     assert!(session.commit(own("a", "")).await.unwrap().is_committed());
 }
 
-#[tokio::test]
 async fn a_server_that_is_emptied_is_another_history_for_those_who_saw_the_one_before() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let backend = RedisBackend::new(config(&redis).trust_first_use());
     let session = open(&backend).await.unwrap();
     let before = session.commit(own("a", "")).await.unwrap().committed().unwrap();
@@ -82,9 +101,8 @@ async fn a_server_that_is_emptied_is_another_history_for_those_who_saw_the_one_b
     assert_eq!(observer.renew().await.unwrap_err().kind(), ErrorKind::SessionLost);
 }
 
-#[tokio::test]
 async fn a_lock_is_held_once_though_the_index_is_deleted_and_one_key_of_many_is_missed_at_once() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let connect = async |name| {
         let backend = Arc::new(RedisBackend::new(config(&redis).trust_first_use()));
         let builder = Coordinator::builder(backend).namespace("native").node(name);
@@ -100,9 +118,8 @@ async fn a_lock_is_held_once_though_the_index_is_deleted_and_one_key_of_many_is_
     next.release().await.unwrap();
 }
 
-#[tokio::test]
 async fn sessions_go_on_and_the_dead_vanish_though_the_deadlines_are_deleted() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let backend = RedisBackend::new(config(&redis).trust_first_use());
     let (living, dying) = (open(&backend).await.unwrap(), open(&backend).await.unwrap());
     let before = living.commit(own("living", "")).await.unwrap().committed().unwrap();
@@ -123,9 +140,8 @@ async fn sessions_go_on_and_the_dead_vanish_though_the_deadlines_are_deleted() {
     assert_eq!(left, 1, "what the dead one owned stays for ever");
 }
 
-#[tokio::test]
 async fn a_full_server_takes_at_once_what_needs_no_more_room() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     let done = session.commit(own("a", "waiting")).await.unwrap().committed().unwrap();
     let stamp = done.stamps[0].clone().unwrap();
@@ -142,9 +158,8 @@ async fn a_full_server_takes_at_once_what_needs_no_more_room() {
     assert!(one.is_err() && other.is_err(), "{one:?} {other:?}");
 }
 
-#[tokio::test]
 async fn a_server_without_the_database_says_so_and_one_without_a_free_place_is_tried_again() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let error = open(&RedisBackend::new(config(&redis).database(99).unwrap())).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::InvalidInput, "{error}");
     let server = redis.server(0);
@@ -159,9 +174,8 @@ async fn a_server_without_the_database_says_so_and_one_without_a_free_place_is_t
     opened.unwrap();
 }
 
-#[tokio::test]
 async fn a_server_that_has_forgotten_the_scripts_is_told_them_again() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     redis.server(0).tell(&["SCRIPT", "FLUSH"]);
     session.renew().await.unwrap();
@@ -169,9 +183,8 @@ async fn a_server_that_has_forgotten_the_scripts_is_told_them_again() {
     assert_eq!(session.doubts(), 0, "the server said that nothing was done");
 }
 
-#[tokio::test]
 async fn a_user_who_has_lost_the_right_to_load_scripts_is_told_that() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     redis.server(0).tell(&["SCRIPT", "FLUSH"]);
     redis.server(0).tell(&["ACL", "SETUSER", "default", "-script"]);
@@ -179,9 +192,8 @@ async fn a_user_who_has_lost_the_right_to_load_scripts_is_told_that() {
     assert_eq!(error.kind(), ErrorKind::Denied, "{error}");
 }
 
-#[tokio::test]
 async fn a_server_without_scripts_is_sent_only_those_that_are_called_and_each_once() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     redis.server(0).tell(&["SCRIPT", "FLUSH"]);
     redis.server(0).tell(&["CONFIG", "RESETSTAT"]);
@@ -195,9 +207,8 @@ async fn a_server_without_scripts_is_sent_only_those_that_are_called_and_each_on
     assert!((1..=4).contains(&loads), "{loads} scripts");
 }
 
-#[tokio::test]
 async fn a_server_that_loads_its_data_gets_no_new_connection_for_each_attempt() {
-    let Some(redis) = or_skip(Redis::builder().setting("key-load-delay 100").start()) else { return };
+    let redis = need(Redis::builder().setting("key-load-delay 100").start());
     let server = redis.server(0);
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     server.tell(&["EVAL", "for key = 1, 20000 do redis.call('SET', key, '') end", "0"]);
@@ -217,9 +228,8 @@ async fn a_server_that_loads_its_data_gets_no_new_connection_for_each_attempt() 
     assert!(connections < 2 * refusals, "{connections} connections for {refusals} refused renewals");
 }
 
-#[tokio::test]
 async fn later_sessions_send_no_scripts_and_wake_no_other_process() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let first = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     let mut watch = first.watch(WatchTarget::Collection(collection()));
     watch.next().await.unwrap();
@@ -237,9 +247,8 @@ async fn later_sessions_send_no_scripts_and_wake_no_other_process() {
     assert!(calls(&redis, "xadd") < 20, "{} records", calls(&redis, "xadd"));
 }
 
-#[tokio::test]
 async fn a_server_that_was_a_replica_between_two_requests_is_another_history_and_decides_nothing_meanwhile() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let server = redis.server(0);
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     let before = session.commit(own("a", "")).await.unwrap().committed().unwrap();
@@ -258,9 +267,8 @@ async fn a_server_that_was_a_replica_between_two_requests_is_another_history_and
     assert!(conflict.lineage.generation() > before.lineage.generation());
 }
 
-#[tokio::test]
 async fn an_observer_that_came_first_makes_nobody_wait_longer_than_the_longest_ttl() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let backend = RedisBackend::new(config(&redis).trust_first_use());
     let runtime = Arc::new(TokioRuntime::current().unwrap());
     let name = |text| Name::parse(text).unwrap();
@@ -275,10 +283,9 @@ async fn an_observer_that_came_first_makes_nobody_wait_longer_than_the_longest_t
     assert!(until <= runtime.now() + TTL, "{until:?}");
 }
 
-#[tokio::test]
 async fn commits_that_go_together_are_decided_each_by_itself() {
     const KEYS: usize = 200;
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     let mut tasks = tokio::task::JoinSet::new();
     for number in 0..2 * KEYS {
@@ -302,9 +309,8 @@ async fn commits_that_go_together_are_decided_each_by_itself() {
     assert!(calls < KEYS, "{calls} calls for {} commits", 2 * KEYS);
 }
 
-#[tokio::test]
 async fn a_lock_is_released_on_a_thread_without_a_runtime_though_the_connection_broke() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let connect = async |name| {
         let backend = Arc::new(RedisBackend::new(config(&redis).trust_first_use()));
         Coordinator::builder(backend).node(name).connect().await.unwrap()
@@ -319,9 +325,8 @@ async fn a_lock_is_released_on_a_thread_without_a_runtime_though_the_connection_
     next.release().await.unwrap();
 }
 
-#[tokio::test]
 async fn an_idle_process_renews_its_session_and_reads_its_mailbox_once_in_a_while_however_much_it_watches() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let backend = Arc::new(RedisBackend::new(config(&redis).trust_first_use()));
     // It renews its session every second.
     let node =
@@ -337,10 +342,9 @@ async fn an_idle_process_renews_its_session_and_reads_its_mailbox_once_in_a_whil
     assert!(now[0] - before[0] <= 11 && now[1] - before[1] <= 4, "{before:?}, then {now:?}");
 }
 
-#[tokio::test]
 async fn commits_wake_no_process_that_watches_something_else() {
     const IDLE: usize = 50;
-    let Some(redis) = or_skip(Redis::builder().without_persistence().start()) else { return };
+    let redis = need(Redis::builder().without_persistence().start());
     let backend = RedisBackend::new(config(&redis).trust_first_use());
     let runtime = Arc::new(TokioRuntime::current().unwrap());
     let name = |text| Name::parse(text).unwrap();
@@ -393,20 +397,16 @@ fn calls_in(lines: &[String], command: &str) -> usize {
     calls.and_then(|rest| rest.split(',').next()).unwrap().parse().unwrap()
 }
 
-#[tokio::test]
 async fn a_server_that_evicts_any_key_is_refused_unless_that_is_accepted() {
-    let Some(redis) = or_skip(Redis::builder().setting("maxmemory-policy allkeys-lru").start()) else {
-        return;
-    };
+    let redis = need(Redis::builder().setting("maxmemory-policy allkeys-lru").start());
     let error = open(&RedisBackend::new(config(&redis))).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Unsupported);
     assert!(error.to_string().contains("allkeys-lru"), "{error}");
     open(&RedisBackend::new(config(&redis).accept_eviction())).await.unwrap();
 }
 
-#[tokio::test]
 async fn a_watch_tells_of_values_that_are_too_long_for_a_mailbox_and_goes_on_when_the_mailbox_is_gone() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     let mut watch = session.watch(WatchTarget::Collection(collection()));
     let mut view = None;

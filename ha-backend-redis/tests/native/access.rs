@@ -1,16 +1,23 @@
 //! The ways to a server that a user has: with the least rights, through a socket, and with certificates.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
 use ha_conformance::servers::redis::{Member, Redis};
-use ha_conformance::servers::{Authority, Folder, or_skip};
+use ha_conformance::servers::{Authority, Folder, Test, need, testbed};
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Backend as _, Collection, Name, Page, SessionRequest, Txn};
 use ha_core::work_set::Item;
 use ha_core::{Coordinator, Error, ErrorKind, StoreUrl};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("access", testbed::run:
+    the_rights_that_the_readme_names_are_enough_and_a_wrong_password_is_a_clear_error,
+    a_right_that_is_missing_is_named_at_once_and_one_that_is_taken_away_hides_no_commit,
+    the_same_rights_are_enough_in_a_cluster,
+    a_server_is_reached_through_a_socket_of_its_machine,
+    a_server_that_wants_a_certificate_is_reached_with_one,
+);
 
 const LONG: Duration = Duration::from_secs(30);
 
@@ -39,16 +46,15 @@ async fn serve(url: &str) {
 
 /// Makes the user of this name as the README tells an administrator to.
 fn make_user(name: &str, servers: &[Member]) {
-    let (_, permissions) = include_str!("../README.md").split_once("## Permissions").unwrap();
+    let (_, permissions) = include_str!("../../README.md").split_once("## Permissions").unwrap();
     let (commands, _) = permissions.split_once("```text").unwrap().1.split_once("```").unwrap();
     let mut users = commands.split("ACL SETUSER").map(|user| user.split_whitespace().collect::<Vec<_>>());
     let user = users.find(|user| user.first() == Some(&name)).unwrap();
     servers.iter().for_each(|server| drop(server.tell(&[&["ACL", "SETUSER"], &user[..]].concat())));
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_rights_that_the_readme_names_are_enough_and_a_wrong_password_is_a_clear_error() {
-    let Some(redis) = or_skip(Redis::builder().replicas(1).sentinels(1).start()) else { return };
+    let redis = need(Redis::builder().replicas(1).sentinels(1).start());
     make_user("app", redis.servers());
     make_user("watch", redis.sentinels());
     let url = |password: &str, watching: &str| {
@@ -66,9 +72,8 @@ async fn the_rights_that_the_readme_names_are_enough_and_a_wrong_password_is_a_c
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_right_that_is_missing_is_named_at_once_and_one_that_is_taken_away_hides_no_commit() {
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     make_user("app", redis.servers());
     let server = redis.server(0);
     let url = format!("redis://app:password@{}?first_use=grant", server.address());
@@ -98,26 +103,21 @@ async fn a_right_that_is_missing_is_named_at_once_and_one_that_is_taken_away_hid
     assert_eq!(listing.entries().len(), 1);
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn the_same_rights_are_enough_in_a_cluster() {
-    let Some(cluster) = or_skip(Redis::builder().start_cluster(1)) else { return };
+    let cluster = need(Redis::builder().start_cluster(1));
     make_user("app", cluster.servers());
     serve(&format!("redis+cluster://app:password@{}?first_use=grant", cluster.server(0).address())).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_server_is_reached_through_a_socket_of_its_machine() {
     let folder = Folder::new("socket");
     let socket = folder.path().join("redis.sock").display().to_string();
-    let Some(_redis) = or_skip(Redis::builder().setting(format!("unixsocket {socket}")).start()) else {
-        return;
-    };
+    let _redis = need(Redis::builder().setting(format!("unixsocket {socket}")).start());
     serve(&format!("redis+unix://{socket}?first_use=grant")).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_wants_a_certificate_is_reached_with_one() {
-    let Some(authority) = or_skip(Authority::new()) else { return };
+    let authority = need(Authority::new());
     let (server, client) =
         (authority.certify("server", "DNS:redis"), authority.certify("client", "DNS:client"));
     let ca = authority.certificate().display().to_string();
@@ -129,7 +129,7 @@ async fn a_server_that_wants_a_certificate_is_reached_with_one() {
         format!("tls-key-file {}", server.key.display()),
     ];
     let builder = settings.into_iter().fold(Redis::builder(), |builder, line| builder.setting(line));
-    let Some(redis) = or_skip(builder.start()) else { return };
+    let redis = need(builder.start());
     let url =
         format!("rediss://{}:6380?first_use=grant&ca={ca}&domain=redis", redis.server(0).address().ip());
     let (certificate, key) = (client.certificate.display(), client.key.display());

@@ -1,0 +1,24 @@
+//! How a process finds an ensemble.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use ha_backend_zk::{ZkBackend, ZkConfig};
+use ha_conformance::servers::zookeeper::{Member, ZooKeeper};
+use ha_core::StoreUrl;
+use ha_core::spi::Backend;
+
+/// The URL of all members, as a user writes it.
+pub(crate) fn url(zookeeper: &ZooKeeper) -> String {
+    url_of(zookeeper.members().iter().map(Member::client_address))
+}
+
+pub(crate) fn url_of(servers: impl Iterator<Item = SocketAddr>) -> String {
+    let hosts: Vec<String> = servers.map(|server| server.to_string()).collect();
+    format!("zk://{}/faults", hosts.join(","))
+}
+
+/// A backend, as a process builds it from its URL.
+pub(crate) fn connect(url: &str) -> Arc<dyn Backend> {
+    Arc::new(ZkBackend::new(ZkConfig::from_url(&StoreUrl::parse(url).unwrap()).unwrap()))
+}

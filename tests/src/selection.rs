@@ -1,0 +1,58 @@
+//! How much of a test program runs: all of it, or the short selection.
+
+use std::collections::BTreeMap;
+
+use libtest_mimic::Arguments;
+
+use crate::case::Case;
+
+/// With the value `1`, a program that has a short selection runs all its tests.
+pub(crate) const ALL: &str = "HA_TEST_ALL";
+
+/// Whether this test program is to run only its short selection.
+///
+/// It is, unless the environment has `HA_TEST_ALL=1` or the command line names tests.
+#[must_use]
+pub fn is_short_run() -> bool {
+    std::env::var_os(ALL).is_none_or(|value| value != "1") && Arguments::from_args().filter.is_none()
+}
+
+/// For each guarantee, the first of `cases` that `can_run`. Where none can, the first one stays, so
+/// that the guarantee shows as ignored.
+pub(crate) fn one_per_guarantee(
+    cases: impl Iterator<Item = &'static Case>,
+    can_run: impl Fn(&Case) -> bool,
+) -> Vec<&'static Case> {
+    let mut chosen: BTreeMap<&str, &'static Case> = BTreeMap::new();
+    for case in cases {
+        let best = chosen.entry(case.guarantee).or_insert(case);
+        if !can_run(best) && can_run(case) {
+            *best = case;
+        }
+    }
+    chosen.into_values().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::cases;
+
+    #[test]
+    fn each_guarantee_has_exactly_one_case_even_if_none_can_run() {
+        let guarantees: BTreeSet<&str> = cases::all().map(|case| case.guarantee).collect();
+        for can_run in [true, false] {
+            let chosen = one_per_guarantee(cases::all(), |_| can_run);
+            assert!(chosen.iter().map(|case| case.guarantee).eq(guarantees.iter().copied()));
+        }
+    }
+
+    #[test]
+    fn a_case_that_cannot_run_gives_way_to_the_next_one_of_its_guarantee() {
+        let of_jobs: Vec<_> = cases::all().filter(|case| case.guarantee == "G240").collect();
+        let chosen = one_per_guarantee(of_jobs.iter().copied(), |case| case.name != of_jobs[0].name);
+        assert!(chosen.iter().map(|case| case.name).eq([of_jobs[1].name]));
+    }
+}

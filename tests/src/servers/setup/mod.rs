@@ -1,0 +1,131 @@
+//! The suite on real servers: one harness that launches them, breaks the routes to them, and judges.
+//!
+//! A backend implements [`Deployment`], which holds only what depends on its protocol. [`Setup::run`]
+//! starts the servers once for all cases. Each node of each case reaches them by its own [`Route`]:
+//!
+//! ```text
+//! backend ── proxy ── gateway ── server
+//!            bytes:   requests:
+//!            cut,     lost, late,
+//!            slow     refused
+//! ```
+
+mod route;
+mod store;
+
+use std::fmt;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use ha_core::spi::{Backend, Name, SessionId};
+
+use super::{Folder, Proxy, administrator};
+use crate::faults::FaultKind;
+use crate::harness::{Harness, Missing, Store};
+pub use route::{RequestFaults, Route};
+use store::CaseStore;
+
+/// Servers that run, and what only their backend knows about them.
+#[async_trait]
+pub trait Deployment: fmt::Debug + Send + Sync + 'static {
+    /// The folder with the logs of the servers.
+    fn folder(&self) -> &Folder;
+
+    /// The URL that leads straight to the servers.
+    fn url(&self) -> String;
+
+    /// A backend, as a process builds it from its URL.
+    fn connect(&self, url: &str) -> Arc<dyn Backend>;
+
+    /// A new route to the servers, whose gateways ask `faults` what becomes of each request.
+    fn route(&self, faults: &RequestFaults) -> Route;
+
+    /// Whether the gateways can tell a renewal from other requests. If not, renewals fail in
+    /// front of the backend.
+    fn sees_renewals(&self) -> bool {
+        true
+    }
+
+    /// Whether the servers can suffer faults of this kind. By default they cannot forget.
+    fn offers(&self, kind: FaultKind) -> bool {
+        kind != FaultKind::Forget
+    }
+
+    /// Ends `session` as if its ttl had passed. It is in one of `namespaces`.
+    async fn expire(&self, session: &SessionId, _namespaces: &[Name]) {
+        administrator::end(&*self.connect(&self.url()), session).await;
+    }
+
+    /// Makes the watches on `route` miss what is committed next.
+    async fn interrupt_watches(&self, route: &Route) {
+        route.proxies().iter().for_each(Proxy::reset);
+    }
+
+    /// Remembers the present state of `namespace`, if [`FaultKind::Forget`] is offered.
+    fn record(&self, namespace: &Name) {
+        panic!("{self:?} cannot record {namespace}");
+    }
+
+    /// Takes `namespace` back to the recorded state, and holds grants back for `_hold`.
+    fn forget(&self, namespace: &Name, _hold: Duration) {
+        panic!("{self:?} cannot forget {namespace}");
+    }
+}
+
+/// One arrangement of servers that the suite runs on, such as three members of etcd.
+#[derive(Debug)]
+pub struct Setup {
+    name: &'static str,
+    ttl: Duration,
+    ignored: usize,
+}
+
+impl Setup {
+    /// A setup whose sessions can be as short as `ttl`, and on which `ignored` cases cannot run.
+    #[must_use]
+    pub fn new(name: &'static str, ttl: Duration, ignored: usize) -> Self {
+        Self { name, ttl, ignored }
+    }
+
+    /// Judges the backend on the servers that `start` gives, as [`run_short`](crate::run_short)
+    /// does. The logs of the servers stay if a case fails.
+    #[must_use]
+    pub fn run<D: Deployment>(self, start: impl FnOnce() -> Result<D, Missing>) -> ExitCode {
+        let servers = start().map(|servers| Arc::new(servers) as Arc<dyn Deployment>);
+        let ignored = self.ignored;
+        let code = crate::run_short(Running { setup: self, servers: servers.clone() }, ignored);
+        if let Ok(servers) = servers
+            && code != ExitCode::SUCCESS
+        {
+            servers.folder().keep();
+            eprintln!("the logs of the servers are in {}", servers.folder().path().display());
+        }
+        code
+    }
+}
+
+#[derive(Debug)]
+struct Running {
+    setup: Setup,
+    servers: Result<Arc<dyn Deployment>, Missing>,
+}
+
+impl Harness for Running {
+    fn name(&self) -> &str {
+        self.setup.name
+    }
+
+    fn store(&self) -> Result<Arc<dyn Store>, Missing> {
+        Ok(Arc::new(CaseStore::new(self.servers.clone()?)))
+    }
+
+    fn ttl(&self) -> Duration {
+        self.setup.ttl
+    }
+
+    fn margin(&self) -> Duration {
+        Duration::from_secs(4)
+    }
+}
