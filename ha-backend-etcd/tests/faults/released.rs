@@ -1,11 +1,11 @@
-//! A namespace as commit 7cf2303 left it, with processes that held and waited, is opened and used.
+//! A namespace as each release left it, with processes that held and waited, is opened and used.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use ha_backend_etcd::client::messages::{
     LeaseGrantRequest, Op, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
-use ha_conformance::released::{self, Scene, text};
+use ha_conformance::released::{self, Dump, Scene, text};
 use ha_conformance::servers::etcd::Etcd;
 
 use super::Test;
@@ -13,30 +13,37 @@ use super::bare::ask;
 use super::operator::put;
 use super::site::{connect, runtime, start, url};
 
-const KEYS: &str = include_str!("../../../tests/released/7cf2303/etcd.txt");
-const ENTRIES: &str = include_str!("../../../tests/released/7cf2303/etcd.entries");
+const OF_7CF2303: Dump = Dump::new(
+    include_str!("../../../tests/released/7cf2303/etcd.txt"),
+    include_str!("../../../tests/released/7cf2303/etcd.entries"),
+);
+const OF_2CA5D23: Dump = Dump::new(
+    include_str!("../../../tests/released/2ca5d23/etcd.txt"),
+    include_str!("../../../tests/released/2ca5d23/etcd.entries"),
+);
 
 pub(crate) const TESTS: &[Test] = &[
-    ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", side_by_side),
+    ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
+    ("released::what_processes_of_2ca5d23_held_stays_held_until_they_are_gone", || side_by_side(OF_2CA5D23)),
     ("released::a_namespace_with_every_recipe_in_use_can_be_dumped", dump),
 ];
 
 /// Written where nothing else is to be done at a revision.
 const FILLER: &str = "filler";
 
-fn side_by_side() {
+fn side_by_side(dump: Dump) {
     let etcd = start(Etcd::builder());
     runtime().block_on(async {
-        load(&etcd).await;
-        released::judge(|| connect(&url(&etcd)), ENTRIES).await;
+        load(&etcd, dump.store).await;
+        released::judge(|| connect(&url(&etcd)), dump.entries).await;
     });
 }
 
 /// Loads the dump: each key is created and modified at the revisions that it had. The leases live
 /// for a ttl from now on.
-async fn load(etcd: &Etcd) {
+async fn load(etcd: &Etcd, keys: &str) {
     let (mut leases, mut revisions) = (BTreeSet::new(), BTreeMap::<i64, Vec<RequestOp>>::new());
-    for words in text::lines(KEYS) {
+    for words in text::lines(keys) {
         let number = |at: usize| std::str::from_utf8(&words[at]).unwrap().parse::<i64>().unwrap();
         let lease = number(2);
         leases.insert(lease);

@@ -1,6 +1,6 @@
-//! A file as commit 7cf2303 left it, with processes that held and waited, is opened and used.
+//! A file as each release left it, with processes that held and waited, is opened and used.
 
-use ha_conformance::released::{self, BOOT, Scene, text};
+use ha_conformance::released::{self, BOOT, Dump, Scene, text};
 use ha_core::runtime::{LocalProcesses, Processes};
 use rusqlite::Connection;
 use rusqlite::types::ValueRef;
@@ -8,27 +8,35 @@ use rusqlite::types::ValueRef;
 use crate::Test;
 use crate::site::{Place, run};
 
-const FILE: &str = include_str!("../../../tests/released/7cf2303/local.sql");
-const ENTRIES: &str = include_str!("../../../tests/released/7cf2303/local.entries");
+const OF_7CF2303: Dump = Dump::new(
+    include_str!("../../../tests/released/7cf2303/local.sql"),
+    include_str!("../../../tests/released/7cf2303/local.entries"),
+);
+const OF_2CA5D23: Dump = Dump::new(
+    include_str!("../../../tests/released/2ca5d23/local.sql"),
+    include_str!("../../../tests/released/2ca5d23/local.entries"),
+);
 
 pub(crate) const TESTS: &[Test] = &[
-    ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", side_by_side),
-    ("released::what_7cf2303_stored_is_there_after_a_boot", after_a_boot),
+    ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
+    ("released::what_processes_of_2ca5d23_held_stays_held_until_they_are_gone", || side_by_side(OF_2CA5D23)),
+    ("released::what_7cf2303_stored_is_there_after_a_boot", || after_a_boot(OF_7CF2303)),
+    ("released::what_2ca5d23_stored_is_there_after_a_boot", || after_a_boot(OF_2CA5D23)),
     ("released::a_namespace_with_every_recipe_in_use_can_be_dumped", dump),
 ];
 
 /// The sessions of the dump have neither a file with their deadline nor a process that could be
 /// looked for, so that each lives for a ttl from when it is first seen: until the test ends it.
-fn side_by_side() {
+fn side_by_side(dump: Dump) {
     let place = Place::new();
-    load(&place, &FILE.replace(BOOT, &LocalProcesses::new().process().boot.unwrap()));
-    run(released::judge(|| place.backend(), ENTRIES));
+    load(&place, &dump.store.replace(BOOT, &LocalProcesses::new().process().boot.unwrap()));
+    run(released::judge(|| place.backend(), dump.entries));
 }
 
-fn after_a_boot() {
+fn after_a_boot(dump: Dump) {
     let place = Place::new();
-    load(&place, FILE);
-    run(released::judge_without_sessions(|| place.backend(), ENTRIES));
+    load(&place, dump.store);
+    run(released::judge_without_sessions(|| place.backend(), dump.entries));
 }
 
 fn load(place: &Place, file: &str) {

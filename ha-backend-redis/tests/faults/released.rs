@@ -1,21 +1,27 @@
-//! A namespace as commit 7cf2303 left it, with processes that held and waited, is upgraded and used.
+//! A namespace as each release left it, with processes that held and waited, is opened and used.
 
 use std::time::Duration;
 
-use ha_conformance::released::{self, Scene, text};
+use ha_conformance::released::{self, Dump, Scene, text};
 use ha_conformance::servers::redis::{Member, Redis};
 use ha_conformance::verbs::refused;
 use ha_core::{Coordinator, Error, ErrorKind};
 
-use crate::servers::{Deployment, Servers, connect};
+use crate::servers::{Servers, Topology, connect};
 use crate::site::{LONG, Test, one, runtime, start};
 
-const COMMANDS: &str = include_str!("../../../tests/released/7cf2303/redis.txt");
-const ENTRIES: &str = include_str!("../../../tests/released/7cf2303/redis.entries");
-/// How a process of that commit renews its session.
+const OF_7CF2303: Dump = Dump::new(
+    include_str!("../../../tests/released/7cf2303/redis.txt"),
+    include_str!("../../../tests/released/7cf2303/redis.entries"),
+);
+const OF_2CA5D23: Dump = Dump::new(
+    include_str!("../../../tests/released/2ca5d23/redis.txt"),
+    include_str!("../../../tests/released/2ca5d23/redis.entries"),
+);
+/// How a process of 7cf2303 renews its session.
 const RENEW: &str = include_str!("../support/first_release.lua");
 
-/// The nodes of the dump and their sessions.
+/// The nodes of the dump of 7cf2303 and their sessions.
 const SESSIONS: [(&str, &str); 3] = [
     ("box-1", "1ea8697fb01ac8cd225999e4"),
     ("box-2", "972a4543d2a9e174bc60caf3"),
@@ -24,19 +30,15 @@ const SESSIONS: [(&str, &str); 3] = [
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", upgrade),
+    ("released::what_processes_of_2ca5d23_held_stays_held_until_they_are_gone", side_by_side),
     ("released::a_process_that_waits_upgrades_though_a_replica_is_missing", without_a_replica),
     ("released::a_server_that_may_have_forgotten_renewals_is_not_upgraded_during_its_hold", during_a_hold),
     ("released::old_processes_in_the_namespace_as_it_is_written_are_named_with_both_names", as_written),
     ("released::a_namespace_with_every_recipe_in_use_can_be_dumped", dump),
 ];
 
-/// The keys of the namespace, and what makes them again. Only format 2 has a log; mailboxes hold no data.
-const PARTS: [(&str, &str, &[&str]); 4] = [
-    ("state", "HSET", &["HGETALL"]),
-    ("deadlines", "ZADD", &["ZRANGE", "0", "-1"]),
-    ("index", "ZADD", &["ZRANGE", "0", "-1"]),
-    ("log", "XADD", &["XRANGE", "-", "+"]),
-];
+/// The keys of a namespace in format 2.
+const PARTS: [&str; 4] = ["state", "deadlines", "index", "log"];
 
 /// Runs a command whose words are written in hexadecimal digits, since what is stored is no text.
 const TELL: &str = "for at, word in ipairs(ARGV) do
@@ -54,10 +56,16 @@ const ASK: &str = "local function write(answer)
 end
 return write(redis.call(unpack(ARGV)))";
 
+fn side_by_side() {
+    let servers = one();
+    load(servers.primary_of(released::NAMESPACE), OF_2CA5D23);
+    runtime().block_on(released::judge(|| connect(&servers.url()), OF_2CA5D23.entries));
+}
+
 fn upgrade() {
     let servers = one();
     let server = servers.primary_of(released::NAMESPACE);
-    load(server);
+    load(server, OF_7CF2303);
     runtime().block_on(async {
         let revision = || server.tell(&["HGET", "ha:{platform}:state", "revision"]);
         let before = revision();
@@ -68,7 +76,7 @@ fn upgrade() {
         assert!(renew(server).starts_with('K'), "the earlier release cannot go on");
 
         expire(server, &SESSIONS);
-        released::judge_without_sessions(|| connect(&servers.url()), ENTRIES).await;
+        released::judge_without_sessions(|| connect(&servers.url()), OF_7CF2303.entries).await;
         let refusal = renew(server);
         assert!(refusal.starts_with("LAYOUT 3") && refusal.contains("upgrade this process"), "{refusal}");
         assert_eq!(server.tell(&["EXISTS", "ha:{platform}:log"]), ["0"]);
@@ -76,10 +84,10 @@ fn upgrade() {
 }
 
 fn without_a_replica() {
-    let servers = start(Deployment::Sentinels, Redis::builder().down_after(LONG));
+    let servers = start(Topology::Sentinels, Redis::builder().down_after(LONG));
     let Servers::Watched(redis) = &servers else { panic!("there are sentinels") };
     let server = servers.primary_of(released::NAMESPACE);
-    load(server);
+    load(server, OF_7CF2303);
     redis.server(2).kill();
     runtime().block_on(async {
         let dying = async {
@@ -93,7 +101,7 @@ fn without_a_replica() {
 fn during_a_hold() {
     let servers = one();
     let server = servers.primary_of(released::NAMESPACE);
-    load(server);
+    load(server, OF_7CF2303);
     expire(server, &SESSIONS);
     // No server listens there, so that it keeps what it has.
     server.tell(&["REPLICAOF", "127.0.0.1", "1"]);
@@ -105,8 +113,8 @@ fn during_a_hold() {
 fn as_written() {
     let servers = one();
     let server = servers.primary_of(released::NAMESPACE);
-    load(server);
-    for (part, ..) in PARTS {
+    load(server, OF_7CF2303);
+    for part in PARTS {
         server.tell(&["RENAME", &format!("ha:{{platform}}:{part}"), &format!("ha:{{platform%0a}}:{part}")]);
     }
     let builder = Coordinator::builder(connect(&servers.url())).namespace_as_written("platform\n");
@@ -140,7 +148,7 @@ fn expire(server: &Member, sessions: &[(&str, &str)]) {
 /// The answer or the error that the first process of the dump gets for a renewal.
 fn renew(server: &Member) -> String {
     let script = format!("local said = (function()\n{RENEW}\nend)() return said.err or said");
-    let keys = PARTS.map(|(part, ..)| format!("ha:{{platform}}:{part}"));
+    let keys = PARTS.map(|part| format!("ha:{{platform}}:{part}"));
     let (known, row) = (format!("{:064}0002", 0), format!("s{}", SESSIONS[0].1));
     let ttl = released::TTL.as_micros().to_string();
     let mut command = vec!["EVAL", &script, "4"];
@@ -151,15 +159,16 @@ fn renew(server: &Member) -> String {
 
 /// Loads the dump as if this server had always had it: its sessions live for a ttl from now on, and
 /// the head names the run and the history of this server, so that nothing can have been forgotten.
-fn load(server: &Member) {
+fn load(server: &Member, dump: Dump) {
     let info = server.tell(&["INFO"]).remove(0);
     let value =
         |key: &str| info.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(':')).unwrap().trim();
     let history = format!("{:<54}", format!("master_replid:{}", value("master_replid")));
     let seconds: u64 = server.tell(&["TIME"])[0].parse().unwrap();
     let deadline = ((seconds + released::TTL.as_secs()) * 1_000_000).to_string();
-    for mut command in text::lines(COMMANDS) {
-        if command[1].ends_with(b":deadlines") {
+    for mut command in text::lines(dump.store) {
+        let has_deadlines = command[1].ends_with(b":deadlines") || command[1].ends_with(b":mailboxes");
+        if has_deadlines && command[3] != b"!" {
             command[2] = deadline.clone().into_bytes();
         }
         if command[2] == b"head" {
@@ -188,25 +197,30 @@ fn dump() {
 
 /// What makes the namespace again, a command a line.
 fn commands(server: &Member) -> String {
+    let mut keys = server.tell(&["KEYS", &format!("ha:{{{}}}:*", released::NAMESPACE)]);
+    keys.sort_unstable();
     let mut lines = String::new();
-    for (part, make, read) in PARTS {
-        let key = format!("ha:{{{}}}:{part}", released::NAMESPACE);
-        let ask = [&["EVAL", ASK, "0", read[0], &key], &read[1..]].concat();
-        let found: Vec<Vec<u8>> = server.tell(&ask).iter().map(|digits| bytes(digits)).collect();
-        // A field and its value; a member; the number of a record, its field and its value.
-        let width = match part {
-            "state" => 2,
-            "log" => 3,
-            _ => 1,
+    for key in keys {
+        let rows = |command: &str, arguments: &[&str], width: usize| -> Vec<Vec<Vec<u8>>> {
+            let found = server.tell(&[&["EVAL", ASK, "0", command, &key], arguments].concat());
+            found.chunks(width).map(|row| row.iter().map(|digits| bytes(digits)).collect()).collect()
         };
-        let mut rows: Vec<&[Vec<u8>]> = found.chunks(width).collect();
-        if part == "state" {
-            rows.sort_unstable();
+        let (make, mut rows) = match server.tell(&["TYPE", &key])[0].as_str() {
+            "hash" => ("HSET", rows("HGETALL", &[], 2)),
+            "zset" => ("ZADD", rows("ZRANGE", &["0", "-1", "WITHSCORES"], 2)),
+            // The number of a record, its field and its value.
+            "stream" => ("XADD", rows("XRANGE", &["-", "+"], 3)),
+            other => panic!("{key} is a {other}, which no dump has had"),
+        };
+        match make {
+            "HSET" => rows.sort_unstable(),
+            // The score stands in front of its member.
+            "ZADD" => rows.iter_mut().for_each(|row| row.reverse()),
+            _ => {}
         }
         for row in rows {
-            let score = if width == 1 { Some(b"0".to_vec()) } else { None };
-            let words = [make.as_bytes().to_vec(), key.clone().into_bytes()];
-            lines += &text::line(words.iter().chain(&score).chain(row));
+            let start = [make.as_bytes(), key.as_bytes()];
+            lines += &text::line(start.into_iter().chain(row.iter().map(Vec::as_slice)));
             lines.push('\n');
         }
     }

@@ -1,19 +1,26 @@
-//! A namespace as commit 7cf2303 left it, with processes that held and waited, is opened and used.
+//! A namespace as each release left it, with processes that held and waited, is opened and used.
 
 use std::collections::BTreeMap;
 
 use ha_backend_zk::raw::Client;
-use ha_conformance::released::{self, Scene, text};
+use ha_conformance::released::{self, Dump, Scene, text};
 use ha_conformance::servers::zookeeper::ZooKeeper;
 
 use super::Test;
 use super::site::{connect, runtime, servers};
 
-const NODES: &str = include_str!("../../../tests/released/7cf2303/zk.txt");
-const ENTRIES: &str = include_str!("../../../tests/released/7cf2303/zk.entries");
+const OF_7CF2303: Dump = Dump::new(
+    include_str!("../../../tests/released/7cf2303/zk.txt"),
+    include_str!("../../../tests/released/7cf2303/zk.entries"),
+);
+const OF_2CA5D23: Dump = Dump::new(
+    include_str!("../../../tests/released/2ca5d23/zk.txt"),
+    include_str!("../../../tests/released/2ca5d23/zk.entries"),
+);
 
 pub(crate) const TESTS: &[Test] = &[
-    ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", side_by_side),
+    ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
+    ("released::what_processes_of_2ca5d23_held_stays_held_until_they_are_gone", || side_by_side(OF_2CA5D23)),
     ("released::a_namespace_with_every_recipe_in_use_can_be_dumped", dump),
 ];
 
@@ -24,10 +31,10 @@ fn url(zookeeper: &ZooKeeper) -> String {
     format!("zk://{}/ha", zookeeper.addresses().join(","))
 }
 
-fn side_by_side() {
+fn side_by_side(dump: Dump) {
     let zookeeper = servers(1);
     runtime().block_on(async {
-        let (sessions, entries) = load(&zookeeper).await;
+        let (sessions, entries) = load(&zookeeper, dump).await;
         released::judge(|| connect(&url(&zookeeper)), &entries).await;
         drop(sessions);
     });
@@ -38,9 +45,9 @@ fn side_by_side() {
 ///
 /// A server alone gives numbers to sessions. So those of the dump have other ones here, also in
 /// what is stored; the entries that are returned name them.
-async fn load(zookeeper: &ZooKeeper) -> (Vec<Client>, String) {
-    let (mut nodes, mut entries) = (NODES.to_owned(), ENTRIES.to_owned());
-    let owners = text::lines(NODES).map(|words| String::from_utf8(words[1].clone()).unwrap());
+async fn load(zookeeper: &ZooKeeper, dump: Dump) -> (Vec<Client>, String) {
+    let (mut nodes, mut entries) = (dump.store.to_owned(), dump.entries.to_owned());
+    let owners = text::lines(dump.store).map(|words| String::from_utf8(words[1].clone()).unwrap());
     let mut before: Vec<String> = owners.filter(|owner| owner != "-").collect();
     before.sort_unstable();
     before.dedup();

@@ -11,7 +11,7 @@ use ha_core::{Coordinator, Grant};
 use serde_json::{Value, json};
 
 use super::scene::jobs;
-use super::{LONG, Stored, administrator, connect, until};
+use super::{LONG, Stored, administrator, connect, operations, until};
 
 /// What the scene had added to all tokens.
 const TOKEN_BASE: u64 = 1_000;
@@ -30,12 +30,19 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
     let today = connect(backend(), "box-9").await;
     let opened = Opened { administrator, today, largest: largest_token(&stored) };
     opened.leaders_and_members(&found).await;
-    opened.operators_see_it_and_cannot_steer_it().await;
+    let has_operations = operations::are_in(&stored);
+    opened.operators_see_it(has_operations).await;
+    if !has_operations {
+        opened.operators_cannot_steer_it().await;
+    }
     opened.documents().await;
     opened.items().await;
     opened.what_is_held_stays_held().await;
     opened.queues_go_on_in_their_order(&found).await;
     opened.work_goes_on().await;
+    if has_operations {
+        operations::judge(&opened.today, backend()).await;
+    }
     // Its name is free again, and a node that was started anew gets it.
     let again = connect(backend(), "box-1").await;
     opened.is_newer(&again.mutex("deploy").unwrap().acquire().await.unwrap());
@@ -62,6 +69,9 @@ pub async fn judge_without_sessions(backend: impl Fn() -> Arc<dyn Backend>, entr
     opened.is_newer(&opened.today.mutex("deploy").unwrap().acquire().await.unwrap());
     opened.documents().await;
     opened.work_goes_on().await;
+    if operations::are_in(&stored) {
+        operations::judge(&opened.today, backend()).await;
+    }
     opened.today.shutdown(LONG).await.unwrap();
 }
 
@@ -99,12 +109,19 @@ impl Opened {
         assert!(token > largest, "token {token} of {grant:?}, although there was {largest} before");
     }
 
-    async fn operators_see_it_and_cannot_steer_it(&self) {
-        let (inspector, steering) = (self.today.inspect(), self.today.steer());
+    /// Only a release with operations stores notes, and since when a place is queued.
+    async fn operators_see_it(&self, has_details: bool) {
+        let inspector = self.today.inspect();
         let lock = inspector.lock("deploy").await.unwrap().found.unwrap();
-        let places = lock.holders.iter().chain(&lock.waiters).map(|it| (&*it.holder.node, it.holder.since));
-        assert_eq!(places.collect::<Vec<_>>(), [("box-1", None), ("box-2", None), ("box-3", None)]);
+        let places = lock.holders.iter().chain(&lock.waiters).map(|place| &place.holder);
+        let places: Vec<_> = places.map(|holder| (&*holder.node, holder.since.is_some())).collect();
+        assert_eq!(places, ["box-1", "box-2", "box-3"].map(|node| (node, has_details)));
+        assert_eq!(lock.holders[0].holder.note.as_deref(), has_details.then_some("release 17"));
         assert_eq!(inspector.slots("ports").await.unwrap().found.unwrap().holders[&1].node, "box-2");
+    }
+
+    async fn operators_cannot_steer_it(&self) {
+        let steering = self.today.steer();
         for answer in [steering.hand_over("timers", None).await, steering.drain("box-1").await] {
             let answer = answer.unwrap().to_string();
             assert!(answer.starts_with("refused") && answer.contains("knows no wishes"), "{answer}");

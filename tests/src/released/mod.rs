@@ -19,10 +19,10 @@
 //! HA_DUMP_TO=/tmp/dumps cargo test --workspace --all-features --test '*_faults' -- released::a_namespace
 //! ```
 //!
-//! It has to run in a checkout of the release. `tests/released/7cf2303/README.md` says what to copy
-//! into one that does not have this module.
+//! It has to run on the code of the release, as `tests/released/README.md` says.
 
 mod judge;
+mod operations;
 mod scene;
 mod stored;
 pub mod text;
@@ -47,6 +47,24 @@ pub const TTL: Duration = Duration::from_secs(60);
 
 /// How long anything may take that happens at all.
 const LONG: Duration = Duration::from_secs(30);
+
+/// The two files of a dump.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Dump {
+    /// What was in the store.
+    pub store: &'static str,
+    /// What the release showed of it through the contract.
+    pub entries: &'static str,
+}
+
+impl Dump {
+    /// The dump with these texts.
+    #[must_use]
+    pub const fn new(store: &'static str, entries: &'static str) -> Self {
+        Self { store, entries }
+    }
+}
 
 /// Writes one file of a dump to the folder that `HA_DUMP_TO` names, if there is one.
 ///

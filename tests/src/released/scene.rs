@@ -12,7 +12,7 @@ use ha_core::{Coordinator, Error};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
-use super::{LONG, Stored, administrator, connect, until};
+use super::{LONG, Stored, administrator, connect, operations, until};
 
 /// So long is remembered what was done, and does what failed wait: dumps are read years later.
 const CENTURY: Duration = Duration::from_secs(100 * 365 * 86_400);
@@ -42,6 +42,8 @@ impl Scene {
         scene.gather().await;
         scene.work().await;
         scene.store().await;
+        let report = operations::play(&scene.nodes[0], &scene.nodes[1]).await;
+        scene.hold(report);
         scene
     }
 
@@ -82,7 +84,7 @@ impl Scene {
     async fn lock(&mut self) {
         let [one, two, three] = [0, 1, 2].map(|node| self.nodes[node].clone());
         let mutex = |node: &Coordinator| node.mutex("deploy").unwrap();
-        self.hold(mutex(&one).acquire().await.unwrap());
+        self.hold(mutex(&one).note("release 17").unwrap().acquire().await.unwrap());
         for (node, count) in [(&two, 2), (&three, 3)] {
             let waiter = mutex(node);
             self.queue(&["lock", "deploy"], count, async move { waiter.acquire().await }).await;

@@ -1,0 +1,91 @@
+//! Jobs, a drain, a pause and a virtual address: how a scene makes them, and how they are judged.
+//!
+//! A dump of 7cf2303 has none of them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ha_core::Coordinator;
+use ha_core::job::{Job, Run, Schedule};
+use ha_core::spi::Backend;
+use ha_core::steer::{Action, Answer};
+use ha_core::work_set::WorkSet;
+
+use super::{LONG, Stored, connect, until};
+
+/// An interval that has not ended when a dump is read.
+const AGES: Duration = Duration::from_secs(1 << 40);
+
+/// The collection, the name and the value by which `hactl run --vip` records its address.
+const ADDRESS: (&str, &str, &str) =
+    ("hactl-addresses", "192.0.2.100", r#"{"node":"box-1/front","token":1007,"lifetime_ms":7000}"#);
+
+/// Makes all of them. The job `report` runs for as long as the result is kept.
+pub(super) async fn play(one: &Coordinator, two: &Coordinator) -> Run {
+    let backup = job(two, "backup", AGES).begin_if_due().await.unwrap().unwrap();
+    backup.finish().await.unwrap();
+    assert_eq!(one.steer().even_if_absent().drain("box-4").await.unwrap(), Answer::Done);
+    assert!(mails(one).add("welcome", &17).await.unwrap().is_new());
+    assert_eq!(two.steer().pause("mails").await.unwrap(), Answer::Done);
+    let (collection, name, record) = ADDRESS;
+    assert!(one.store().collection(collection).unwrap().create(name, record).await.unwrap().is_done());
+    job(one, "report", AGES).begin_if_due().await.unwrap().unwrap()
+}
+
+/// Whether a dump has them.
+pub(super) fn are_in(stored: &[Stored]) -> bool {
+    stored.iter().any(|entry| entry.collection == "_ha/wishes")
+}
+
+/// Judges them through `today`, once the processes of the dump are gone.
+pub(super) async fn judge(today: &Coordinator, backend: Arc<dyn Backend>) {
+    let wishes = today.inspect().wishes().await.unwrap().found;
+    let mut wishes: Vec<_> = wishes.iter().map(|wish| (&*wish.name, &wish.action, &*wish.by)).collect();
+    wishes.sort_by_key(|(name, ..)| *name);
+    assert_eq!(wishes, [("box-4", &Action::Drain, "box-1"), ("mails", &Action::Pause, "box-2")]);
+    no_job_runs_again(today).await;
+    the_drain_holds_until_it_is_lifted(today, backend).await;
+    the_pause_holds_until_it_is_lifted(today).await;
+
+    let (collection, name, record) = ADDRESS;
+    let address = today.store().collection(collection).unwrap().get(name).await.unwrap().unwrap();
+    assert_eq!(address.value().to_vec(), record.as_bytes());
+}
+
+async fn no_job_runs_again(today: &Coordinator) {
+    for (name, node, is_finished) in [("backup", "box-2", true), ("report", "box-1", false)] {
+        assert!(job(today, name, AGES).begin_if_due().await.unwrap().is_none(), "{name} runs again");
+        let soon = job(today, name, Duration::from_secs(1));
+        let next = tokio::time::timeout(LONG, soon.next()).await.unwrap().unwrap();
+        let previous = next.previous().unwrap();
+        assert_eq!((&*previous.node, previous.finished.is_some()), (node, is_finished), "{name}");
+        assert!(previous.token < next.token() && previous.due < next.due(), "{previous:?}");
+        next.finish().await.unwrap();
+    }
+}
+
+async fn the_drain_holds_until_it_is_lifted(today: &Coordinator, backend: Arc<dyn Backend>) {
+    let drained = connect(backend, "box-4/api").await;
+    let slots = drained.slots("spare", 1).unwrap();
+    assert!(slots.try_acquire().await.unwrap().is_none() && drained.health().drained);
+    assert_eq!(today.steer().undrain("box-4").await.unwrap(), Answer::Done);
+    until("the node takes a slot", async || slots.try_acquire().await.unwrap().is_some()).await;
+    drained.shutdown(LONG).await.unwrap();
+}
+
+async fn the_pause_holds_until_it_is_lifted(today: &Coordinator) {
+    let mails = mails(today);
+    assert!(mails.claim(1).await.unwrap().is_empty(), "an item of a paused work-set is claimed");
+    assert_eq!(today.steer().resume("mails").await.unwrap(), Answer::Done);
+    let claim = tokio::time::timeout(LONG, mails.next(1)).await.unwrap().unwrap().remove(0);
+    assert_eq!(claim.id(), "welcome");
+    assert!(claim.complete(&()).await.unwrap().is_applied());
+}
+
+fn job(node: &Coordinator, name: &str, interval: Duration) -> Job {
+    node.job(name, Schedule::every(interval).unwrap()).unwrap()
+}
+
+fn mails(node: &Coordinator) -> WorkSet<u8> {
+    node.work_set("mails").unwrap()
+}
