@@ -148,3 +148,7 @@ mod tests {
         Cli::command().debug_assert();
     }
 }
+
+#[cfg(test)]
+#[path = "released_test.rs"]
+mod released;

@@ -17,6 +17,7 @@ use crate::site::{Running, Site, Store, figure, now, rounds};
 crate::scenarios! {
     an_address_is_never_on_two_hosts_and_the_client_follows on BOTH needs ["root", "ip"],
     an_address_that_was_removed_by_hand_is_put_back on FILE needs ["root", "ip"],
+    an_address_that_2ca5d23_recorded_is_waited_for on FILE needs ["root", "ip"],
     what_would_harm_an_address_is_refused on FILE needs ["root", "ip", "setpriv"],
 }
 
@@ -160,7 +161,7 @@ enum Blow {
     CutCable,
 }
 
-fn an_address_is_never_on_two_hosts_and_the_client_follows(site: &Site) {
+pub(crate) fn an_address_is_never_on_two_hosts_and_the_client_follows(site: &Site) {
     let (network, is_over) = (Network::new(site), AtomicBool::new(false));
     let doubled = thread::scope(|scope| {
         let judge = scope.spawn(|| {
@@ -233,6 +234,18 @@ fn an_address_that_was_removed_by_hand_is_put_back(site: &Site) {
     assert_eq!(hactl.code(site), 0);
     assert!(BOTH_FAMILIES.into_iter().all(|ip| !host.has(ip)));
     assert_eq!(site.json("store list hactl-addresses")["entries"], serde_json::json!([]));
+}
+
+fn an_address_that_2ca5d23_recorded_is_waited_for(site: &Site) {
+    crate::released::load_dump(site);
+    let network = Network::new(site);
+    let (host, began) = (&network.hosts[0], now());
+    let line =
+        format!("hactl --namespace platform --require processes --ttl 6s run --lead e --vip {V4}@eth0");
+    let _hactl = site.start("a", &host.line(&line));
+    site.wait_for_text("a.log", "may still be on \"box-1/front\"");
+    site.wait("the address", || host.has(V4.into()));
+    assert!(began.elapsed() >= Duration::from_secs(7), "unsafe: its recorded lifetime was not over");
 }
 
 fn what_would_harm_an_address_is_refused(site: &Site) {

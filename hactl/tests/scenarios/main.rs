@@ -1,5 +1,6 @@
 //! `hactl` as operators use it: real processes, on a file and on etcd, with nginx and HAProxy.
 //!
+//! By default only the scenarios of [`SHORT`] run; `HA_TEST_ALL=1` or a filter chooses among all.
 //! With `HA_SOAK=1` the scenarios run their full counts and print their figures.
 #![expect(clippy::unwrap_used, reason = "a scenario fails by panicking")]
 #![expect(clippy::print_stdout, reason = "a soak prints its figures")]
@@ -9,15 +10,31 @@ mod failover;
 mod input;
 mod operator;
 mod parent;
+mod released;
 mod render;
 mod site;
+mod upgrade;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::Program;
-use libtest_mimic::{Arguments, Completion, Trial};
+use ha_conformance::Missing;
+use ha_conformance::servers::{Program, need, run_trials, trial};
+use libtest_mimic::Trial;
 
 use site::{Site, Store};
+
+/// Each scenario brings several processes.
+const THREADS: usize = 8;
+
+/// The short selection. It needs no server and no root.
+const SHORT: [&str; 6] = [
+    "failover::a_late_write_changes_nothing::file",
+    "input::bad_input_names_its_remedy_and_touches_no_store::file",
+    "operator::a_job_goes_on_after_a_kill_in_mid_run::file",
+    "operator::an_item_can_be_buried_timed_out_paused_and_shown::file",
+    "operator::serve_has_one_session_and_reads_its_file_again::file",
+    "released::each_command_of_2ca5d23_answers_as_it_did::file",
+];
 
 /// A test that gets a store of its own, once for each kind in `stores`.
 struct Scenario {
@@ -48,40 +65,43 @@ fn main() -> ExitCode {
         ("input", input::SCENARIOS),
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
+        ("released", released::SCENARIOS),
         ("render", render::SCENARIOS),
     ];
-    let mut trials = Vec::new();
+    let mut trials = upgrade::trials();
     for (module, scenarios) in modules {
         for scenario in scenarios {
-            trials.extend(scenario.stores.iter().map(|store| trial(module, scenario, *store)));
+            trials.extend(scenario.stores.iter().map(|store| scenario.trial(module, *store)));
         }
     }
-    libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
-}
-
-fn trial(module: &str, scenario: &'static Scenario, store: Store) -> Trial {
-    Trial::ignorable_test(format!("{module}::{}::{store}", scenario.name), move || {
-        let server = (store == Store::Etcd).then_some(&"etcd");
-        match scenario.needs.iter().chain(server).find_map(|need| missing(need)) {
-            Some(missing) if std::env::var("HA_TEST_REQUIRE").is_ok_and(|it| it == "1") => {
-                Err(missing.into())
-            }
-            Some(missing) => Ok(Completion::ignored_with(missing)),
-            None => {
-                (scenario.run)(&Site::new(store));
-                Ok(Completion::Completed)
-            }
-        }
-    })
-}
-
-fn missing(need: &str) -> Option<String> {
-    match need {
-        "root" => {
-            let unshare = std::process::Command::new("unshare").args(["--net", "true"]).output();
-            let is_root = rustix::process::geteuid().is_root() && unshare.is_ok_and(|it| it.status.success());
-            (!is_root).then(|| "it needs root, with the right to make namespaces".to_owned())
-        }
-        program => Program::find(program).err().map(|missing| missing.to_string()),
+    if ha_conformance::is_short_run() {
+        eprintln!("hactl: {} of {} scenarios; HA_TEST_ALL=1 runs all", SHORT.len(), trials.len());
+        trials.retain(|trial| SHORT.contains(&trial.name()));
+        assert_eq!(trials.len(), SHORT.len(), "a scenario of the short selection was renamed");
     }
+    run_trials(THREADS, trials)
+}
+
+impl Scenario {
+    fn trial(&'static self, module: &str, store: Store) -> Trial {
+        trial(format!("{module}::{}::{store}", self.name), &[], move || {
+            self.check_needs();
+            (self.run)(&Site::new(store));
+        })
+    }
+
+    /// Ends the trial as ignored if the machine lacks something.
+    fn check_needs(&self) {
+        for name in self.needs {
+            need(if *name == "root" { root() } else { Program::find(name).map(drop) });
+        }
+    }
+}
+
+fn root() -> Result<(), Missing> {
+    let unshare = std::process::Command::new("unshare").args(["--net", "true"]).output();
+    if rustix::process::geteuid().is_root() && unshare.is_ok_and(|it| it.status.success()) {
+        return Ok(());
+    }
+    Err(Missing::new("it needs root, with the right to make namespaces"))
 }

@@ -26,7 +26,7 @@ crate::scenarios! {
     serve_has_one_session_and_reads_its_file_again on BOTH,
 }
 
-fn five_crontabs_run_a_job_once_in_each_interval(site: &Site) {
+pub(crate) fn five_crontabs_run_a_job_once_in_each_interval(site: &Site) {
     site.write(
         "crontab",
         "while hactl run --job j --once-per 2s -- sh -c 'echo $HA_DUE >>runs'; do sleep 0.7; done\n",
@@ -45,7 +45,7 @@ fn five_crontabs_run_a_job_once_in_each_interval(site: &Site) {
     assert!(site.json("status jobs j")["jobs"][0]["last_run"]["due"].as_str().unwrap() >= runs[0].as_str());
 }
 
-fn a_job_goes_on_after_a_kill_in_mid_run(site: &Site) {
+pub(crate) fn a_job_goes_on_after_a_kill_in_mid_run(site: &Site) {
     let job = |node: &str| {
         site.start(node, &format!("hactl run --job j --cron '* * * * * *' -- sh service {node}"))
     };
@@ -57,7 +57,7 @@ fn a_job_goes_on_after_a_kill_in_mid_run(site: &Site) {
     assert_eq!(site.wait_for_start(1).predecessor, "vanished a/j");
 }
 
-fn status_shows_the_holder_and_the_waiters_in_their_order(site: &Site) {
+pub(crate) fn status_shows_the_holder_and_the_waiters_in_their_order(site: &Site) {
     let _holder = site.start("holder", "hactl --ttl 60s run --lock deploy -- sh service holder");
     let token = site.wait_for_start(0).token;
     let waiter = |number| format!("hactl --ttl 60s run --lock deploy -- sh -c 'echo w{number} >>served'");
@@ -82,7 +82,7 @@ fn status_shows_the_holder_and_the_waiters_in_their_order(site: &Site) {
     site.fails("hactl status locks deplyo", 1, "is not there");
 }
 
-fn a_transfer_and_a_drain_give_the_command_its_time(site: &Site) {
+pub(crate) fn a_transfer_and_a_drain_give_the_command_its_time(site: &Site) {
     // The command takes longer to stop than a grant is valid.
     let _a = site.start("a", "hactl run --lead e --stop 60s -- sh service a 5");
     site.wait_for_start(0);
@@ -116,7 +116,7 @@ fn a_transfer_and_a_drain_give_the_command_its_time(site: &Site) {
     assert_eq!(site.wait_for_start(3).node, "c");
 }
 
-fn each_item_is_done_once_or_a_dead_letter(site: &Site) {
+pub(crate) fn each_item_is_done_once_or_a_dead_letter(site: &Site) {
     let count = rounds(200, 10_000);
     let line = |number| format!("{}\r\n", json!({ "id": format!("i{number}"), "payload": number }));
     site.write("items", &format!("\u{feff}{}\r\n", (0..count).map(line).collect::<String>()));
@@ -160,7 +160,7 @@ fn each_item_is_done_once_or_a_dead_letter(site: &Site) {
     site.ok("hactl work-set wait w");
 }
 
-fn an_item_can_be_buried_timed_out_paused_and_shown(site: &Site) {
+pub(crate) fn an_item_can_be_buried_timed_out_paused_and_shown(site: &Site) {
     site.fails("hactl work-set add w a hello", 2, "--text");
     site.ok("hactl work-set add w 'exit 3' '$(touch injected)' --text");
     site.ok("hactl work-set add w 'sleep 3600'");

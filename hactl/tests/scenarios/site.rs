@@ -1,14 +1,18 @@
 //! A store, a folder, and the processes of `hactl` that use both.
 
+use std::any::Any;
 use std::fmt;
 use std::fs;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Output, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use ha_conformance::servers::etcd::Etcd;
-use ha_conformance::servers::{Folder, Process, Proxy};
+use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::zookeeper::ZooKeeper;
+use ha_conformance::servers::{Folder, Process, Proxy, need};
 use rustix::process::{Pid, Signal};
 use serde_json::Value;
 
@@ -21,6 +25,7 @@ const PATIENCE: Duration = Duration::from_secs(90);
 pub(crate) const FILE: &[Store] = &[Store::File];
 pub(crate) const ETCD: &[Store] = &[Store::Etcd];
 pub(crate) const BOTH: &[Store] = &[Store::File, Store::Etcd];
+pub(crate) const ALL: &[Store] = &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis];
 
 /// A service with a grandchild that has left its session. The whole tree shares one `flock`, so the
 /// kernel itself tells the next service whether any part of it still runs.
@@ -37,11 +42,31 @@ while :; do sleep 3600 & wait $!; done
 pub(crate) enum Store {
     File,
     Etcd,
+    ZooKeeper,
+    Redis,
 }
 
 impl fmt::Display for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(if *self == Self::File { "file" } else { "etcd" })
+        f.write_str(match self {
+            Self::File => "file",
+            Self::Etcd => "etcd",
+            Self::ZooKeeper => "zk",
+            Self::Redis => "redis",
+        })
+    }
+}
+
+/// Half of the nodes, by the last byte of their names: `a` and `n1` are odd, `b` and `operator` even.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Half {
+    Even,
+    Odd,
+}
+
+impl Half {
+    fn of(node: &str) -> Self {
+        if node.bytes().last().is_some_and(|last| last % 2 == 1) { Self::Odd } else { Self::Even }
     }
 }
 
@@ -49,6 +74,11 @@ pub(crate) struct Site {
     pub(crate) store: Store,
     pub(crate) etcd: Option<Etcd>,
     pub(crate) url: String,
+    /// The `hactl` of a release, and the nodes that run it.
+    release: Option<(PathBuf, Half)>,
+    /// For each half, whether one of its nodes has run a command.
+    has_run: [AtomicBool; 2],
+    _other_server: Option<Box<dyn Any + Send + Sync>>,
     folder: Folder,
 }
 
@@ -65,14 +95,51 @@ pub(crate) struct Start {
 
 impl Site {
     pub(crate) fn new(store: Store) -> Self {
+        let (mut etcd, mut _other_server) = (None, None::<Box<dyn Any + Send + Sync>>);
+        let server = match store {
+            Store::File => None,
+            Store::Etcd => Some(format!(
+                "etcd://{}",
+                etcd.insert(need(Etcd::builder().start())).member(0).client_address()
+            )),
+            Store::ZooKeeper => {
+                let zookeeper = need(ZooKeeper::builder().start());
+                let url = format!("zk://{}", zookeeper.addresses().join(","));
+                _other_server = Some(Box::new(zookeeper));
+                Some(url)
+            }
+            Store::Redis => {
+                let redis = need(Redis::builder().start());
+                let url = format!("redis://{}?first_use=grant", redis.server(0).address());
+                _other_server = Some(Box::new(redis));
+                Some(url)
+            }
+        };
         let folder = Folder::new("hactl");
-        let etcd = (store == Store::Etcd).then(|| Etcd::builder().start().unwrap());
-        let file = format!("local://{}/store.db", folder.path().display());
-        let url = etcd.as_ref().map_or(file, |etcd| format!("etcd://{}", etcd.member(0).client_address()));
-        let site = Self { store, etcd, url, folder };
+        let url = server.unwrap_or_else(|| format!("local://{}/store.db", folder.path().display()));
+        let site =
+            Self { store, etcd, url, release: None, has_run: Default::default(), _other_server, folder };
         site.write("service", SERVICE);
         site.write("hactl.toml", "");
         site
+    }
+
+    /// Lets one `half` of the nodes run `program` in place of today's `hactl`.
+    pub(crate) fn with_release(self, program: PathBuf, half: Half) -> Self {
+        assert!(program.is_file() && program != Path::new(HACTL), "{} is no other hactl", program.display());
+        Self { release: Some((program, half)), ..self }
+    }
+
+    pub(crate) fn has_run_both_halves(&self) -> bool {
+        self.has_run.iter().all(|has_run| has_run.load(Ordering::Relaxed))
+    }
+
+    fn program_of(&self, node: &str) -> &Path {
+        self.has_run[Half::of(node) as usize].store(true, Ordering::Relaxed);
+        match &self.release {
+            Some((program, half)) if *half == Half::of(node) => program,
+            _ => Path::new(HACTL),
+        }
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -106,7 +173,8 @@ impl Site {
 
     /// The arguments of `env` that run `line` in the folder. `hactl` in it stands for the program.
     pub(crate) fn words(&self, node: &str, line: &str) -> Vec<String> {
-        let (folder, programs) = (self.folder.path().display(), Path::new(HACTL).parent().unwrap().display());
+        let (folder, programs) =
+            (self.folder.path().display(), self.program_of(node).parent().unwrap().display());
         let mut words = vec![
             "--ignore-environment".to_owned(),
             "--default-signal".to_owned(),
