@@ -4,16 +4,24 @@
 mod site;
 
 use std::collections::BTreeSet;
+use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 
 use ha_conformance::servers::etcd::Etcd;
-use ha_conformance::servers::{Address, Folder, Process, or_skip};
+use ha_conformance::servers::{Address, Folder, Process, Test, need, run_trials, testbed, trials};
 use ha_examples::daemons::{ROLES, stream};
 use ha_examples::service::now;
 use ha_examples::sql;
 use serde_json::json;
 use site::postgres::Postgres;
 use site::{COUNTING, LONG, Outside, Site, assert_complete, until};
+
+fn main() -> ExitCode {
+    let tests: &[Test] = ha_conformance::tests!("daemons", testbed::run:
+        every_daemon_survives_a_kill_a_freeze_and_restarts_of_the_store_and_the_database,
+    );
+    run_trials(1, trials(&["etcd", "postgres-15"], &[tests]))
+}
 
 fn start_box(site: &Site, host: &str) -> [Process; 9] {
     ROLES.map(|role| site.launch(host, role, &["HA_TTL=4s"], &[]))
@@ -48,10 +56,9 @@ async fn all_work(site: &Site, host: &str, jobs: &str) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_daemon_survives_a_kill_a_freeze_and_restarts_of_the_store_and_the_database() {
-    let Some(etcd) = or_skip(Etcd::builder().start()) else { return };
-    let Some(mut postgres) = Postgres::start(&Address::free(&[5_432]).to_string()) else { return };
+    let etcd = need(Etcd::builder().start());
+    let mut postgres = Postgres::start(&Address::free(&[5_432]).to_string());
     let (outside, url) = Outside::start().await;
     outside.with(|heard| heard.is_open = true);
     let tables = format!(

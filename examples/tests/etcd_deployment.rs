@@ -9,14 +9,15 @@ mod site;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, ExitCode};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::http::Request;
 use ha::election::Observation;
-use ha_conformance::servers::{Folder, Process, Program, or_skip};
+use ha_conformance::Missing;
+use ha_conformance::servers::{Folder, Process, Program, need, run_trials, trial};
 use ha_examples::daemons::ROLES;
 use ha_examples::daemons::http::Client;
 use ha_examples::service::database::Database;
@@ -38,26 +39,23 @@ const FAILURES_AT_A_LOSS: u64 = 40;
 /// A drain only moves the address.
 const FAILURES_AT_A_DRAIN: u64 = 6;
 
-#[test]
-fn the_client_is_served_while_a_host_dies_a_cable_is_cut_and_a_box_is_upgraded() {
+fn main() -> ExitCode {
     if std::env::var_os(INSIDE).is_some() {
-        return tokio::runtime::Runtime::new().unwrap().block_on(Box::pin(play()));
+        tokio::runtime::Runtime::new().unwrap().block_on(Box::pin(play()));
+        return ExitCode::SUCCESS;
     }
-    if ["etcd", "ip", "nginx", "postgres-15", "python3"]
-        .iter()
-        .any(|name| or_skip(Program::find(name)).is_none())
-    {
-        return;
-    }
+    run_trials(1, vec![trial(TEST, &["etcd", "ip", "nginx", "postgres-15", "python3"], start_inside)])
+}
+
+fn start_inside() {
     if !rustix::process::geteuid().is_root() {
-        assert!(std::env::var_os("HA_TEST_REQUIRE").is_none(), "network namespaces need root");
-        return eprintln!("skipped: network namespaces need root");
+        return need(Err(Missing::new("network namespaces need root")));
     }
     if !hactl_path().is_file() {
         run(&[env!("CARGO"), "build", "--locked", "--profile", "test", "--package", "hactl"]);
     }
     let mut inside = Command::new("unshare");
-    inside.arg("--net").arg(std::env::current_exe().unwrap()).args(["--exact", TEST, "--nocapture"]);
+    inside.arg("--net").arg(std::env::current_exe().unwrap());
     // Nothing inside is to look for a proxy.
     assert!(inside.env(INSIDE, "1").env("no_proxy", "*").status().unwrap().success());
 }
@@ -129,7 +127,7 @@ impl Deployment {
         for own in [10, 20] {
             ip(&[], &format!("address add 192.0.2.{own}/24 dev br0"));
         }
-        let (folder, postgres) = (Folder::new("deployment"), Postgres::start("192.0.2.10").unwrap());
+        let (folder, postgres) = (Folder::new("deployment"), Postgres::start("192.0.2.10"));
         let (outside, _) = Outside::start_at("192.0.2.20:8065").await;
         outside.with(|heard| heard.is_open = true);
         let mut hosts = [0, 1, 2].map(|place| Host::new(place, folder.path()));

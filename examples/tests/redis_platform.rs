@@ -1,12 +1,14 @@
 //! The platform on real Redis servers, whose primaries are killed while it runs, so that sentinels let replicas take over.
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod on_servers;
 
 use std::path::Path;
+use std::process::ExitCode;
 use std::time::Duration;
 
 use ha_conformance::servers::redis::Redis;
-use ha_conformance::servers::{Folder, Process, or_skip};
+use ha_conformance::servers::{Folder, Process, need, run_trials, testbed, trial};
 
 /// Sooner a sentinel takes the new primary for dead as well, while it connects to it.
 const DOWN_AFTER: Duration = Duration::from_secs(2);
@@ -14,13 +16,19 @@ const DOWN_AFTER: Duration = Duration::from_secs(2);
 /// Sessions outlive a failover, of some four seconds. After one the store grants nothing and ends no session for the longest ttl.
 const PACE: on_servers::Pace = on_servers::Pace { ttl: 10, together: 22, patience: 20 };
 
-#[test]
-fn the_platform_passes_its_verification_while_primaries_of_its_store_are_replaced() {
+fn main() -> ExitCode {
+    let name = "redis::the_platform_passes_its_verification_while_primaries_of_its_store_are_replaced";
+    let failovers = trial(name, &[], failovers);
+    let name = "redis::a_namespace_is_upgraded_once_7cf2303_has_left_it_and_refuses_that_release";
+    let upgrade = trial(name, &[], || testbed::run_on_one_thread(upgrade()))
+        .with_ignored_flag(true)
+        .with_kind("needs the platform of 7cf2303, which `cargo xtask soak upgrade redis` builds");
+    run_trials(1, vec![failovers, upgrade])
+}
+
+fn failovers() {
     // One sentinel agrees with itself. Three disagree now and then about who of them acts, and begin again after six seconds: that ends sessions, which is not what is shown here.
-    let Some(redis) = or_skip(Redis::builder().replicas(2).sentinels(1).down_after(DOWN_AFTER).start())
-    else {
-        return;
-    };
+    let redis = need(Redis::builder().replicas(2).sentinels(1).down_after(DOWN_AFTER).start());
     let sentinels = redis.sentinel_addresses().join(",");
     // Nobody has used these servers before.
     let url = format!("redis+sentinel://{sentinels}/{}?first_use=grant", Redis::MASTER);
@@ -36,11 +44,9 @@ fn the_platform_passes_its_verification_while_primaries_of_its_store_are_replace
     );
 }
 
-#[tokio::test]
-#[ignore = "needs the platform of the last release, which `cargo xtask soak upgrade redis` builds"]
-async fn a_namespace_is_upgraded_once_the_last_release_has_left_it_and_refuses_that_release() {
+async fn upgrade() {
     let released = std::env::var(on_servers::BESIDE).unwrap();
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let (server, folder) = (redis.server(0), Folder::new("upgrade"));
     let url = format!("redis://{}?first_use=grant", server.address());
     let log = |name: &str| folder.path().join(format!("{name}.log"));

@@ -2,8 +2,17 @@
 
 mod on_servers;
 
-use ha_conformance::servers::or_skip;
+use std::process::ExitCode;
+
 use ha_conformance::servers::zookeeper::ZooKeeper;
+use ha_conformance::servers::{Test, need, run_trials, trials};
+
+fn main() -> ExitCode {
+    let tests: &[Test] = ha_conformance::tests!("zk":
+        the_platform_passes_its_verification_while_servers_of_its_store_are_killed,
+    );
+    run_trials(1, trials(&[], &[tests]))
+}
 
 /// A grant is valid for half of the ttl here, and the loss of the leader takes a second of that on a busy machine.
 const PACE: on_servers::Pace = on_servers::Pace { ttl: 4, together: 4, patience: 8 };
@@ -11,9 +20,8 @@ const PACE: on_servers::Pace = on_servers::Pace { ttl: 4, together: 4, patience:
 /// On a busy machine, processes of 7cf2303 lose a session of 4 s while the servers elect a leader.
 const PACE_OF_UPGRADE: on_servers::Pace = on_servers::Pace { ttl: 8, together: 8, patience: 16 };
 
-#[test]
 fn the_platform_passes_its_verification_while_servers_of_its_store_are_killed() {
-    let Some(zookeeper) = or_skip(ZooKeeper::builder().members(3).start()) else { return };
+    let zookeeper = need(ZooKeeper::builder().members(3).start());
     let url = format!("zk://{}/platform", zookeeper.addresses().join(","));
     on_servers::passes_its_verification(
         &url,

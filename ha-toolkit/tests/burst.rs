@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![expect(clippy::print_stdout, reason = "the soak shows how long it took")]
 
+use std::process::ExitCode;
 use std::time::Duration;
 
 use ha::ErrorKind;
@@ -9,8 +10,18 @@ use ha::inspect::Kind;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
-use ha_conformance::servers::{Folder, or_skip};
+use ha_conformance::servers::{Folder, Test, need, run_trials, testbed, trials};
 use tokio::task::JoinSet;
+
+fn main() -> ExitCode {
+    let tests: &[Test] = ha_conformance::tests!("burst", testbed::run:
+        all_calls_are_answered_and_no_session_is_lost_on_a_file,
+        all_calls_are_answered_and_no_session_is_lost_on_redis,
+        all_calls_are_answered_and_no_session_is_lost_on_etcd,
+        all_calls_are_answered_and_no_session_is_lost_on_zookeeper,
+    );
+    run_trials(1, trials(&[], &[tests]))
+}
 
 const LONG: Duration = Duration::from_secs(240);
 
@@ -52,17 +63,22 @@ async fn burst(url: String) {
     node.shutdown(LONG).await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn all_calls_are_answered_and_no_session_is_lost() {
+async fn all_calls_are_answered_and_no_session_is_lost_on_a_file() {
     let folder = Folder::new("burst");
     burst(format!("local://{}/ha.db", folder.path().display())).await;
-    if let Some(redis) = or_skip(Redis::builder().start()) {
-        burst(format!("redis://{}?first_use=grant", redis.server(0).address())).await;
-    }
-    if let Some(etcd) = or_skip(Etcd::builder().start()) {
-        burst(format!("etcd://{}", etcd.member(0).client_address())).await;
-    }
-    if let Some(zookeeper) = or_skip(ZooKeeper::builder().start()) {
-        burst(format!("zk://{}", zookeeper.addresses().join(","))).await;
-    }
+}
+
+async fn all_calls_are_answered_and_no_session_is_lost_on_redis() {
+    let redis = need(Redis::builder().start());
+    burst(format!("redis://{}?first_use=grant", redis.server(0).address())).await;
+}
+
+async fn all_calls_are_answered_and_no_session_is_lost_on_etcd() {
+    let etcd = need(Etcd::builder().start());
+    burst(format!("etcd://{}", etcd.member(0).client_address())).await;
+}
+
+async fn all_calls_are_answered_and_no_session_is_lost_on_zookeeper() {
+    let zookeeper = need(ZooKeeper::builder().start());
+    burst(format!("zk://{}", zookeeper.addresses().join(","))).await;
 }

@@ -4,6 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![expect(clippy::print_stdout, reason = "it shows what the looks cost")]
 
+use std::process::ExitCode;
 use std::time::Duration;
 
 use ha::Coordinator;
@@ -11,7 +12,16 @@ use ha::inspect::Kind;
 use ha::spi::{Collection, Name, Naming, SessionRequest, Txn};
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
-use ha_conformance::servers::{Folder, or_skip};
+use ha_conformance::servers::{Folder, Test, need, run_trials, testbed, trials};
+
+fn main() -> ExitCode {
+    let tests: &[Test] = ha_conformance::tests!("crowd", testbed::run:
+        all_locks_are_looked_at_in_bounded_memory_on_a_file,
+        all_locks_are_looked_at_in_bounded_memory_on_redis,
+        all_locks_are_looked_at_in_bounded_memory_on_etcd,
+    );
+    run_trials(1, trials(&[], &[tests]))
+}
 
 const LOCKS: usize = 10_000;
 const WAITERS: usize = 50;
@@ -66,15 +76,17 @@ async fn look_at_all(url: String) {
     assert!(grown < MOST_KIB);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "it takes minutes"]
-async fn all_locks_are_listed_and_looked_at_in_bounded_memory() {
+async fn all_locks_are_looked_at_in_bounded_memory_on_a_file() {
     let folder = Folder::new("crowd");
     look_at_all(format!("local://{}/ha.db", folder.path().display())).await;
-    if let Some(redis) = or_skip(Redis::builder().start()) {
-        look_at_all(format!("redis://{}?first_use=grant", redis.server(0).address())).await;
-    }
-    if let Some(etcd) = or_skip(Etcd::builder().start()) {
-        look_at_all(format!("etcd://{}", etcd.member(0).client_address())).await;
-    }
+}
+
+async fn all_locks_are_looked_at_in_bounded_memory_on_redis() {
+    let redis = need(Redis::builder().start());
+    look_at_all(format!("redis://{}?first_use=grant", redis.server(0).address())).await;
+}
+
+async fn all_locks_are_looked_at_in_bounded_memory_on_etcd() {
+    let etcd = need(Etcd::builder().start());
+    look_at_all(format!("etcd://{}", etcd.member(0).client_address())).await;
 }

@@ -3,7 +3,7 @@
 
 use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::process::ExitCode;
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -12,7 +12,19 @@ use ha::{Coordinator, ErrorKind, LossReason, Standing};
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
-use ha_conformance::servers::{Folder, or_skip};
+use ha_conformance::servers::{Folder, Test, need, run_trials, trials};
+
+fn main() -> ExitCode {
+    let tests: &[Test] = ha_conformance::tests!("forks":
+        a_child_leaves_its_parent_alone_in_memory,
+        a_child_leaves_its_parent_alone_on_a_file,
+        a_child_leaves_its_parent_alone_on_redis,
+        a_child_leaves_its_parent_alone_on_etcd,
+        a_child_leaves_its_parent_alone_on_zookeeper,
+    );
+    // One at a time: a child can end only if no other thread had a lock of the C library at the fork.
+    run_trials(1, trials(&[], &[tests]))
+}
 
 /// Short enough to see that the parent still renews.
 const TTL: Duration = Duration::from_secs(3);
@@ -24,13 +36,6 @@ fn wait<T>(future: impl Future<Output = T>) -> T {
 
 fn connect(node: &str, url: &str) -> Coordinator {
     wait(ha::builder().node(node).ttl(TTL).connect(url)).unwrap()
-}
-
-/// Lets the tests of this file run one after the other. A child can only end if no other thread had a
-/// lock of the C library when it was forked.
-fn alone() -> MutexGuard<'static, ()> {
-    static ALONE: Mutex<()> = Mutex::new(());
-    ALONE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Does `work` in a child of this process. Panics unless it succeeds.
@@ -101,38 +106,28 @@ fn a_child_leaves_its_parent_alone(url: &str, connects_anew: bool) {
     wait(parent.shutdown(PATIENCE)).unwrap();
 }
 
-#[test]
 fn a_child_leaves_its_parent_alone_in_memory() {
-    let _alone = alone();
     a_child_leaves_its_parent_alone("memory:forks", true);
 }
 
-#[test]
 fn a_child_leaves_its_parent_alone_on_a_file() {
-    let _alone = alone();
     let folder = Folder::new("forks");
     // SQLite cannot use in a child what its parent has open.
     a_child_leaves_its_parent_alone(&format!("local://{}/ha.db", folder.path().display()), false);
 }
 
-#[test]
 fn a_child_leaves_its_parent_alone_on_redis() {
-    let _alone = alone();
-    let Some(redis) = or_skip(Redis::builder().start()) else { return };
+    let redis = need(Redis::builder().start());
     let address = redis.server(0).address();
     a_child_leaves_its_parent_alone(&format!("redis://{address}?first_use=grant"), true);
 }
 
-#[test]
 fn a_child_leaves_its_parent_alone_on_etcd() {
-    let _alone = alone();
-    let Some(etcd) = or_skip(Etcd::builder().start()) else { return };
+    let etcd = need(Etcd::builder().start());
     a_child_leaves_its_parent_alone(&format!("etcd://{}", etcd.member(0).client_address()), true);
 }
 
-#[test]
 fn a_child_leaves_its_parent_alone_on_zookeeper() {
-    let _alone = alone();
-    let Some(zookeeper) = or_skip(ZooKeeper::builder().start()) else { return };
+    let zookeeper = need(ZooKeeper::builder().start());
     a_child_leaves_its_parent_alone(&format!("zk://{}/forks", zookeeper.addresses().join(",")), true);
 }

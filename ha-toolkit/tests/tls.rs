@@ -2,13 +2,22 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::path::Path;
+use std::process::ExitCode;
 use std::time::Duration;
 
 use ha::Coordinator;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
-use ha_conformance::servers::{Authority, or_skip};
+use ha_conformance::servers::{Authority, Test, need, run_trials, testbed, trials};
+
+fn main() -> ExitCode {
+    let tests: &[Test] = ha_conformance::tests!("tls", testbed::run:
+        one_process_reaches_all_kinds_of_servers_over_tls_beside_ring,
+        a_server_without_tls_is_named_as_the_likely_cause,
+    );
+    run_trials(2, trials(&[], &[tests]))
+}
 
 const LONG: Duration = Duration::from_secs(30);
 
@@ -16,24 +25,21 @@ async fn connect(url: String, ca: &Path) -> Coordinator {
     ha::builder().node("node").connect(&format!("{url}ca={}", ca.display())).await.unwrap()
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn one_process_reaches_all_kinds_of_servers_over_tls_beside_ring() {
     let by_default = std::panic::catch_unwind(rustls::ClientConfig::builder);
     assert!(by_default.is_err(), "rustls chooses a provider by itself, so this build has only one");
-    let Some(authority) = or_skip(Authority::new()) else { return };
+    let authority = need(Authority::new());
     let ca = authority.certificate();
     let file = |name: &str| ca.with_file_name(name).display().to_string();
 
     let etcd = Etcd::builder().tls().argument(format!("--cert-file={}", file("etcd.pem")));
-    let Some(etcd) = or_skip(etcd.argument(format!("--key-file={}", file("etcd.key"))).prepare()) else {
-        return;
-    };
+    let etcd = need(etcd.argument(format!("--key-file={}", file("etcd.key"))).prepare());
     let etcd_at = etcd.member(0).client_address();
     drop(authority.certify("etcd", &format!("IP:{}", etcd_at.ip())));
     etcd.member(0).launch();
 
     let identity = ca.with_file_name("zookeeper.both.pem");
-    let Some(zookeeper) = or_skip(ZooKeeper::builder().tls(&identity, &ca).prepare()) else { return };
+    let zookeeper = need(ZooKeeper::builder().tls(&identity, &ca).prepare());
     let zookeeper_at = zookeeper.member(0).secure_address();
     let app = authority.certify("app", "DNS:app");
     assert_eq!(authority.certify("zookeeper", &format!("IP:{}", zookeeper_at.ip())).in_one_file(), identity);
@@ -48,7 +54,7 @@ async fn one_process_reaches_all_kinds_of_servers_over_tls_beside_ring() {
         format!("tls-key-file {}", file("redis.key")),
     ];
     let redis = settings.into_iter().fold(Redis::builder(), |builder, line| builder.setting(line));
-    let Some(redis) = or_skip(redis.start()) else { return };
+    let redis = need(redis.start());
     let redis_at = redis.server(0).address().ip();
     etcd.wait_until_ready();
     zookeeper.wait_until_ready();
@@ -72,10 +78,9 @@ async fn one_process_reaches_all_kinds_of_servers_over_tls_beside_ring() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
 async fn a_server_without_tls_is_named_as_the_likely_cause() {
-    let Some(authority) = or_skip(Authority::new()) else { return };
-    let Some(etcd) = or_skip(Etcd::builder().start()) else { return };
+    let authority = need(Authority::new());
+    let etcd = need(Etcd::builder().start());
     let url = format!("etcds://{}?ca={}", etcd.member(0).client_address(), authority.certificate().display());
     let error = ha::builder().connect_timeout(Duration::from_secs(3)).connect(&url).await.unwrap_err();
     assert_eq!(error.to_string().matches("does it speak TLS on this port?").count(), 1, "{error}");

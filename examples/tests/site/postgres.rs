@@ -4,7 +4,7 @@ use std::os::unix::fs::chown;
 use std::path::Path;
 use std::process::Command;
 
-use ha_conformance::servers::{Folder, Process, Program, or_skip};
+use ha_conformance::servers::{Folder, Process, Program, need};
 
 use super::LONG;
 
@@ -24,8 +24,8 @@ struct Copy(String);
 
 impl Postgres {
     /// Starts a server on `ip`, which trusts all clients.
-    pub(crate) fn start(ip: &str) -> Option<Self> {
-        let launcher = or_skip(Program::find("postgres-15"))?;
+    pub(crate) fn start(ip: &str) -> Self {
+        let launcher = need(Program::find("postgres-15"));
         let folder = Folder::new("postgres");
         let copy = Copy(std::env::temp_dir().join(folder.path().file_name().unwrap()).display().to_string());
         let package = launcher.path().parent().unwrap().join("../packages/postgres-15/usr");
@@ -51,7 +51,7 @@ impl Postgres {
         let url = format!("postgres://platform@{ip}/postgres");
         let mut postgres = Self { process: None, command, url, folder, _copy: copy };
         postgres.launch();
-        Some(postgres)
+        postgres
     }
 
     pub(crate) fn launch(&mut self) {
