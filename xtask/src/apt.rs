@@ -4,9 +4,13 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 
 use crate::command;
 use crate::failure::Failure;
+
+/// The folders whose package lists this process has updated.
+static UPDATED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 /// apt, mostly as a user without rights may use it.
 #[derive(Debug)]
@@ -58,9 +62,17 @@ impl Apt {
         options.extend([
             format!("--option=Dir::State::Lists={}", lists.display()),
             format!("--option=Dir::Cache={}", cache.display()),
+            // Containers turn this cache off. Each call would then read all lists again, for seconds.
+            "--option=Dir::Cache::pkgcache=pkgcache.bin".to_owned(),
+            "--option=Acquire::Languages=none".to_owned(),
+            "--option=Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false".to_owned(),
         ]);
         let apt = Self { options };
-        command::run(&mut apt.command("apt-get", &["update"]))?;
+        let mut updated = UPDATED.lock().unwrap_or_else(PoisonError::into_inner);
+        if !updated.contains(state) {
+            command::run(&mut apt.command("apt-get", &["update"]))?;
+            updated.insert(state.to_owned());
+        }
         Ok(apt)
     }
 
@@ -72,9 +84,11 @@ impl Apt {
             fs::remove_dir_all(root).map_err(Failure::because(format!("remove {}", root.display())))?;
         }
         create_directory(&archives)?;
-        for name in with_dependencies(package, libraries, |name| self.dependencies(name))? {
-            let archive = self.download(&name, &archives)?;
-            command::run(Command::new("dpkg").arg("-x").arg(archive).arg(root))?;
+        let names = with_dependencies(package, libraries, |name| self.dependencies(name))?;
+        command::run(self.command("apt-get", &["download"]).args(names).current_dir(&archives))?;
+        let attempt = || Failure::because(format!("list {}", archives.display()));
+        for archive in fs::read_dir(&archives).map_err(attempt())? {
+            command::run(Command::new("dpkg").arg("-x").arg(archive.map_err(attempt())?.path()).arg(root))?;
         }
         Ok(())
     }
@@ -95,19 +109,6 @@ impl Apt {
     fn dependencies(&self, package: &str) -> Result<Vec<String>, Failure> {
         command::capture(&mut self.command("apt-cache", &["depends", package]))
             .map(|text| depends_lines(&text))
-    }
-
-    /// Downloads the archive of `package` into `directory`; returns its path.
-    fn download(&self, package: &str, directory: &Path) -> Result<PathBuf, Failure> {
-        command::run(self.command("apt-get", &["download", package]).current_dir(directory))?;
-        let attempt = || format!("look for the archive of {package} in {}", directory.display());
-        for entry in fs::read_dir(directory).map_err(Failure::because(attempt()))? {
-            let entry = entry.map_err(Failure::because(attempt()))?;
-            if entry.file_name().to_string_lossy().starts_with(&format!("{package}_")) {
-                return Ok(entry.path());
-            }
-        }
-        Err(Failure::new(format!("{}: there is none", attempt())))
     }
 }
 

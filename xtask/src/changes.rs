@@ -1,107 +1,186 @@
-//! What was changed since the last commit, and which checks that can break.
+//! Which files were changed, and which checks that can break.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::fmt;
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::failure::Failure;
+use crate::packages::{Kind, Package, Program, dependents};
+use crate::stage::Tier;
+use crate::suite::{ONLY_IN_SOAKS, SUITES};
 use crate::workspace::Workspace;
+use crate::{command, docs};
 
-/// The changed files, and what follows from them.
-#[derive(Debug, Default, PartialEq)]
-pub(crate) struct Changes {
-    /// How many files, by package; the empty name stands for the files beside the packages.
-    files: BTreeMap<String, usize>,
-    /// The names of the stages that can fail because of them.
-    stages: Vec<&'static str>,
-    /// The stages of `ci` that run them on real servers and files.
-    beyond: Vec<&'static str>,
+/// The checks that some changed files can break.
+#[derive(Debug, Default)]
+pub(crate) struct Changes<'a> {
+    /// The names of the stages.
+    pub(crate) lints: BTreeSet<&'static str>,
+    /// Programs of `cargo xtask test`, and slower ones whose own files have changed.
+    pub(crate) programs: BTreeSet<&'a Program>,
+    /// The folders of the packages whose docs have examples to run.
+    pub(crate) docs: BTreeSet<&'a Path>,
+    /// The stages of `ci` with slower tests that use the changed code.
+    pub(crate) beyond: BTreeSet<&'static str>,
 }
 
-impl Changes {
-    /// What differs from the last commit, with new files; nothing outside of a clone.
-    pub(crate) fn since_last_commit(workspace: &Workspace) -> Self {
-        let list = |arguments: &[&str]| {
-            let mut git = Command::new("git");
-            let output = git.current_dir(workspace.root()).args(arguments).output();
-            let names = output.map(|output| output.stdout).unwrap_or_default();
-            let names = String::from_utf8_lossy(&names);
-            names.split_terminator('\0').map(PathBuf::from).collect::<Vec<_>>()
-        };
-        let changed = list(&["diff", "--name-only", "-z", "HEAD"]);
-        let new = list(&["ls-files", "--others", "--exclude-standard", "-z"]);
-        Self::of(changed.iter().chain(&new).map(PathBuf::as_path), |file| workspace.package_of(file))
+impl<'a> Changes<'a> {
+    /// What differs from `commit`, with the files that git does not know yet.
+    pub(crate) fn since(workspace: &'a Workspace, commit: &str) -> Result<Self, Failure> {
+        let mut files = Vec::new();
+        let changed = ["diff", "--name-only", "--no-renames", "-z", commit, "--"];
+        for arguments in [&changed[..], &["ls-files", "--others", "--exclude-standard", "-z"]] {
+            let names =
+                command::capture(Command::new("git").current_dir(workspace.root()).args(arguments))
+                    .map_err(Failure::because("list the changed files (`cargo xtask test` needs no git)"))?;
+            files.extend(names.split_terminator('\0').map(PathBuf::from));
+        }
+        Self::of(workspace, &files)
     }
 
-    fn of<'a>(files: impl Iterator<Item = &'a Path>, package_of: impl Fn(&Path) -> Option<&'a str>) -> Self {
+    fn of(workspace: &'a Workspace, files: &[PathBuf]) -> Result<Self, Failure> {
+        let (packages, inclusions) = (workspace.packages()?, inclusions(workspace)?);
         let mut changes = Self::default();
         for file in files {
-            let package = package_of(file).unwrap_or_default();
-            *changes.files.entry(package.to_owned()).or_default() += 1;
-            changes.stages.extend(stages(file));
-            changes.beyond.extend(beyond(package));
+            changes.lints.extend(lints_of(file));
+            let real = workspace.root().join(file).canonicalize().ok();
+            let includers = inclusions.iter().filter(|(included, _)| Some(included) == real.as_ref());
+            let includers: Vec<&Path> = includers.map(|(_, includer)| includer.as_path()).collect();
+            if has_extension(file, "md") {
+                includers.iter().for_each(|includer| changes.add_page(packages, includer));
+            } else if has_extension(file, "rs") || includers.is_empty() {
+                changes.add_code(packages, file);
+            } else {
+                includers.iter().for_each(|includer| changes.add_code(packages, includer));
+            }
         }
-        for names in [&mut changes.stages, &mut changes.beyond] {
-            names.sort_unstable();
-            names.dedup();
+        Ok(changes)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lints.is_empty()
+    }
+
+    /// A page has changed that `includer` makes a part of its docs, or that a test in it reads.
+    fn add_page(&mut self, packages: &'a [Package], includer: &Path) {
+        let Some(package) = package_of(packages, includer) else { return };
+        if includer.starts_with(package.folder.join("tests")) {
+            self.add_test(package, includer);
+        } else if package.library.is_some() {
+            self.lints.insert("doc");
+            self.docs.insert(&package.folder);
+        } else {
+            self.add_unit_tests(package);
         }
-        changes
     }
 
-    /// Whether a stage can fail because of these changes.
-    pub(crate) fn need(&self, stage: &str) -> bool {
-        self.stages.contains(&stage)
-    }
-
-    /// The packages with changed files.
-    pub(crate) fn packages(&self) -> impl Iterator<Item = &str> {
-        self.files.keys().map(String::as_str).filter(|package| !package.is_empty())
-    }
-}
-
-/// The stages of `verify` that a change of `file` can break.
-fn stages(file: &Path) -> &'static [&'static str] {
-    let name = file.file_name().unwrap_or_default();
-    if name == "Cargo.toml" || name == "Cargo.lock" {
-        return &["tidy", "clippy", "doc", "doctest", "test", "tree"];
-    }
-    match file.extension().and_then(|extension| extension.to_str()) {
-        Some("rs") => &["tidy", "fmt", "clippy", "doc", "doctest", "test"],
-        // The guide and the pages of the crates are part of their documentation.
-        Some("md") => &["tidy", "doc", "doctest"],
-        // Scripts, statements and data that a crate includes.
-        _ => &["tidy", "test"],
-    }
-}
-
-/// The stages of `ci` that run `package` on what it is made for.
-fn beyond(package: &str) -> &'static [&'static str] {
-    match package {
-        "ha-backend-etcd" => &["etcd"],
-        "ha-backend-local" => &["local"],
-        "ha-backend-redis" => &["redis"],
-        "ha-backend-zk" => &["zk"],
-        "ha-core" => &["local", "sim"],
-        "ha-examples" => &["examples"],
-        _ => &[],
-    }
-}
-
-impl fmt::Display for Changes {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.files.is_empty() {
-            return f.write_str("nothing changed since the last commit; all checks run in their order");
-        }
-        let count = |(package, files): (&String, &usize)| {
-            let package = if package.is_empty() { "other files" } else { package };
-            format!("{package} ({files})")
+    fn add_code(&mut self, packages: &'a [Package], file: &Path) {
+        let Some(package) = package_of(packages, file) else {
+            if is_manifest(file) || file.starts_with(".cargo") {
+                packages.iter().for_each(|package| self.add_library(packages, package));
+            }
+            return;
         };
-        let files: Vec<String> = self.files.iter().map(count).collect();
-        write!(f, "changed files: {}\nthey need first: {}", files.join(", "), self.stages.join(", "))?;
-        if self.beyond.is_empty() {
-            return Ok(());
+        let inside = file.strip_prefix(&package.folder).unwrap_or(file);
+        let is_unit_test =
+            inside.iter().any(|part| part.to_string_lossy().trim_end_matches(".rs").ends_with("_test"));
+        if inside.starts_with("tests") {
+            self.add_test(package, file);
+        } else if is_unit_test {
+            self.add_unit_tests(package);
+        } else if inside.starts_with("src") || is_manifest(file) {
+            self.add_library(packages, package);
+        } else if !inside.starts_with("benches") {
+            // Such as the settings that the examples ship, which their slower tests read.
+            self.add_stages(package);
         }
-        write!(f, "\nbeyond verify, on files and servers: cargo xtask ci {}", self.beyond.join(" "))
+    }
+
+    fn add_library(&mut self, packages: &'a [Package], changed: &'a Package) {
+        self.lints.insert("doc");
+        self.lints.extend(changed.library.is_some().then_some("api"));
+        for package in dependents(packages, &changed.name) {
+            self.programs.extend(package.programs.iter().filter(|program| program.is_quick));
+            self.docs.extend(package.library.is_some().then_some(package.folder.as_path()));
+            self.add_stages(package);
+        }
+        if matches!(changed.name.as_str(), "ha-core" | "ha-conformance") {
+            self.beyond.insert("sim");
+        }
+    }
+
+    fn add_unit_tests(&mut self, package: &'a Package) {
+        self.programs.extend(package.programs.iter().filter(|program| program.kind != Kind::Integration));
+    }
+
+    /// Adds the program that `file` belongs to. A helper belongs to all integration tests of its package.
+    fn add_test(&mut self, package: &'a Package, file: &Path) {
+        let tests = package.programs.iter().filter(|program| program.kind == Kind::Integration);
+        let owns = |program: &Program| {
+            let folder = program.source.parent().filter(|_| program.source.ends_with("main.rs"));
+            file.starts_with(folder.unwrap_or(&program.source))
+        };
+        let is_helper = !tests.clone().any(owns);
+        let chosen = tests.filter(|program| is_helper || owns(program));
+        self.programs.extend(chosen.filter(|program| !ONLY_IN_SOAKS.contains(&program.name.as_str())));
+    }
+
+    fn add_stages(&mut self, package: &Package) {
+        let is_own = |name: &str| package.programs.iter().any(|program| program.name == name);
+        let suites = SUITES.iter().filter(|suite| suite.runs(Tier::Ci).any(|run| is_own(run.program)));
+        self.beyond.extend(suites.map(|suite| suite.stage));
+    }
+}
+
+/// The lints that read `file` itself.
+fn lints_of(file: &Path) -> Vec<&'static str> {
+    let is_rust = has_extension(file, "rs");
+    let lints = [
+        ("tidy", true),
+        ("fmt", is_rust || file.ends_with("rustfmt.toml")),
+        ("clippy", is_rust || is_manifest(file) || file.ends_with("clippy.toml")),
+        ("tree", is_manifest(file)),
+        ("python", has_extension(file, "py")),
+        ("api", file == Path::new(docs::LISTING) || file.starts_with("xtask/api")),
+    ];
+    lints.into_iter().filter_map(|(name, is_needed)| is_needed.then_some(name)).collect()
+}
+
+/// The real path of each file that `include_str!` names, and the source that names it.
+fn inclusions(workspace: &Workspace) -> Result<Vec<(PathBuf, PathBuf)>, Failure> {
+    let mut inclusions = Vec::new();
+    for source in workspace.files()?.into_iter().filter(|file| has_extension(file, "rs")) {
+        let path = workspace.root().join(&source);
+        let text =
+            fs::read_to_string(&path).map_err(Failure::because(format!("read {}", source.display())))?;
+        let names = text.split("include_str!(\"").skip(1).filter_map(|rest| rest.split('"').next());
+        let included = names.filter_map(|name| path.with_file_name(name).canonicalize().ok());
+        inclusions.extend(included.map(|included| (included, source.clone())));
+    }
+    Ok(inclusions)
+}
+
+fn package_of<'a>(packages: &'a [Package], file: &Path) -> Option<&'a Package> {
+    packages.iter().find(|package| file.starts_with(&package.folder))
+}
+
+fn has_extension(file: &Path, extension: &str) -> bool {
+    file.extension().is_some_and(|it| it == extension)
+}
+
+fn is_manifest(file: &Path) -> bool {
+    file.ends_with("Cargo.toml") || file.ends_with("Cargo.lock")
+}
+
+impl fmt::Display for Changes<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let docs = self.docs.iter().map(|folder| format!("the docs of {}", folder.display()));
+        let tests: Vec<String> =
+            self.programs.iter().map(|program| program.name.clone()).chain(docs).collect();
+        let tests = if tests.is_empty() { "none".to_owned() } else { tests.join(", ") };
+        write!(f, "lints: {}\ntests: {tests}", Vec::from_iter(self.lints.iter().copied()).join(", "))
     }
 }
 
@@ -109,32 +188,47 @@ impl fmt::Display for Changes {
 mod tests {
     use super::*;
 
-    fn changes(files: &[&'static str]) -> Changes {
-        let package = |file: &Path| file.starts_with("ha-backend-redis").then_some("ha-backend-redis");
-        Changes::of(files.iter().map(Path::new), package)
+    /// The lints and the tests for a change of `file` in this workspace.
+    fn checks(file: &str) -> String {
+        Changes::of(&Workspace::load().unwrap(), &[file.into()]).unwrap().to_string()
     }
 
     #[test]
-    fn a_page_needs_no_test_and_code_needs_them_all() {
-        let page = changes(&["docs/simulation.md"]);
-        assert!(page.need("tidy") && !page.need("test") && !page.need("clippy"));
-        let code = changes(&["ha-backend-redis/src/lib.rs"]);
-        assert!(code.need("test") && code.need("clippy") && !code.need("tree"));
-        assert!(changes(&["Cargo.lock"]).need("tree"));
+    fn a_page_needs_only_the_checks_that_read_it() {
+        assert_eq!(checks("docs/simulation.md"), "lints: tidy\ntests: none");
+        assert_eq!(checks("README.md"), "lints: doc, tidy\ntests: the docs of ha-toolkit");
+        assert_eq!(checks("hactl/README.md"), "lints: tidy\ntests: hactl");
     }
 
     #[test]
-    fn what_was_changed_is_said_with_what_it_needs() {
-        let text = changes(&["ha-backend-redis/src/lib.rs", "ha-backend-redis/src/a.lua", "README.md"]);
-        let expected = "changed files: other files (1), ha-backend-redis (2)\n\
-                        they need first: clippy, doc, doctest, fmt, test, tidy\n\
-                        beyond verify, on files and servers: cargo xtask ci redis";
-        assert_eq!(text.to_string(), expected);
-        assert_eq!(text.packages().collect::<Vec<_>>(), ["ha-backend-redis"]);
+    fn a_backend_needs_its_own_tests_and_those_of_its_users_and_no_others() {
+        for file in ["ha-backend-redis/src/lib.rs", "ha-backend-redis/src/scripts/commit.lua"] {
+            let checks = checks(file);
+            for needed in ["api", "ha_backend_redis", "redis_conformance", "hactl_scenarios", "connect"] {
+                assert!(checks.contains(needed), "{file} needs {needed}: {checks}");
+            }
+            for needless in ["ha_core", "etcd", "memory", "sim", "redis_faults", "xtask", "tree"] {
+                assert!(!checks.contains(needless), "{file} does not need {needless}: {checks}");
+            }
+        }
     }
 
     #[test]
-    fn without_changes_nothing_comes_first() {
-        assert!(changes(&[]).to_string().starts_with("nothing changed"));
+    fn the_core_and_the_lock_file_reach_every_store() {
+        for file in ["ha-core/src/lib.rs", "Cargo.lock"] {
+            let checks = checks(file);
+            for needed in ["ha_core", "memory", "sim", "etcd_conformance", "zk_conformance", "hactl"] {
+                assert!(checks.contains(needed), "{file} needs {needed}: {checks}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_test_or_its_data_needs_only_its_own_program() {
+        let of_rust = "lints: clippy, fmt, tidy\ntests: ";
+        assert_eq!(checks("ha-backend-zk/tests/faults/links.rs"), format!("{of_rust}zk_faults"));
+        assert_eq!(checks("ha-core/src/url_test.rs"), format!("{of_rust}ha_core"));
+        assert_eq!(checks("ha-backend-zk/benches/zk/raw.rs"), format!("{of_rust}none"));
+        assert_eq!(checks("tests/released/2ca5d23/etcd.txt"), "lints: tidy\ntests: etcd_faults");
     }
 }

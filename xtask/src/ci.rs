@@ -1,31 +1,100 @@
-use crate::failure::Failure;
-use crate::stage::{self, Stage};
-use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{examples, python, setup, sim, soak, suite, verify};
+//! `cargo xtask ci`: the checks of each landing, and with `--full` those on every setup.
 
-const BEFORE_VERIFY: &[Stage] = &[Stage::new("setup", 3, setup::run)];
-pub(crate) const AFTER_VERIFY: &[Stage] = &[
-    Stage::new("python", 1, python::run),
-    Stage::new("fuzz", 1, soak::fuzz_stage).beside_others(),
-    Stage::new("sim", 10, sim::stage).beside_others(),
-    Stage::new("examples", 3, examples::run),
-    Stage::new("hactl", 6, suite::hactl),
-    Stage::new("local", 3, suite::local),
-    Stage::new("etcd", 7, suite::etcd),
-    Stage::new("zk", 7, suite::zk),
-    Stage::new("redis", 10, suite::redis),
+use crate::failure::Failure;
+use crate::stage::{self, Stage, Tier, Verdict};
+use crate::suite::{self, SUITES};
+use crate::workspace::{Workspace, missing_is_a_failure};
+use crate::{dependencies, docs, examples, lints, python, quick, released, setup, sim, soak, tidy};
+
+const STAGES: &[Stage] = &[
+    Stage::new("test", |workspace, _| quick::stage(workspace)),
+    Stage::new("tidy", |workspace, _| tidy::run(workspace)),
+    Stage::new("fmt", |workspace, _| lints::fmt(workspace)),
+    Stage::new("tree", |workspace, _| dependencies::run(workspace)),
+    // After this stage no test waits for cargo, which the stages beside them keep busy.
+    Stage::new("build", |workspace, tier| suite::build(workspace, &SUITES, tier).map(|()| Verdict::Passed)),
+    Stage::new("clippy", |workspace, _| lints::clippy(workspace)).beside_others(),
+    Stage::new("doc", |workspace, _| docs::build(workspace)).beside_others(),
+    Stage::new("api", |workspace, _| docs::check_api(workspace)).beside_others(),
+    Stage::new("python", |workspace, _| python::run(workspace)).beside_others(),
+    Stage::new("fuzz", soak::fuzz_stage).beside_others(),
+    Stage::new("sim", sim::stage).beside_others(),
+    Stage::new("setup", |workspace, _| setup::run(workspace)),
+    Stage::new("examples", |workspace, tier| suite::EXAMPLES.run(workspace, tier)),
+    Stage::new("hactl", |workspace, tier| suite::HACTL.run(workspace, tier)),
+    Stage::new("local", |workspace, tier| suite::LOCAL.run(workspace, tier)),
+    Stage::new("launchers", |workspace, tier| suite::LAUNCHERS.run(workspace, tier)).only_in_full(),
+    Stage::new("etcd", |workspace, tier| suite::ETCD.run(workspace, tier)),
+    Stage::new("zk", |workspace, tier| suite::ZK.run(workspace, tier)),
+    Stage::new("redis", |workspace, tier| suite::REDIS.run(workspace, tier)),
+    Stage::new("readme", |workspace, _| examples::run(workspace)).only_in_full(),
+    Stage::new("released", |workspace, _| released::compile_programs(workspace)).only_in_full(),
 ];
 
-/// All checks, with what they need fetched first; ends with minutes per stage.
-pub(crate) fn run(workspace: &Workspace, names: &[&str]) -> Result<(), Failure> {
-    let stages = [BEFORE_VERIFY, verify::STAGES, AFTER_VERIFY].concat();
-    let chosen = stage::select(&stages, names)?;
+/// Runs the stages that `arguments` choose, and ends with the minutes of each.
+pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
+    let (stages, tier) = choose(arguments)?;
     if missing_is_a_failure() {
         println!("HA_TEST_REQUIRE=1: what a test needs and does not find is a failure");
     }
-    let report = stage::run(workspace, &chosen);
+    let report = stage::run(workspace, &stages, tier);
     println!("\n{}", report.table());
-    report.into_result("ci")?;
-    println!("passed: {}", if names.is_empty() { "ci".to_owned() } else { names.join(", ") });
+    report.into_result(if tier == Tier::Full { "ci --full" } else { "ci" })?;
+    println!("passed: {}", [&["ci"], arguments].concat().join(" "));
     Ok(())
+}
+
+/// Reads `[--full] [--skip STAGE].. [STAGE]..`. A stage that is named runs in either tier.
+fn choose(arguments: &[&str]) -> Result<(Vec<Stage>, Tier), Failure> {
+    let (mut tier, mut names, mut skipped) = (Tier::Ci, Vec::new(), Vec::new());
+    let mut arguments = arguments.iter().copied();
+    while let Some(argument) = arguments.next() {
+        match argument {
+            "--full" => tier = Tier::Full,
+            "--skip" => skipped.push(arguments.next().ok_or_else(|| Failure::new("--skip needs a stage"))?),
+            name => names.push(name),
+        }
+    }
+    stage::select(STAGES, &skipped)?;
+    let mut stages = stage::select(STAGES, &names)?;
+    stages.retain(|stage| !skipped.contains(&stage.name) && (stage.from <= tier || !names.is_empty()));
+    // Some stages of the full check would run nothing in the other tier.
+    Ok((stages.clone(), stages.iter().map(|stage| stage.from).fold(tier, Tier::max)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn chosen(arguments: &[&str]) -> (Vec<&'static str>, Tier) {
+        let (stages, tier) = choose(arguments).unwrap();
+        (stages.iter().map(|stage| stage.name).collect(), tier)
+    }
+
+    #[test]
+    fn the_full_check_has_every_stage_and_every_suite() {
+        let (names, tier) = chosen(&["--full"]);
+        assert_eq!((names.len(), tier), (STAGES.len(), Tier::Full));
+        assert!(SUITES.iter().all(|suite| names.contains(&suite.stage)));
+    }
+
+    #[test]
+    fn a_stage_of_the_full_check_runs_only_there_or_by_its_name() {
+        let (names, tier) = chosen(&["--skip", "test"]);
+        assert!(
+            tier == Tier::Ci
+                && names.contains(&"etcd")
+                && !names.contains(&"test")
+                && !names.contains(&"released")
+        );
+        assert_eq!(chosen(&["launchers"]), (vec!["launchers"], Tier::Full));
+        assert_eq!(chosen(&["zk", "--full"]), (vec!["zk"], Tier::Full));
+    }
+
+    #[test]
+    fn a_misspelt_stage_or_flag_is_refused() {
+        for arguments in [&["--ful"][..], &["--skip", "tset"], &["--skip"]] {
+            assert!(choose(arguments).is_err(), "{arguments:?}");
+        }
+    }
 }

@@ -26,8 +26,21 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     let everything = tree(workspace, &["--workspace", "--edges", "no-dev"])?;
     let everything = packages(&everything);
     one_tls_provider(&everything)?;
+    one_build(workspace)?;
     println!("ha-core: {} packages, no client library; workspace: {} packages", core.len(), everything.len());
     Ok(Verdict::Passed)
+}
+
+/// Plain `cargo test` has to choose the features that all checks use, or all is compiled twice.
+fn one_build(workspace: &Workspace) -> Result<(), Failure> {
+    let features = ["--workspace", "--format", "{p} {f}"];
+    let plain = command::capture(workspace.cargo(["tree", "--locked", "--prefix", "none"]).args(features))?;
+    match tree(workspace, &features)?.lines().find(|line| plain.lines().all(|other| other != *line)) {
+        None => Ok(()),
+        Some(line) => Err(Failure::new(format!(
+            "plain `cargo test` lacks a feature of `{line}`; turn it on by a dev-dependency of ha-examples"
+        ))),
+    }
 }
 
 fn tree(workspace: &Workspace, what: &[&str]) -> Result<String, Failure> {

@@ -4,7 +4,9 @@ use crate::workspace::Workspace;
 
 /// Applies what clippy and rustfmt can mend by themselves; run it on work that is committed or that can be lost.
 pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
-    let mut clippy = workspace.cargo_on_all(&["clippy", "--fix", "--allow-dirty", "--allow-staged"]);
-    command::run(clippy.arg("--all-targets"))?;
+    for targets in crate::lints::ALL_TARGETS {
+        let mut clippy = workspace.cargo_on_all(&["clippy", "--fix", "--allow-dirty", "--allow-staged"]);
+        command::run(clippy.args(targets))?;
+    }
     command::run(&mut workspace.cargo(["fmt"]))
 }

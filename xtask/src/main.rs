@@ -1,7 +1,7 @@
 //! The checks of this workspace, run as `cargo xtask <command>`; `cargo xtask help` lists the commands.
 //!
-//! `verify` and `ci` are lists of [`stage::Stage`]s: a name, a budget and a function. A new stage is one line in
-//! [`verify::STAGES`], or in [`ci::AFTER_VERIFY`] when it needs more than Rust.
+//! `verify` and `ci` are lists of [`stage::Stage`]s. A new stage is one line in the list of `ci`, and a
+//! new test program one line in [`suite`].
 #![expect(clippy::print_stdout, reason = "a command line tool talks on its standard output")]
 
 use std::process::ExitCode;
@@ -15,17 +15,23 @@ mod changes;
 mod ci;
 mod command;
 mod dependencies;
+mod docs;
 mod examples;
+mod executables;
 mod failure;
 mod fix;
 mod licences;
+mod lints;
 mod manifest;
+mod outcome;
 mod package;
+mod packages;
 mod python;
+mod quick;
 mod release;
+mod released;
 mod second_try;
 mod setup;
-mod silence;
 mod sim;
 mod soak;
 mod stage;
@@ -37,18 +43,29 @@ mod workspace;
 const HELP: &str = "\
 cargo xtask <command>
 
-  verify [stage ..]   what must pass before every commit: first what the changed files can break; needs Rust only
-  ci [stage ..]       verify, and all that needs more than Rust; gets what is missing under target/ first
+  test                the unit tests, the suite in memory, and one case for each guarantee on each store;
+                      fetches the servers below target/, and needs no root
+  verify [--since commit]
+                      before each commit: the lints and the tests that the changed files can break
+  verify stage ..     some of these checks, whole
+  ci [--skip stage] [stage ..]
+                      before each landing: test, lints, docs, fuzzing, simulation, and the whole suite and
+                      the faults on one setup of each backend
+  ci --full [stage ..]
+                      all of that on every setup, and the programs of earlier releases
+  api                 writes docs/public-api.txt; needs python3
+  fetch tool ..       unpacks servers below target/tools, such as etcd, redis-server or zookeeper
   fix                 applies what clippy and rustfmt can mend by themselves
   bench [--check] [name [part ..]]
                       measures all, or one such as `fleet` or `redis`; with --check, a missed target is a failure
   package             packs the crates, and runs the platform and the program of the README from the packages alone
   soak burst          asks for 50,000 locks in one instant, on each backend
+  soak crowd          looks at 10,000 locks with 50 waiters each, in bounded memory
   audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
   release             what must pass before a release, beside ci: audit, package, soak upgrade, soak fuzz
   soak fuzz [seconds] runs the fuzz targets with new seeds, by default for ten minutes
   soak upgrade [store ..]
-                      runs the platform with processes of the last release and of this tree: local, etcd, zk, redis
+                      runs the platform and hactl beside those of earlier releases: local, etcd, zk, redis
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more
@@ -71,12 +88,14 @@ fn main() -> ExitCode {
 
 fn run(arguments: &[&str]) -> Result<(), Failure> {
     match arguments {
+        ["test"] => quick::stage(&Workspace::load()?).map(drop),
+        ["api"] => docs::write_api(&Workspace::load()?),
+        ["fetch", names @ ..] if !names.is_empty() => setup::fetch(&Workspace::load()?, names),
         ["verify", names @ ..] => verify::run(&Workspace::load()?, names),
         ["ci", names @ ..] => ci::run(&Workspace::load()?, names),
         ["fix"] => fix::run(&Workspace::load()?),
         ["bench", arguments @ ..] => bench::run(&Workspace::load()?, arguments),
         ["package"] => package::run(&Workspace::load()?),
-        ["soak", "burst"] => suite::soak_burst(&Workspace::load()?),
         ["audit", arguments @ ..] => release::audit(&Workspace::load()?, arguments),
         ["release"] => release::run(&Workspace::load()?),
         ["soak", "fuzz"] => soak::fuzz(&Workspace::load()?, soak::FUZZ_SECONDS),
@@ -85,8 +104,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
             soak::fuzz(&Workspace::load()?, seconds)
         }
         ["soak", "upgrade", stores @ ..] => soak::upgrade(&Workspace::load()?, stores),
-        ["soak", "hactl"] => suite::soak_hactl(&Workspace::load()?),
-        ["soak", "local"] => suite::soak_local(&Workspace::load()?),
+        ["soak", name] => soak::by_name(&Workspace::load()?, name),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),
         ["help" | "--help" | "-h"] => {
             print!("{HELP}");

@@ -1,7 +1,7 @@
 /// What the checks need to know of a `Cargo.toml`, read line by line.
 ///
 /// This is no TOML parser: it knows tables, keys and (nested) arrays over several lines, which is how the manifests
-/// of this workspace are written. A dependency for the rest would be the only one that xtask has.
+/// of this workspace are written. A parser for the rest would lengthen the first build of xtask.
 #[derive(Debug)]
 pub(crate) struct Manifest {
     entries: Vec<Entry>,

@@ -2,10 +2,10 @@
 //!
 //! Nothing is installed but a Java runtime where there is none, no service is started, and otherwise no right is needed; `rm -r target/tools` undoes the rest of it.
 
-use std::fs;
+use std::fs::{self, File};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command};
 
 use crate::apt::{Apt, create_directory};
 use crate::command;
@@ -182,8 +182,8 @@ const SERVERS: &[Tool] = &[
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     let mut is_new = false;
-    let has_java = java_is_here(&workspace.target().join("tools"));
-    for tool in SERVERS.iter().filter(|tool| has_java || !matches!(tool.program, Program::Java(_))) {
+    let with_java = java_is_here(&workspace.target().join("tools"));
+    for tool in SERVERS.iter().filter(|tool| with_java || !matches!(tool.program, Program::Java(_))) {
         if let Some(found) = tool.find(workspace) {
             println!("{} is here: {}", tool.name, found.display());
             continue;
@@ -195,6 +195,57 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
         )))?;
     }
     Ok(if is_new { Verdict::Passed } else { Verdict::Skipped("everything is here".to_owned()) })
+}
+
+/// Unpacks the tools with these names, and installs nothing. One that fails does not stop the others.
+pub(crate) fn fetch(workspace: &Workspace, names: &[&str]) -> Result<(), Failure> {
+    let mut result = Ok(());
+    for name in names {
+        let tool = SERVERS.iter().find(|tool| tool.name == *name);
+        let tool = tool.ok_or_else(|| Failure::new(format!("unknown tool `{name}`")))?;
+        let can_run = has_java() || !matches!(tool.program, Program::Java(_));
+        if can_run && tool.find(workspace).is_none() {
+            result = result.and(get(workspace, tool).inspect_err(|failure| println!("{name}: {failure}")));
+        }
+    }
+    result
+}
+
+/// A process that fetches servers, with its output in a log.
+#[derive(Debug)]
+pub(crate) struct Fetching {
+    process: Option<Child>,
+    missing: Vec<&'static Tool>,
+}
+
+impl Fetching {
+    /// Begins to fetch those of the tools with these names that are missing.
+    pub(crate) fn start(workspace: &Workspace, names: &[&str]) -> Result<Self, Failure> {
+        let is_missing = |tool: &&Tool| names.contains(&tool.name) && tool.find(workspace).is_none();
+        let missing: Vec<&Tool> = SERVERS.iter().filter(is_missing).collect();
+        if missing.is_empty() {
+            return Ok(Self { process: None, missing });
+        }
+        let names: Vec<&str> = missing.iter().map(|tool| tool.name).collect();
+        println!("fetching {} into {}", names.join(", "), workspace.target().join("tools").display());
+        let attempt = || Failure::because("start to fetch servers");
+        let log = File::create(workspace.log("fetch")).map_err(attempt())?;
+        let mut fetch = Command::new(std::env::current_exe().map_err(attempt())?);
+        fetch.arg("fetch").args(names).stderr(log.try_clone().map_err(attempt())?).stdout(log);
+        Ok(Self { process: Some(fetch.spawn().map_err(attempt())?), missing })
+    }
+
+    /// Waits for its end, and says of each tool that is still missing how to get it.
+    pub(crate) fn finish(self, workspace: &Workspace) -> Vec<String> {
+        // The tools themselves show what has failed.
+        drop(self.process.map(|mut process| process.wait()));
+        let missing = self.missing.iter().filter(|tool| tool.find(workspace).is_none());
+        missing.map(|tool| tool.advice(&workspace.log("fetch"))).collect()
+    }
+}
+
+fn has_java() -> bool {
+    command::succeeds(Command::new("java").arg("-version"))
 }
 
 /// Finds or unpacks `protoc`, which only the build of an earlier release needs.
@@ -216,7 +267,31 @@ pub(crate) fn protoc(workspace: &Workspace) -> Result<PathBuf, Failure> {
 
 impl Tool {
     fn find(&self, workspace: &Workspace) -> Option<PathBuf> {
-        [self.launcher(workspace), PathBuf::from(self.name)].into_iter().find(|place| self.runs_from(place))
+        let named = std::env::var_os("HA_TEST_TOOLS").map(|folder| Path::new(&folder).join(self.name));
+        let mut places = named.into_iter().chain([self.launcher(workspace), PathBuf::from(self.name)]);
+        places.find(|place| self.runs_from(place))
+    }
+
+    /// Why it is missing, and how to get it.
+    fn advice(&self, log: &Path) -> String {
+        let Self { name, package, .. } = self;
+        let is_java = matches!(self.program, Program::Java(_));
+        if is_java && !has_java() {
+            return format!("{name} needs a Java runtime; install one (Debian: {JAVA}) and run this again");
+        }
+        let why = if command::succeeds(Command::new("apt-get").arg("--version")) {
+            format!("Debian's {package} could not be unpacked (see {})", log.display())
+        } else {
+            "this machine has no apt-get to fetch it with".to_owned()
+        };
+        let what = if is_java {
+            format!("a script `{name}` that runs `java -cp JARS \"$@\"`")
+        } else {
+            format!("`{name}`")
+        };
+        format!(
+            "{name} is missing: {why}; put {what} on the PATH or into the folder that HA_TEST_TOOLS names"
+        )
     }
 
     fn launcher(&self, workspace: &Workspace) -> PathBuf {
@@ -231,8 +306,7 @@ impl Tool {
 /// Whether a Java runtime is here, which cannot be unpacked anywhere: it is installed, where we have the rights to. Who has not is told, and again by the
 /// tests that need it.
 fn java_is_here(tools: &Path) -> bool {
-    let runs = || command::succeeds(Command::new("java").arg("-version"));
-    if runs() {
+    if has_java() {
         return true;
     }
     let installed = Apt::of_the_machine()
@@ -241,20 +315,20 @@ fn java_is_here(tools: &Path) -> bool {
     if let Err(failure) = installed {
         println!("no Java runtime, so no ZooKeeper; install Debian's {JAVA} by hand: {failure}");
     }
-    runs()
+    has_java()
 }
 
 /// Unpacks the package of `tool` and writes its launcher.
 fn get(workspace: &Workspace, tool: &Tool) -> Result<(), Failure> {
     let tools = workspace.target().join("tools");
     let root = tools.join("packages").join(tool.name);
-    if !tool.releases.is_empty() {
-        Apt::of_releases(tool.releases, &tools)?.unpack(&root, tool.package, tool.libraries)?;
-    } else if let Err(failure) = Apt::of_the_machine().unpack(&root, tool.package, tool.libraries) {
-        // A fresh container has no package lists, and old ones name archives that the mirrors have dropped.
-        println!("with the package lists of this machine: {failure}");
-        Apt::with_own_lists(&tools)?.unpack(&root, tool.package, tool.libraries)?;
-    }
+    // A fresh container has no package lists, and old ones name archives that the mirrors have dropped.
+    let apt = if tool.releases.is_empty() {
+        Apt::with_own_lists(&tools)
+    } else {
+        Apt::of_releases(tool.releases, &tools)
+    };
+    apt?.unpack(&root, tool.package, tool.libraries)?;
     if let Program::Renamed { file, name } = tool.program {
         let (file, renamed) = (root.join(file), root.join(file).with_file_name(name));
         fs::copy(&file, &renamed).map_err(Failure::because(format!("copy {}", file.display())))?;

@@ -4,15 +4,11 @@ use std::process::Command;
 
 use crate::command;
 use crate::failure::Failure;
-use crate::stage::Verdict;
+use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
 
-/// How long each recipe is run on seeds that nobody has run before, in seconds.
-const FRESH: &str = "30";
 const RECIPES: [&str; 8] =
     ["mutex", "election", "shared", "group", "partitions", "work", "store", "steering"];
-/// How many seeds two processes have to run alike.
-const ALIKE: &str = "250";
 /// How many digits of the commit choose the first seed: the product with the seeds of a run stays a seed.
 const DIGITS: usize = 10;
 const SEEDS_PER_COMMIT: u64 = 1_000_000;
@@ -22,19 +18,24 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
 }
 
 /// Fresh seeds, chosen by the commit; each planted defect; and the same course in two processes.
-pub(crate) fn stage(workspace: &Workspace) -> Result<Verdict, Failure> {
+pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+    // The seconds of fresh seeds for each recipe, and how many seeds two processes have to run alike.
+    let (fresh, alike) = match tier {
+        Tier::Ci => ("8", "40"),
+        Tier::Full => ("30", "250"),
+    };
     let commit = commit(workspace);
     let from = commit.as_deref().map_or(0, first_seed).to_string();
     for recipe in RECIPES {
-        let seeds = ["--recipe", recipe, "--from", &from, "--count", "2000", "--for", FRESH];
+        let seeds = ["--recipe", recipe, "--from", &from, "--count", "2000", "--for", fresh];
         command::run(&mut simulation(workspace, &seeds))?;
     }
     command::run(&mut simulation(workspace, &["zoo"]))?;
-    let digest = || digests(&mut simulation(workspace, &["--count", ALIKE, "--digest"]));
+    let digest = || digests(&mut simulation(workspace, &["--count", alike, "--digest"]));
     let (first, second) = (digest()?, digest()?);
     if first.is_empty() || first != second {
         return Err(Failure::new(format!(
-            "{ALIKE} seeds took another course in another process: {first:?}, {second:?}"
+            "{alike} seeds took another course in another process: {first:?}, {second:?}"
         )));
     }
     println!("two processes took the same course: {}", first.join(", "));

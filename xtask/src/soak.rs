@@ -1,33 +1,28 @@
 //! Runs that take too long for `ci`: fuzzing with new seeds, and old processes beside new ones.
 
 use std::hash::{BuildHasher, RandomState};
-use std::path::PathBuf;
+use std::path::Path;
 use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
-use crate::apt::create_directory;
 use crate::failure::Failure;
-use crate::stage::Verdict;
+use crate::released::{RELEASES, Release};
+use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
-use crate::{command, setup};
+use crate::{command, executables, setup, suite};
 
 pub(crate) const FUZZ_SECONDS: u64 = 600;
 
 /// How many seeds each fuzz target runs in one process, far within its limit on processor time.
 const SEEDS_PER_BATCH: u64 = 50_000;
 
-/// The commit of the release whose processes have to work beside those of this tree.
-const RELEASED: &str = "7cf2303";
-
 const STORES: &[&str] = &["local", "etcd", "zk", "redis"];
 
-/// How many batches `ci` runs: about a minute.
-const BATCHES_IN_CI: u64 = 4;
-
 /// Runs all fuzz targets with the same seeds each time.
-pub(crate) fn fuzz_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
-    (0..BATCHES_IN_CI).try_for_each(|batch| fuzz_batch(workspace, batch * SEEDS_PER_BATCH))?;
+pub(crate) fn fuzz_stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+    let batches = if tier == Tier::Full { 4 } else { 1 };
+    (0..batches).try_for_each(|batch| fuzz_batch(workspace, batch * SEEDS_PER_BATCH))?;
     Ok(Verdict::Passed)
 }
 
@@ -51,56 +46,62 @@ pub(crate) fn fuzz(workspace: &Workspace, seconds: u64) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Runs the platform on each of `stores`, or on all. Every second process is one of the last release.
+/// Runs one test program with its full counts.
+pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> {
+    let (program, variables, arguments): (_, &[_], &[_]) = match name {
+        "burst" => ("burst", &[("HA_SOAK_LOCKS", "50000")], &[]),
+        "crowd" => ("crowd", &[], &[]),
+        "hactl" => ("hactl_scenarios", &[("HA_SOAK", "1")], &[]),
+        "local" => ("local_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),
+        _ => return Err(Failure::new(format!("unknown soak `{name}`; `cargo xtask help` lists them"))),
+    };
+    if name != "local" {
+        setup::run(workspace)?;
+    }
+    suite::soak(workspace, program, variables, arguments)
+}
+
+/// Runs old and new processes side by side on each of `stores`, or on all: the platform beside that
+/// of each release, and `hactl` beside each released one.
 pub(crate) fn upgrade(workspace: &Workspace, stores: &[&str]) -> Result<(), Failure> {
     if let Some(unknown) = stores.iter().find(|store| !STORES.contains(store)) {
         return Err(Failure::new(format!("unknown store `{unknown}`; there are {}", STORES.join(", "))));
     }
     let stores = if stores.is_empty() { STORES } else { stores };
     let servers: Vec<&str> = stores.iter().copied().filter(|store| *store != "local").collect();
-    if !servers.is_empty() {
-        setup::run(workspace)?;
-    }
-    let released = build_released(workspace, &servers)?;
-    if stores.contains(&"local") {
-        // Builds the program as the tests below need it, so that it is built once.
-        command::run(&mut workspace.cargo_on_all(&["test", "--no-run", "--test", "platform"]))?;
-        command::run(Command::new(workspace.target().join("debug/platform")).arg("--beside").arg(&released))?;
-    }
-    for server in servers {
-        let mut test = workspace.cargo_on_all(&["test", "--test", &format!("{server}_platform")]);
-        if server == "redis" {
-            // The last release has another format there, so its own test expects one after the other.
-            test.args(["--", "--ignored"]);
+    setup::run(workspace)?;
+    for release in RELEASES {
+        let programs = release.build(workspace, &servers)?;
+        for store in stores {
+            platform_beside(workspace, release, &programs.join("platform"), store)?;
+            if release.has_hactl() {
+                let scenarios = format!("upgrade::{}::", if *store == "local" { "file" } else { store });
+                let old = ("HA_TEST_RELEASED_HACTL", &*programs.join("hactl").display().to_string());
+                suite::soak(workspace, "hactl_scenarios", &[old], &["--test-threads", "4", &scenarios])?;
+            }
         }
-        command::run(test.env("HA_TEST_BESIDE", &released).env("HA_TEST_REQUIRE", "1"))?;
     }
-    println!("\npassed on {}, beside {}", stores.join(", "), released.display());
+    println!("\npassed on {}, beside {}", stores.join(", "), RELEASES.map(|it| it.commit).join(" and "));
     Ok(())
 }
 
-/// Builds the platform of the last release from the history of git, and returns its path.
-fn build_released(workspace: &Workspace, features: &[&str]) -> Result<PathBuf, Failure> {
-    let folder = workspace.target().join("released").join(RELEASED);
-    create_directory(&folder)?;
-    let archive = folder.with_extension("tar");
-    let mut git = Command::new("git");
-    git.current_dir(workspace.root()).args(["archive", RELEASED, "--output"]).arg(&archive);
-    command::run(&mut git)
-        .map_err(Failure::because("read the release (a shallow clone needs `git fetch --unshallow`)"))?;
-    // The files get the time of their commit, so a second run compiles nothing.
-    command::run(Command::new("tar").arg("-xf").arg(&archive).arg("-C").arg(&folder))?;
-
-    // In a shared target directory, cargo would take the crates of one tree for those of the other.
-    let target = folder.join("target");
-    let mut build = workspace.cargo(["build", "--locked", "--package", "ha-examples", "--bin", "platform"]);
-    build.args(["--features", &features.join(",")]).current_dir(&folder).env("CARGO_TARGET_DIR", &target);
-    build.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
-    if features.contains(&"etcd") {
-        build.env("PROTOC", setup::protoc(workspace)?);
+/// Runs the platform on `store`. Every second process is the `old` program.
+fn platform_beside(workspace: &Workspace, release: Release, old: &Path, store: &str) -> Result<(), Failure> {
+    if store == "local" {
+        // A test program of the examples brings their programs, with the features of all other tests.
+        executables::build(workspace, &[workspace.program("platform")?])?;
+        return command::run(
+            Command::new(workspace.target().join("debug/platform")).arg("--beside").arg(old),
+        );
     }
-    command::run(&mut build)?;
-    Ok(target.join("debug/platform"))
+    // With another format, old and new processes use a namespace one after the other. That has its own test.
+    let arguments: &[&str] = if store == "redis" && !release.shares_redis { &["--ignored"] } else { &[] };
+    suite::soak(
+        workspace,
+        &format!("{store}_platform"),
+        &[("HA_TEST_BESIDE", &old.display().to_string())],
+        arguments,
+    )
 }
 
 #[cfg(test)]

@@ -1,166 +1,247 @@
-//! The tests themselves. Their output is left as it is: its last lines say how many ran, failed and were ignored.
+//! The test programs beyond `cargo xtask test`: which stage runs each, and from which tier on.
+//!
+//! Their output is left as it is. Its last lines say how many tests ran, failed and were ignored.
 
-use std::fs;
-use std::path::PathBuf;
+use std::process::Command;
+use std::thread;
 
-use crate::changes::Changes;
-use crate::command;
 use crate::failure::Failure;
-use crate::second_try;
-use crate::stage::Verdict;
+use crate::outcome::Outcome;
+use crate::packages::Program;
+use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
+use crate::{command, executables, second_try};
 
-/// More than there are cores: a case mostly waits.
-const THREADS: &str = "10";
+/// With this variable, a program that has a short selection runs all its tests.
+const ALL: (&str, &str) = ("HA_TEST_ALL", "1");
 
-/// How the integration tests begin that have a stage of their own, on files and real servers.
-const WITH_STAGES: [&str; 5] = ["hactl_", "local_", "etcd_", "redis_", "zk_"];
-
-/// The launchers of real servers have their tests in the stages of these servers.
-const WITHOUT_SERVERS: [&str; 2] = ["--filterset", "not (package(ha-conformance) and test(/^servers::/))"];
-
-/// The variable that says whether tests start real servers.
-const SERVERS: &str = "HA_TEST_SERVERS";
-
-/// On a server a case waits even more: for ttls of seconds.
-const SERVER_THREADS: &str = "16";
-
-/// On a file a case waits as much as on a server, and takes more of the machine.
-const LOCAL_THREADS: &str = "14";
-
-/// The test target that starts `hactl`. Each of its scenarios brings several processes.
-const HACTL: &str = "hactl_scenarios";
-const HACTL_THREADS: &str = "8";
-
-/// The names of the test targets that run on a file.
-const LOCAL: &str = "local_*";
-
-/// The names of the test targets that run on etcd.
-const ETCD: &str = "etcd_*";
-
-/// The tests of the launcher of ZooKeeper, which needs a Java runtime.
-const ZOOKEEPER: &str = "servers::zookeeper::";
-
-/// The names of the test targets that run on ZooKeeper. One after the other: beside each other they take so much of two cores that sessions end which are not to.
-const ZK: &str = "zk_*";
-
-/// Likewise, beside up to three Java runtimes.
-const ZK_THREADS: &str = "16";
-
-/// The names of the test targets that run on Redis: the suites, and beside them the rest, since both mostly wait.
-const REDIS: [&str; 2] = ["redis_conformance*", "redis_[!c]*"];
-
-/// The tests of its launcher.
-const REDIS_TOOLS: &str = "servers::redis::";
-
-pub(crate) fn doctests(workspace: &Workspace) -> Result<Verdict, Failure> {
-    command::run(&mut workspace.cargo_on_all(&["test", "--doc"]))?;
-    Ok(Verdict::Passed)
+/// One test program of a stage.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Run {
+    pub(crate) program: &'static str,
+    /// What `ci` runs of it. `ci --full` runs all of it.
+    in_ci: Share,
+    /// How many of its tests run at a time, unless the program knows that itself.
+    threads: Option<&'static str>,
 }
 
-/// Unit tests and the suites that need neither a file nor a server, by nextest where it is installed
-/// (`.config/nextest.toml` says which run alone); a failed test does not hide the others.
-pub(crate) fn tests(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut targets: Vec<String> = ["--lib", "--bins", "--examples"].map(str::to_owned).into();
-    let has_stage = |name: &String| WITH_STAGES.iter().any(|prefix| name.starts_with(prefix));
-    for name in workspace.test_targets()?.into_iter().filter(|name| !has_stage(name)) {
-        targets.extend(["--test".to_owned(), name]);
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Share {
+    All,
+    Short,
+    Nothing,
+}
+
+const fn all(program: &'static str) -> Run {
+    Run { program, in_ci: Share::All, threads: None }
+}
+
+const fn short(program: &'static str) -> Run {
+    Run { in_ci: Share::Short, ..all(program) }
+}
+
+const fn only_in_full(program: &'static str) -> Run {
+    Run { in_ci: Share::Nothing, ..all(program) }
+}
+
+/// The programs of a stage. Those of one lane run one after the other, beside the other lanes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Suite {
+    pub(crate) stage: &'static str,
+    lanes: &'static [&'static [Run]],
+}
+
+/// Their verdict is about the examples, not about a busy machine, so each test runs alone.
+const fn alone(program: &'static str) -> Run {
+    Run { threads: Some("1"), ..all(program) }
+}
+
+pub(crate) const EXAMPLES: Suite = Suite {
+    stage: "examples",
+    lanes: &[&[alone("platform"), alone("fencing"), alone("policy"), alone("short"), alone("work_sets")]],
+};
+
+pub(crate) const HACTL: Suite = Suite { stage: "hactl", lanes: &[&[all("hactl_scenarios")]] };
+
+pub(crate) const LOCAL: Suite = Suite {
+    stage: "local",
+    lanes: &[&[
+        all("local_conformance"),
+        all("local_faults"),
+        Run { threads: Some("14"), ..all("local_daemons") },
+    ]],
+};
+
+pub(crate) const ETCD: Suite = Suite {
+    stage: "etcd",
+    lanes: &[&[
+        all("etcd_conformance"),
+        short("etcd_conformance_3_5"),
+        short("etcd_conformance_cluster"),
+        short("etcd_faults"),
+        only_in_full("etcd_platform"),
+        only_in_full("etcd_daemons"),
+        only_in_full("etcd_deployment"),
+    ]],
+};
+
+/// One lane: several Java runtimes take so much of two cores that sessions of other tests would end.
+pub(crate) const ZK: Suite = Suite {
+    stage: "zk",
+    lanes: &[&[
+        all("zk_conformance"),
+        short("zk_conformance_ensemble"),
+        all("zk_faults"),
+        only_in_full("zk_platform"),
+        only_in_full("burst"),
+    ]],
+};
+
+pub(crate) const REDIS: Suite = Suite {
+    stage: "redis",
+    lanes: &[
+        &[
+            all("redis_conformance"),
+            short("redis_conformance_cluster"),
+            short("redis_conformance_sentinels"),
+            short("redis_conformance_valkey"),
+            all("redis_native"),
+            all("forks"),
+            all("tls"),
+        ],
+        &[short("redis_faults"), only_in_full("redis_platform")],
+    ],
+};
+
+/// The tests of the launchers themselves. Every other stage of servers uses those.
+pub(crate) const LAUNCHERS: Suite = Suite { stage: "launchers", lanes: &[&[only_in_full("launchers")]] };
+
+pub(crate) const SUITES: [Suite; 7] = [EXAMPLES, HACTL, LOCAL, ETCD, ZK, REDIS, LAUNCHERS];
+
+/// The programs that only `cargo xtask soak` runs.
+pub(crate) const ONLY_IN_SOAKS: [&str; 1] = ["crowd"];
+
+impl Suite {
+    /// Its programs in this tier.
+    pub(crate) fn runs(self, tier: Tier) -> impl Iterator<Item = Run> {
+        self.lanes
+            .iter()
+            .flat_map(|lane| lane.iter().copied())
+            .filter(move |run| run.share(tier) != Share::Nothing)
     }
-    let mut tests = if command::succeeds(&mut workspace.cargo(["nextest", "--version"])) {
-        let mut nextest = workspace.cargo_on_all(&["nextest", "run"]);
-        nextest.args(targets).args(WITHOUT_SERVERS).args(["--no-fail-fast", "--test-threads", THREADS]);
-        if let Some(order) = changed_first(workspace)? {
-            nextest.arg("--tool-config-file").arg(format!("xtask:{}", order.display()));
+
+    pub(crate) fn run(self, workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+        build(workspace, &[self], tier)?;
+        let mut late = Vec::new();
+        for (run, mut outcome) in self.run_lanes(workspace, tier)? {
+            late.extend(second_try::run(&mut outcome, || run.command(workspace, tier, None))?);
         }
-        nextest
-    } else {
-        let mut test = workspace.cargo_on_all(&["test"]);
-        test.args(targets).args(["--no-fail-fast", "--", "--test-threads", THREADS]);
-        test
-    };
-    command::run(tests.env(SERVERS, "0"))?;
-    Ok(Verdict::Passed)
-}
-
-/// A configuration for nextest by which the tests of changed packages run before all others.
-fn changed_first(workspace: &Workspace) -> Result<Option<PathBuf>, Failure> {
-    let changes = Changes::since_last_commit(workspace);
-    let filter: Vec<String> = changes.packages().map(|package| format!("package({package})")).collect();
-    if filter.is_empty() {
-        return Ok(None);
+        if !late.is_empty() {
+            println!("\npassed at the second try only: {}", late.join(", "));
+        }
+        Ok(Verdict::Passed)
     }
-    let file = workspace.target().join("nextest-order.toml");
-    let filter = filter.join(" or ");
-    let text = format!("[[profile.default.overrides]]\nfilter = '{filter}'\npriority = 50\n");
-    fs::write(&file, text).map_err(Failure::because(format!("write {}", file.display())))?;
-    Ok(Some(file))
+
+    /// The output of the first lane is shown as it comes, that of the others afterwards.
+    fn run_lanes(self, workspace: &Workspace, tier: Tier) -> Result<Vec<(Run, Outcome)>, Failure> {
+        let run_lane = |lane, is_shown| run_lane(workspace, tier, lane, is_shown);
+        thread::scope(|scope| {
+            let others: Vec<_> =
+                self.lanes[1..].iter().map(|lane| scope.spawn(move || run_lane(lane, false))).collect();
+            let mut outcomes = run_lane(self.lanes[0], true)?;
+            for lane in others {
+                let ended =
+                    lane.join().map_err(|_panic| Failure::new("a thread that ran tests has panicked"))??;
+                ended.iter().flat_map(|(_, outcome)| &outcome.lines).for_each(|line| println!("{line}"));
+                outcomes.extend(ended);
+            }
+            Ok(outcomes)
+        })
+    }
 }
 
-/// The scenarios of `hactl`, a few rounds of each.
-pub(crate) fn hactl(workspace: &Workspace) -> Result<Verdict, Failure> {
-    second_try::run(workspace, &[HACTL], HACTL_THREADS)?;
-    Ok(Verdict::Passed)
+fn run_lane(
+    workspace: &Workspace,
+    tier: Tier,
+    lane: &[Run],
+    is_shown: bool,
+) -> Result<Vec<(Run, Outcome)>, Failure> {
+    let show = |line: &str| {
+        if is_shown {
+            println!("{line}");
+        }
+    };
+    let mut outcomes = Vec::new();
+    for run in lane.iter().filter(|run| run.share(tier) != Share::Nothing) {
+        let mut program = run.command(workspace, tier, run.threads)?;
+        println!("$ {}", command::line(&program));
+        outcomes.push((*run, Outcome::of(&mut program, show)?));
+    }
+    Ok(outcomes)
 }
 
-/// The same with the full counts.
-pub(crate) fn soak_hactl(workspace: &Workspace) -> Result<(), Failure> {
-    crate::setup::run(workspace)?;
-    let mut soak = workspace.cargo_on_all(&["test"]);
-    soak.args(["--test", HACTL, "--", "--nocapture", "--test-threads", HACTL_THREADS]);
-    command::run(soak.env("HA_SOAK", "1").env("HA_TEST_REQUIRE", "1"))
+impl Run {
+    fn share(self, tier: Tier) -> Share {
+        if tier == Tier::Full { Share::All } else { self.in_ci }
+    }
+
+    fn command(self, workspace: &Workspace, tier: Tier, threads: Option<&str>) -> Result<Command, Failure> {
+        let mut program = executables::command(workspace, workspace.program(self.program)?)?;
+        program.args(threads.iter().flat_map(|threads| ["--test-threads", threads]));
+        program.envs((self.share(tier) == Share::All).then_some(ALL));
+        Ok(program)
+    }
 }
 
-/// All that runs on a file: in one process for each set of cases, since nextest would start one for each case. Built as for [`tests`], as all that follows.
-pub(crate) fn local(workspace: &Workspace) -> Result<Verdict, Failure> {
-    second_try::run(workspace, &[LOCAL], LOCAL_THREADS)?;
-    Ok(Verdict::Passed)
+/// Builds the programs that `suites` run in this tier.
+pub(crate) fn build(workspace: &Workspace, suites: &[Suite], tier: Tier) -> Result<(), Failure> {
+    let runs = suites.iter().flat_map(|suite| suite.runs(tier));
+    let programs: Vec<&Program> = runs.map(|run| workspace.program(run.program)).collect::<Result<_, _>>()?;
+    executables::build(workspace, &programs)
 }
 
-/// The one test of them that can go on for long, for ten minutes.
-pub(crate) fn soak_local(workspace: &Workspace) -> Result<(), Failure> {
-    let mut soak =
-        workspace.cargo(["test", "--locked", "--package", "ha-backend-local", "--test", "local_faults"]);
-    command::run(soak.args(["--", "soak::"]).env("HA_SOAK_SECONDS", "600"))
+/// Runs all of one program with these variables and arguments. What it misses is a failure.
+pub(crate) fn soak(
+    workspace: &Workspace,
+    program: &str,
+    variables: &[(&str, &str)],
+    arguments: &[&str],
+) -> Result<(), Failure> {
+    let mut soak = executables::command(workspace, workspace.program(program)?)?;
+    command::run(soak.args(arguments).envs([ALL, ("HA_TEST_REQUIRE", "1")]).envs(variables.iter().copied()))
 }
 
-/// 50,000 locks in one instant, on each backend.
-pub(crate) fn soak_burst(workspace: &Workspace) -> Result<(), Failure> {
-    let mut soak = workspace.cargo_on_all(&["test"]);
-    soak.args(["--test", "zk_and_others_in_a_burst", "--", "--nocapture"]);
-    command::run(soak.env("HA_SOAK_LOCKS", "50000"))
-}
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
 
-/// The tools that break servers, and all that runs on etcd: by the test runner of cargo, since nextest would start the servers
-/// anew for each case. They are built as for [`tests`], so that in `ci` nothing is built again.
-pub(crate) fn etcd(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut tools = workspace.cargo_on_all(&["test"]);
-    command::run(tools.args([
-        "--lib",
-        "--",
-        "servers::",
-        "--skip",
-        ZOOKEEPER,
-        "--skip",
-        REDIS_TOOLS,
-        "--test-threads",
-        THREADS,
-    ]))?;
-    second_try::run(workspace, &[ETCD], SERVER_THREADS)?;
-    Ok(Verdict::Passed)
-}
+    use super::*;
 
-/// All that runs on ZooKeeper, likewise.
-pub(crate) fn zk(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut tools = workspace.cargo_on_all(&["test"]);
-    command::run(tools.args(["--lib", "--", ZOOKEEPER, "--test-threads", THREADS]))?;
-    second_try::run(workspace, &[ZK], ZK_THREADS)?;
-    Ok(Verdict::Passed)
-}
+    #[test]
+    fn every_test_program_of_the_workspace_is_in_a_tier() {
+        let workspace = Workspace::load().unwrap();
+        let in_full = SUITES.iter().flat_map(|suite| suite.runs(Tier::Full)).map(|run| run.program);
+        let named: BTreeSet<&str> = in_full.chain(ONLY_IN_SOAKS).collect();
+        for name in &named {
+            workspace.program(name).unwrap();
+        }
+        for program in workspace.programs().unwrap().filter(|program| !program.is_quick) {
+            assert!(named.contains(&*program.name), "nothing runs {}; add it to a suite", program.name);
+        }
+    }
 
-/// All that runs on Redis, likewise.
-pub(crate) fn redis(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut tools = workspace.cargo_on_all(&["test"]);
-    command::run(tools.args(["--lib", "--", REDIS_TOOLS, "--test-threads", THREADS]))?;
-    second_try::run(workspace, &REDIS, SERVER_THREADS)?;
-    Ok(Verdict::Passed)
+    #[test]
+    fn each_backend_has_one_setup_in_whole_and_the_full_check_runs_all_of_each() {
+        for suite in [LOCAL, ETCD, ZK, REDIS] {
+            let setups: Vec<Run> =
+                suite.runs(Tier::Ci).filter(|run| run.program.contains("conformance")).collect();
+            assert_eq!(
+                setups.iter().filter(|run| run.share(Tier::Ci) == Share::All).count(),
+                1,
+                "{setups:?}"
+            );
+            assert!(suite.runs(Tier::Ci).any(|run| run.program.ends_with("_faults")), "{}", suite.stage);
+            assert!(suite.runs(Tier::Full).all(|run| run.share(Tier::Full) == Share::All));
+        }
+    }
 }

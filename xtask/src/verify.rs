@@ -1,60 +1,66 @@
-use std::time::Duration;
+//! `cargo xtask verify`: the lints and the tests that the changed files can break.
 
 use crate::changes::Changes;
-use crate::command;
 use crate::failure::Failure;
-use crate::stage::{self, Stage, Verdict};
+use crate::stage::{self, Stage, Tier, Verdict};
 use crate::workspace::Workspace;
-use crate::{dependencies, suite, tidy};
+use crate::{command, dependencies, docs, lints, python, quick, tidy};
 
 /// Cheapest first, so that a mistake shows early.
-pub(crate) const STAGES: &[Stage] = &[
-    Stage::new("tidy", 1, tidy::run),
-    Stage::new("fmt", 1, fmt),
-    Stage::new("clippy", 10, clippy),
-    Stage::new("doc", 4, doc),
-    Stage::new("doctest", 4, suite::doctests),
-    Stage::new("test", 8, suite::tests),
-    Stage::new("tree", 1, dependencies::run),
+const LINTS: &[Stage] = &[
+    Stage::new("tidy", |workspace, _| tidy::run(workspace)),
+    Stage::new("fmt", |workspace, _| lints::fmt(workspace)),
+    Stage::new("tree", |workspace, _| dependencies::run(workspace)),
+    Stage::new("python", |workspace, _| python::run(workspace)),
+    Stage::new("clippy", |workspace, _| lints::clippy(workspace)),
+    Stage::new("doc", |workspace, _| docs::build(workspace)),
+    Stage::new("api", |workspace, _| docs::check_api(workspace)),
 ];
 
-/// What all of it may take once everything is built; above it people stop running it before each commit.
-const WARM_BUDGET: Duration = Duration::from_secs(90);
+/// By their names these run whole, also what no change can break.
+const TESTS: &[Stage] =
+    &[Stage::new("doctest", doctests), Stage::new("test", |workspace, _| quick::stage(workspace))];
 
-pub(crate) fn run(workspace: &Workspace, names: &[&str]) -> Result<(), Failure> {
-    let mut stages = stage::select(STAGES, names)?;
-    if names.is_empty() {
-        let changes = Changes::since_last_commit(workspace);
-        println!("{changes}");
-        // The order is kept among those that the changes can break, and among the others.
-        stages.sort_by_key(|stage| !changes.need(stage.name));
+pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
+    match arguments {
+        [] => changed_since(workspace, "HEAD"),
+        ["--since", commit] => changed_since(workspace, commit),
+        names => {
+            let stages = stage::select(&[LINTS, TESTS].concat(), names)?;
+            stage::run(workspace, &stages, Tier::Ci).into_result("verify")?;
+            println!("\npassed: {}", names.join(", "));
+            Ok(())
+        }
     }
-    let report = stage::run(workspace, &stages);
-    let total = report.total();
-    report.into_result("verify")?;
-    if !names.is_empty() {
-        println!("\npassed: {}", names.join(", "));
+}
+
+fn changed_since(workspace: &Workspace, commit: &str) -> Result<(), Failure> {
+    let start = stage::now();
+    let changes = Changes::since(workspace, commit)?;
+    if changes.is_empty() {
+        println!("nothing has changed since {commit}; `--since COMMIT` looks further back");
         return Ok(());
     }
-    let over = if total > WARM_BUDGET { ", above its budget unless much was built" } else { "" };
-    let (seconds, budget) = (total.as_secs_f64(), WARM_BUDGET.as_secs());
-    println!("\nverify passed in {seconds:.0} s (budget {budget} s when warm{over})");
+    println!("{changes}");
+    let lints: Vec<Stage> =
+        LINTS.iter().copied().filter(|stage| changes.lints.contains(stage.name)).collect();
+    stage::run(workspace, &lints, Tier::Ci).into_result("verify")?;
+    let (programs, docs) = (Vec::from_iter(changes.programs.clone()), Vec::from_iter(changes.docs.clone()));
+    if !programs.is_empty() || !docs.is_empty() {
+        println!("\n== tests");
+        quick::run(workspace, &programs, (!docs.is_empty()).then_some(&docs))?;
+    }
+    println!("\nverify passed in {:.0} s", (stage::now() - start).as_secs_f64());
+    if !changes.beyond.is_empty() {
+        println!(
+            "slower tests that it can break: cargo xtask ci {}",
+            Vec::from_iter(changes.beyond).join(" ")
+        );
+    }
     Ok(())
 }
 
-fn fmt(workspace: &Workspace) -> Result<Verdict, Failure> {
-    command::run(&mut workspace.cargo(["fmt", "--check"]))?;
-    Ok(Verdict::Passed)
-}
-
-fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut clippy = workspace.cargo_on_all(&["clippy", "--profile", "test"]);
-    command::run(clippy.args(["--all-targets", "--", "-D", "warnings"]))?;
-    Ok(Verdict::Passed)
-}
-
-fn doc(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut doc = workspace.cargo_on_all(&["doc", "--no-deps", "--profile", "test"]);
-    command::run(doc.env("RUSTDOCFLAGS", "-D warnings"))?;
+fn doctests(workspace: &Workspace, _: Tier) -> Result<Verdict, Failure> {
+    command::run(&mut workspace.cargo_on_all(&["test", "--doc"]))?;
     Ok(Verdict::Passed)
 }

@@ -2,17 +2,19 @@ use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::OnceLock;
 
+use crate::command;
 use crate::failure::Failure;
 use crate::manifest::Manifest;
+use crate::packages::{Kind, Package, Program};
 
 /// The workspace that xtask was started in.
 #[derive(Debug)]
 pub(crate) struct Workspace {
     root: PathBuf,
-    /// The folders of the members, relative to the root, in the order of `manifests`.
-    directories: Vec<String>,
     manifests: Vec<Manifest>,
+    packages: OnceLock<Vec<Package>>,
 }
 
 impl Workspace {
@@ -28,7 +30,7 @@ impl Workspace {
         for directory in &directories {
             manifests.push(Manifest::parse(&read(&root.join(directory).join("Cargo.toml"))?));
         }
-        Ok(Self { root, directories, manifests })
+        Ok(Self { root, manifests, packages: OnceLock::new() })
     }
 
     pub(crate) fn root(&self) -> &Path {
@@ -68,37 +70,31 @@ impl Workspace {
         command
     }
 
-    /// The names of the integration tests of all members: those that a manifest names, and files below `tests/`.
-    pub(crate) fn test_targets(&self) -> Result<Vec<String>, Failure> {
-        let files = self.files()?;
-        let mut names = Vec::new();
-        for (directory, manifest) in self.directories.iter().zip(&self.manifests) {
-            let tests = Path::new(directory).join("tests");
-            let named: Vec<&str> = manifest
-                .table("[test]")
-                .filter(|(key, _)| *key == "path")
-                .map(|(_, path)| path.trim_matches('"'))
-                .collect();
-            names.extend(
-                manifest
-                    .table("[test]")
-                    .filter(|(key, _)| *key == "name")
-                    .map(|(_, name)| name.trim_matches('"').to_owned()),
-            );
-            for file in files.iter().filter(|file| file.starts_with(&tests)) {
-                let is_named = named.iter().any(|path| Path::new(directory).join(path) == **file);
-                names.extend(test_name(&tests, file).filter(|_| !is_named));
-            }
+    /// The members as cargo sees them.
+    pub(crate) fn packages(&self) -> Result<&[Package], Failure> {
+        if let Some(packages) = self.packages.get() {
+            return Ok(packages);
         }
-        names.sort();
-        names.dedup();
-        Ok(names)
+        let metadata = command::capture(&mut self.cargo(["metadata", "--no-deps", "--format-version=1"]))?;
+        let metadata = serde_json::from_str(&metadata).map_err(Failure::because("read `cargo metadata`"))?;
+        Ok(self.packages.get_or_init(|| Package::all_of(&metadata)))
     }
 
-    /// The package that `file`, relative to the root, belongs to.
-    pub(crate) fn package_of(&self, file: &Path) -> Option<&str> {
-        let at = self.directories.iter().position(|directory| file.starts_with(directory))?;
-        self.manifests[at].package_name()
+    /// The test programs of all members.
+    pub(crate) fn programs(&self) -> Result<impl Iterator<Item = &Program>, Failure> {
+        Ok(self.packages()?.iter().flat_map(|package| &package.programs))
+    }
+
+    /// The integration test called `name`.
+    pub(crate) fn program(&self, name: &str) -> Result<&Program, Failure> {
+        let found =
+            self.programs()?.find(|program| program.kind == Kind::Integration && program.name == name);
+        found.ok_or_else(|| Failure::new(format!("no package has a test program `{name}`")))
+    }
+
+    /// The file for the output of work that runs in the background.
+    pub(crate) fn log(&self, name: &str) -> PathBuf {
+        self.target().join(format!("{name}.log"))
     }
 
     /// The files that belong to the project, relative to the root: what git tracks or would add; without git, all
@@ -131,17 +127,6 @@ pub(crate) fn missing_is_a_failure() -> bool {
 
 fn read(path: &Path) -> Result<String, Failure> {
     fs::read_to_string(path).map_err(Failure::because(format!("read {}", path.display())))
-}
-
-/// The name that cargo gives to the integration test in `file`, if it is the root of one.
-fn test_name(tests: &Path, file: &Path) -> Option<String> {
-    let below = file.strip_prefix(tests).ok()?;
-    let parts: Vec<&str> = below.iter().filter_map(OsStr::to_str).collect();
-    match parts[..] {
-        [file] => file.strip_suffix(".rs").map(str::to_owned),
-        [directory, "main.rs"] => Some(directory.to_owned()),
-        _ => None,
-    }
 }
 
 fn member_directories(root: &Path, manifest: &Manifest) -> Result<Vec<String>, Failure> {
@@ -192,24 +177,6 @@ mod tests {
         let workspace = Workspace::load().unwrap();
         let names: Vec<_> = workspace.manifests().iter().filter_map(Manifest::package_name).collect();
         assert!(names.contains(&"xtask") && names.contains(&"ha-core"), "{names:?}");
-    }
-
-    #[test]
-    fn integration_tests_are_found_by_their_manifest_and_by_their_files() {
-        let targets = Workspace::load().unwrap().test_targets().unwrap();
-        for name in ["memory", "invariants", "observability", "redis_conformance", "local_faults"] {
-            assert!(targets.iter().any(|target| target == name), "{name} is not in {targets:?}");
-        }
-        for name in ["main", "faults", "conformance", "native"] {
-            assert!(!targets.iter().any(|target| target == name), "{name} is a path, not a name");
-        }
-    }
-
-    #[test]
-    fn a_file_belongs_to_the_package_in_whose_folder_it_lies() {
-        let workspace = Workspace::load().unwrap();
-        assert_eq!(workspace.package_of(Path::new("tests/src/lib.rs")), Some("ha-conformance"));
-        assert_eq!(workspace.package_of(Path::new("README.md")), None);
     }
 
     #[test]

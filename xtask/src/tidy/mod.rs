@@ -47,7 +47,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(Verdict::Passed)
 }
 
-/// Programs of users of earlier releases. They stay as they are, whatever the rules say today.
+/// What users of earlier releases could write. It stays as it is, whatever the rules say today.
 const RELEASED: &str = "ha-toolkit/tests/released/";
 
 /// The text files of the project.

@@ -1,0 +1,78 @@
+//! Builds test programs, all with the same features, and starts them without cargo.
+//!
+//! A program that runs without cargo holds no lock on the target directory, so lints can compile
+//! beside it.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Mutex, PoisonError};
+
+use serde_json::Value;
+
+use crate::command;
+use crate::failure::Failure;
+use crate::packages::{Kind, Program};
+use crate::workspace::Workspace;
+
+/// The executables that this process has built, by the roots of their crates.
+static BUILT: Mutex<BTreeMap<PathBuf, PathBuf>> = Mutex::new(BTreeMap::new());
+
+/// Builds those of `programs` that this process has not built yet, in one call of cargo.
+pub(crate) fn build(workspace: &Workspace, programs: &[&Program]) -> Result<(), Failure> {
+    let mut built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
+    let missing: Vec<_> = programs.iter().filter(|it| !built.contains_key(&it.source)).collect();
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let mut cargo = workspace.cargo_on_all(&["test", "--no-run", "--message-format=json-render-diagnostics"]);
+    // Cargo cannot choose among libraries without choosing packages, which would change the features.
+    if missing.iter().any(|program| program.kind == Kind::Library) {
+        cargo.arg("--lib");
+    }
+    for program in missing {
+        match program.kind {
+            Kind::Library => {}
+            Kind::Binary => _ = cargo.args(["--bin", &program.name]),
+            Kind::Integration => _ = cargo.args(["--test", &program.name]),
+        }
+    }
+    for (source, executable) in command::capture(&mut cargo)?.lines().filter_map(test_executable) {
+        built.insert(source.strip_prefix(workspace.root()).map(Path::to_owned).unwrap_or(source), executable);
+    }
+    Ok(())
+}
+
+/// The command that runs `program` as cargo would. It builds the program if need be.
+pub(crate) fn command(workspace: &Workspace, program: &Program) -> Result<Command, Failure> {
+    build(workspace, &[program])?;
+    let built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
+    let Some(executable) = built.get(&program.source) else {
+        return Err(Failure::new(format!("cargo has built no test program of {}", program.source.display())));
+    };
+    let (mut command, folder) = (Command::new(executable), workspace.root().join(&program.folder));
+    command.current_dir(&folder).env("CARGO_MANIFEST_DIR", folder);
+    Ok(command)
+}
+
+/// The root of the crate and the executable, if this message of cargo tells of a test program.
+fn test_executable(message: &str) -> Option<(PathBuf, PathBuf)> {
+    let message: Value = serde_json::from_str(message).ok()?;
+    let paths = (message["target"]["src_path"].as_str()?.into(), message["executable"].as_str()?.into());
+    (message["profile"]["test"] == true).then_some(paths)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_binary_is_not_taken_for_its_unit_tests() {
+        let message = |test| {
+            format!(r#"{{"target":{{"src_path":"a.rs"}},"profile":{{"test":{test}}},"executable":"a"}}"#)
+        };
+        assert_eq!(test_executable(&message(true)), Some(("a.rs".into(), "a".into())));
+        assert_eq!(test_executable(&message(false)), None);
+        assert_eq!(test_executable(r#"{"reason":"build-finished"}"#), None);
+    }
+}

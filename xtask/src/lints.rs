@@ -1,0 +1,23 @@
+//! rustfmt and clippy, on all code.
+
+use crate::command;
+use crate::failure::Failure;
+use crate::stage::Verdict;
+use crate::workspace::Workspace;
+
+/// The arguments of two runs that reach every target. `--all-targets` leaves out the test programs
+/// that plain `cargo test` does not run.
+pub(crate) const ALL_TARGETS: [&[&str]; 2] = [&["--all-targets"], &["--test", "*"]];
+
+pub(crate) fn fmt(workspace: &Workspace) -> Result<Verdict, Failure> {
+    command::run(&mut workspace.cargo(["fmt", "--check"]))?;
+    Ok(Verdict::Passed)
+}
+
+pub(crate) fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
+    for targets in ALL_TARGETS {
+        let mut clippy = workspace.cargo_on_all(&["clippy", "--profile", "test"]);
+        command::run(clippy.args(targets).args(["--", "-D", "warnings"]))?;
+    }
+    Ok(Verdict::Passed)
+}

@@ -1,0 +1,97 @@
+//! The members of the workspace as cargo sees them: their test programs, and what depends on what.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+#[derive(Debug)]
+pub(crate) struct Package {
+    pub(crate) name: String,
+    /// Relative to the root of the workspace.
+    pub(crate) folder: PathBuf,
+    /// The name of its library, if it has one.
+    pub(crate) library: Option<String>,
+    pub(crate) programs: Vec<Program>,
+    dependencies: Vec<String>,
+    dev_dependencies: Vec<String>,
+}
+
+/// A test program: an integration test, or the unit tests of a crate.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Program {
+    pub(crate) name: String,
+    pub(crate) kind: Kind,
+    /// The folder of its package, relative to the root of the workspace.
+    pub(crate) folder: PathBuf,
+    /// The root of its crate, likewise.
+    pub(crate) source: PathBuf,
+    /// Whether plain `cargo test` runs it. The others have `test = false` in their manifest.
+    pub(crate) is_quick: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    Library,
+    Binary,
+    Integration,
+}
+
+impl Package {
+    /// The packages in the output of `cargo metadata --no-deps`.
+    pub(crate) fn all_of(metadata: &Value) -> Vec<Self> {
+        let root = Path::new(text(&metadata["workspace_root"]));
+        list(&metadata["packages"]).iter().map(|package| Self::of(package, root)).collect()
+    }
+
+    fn of(package: &Value, root: &Path) -> Self {
+        let relative =
+            |path: &Value| Path::new(text(path)).strip_prefix(root).map(Path::to_owned).unwrap_or_default();
+        let folder = relative(&package["manifest_path"]).parent().map(Path::to_owned).unwrap_or_default();
+        let program = |target: &Value| {
+            let is_quick = target["test"] == true;
+            let kind = match text(&target["kind"][0]) {
+                "test" => Kind::Integration,
+                "lib" if is_quick => Kind::Library,
+                "bin" if is_quick => Kind::Binary,
+                _ => return None,
+            };
+            let (name, source) = (text(&target["name"]).to_owned(), relative(&target["src_path"]));
+            Some(Program { name, kind, folder: folder.clone(), source, is_quick })
+        };
+        let dependencies = |is_dev: bool| {
+            let of_kind = list(&package["dependencies"]).iter().filter(|it| (it["kind"] == "dev") == is_dev);
+            of_kind.map(|it| text(&it["name"]).to_owned()).collect()
+        };
+        let targets = list(&package["targets"]);
+        Self {
+            name: text(&package["name"]).to_owned(),
+            library: targets.iter().find(|it| it["kind"][0] == "lib").map(|it| text(&it["name"]).to_owned()),
+            programs: targets.iter().filter_map(program).collect(),
+            dependencies: dependencies(false),
+            dev_dependencies: dependencies(true),
+            folder,
+        }
+    }
+}
+
+/// The packages whose tests are linked with the library of `changed`, itself among them.
+pub(crate) fn dependents<'a>(packages: &'a [Package], changed: &'a str) -> Vec<&'a Package> {
+    let mut linked = BTreeSet::from([changed]);
+    let uses =
+        |names: &[String], linked: &BTreeSet<&str>| names.iter().any(|name| linked.contains(name.as_str()));
+    while let Some(next) =
+        packages.iter().find(|it| !linked.contains(&*it.name) && uses(&it.dependencies, &linked))
+    {
+        linked.insert(&next.name);
+    }
+    packages.iter().filter(|it| linked.contains(&*it.name) || uses(&it.dev_dependencies, &linked)).collect()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}

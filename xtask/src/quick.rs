@@ -1,0 +1,251 @@
+//! `cargo xtask test`: what plain `cargo test` runs, with servers fetched, progress and a table.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use crate::failure::Failure;
+use crate::outcome::{self, Outcome};
+use crate::packages::Program;
+use crate::stage::{Verdict, now};
+use crate::workspace::{Workspace, missing_is_a_failure};
+use crate::{executables, second_try, setup};
+
+/// One row of the table.
+#[derive(Debug)]
+struct Part {
+    name: &'static str,
+    programs: &'static [&'static str],
+    /// Whether its tests wait for ttls, and so get a second try.
+    is_in_real_time: bool,
+}
+
+/// The part of every program that no other part names.
+const UNIT_TESTS: Part = Part { name: "unit tests", programs: &[], is_in_real_time: false };
+const DOCS: Part = Part { name: "examples in docs", programs: &[], is_in_real_time: false };
+
+const PARTS: &[Part] = &[
+    UNIT_TESTS,
+    Part { name: "suite in memory", programs: &["memory"], is_in_real_time: true },
+    Part { name: "simulator", programs: &["sim"], is_in_real_time: false },
+    Part { name: "on a file", programs: &["local_conformance"], is_in_real_time: true },
+    Part { name: "on etcd", programs: &["etcd_conformance"], is_in_real_time: true },
+    Part { name: "on ZooKeeper", programs: &["zk_conformance"], is_in_real_time: true },
+    Part { name: "on Redis", programs: &["redis_conformance"], is_in_real_time: true },
+    Part { name: "hactl", programs: &["hactl_scenarios"], is_in_real_time: true },
+];
+
+/// The server that a program needs.
+const SERVERS: [(&str, &str); 3] =
+    [("etcd_conformance", "etcd"), ("zk_conformance", "zookeeper"), ("redis_conformance", "redis-server")];
+
+/// So many tests are one dot of progress.
+const TESTS_PER_DOT: usize = 20;
+
+pub(crate) fn stage(workspace: &Workspace) -> Result<Verdict, Failure> {
+    let programs: Vec<&Program> = workspace.programs()?.filter(|program| program.is_quick).collect();
+    run(workspace, &programs, Some(&[]))?;
+    Ok(Verdict::Passed)
+}
+
+/// Runs `programs`. With `docs` it also runs the examples in the docs below these folders, or all.
+pub(crate) fn run(
+    workspace: &Workspace,
+    programs: &[&Program],
+    docs: Option<&[&Path]>,
+) -> Result<(), Failure> {
+    let mut report = prepare(workspace, programs)?;
+    let mut programs = programs.to_vec();
+    programs.sort_by_key(|program| part_of(program));
+    let steps = programs.len() + usize::from(docs.is_some());
+    for (done, program) in programs.iter().enumerate() {
+        let part = &PARTS[part_of(program)];
+        print!("[{:>2}/{steps}] {}: {} ", done + 1, part.name, program.name);
+        report.run(workspace, part, || executables::command(workspace, program))?;
+    }
+    if let Some(folders) = docs {
+        print!("[{steps:>2}/{steps}] {} ", DOCS.name);
+        report.run(workspace, &DOCS, || {
+            let mut cargo = workspace.cargo_on_all(&["test", "--doc", "--no-fail-fast"]);
+            cargo.arg("--").args(folders);
+            Ok(cargo)
+        })?;
+    }
+    println!("\n{}", report.table());
+    if report.failures.is_empty() { Ok(()) } else { Err(Failure::new(report.failures.join("\n"))) }
+}
+
+/// Builds `programs`, and fetches their servers meanwhile.
+fn prepare(workspace: &Workspace, programs: &[&Program]) -> Result<Report, Failure> {
+    let start = now();
+    let is_needed = |name: &str| programs.iter().any(|program| program.name == name);
+    let servers: Vec<&str> = SERVERS.iter().filter(|(name, _)| is_needed(name)).map(|it| it.1).collect();
+    let fetching = setup::Fetching::start(workspace, &servers)?;
+    println!("building {} test programs", programs.len());
+    let built = executables::build(workspace, programs);
+    let left_out = fetching.finish(workspace);
+    built?;
+    if missing_is_a_failure() && !left_out.is_empty() {
+        return Err(Failure::new(format!(
+            "HA_TEST_REQUIRE is 1, and this is missing:\n{}",
+            left_out.join("\n")
+        )));
+    }
+    let build = Row { name: "build", took: now() - start, ..Row::default() };
+    Ok(Report { rows: vec![build], left_out, ..Report::default() })
+}
+
+fn part_of(program: &Program) -> usize {
+    PARTS.iter().position(|part| part.programs.contains(&program.name.as_str())).unwrap_or(0)
+}
+
+#[derive(Debug, Default)]
+struct Report {
+    rows: Vec<Row>,
+    /// The servers that are missing, each with how to get it.
+    left_out: Vec<String>,
+    /// The tests that passed only at the second try.
+    late: Vec<String>,
+    failures: Vec<String>,
+}
+
+#[derive(Debug, Default)]
+struct Row {
+    name: &'static str,
+    passed: usize,
+    failed: usize,
+    ignored: BTreeMap<String, usize>,
+    took: Duration,
+}
+
+impl Report {
+    /// Runs one program, and shows its output only if it fails.
+    fn run(
+        &mut self,
+        workspace: &Workspace,
+        part: &Part,
+        program: impl Fn() -> Result<Command, Failure>,
+    ) -> Result<(), Failure> {
+        let (start, log) = (now(), workspace.log("test-errors"));
+        let errors = File::create(&log).map_err(Failure::because(format!("create {}", log.display())))?;
+        let mut tests = 0;
+        std::io::stdout().flush().ok();
+        let mut outcome = Outcome::of(program()?.stderr(errors), |line| {
+            tests += usize::from(outcome::verdict(line).is_some());
+            if tests == TESTS_PER_DOT {
+                tests = 0;
+                print!(".");
+                std::io::stdout().flush().ok();
+            }
+        })?;
+        println!(" {} passed in {:.0} s", outcome.passed, (now() - start).as_secs_f64());
+        if outcome.failure.is_some() {
+            let is_news =
+                |line: &&String| outcome::verdict(line).is_none_or(|(_, verdict)| verdict == "FAILED");
+            outcome.lines.iter().filter(is_news).for_each(|line| println!("{line}"));
+            print!("{}", String::from_utf8_lossy(&fs::read(&log).unwrap_or_default()));
+        }
+        if part.is_in_real_time {
+            match second_try::run(&mut outcome, program) {
+                Ok(late) => self.late.extend(late.iter().map(|name| format!("{}: {name}", part.name))),
+                Err(failure) => outcome.failure = Some(failure),
+            }
+        }
+        self.add(part.name, outcome, now() - start);
+        Ok(())
+    }
+
+    fn add(&mut self, name: &'static str, outcome: Outcome, took: Duration) {
+        let mut row = self.rows.pop_if(|row| row.name == name).unwrap_or(Row { name, ..Row::default() });
+        row.passed += outcome.passed;
+        // A program that crashes names no test.
+        row.failed += outcome.failed.len().max(usize::from(outcome.failure.is_some()));
+        row.took += took;
+        outcome
+            .ignored
+            .into_iter()
+            .for_each(|(reason, count)| *row.ignored.entry(reason).or_default() += count);
+        self.rows.push(row);
+        self.failures.extend(outcome.failure.map(|failure| format!("{name}: {failure}")));
+    }
+
+    fn table(&self) -> String {
+        let mut lines =
+            vec![format!("{:<17} {:>6} {:>6} {:>7} {:>7}", "", "passed", "failed", "ignored", "minutes")];
+        let (mut total, mut notes) = (Row { name: "total", ..Row::default() }, Vec::new());
+        for row in &self.rows {
+            lines.push(row.line());
+            (total.passed, total.failed) = (total.passed + row.passed, total.failed + row.failed);
+            total.took += row.took;
+            for (reason, count) in &row.ignored {
+                *total.ignored.entry(reason.clone()).or_default() += count;
+                notes.push(format!("{}, {count} ignored: {reason}", row.name));
+            }
+        }
+        lines.extend([total.line(), String::new()]);
+        lines.extend(notes);
+        lines.extend(self.late.iter().map(|name| format!("passed only at the second try, {name}")));
+        lines.extend(self.left_out.iter().map(|server| format!("LEFT OUT: {server}")));
+        lines.push(format!("{} passed, {} failed, {} skipped", total.passed, total.failed, total.ignored()));
+        lines.join("\n")
+    }
+}
+
+impl Row {
+    fn ignored(&self) -> usize {
+        self.ignored.values().sum()
+    }
+
+    fn line(&self) -> String {
+        let [passed, failed, ignored] = [self.passed, self.failed, self.ignored()]
+            .map(|count| if count == 0 { "-".to_owned() } else { count.to_string() });
+        format!(
+            "{:<17} {passed:>6} {failed:>6} {ignored:>7} {:>7.1}",
+            self.name,
+            self.took.as_secs_f64() / 60.0
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_part_names_programs_that_plain_cargo_test_runs() {
+        let workspace = Workspace::load().unwrap();
+        let names = PARTS.iter().flat_map(|part| part.programs).chain(SERVERS.iter().map(|(name, _)| name));
+        for name in names {
+            assert!(workspace.program(name).unwrap().is_quick, "{name}");
+        }
+    }
+
+    #[test]
+    fn the_table_shows_what_was_left_out_and_counts_a_crash_as_a_failure() {
+        let mut report = Report { left_out: vec!["etcd: install it".to_owned()], ..Report::default() };
+        let minute = Duration::from_secs(60);
+        report.add("unit tests", Outcome { passed: 5, ..Outcome::default() }, minute);
+        report.add(
+            "unit tests",
+            Outcome { failure: Some(Failure::new("SIGSEGV")), ..Outcome::default() },
+            minute,
+        );
+        report.add(
+            "on etcd",
+            Outcome { ignored: [("no etcd".to_owned(), 3)].into(), ..Outcome::default() },
+            minute,
+        );
+        let expected = "                  passed failed ignored minutes\n\
+                        unit tests             5      1       -     2.0\n\
+                        on etcd                -      -       3     1.0\n\
+                        total                  5      1       3     3.0\n\n\
+                        on etcd, 3 ignored: no etcd\n\
+                        LEFT OUT: etcd: install it\n\
+                        5 passed, 1 failed, 3 skipped";
+        assert_eq!(report.table(), expected);
+        assert_eq!(report.failures, ["unit tests: SIGSEGV"]);
+    }
+}
