@@ -55,7 +55,7 @@ impl Schedule {
             .join(",")
             .parse()
             .map_err(|error| refuse(format!("{error}; write it like \"30 2 * * mon-fri\"")))?;
-        let zone = jiff::tz::TimeZone::get(trimmed(zone))
+        let zone = time_zone(jiff::tz::db(), trimmed(zone))
             .map_err(|error| refuse(format!("{error}; name a zone like \"UTC\" or \"Europe/Berlin\"")))?;
         let schedule = Self(Times::Cron(Box::new(cron), zone));
         match schedule.next_after(Timestamp::default()) {
@@ -119,6 +119,12 @@ fn in_zone(
     found.timestamp().as_millisecond().try_into().ok().map(Timestamp::from_millis)
 }
 
+/// Small images have no zone files, and UTC needs none.
+#[cfg(feature = "cron")]
+fn time_zone(zones: &jiff::tz::TimeZoneDatabase, name: &str) -> Result<jiff::tz::TimeZone, jiff::Error> {
+    if name.eq_ignore_ascii_case("UTC") { Ok(jiff::tz::TimeZone::UTC) } else { zones.get(name) }
+}
+
 #[cfg(test)]
 #[cfg(feature = "cron")]
 mod tests {
@@ -147,6 +153,13 @@ mod tests {
             );
             assert_eq!(schedule.next_after(at("2026-05-04T00:00Z")), Some(at("2026-05-05T00:00Z")), "{text}");
         }
+    }
+
+    #[test]
+    fn utc_needs_no_zone_files() {
+        let none = jiff::tz::TimeZoneDatabase::none();
+        assert_eq!(time_zone(&none, "utc").unwrap(), jiff::tz::TimeZone::UTC);
+        assert!(time_zone(&none, "Europe/Berlin").is_err());
     }
 
     #[test]
