@@ -58,8 +58,7 @@ fn choose(arguments: &[&str]) -> Result<(Vec<Stage>, Tier), Failure> {
     stage::select(STAGES, &skipped)?;
     let mut stages = stage::select(STAGES, &names)?;
     stages.retain(|stage| !skipped.contains(&stage.name) && (stage.from <= tier || !names.is_empty()));
-    // Some stages of the full check would run nothing in the other tier.
-    Ok((stages.clone(), stages.iter().map(|stage| stage.from).fold(tier, Tier::max)))
+    Ok((stages, tier))
 }
 
 #[cfg(test)]
@@ -87,7 +86,7 @@ mod tests {
                 && !names.contains(&"test")
                 && !names.contains(&"released")
         );
-        assert_eq!(chosen(&["launchers"]), (vec!["launchers"], Tier::Full));
+        assert_eq!(chosen(&["launchers"]), (vec!["launchers"], Tier::Ci));
         assert_eq!(chosen(&["zk", "--full"]), (vec!["zk"], Tier::Full));
     }
 

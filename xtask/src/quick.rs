@@ -81,7 +81,8 @@ pub(crate) fn run(
 /// Builds `programs`, and fetches their servers meanwhile.
 fn prepare(workspace: &Workspace, programs: &[&Program]) -> Result<Report, Failure> {
     let start = now();
-    let is_needed = |name: &str| programs.iter().any(|program| program.name == name);
+    let wants_servers = std::env::var_os("HA_TEST_SERVERS").is_none_or(|value| value != "0");
+    let is_needed = |name: &str| wants_servers && programs.iter().any(|program| program.name == name);
     let servers: Vec<&str> = SERVERS.iter().filter(|(name, _)| is_needed(name)).map(|it| it.1).collect();
     let fetching = setup::Fetching::start(workspace, &servers)?;
     println!("building {} test programs", programs.len());

@@ -1,11 +1,11 @@
-//! Runs seeds of the simulation, in a release build.
+//! Runs seeds of the simulation.
 
 use std::process::Command;
 
-use crate::command;
 use crate::failure::Failure;
 use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
+use crate::{command, executables};
 
 const RECIPES: [&str; 8] =
     ["mutex", "election", "shared", "group", "partitions", "work", "store", "steering"];
@@ -14,24 +14,28 @@ const DIGITS: usize = 10;
 const SEEDS_PER_COMMIT: u64 = 1_000_000;
 
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
-    command::run(&mut simulation(workspace, arguments))
+    command::run(&mut simulation(workspace, Tier::Full, arguments))
 }
 
 /// Fresh seeds, chosen by the commit; each planted defect; and the same course in two processes.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     // The seconds of fresh seeds for each recipe, and how many seeds two processes have to run alike.
     let (fresh, alike) = match tier {
-        Tier::Ci => ("8", "40"),
+        Tier::Ci => ("8", "4"),
         Tier::Full => ("30", "250"),
     };
+    if tier == Tier::Ci {
+        // The tests of the simulator bring its program.
+        executables::build(workspace, &[workspace.program("sim")?])?;
+    }
     let commit = commit(workspace);
     let from = commit.as_deref().map_or(0, first_seed).to_string();
     for recipe in RECIPES {
         let seeds = ["--recipe", recipe, "--from", &from, "--count", "2000", "--for", fresh];
-        command::run(&mut simulation(workspace, &seeds))?;
+        command::run(&mut simulation(workspace, tier, &seeds))?;
     }
-    command::run(&mut simulation(workspace, &["zoo"]))?;
-    let digest = || digests(&mut simulation(workspace, &["--count", alike, "--digest"]));
+    command::run(&mut simulation(workspace, tier, &["zoo"]))?;
+    let digest = || digests(&mut simulation(workspace, tier, &["--count", alike, "--digest"]));
     let (first, second) = (digest()?, digest()?);
     if first.is_empty() || first != second {
         return Err(Failure::new(format!(
@@ -42,13 +46,21 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     Ok(Verdict::Passed)
 }
 
-fn simulation(workspace: &Workspace, arguments: &[&str]) -> Command {
-    let mut cargo = workspace.cargo(["run", "--locked", "--release", "--quiet"]);
-    cargo.args(["--package", "ha-conformance", "--features", "sim", "--bin", "sim", "--"]).args(arguments);
+/// The release build runs several times as many seeds, and takes minutes to compile.
+fn simulation(workspace: &Workspace, tier: Tier, arguments: &[&str]) -> Command {
+    let mut simulation = match tier {
+        Tier::Ci => Command::new(workspace.target().join("debug/sim")),
+        Tier::Full => {
+            let mut cargo = workspace.cargo(["run", "--locked", "--release", "--quiet"]);
+            cargo.args(["--package", "ha-conformance", "--features", "sim", "--bin", "sim", "--"]);
+            cargo
+        }
+    };
+    simulation.args(arguments);
     if let Some(commit) = commit(workspace) {
-        cargo.args(["--commit", &commit]);
+        simulation.args(["--commit", &commit]);
     }
-    cargo
+    simulation
 }
 
 /// The commit that is checked out; `None` outside a clone.

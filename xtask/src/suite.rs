@@ -29,6 +29,8 @@ pub(crate) struct Run {
 enum Share {
     All,
     Short,
+    /// The tests whose names contain this.
+    Named(&'static str),
     Nothing,
 }
 
@@ -58,7 +60,13 @@ const fn alone(program: &'static str) -> Run {
 
 pub(crate) const EXAMPLES: Suite = Suite {
     stage: "examples",
-    lanes: &[&[alone("platform"), alone("fencing"), alone("policy"), alone("short"), alone("work_sets")]],
+    lanes: &[&[
+        Run { in_ci: Share::Named("the_platform_survives"), ..alone("platform") },
+        alone("fencing"),
+        alone("policy"),
+        alone("short"),
+        alone("work_sets"),
+    ]],
 };
 
 pub(crate) const HACTL: Suite = Suite { stage: "hactl", lanes: &[&[all("hactl_scenarios")]] };
@@ -105,16 +113,19 @@ pub(crate) const REDIS: Suite = Suite {
             short("redis_conformance_cluster"),
             short("redis_conformance_sentinels"),
             short("redis_conformance_valkey"),
+        ],
+        &[
+            short("redis_faults"),
             all("redis_native"),
             all("forks"),
             all("tls"),
+            only_in_full("redis_platform"),
         ],
-        &[short("redis_faults"), only_in_full("redis_platform")],
     ],
 };
 
 /// The tests of the launchers themselves. Every other stage of servers uses those.
-pub(crate) const LAUNCHERS: Suite = Suite { stage: "launchers", lanes: &[&[only_in_full("launchers")]] };
+pub(crate) const LAUNCHERS: Suite = Suite { stage: "launchers", lanes: &[&[all("launchers")]] };
 
 pub(crate) const SUITES: [Suite; 7] = [EXAMPLES, HACTL, LOCAL, ETCD, ZK, REDIS, LAUNCHERS];
 
@@ -174,8 +185,15 @@ fn run_lane(
     let mut outcomes = Vec::new();
     for run in lane.iter().filter(|run| run.share(tier) != Share::Nothing) {
         let mut program = run.command(workspace, tier, run.threads)?;
+        if let Share::Named(name) = run.share(tier) {
+            program.arg(name);
+        }
         println!("$ {}", command::line(&program));
-        outcomes.push((*run, Outcome::of(&mut program, show)?));
+        let outcome = Outcome::of(&mut program, show)?;
+        if outcome.failure.is_none() && outcome.passed == 0 && outcome.ignored.is_empty() {
+            return Err(Failure::new(format!("{} has run no test; was one renamed?", run.program)));
+        }
+        outcomes.push((*run, outcome));
     }
     Ok(outcomes)
 }

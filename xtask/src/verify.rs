@@ -53,7 +53,7 @@ fn changed_since(workspace: &Workspace, commit: &str) -> Result<(), Failure> {
     println!("\nverify passed in {:.0} s", (stage::now() - start).as_secs_f64());
     if !changes.beyond.is_empty() {
         println!(
-            "slower tests that it can break: cargo xtask ci {}",
+            "slower tests that it can break: cargo xtask ci --full {}",
             Vec::from_iter(changes.beyond).join(" ")
         );
     }

@@ -154,6 +154,16 @@ impl Defect {
             Bug::WatchEndIgnored => Some((Subject::Election, 715)),
             Bug::UpdateOvertaken => Some((Subject::Group, 765)),
             Bug::WithdrawnWishObeyed => Some((Subject::Steering, 72)),
+            Bug::DrainUnconfirmed => Some((Subject::Steering, 897)),
+            Bug::NamedMeansOpen => Some((Subject::Work, 107)),
+            Bug::ForgottenSlotsKept => Some((Subject::Work, 50)),
+            Bug::TakenFromTheLiving => Some((Subject::Work, 40)),
+            Bug::DeadWorkersKept => Some((Subject::Work, 30)),
+            Bug::DeletedAckUnseen => Some((Subject::Partitions, 94)),
+            Bug::OldHistoryBelieved => Some((Subject::Mutex, 84)),
+            Bug::ExpiredGrantHandedOut => Some((Subject::Mutex, 59)),
+            Bug::RenewalBeforeReconciled => Some((Subject::Election, 64)),
+            Bug::ShorterTtlIgnored => Some((Subject::Election, 44)),
             _ => None,
         }
     }
