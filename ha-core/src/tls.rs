@@ -45,6 +45,10 @@ impl TlsFiles {
     /// # Errors
     /// `InvalidInput`, with the name of the file that is missing, unreadable or no PEM.
     pub fn load(&self, operation: &'static str) -> Result<TlsClient, Error> {
+        if self.certificate.is_some() != self.key.is_some() {
+            return Err(Error::new(ErrorKind::InvalidInput, operation)
+                .because("a certificate needs its key, and a key its certificate"));
+        }
         let files = Reader { operation };
         let builder =
             ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
@@ -52,17 +56,13 @@ impl TlsFiles {
                 .map_err(|error| files.refuse("no version of TLS can be used", error))?
                 .with_root_certificates(files.roots(self.ca.as_deref())?);
         let config = match (&self.certificate, &self.key) {
-            (None, None) => builder.with_no_client_auth(),
             (Some(certificate), Some(key)) => {
                 let read = PrivateKeyDer::from_pem_file(key).map_err(|error| files.unusable(key, error))?;
                 builder.with_client_auth_cert(files.certificates(certificate)?, read).map_err(|error| {
                     files.refuse("the certificate and the key do not belong together", error)
                 })?
             }
-            _ => {
-                return Err(Error::new(ErrorKind::InvalidInput, operation)
-                    .because("a certificate needs its key, and a key its certificate"));
-            }
+            _ => builder.with_no_client_auth(),
         };
         Ok(TlsClient { config: Arc::new(config), domain: None })
     }

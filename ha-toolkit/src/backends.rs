@@ -164,9 +164,15 @@ mod tests {
     fn etcd_is_opened_without_connecting_and_knows_its_options() {
         for text in ["etcd://h", "etcds://user:trustno1@h", "etcd://a,b:2380?prefix=/platform&timeout=250ms"]
         {
-            let backend = open(&StoreUrl::parse(text).unwrap()).unwrap();
-            assert_eq!(backend.capabilities().backend, "etcd");
-            assert!(!format!("{backend:?}").contains("trustno1"));
+            let opened = open(&StoreUrl::parse(text).unwrap());
+            assert!(!format!("{opened:?}").contains("trustno1"));
+            match opened {
+                Ok(backend) => assert_eq!(backend.capabilities().backend, "etcd"),
+                // A small image has no certificates. Only the backend itself says that.
+                Err(error) => {
+                    assert!(error.to_string().contains("the system trusts no certificate"), "{error}")
+                }
+            }
         }
         let error = open(&StoreUrl::parse("etcd://u:trustno1@h?timout=1s").unwrap()).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::InvalidInput);

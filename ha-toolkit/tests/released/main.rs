@@ -34,8 +34,20 @@ mod settings_of_7cf2303;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{run_trials, trials};
+use ha_conformance::Missing;
+use ha_conformance::servers::{need, run_trials, trial};
+use ha_core::tls::TlsFiles;
 
 fn main() -> ExitCode {
-    run_trials(2, trials(&[], &[settings_of_7cf2303::TESTS, settings_of_2ca5d23::TESTS]))
+    let tests = [settings_of_7cf2303::TESTS, settings_of_2ca5d23::TESTS].concat();
+    let trials = tests.into_iter().map(|(name, test)| {
+        trial(name, &[], move || {
+            // Some of the URLs use TLS, and name no certificate authority.
+            if name.contains("url") {
+                need(TlsFiles::new(None, None, None).load("test URLs with TLS").map_err(Missing::new));
+            }
+            test();
+        })
+    });
+    run_trials(2, trials.collect())
 }
