@@ -22,7 +22,8 @@ fn main() -> ExitCode {
         a_child_leaves_its_parent_alone_on_etcd,
         a_child_leaves_its_parent_alone_on_zookeeper,
     );
-    // One at a time: a child can end only if no other thread had a lock of the C library at the fork.
+    // One at a time: a child can end only if no other thread had a lock of the C library at the
+    // fork.
     run_trials(1, trials(&[], &[tests]))
 }
 

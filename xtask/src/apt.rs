@@ -62,7 +62,8 @@ impl Apt {
         options.extend([
             format!("--option=Dir::State::Lists={}", lists.display()),
             format!("--option=Dir::Cache={}", cache.display()),
-            // Containers turn this cache off. Each call would then read all lists again, for seconds.
+            // Containers turn this cache off. Each call would then read all lists again, for
+            // seconds.
             "--option=Dir::Cache::pkgcache=pkgcache.bin".to_owned(),
             "--option=Acquire::Languages=none".to_owned(),
             "--option=Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false".to_owned(),

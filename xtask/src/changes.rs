@@ -115,7 +115,8 @@ impl<'a> Changes<'a> {
         self.programs.extend(package.programs.iter().filter(|program| program.kind != Kind::Integration));
     }
 
-    /// Adds the program that `file` belongs to. A helper belongs to all integration tests of its package.
+    /// Adds the program that `file` belongs to. A helper belongs to all integration tests of its
+    /// package.
     fn add_test(&mut self, package: &'a Package, file: &Path) {
         let tests = package.programs.iter().filter(|program| program.kind == Kind::Integration);
         let owns = |program: &Program| {

@@ -26,7 +26,8 @@ pub(crate) fn build(workspace: &Workspace, programs: &[&Program]) -> Result<(), 
         return Ok(());
     }
     let mut cargo = workspace.cargo_on_all(&["test", "--no-run", "--message-format=json-render-diagnostics"]);
-    // Cargo cannot choose among libraries without choosing packages, which would change the features.
+    // Cargo cannot choose among libraries without choosing packages, which would change the
+    // features.
     if missing.iter().any(|program| program.kind == Kind::Library) {
         cargo.arg("--lib");
     }

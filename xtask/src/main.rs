@@ -1,7 +1,7 @@
 //! The checks of this workspace, run as `cargo xtask <command>`; `cargo xtask help` lists the commands.
 //!
-//! `verify` and `ci` are lists of [`stage::Stage`]s. A new stage is one line in the list of `ci`, and a
-//! new test program one line in [`suite`].
+//! `verify` and `ci` are lists of [`stage::Stage`]s. A new stage is one line in the list of `ci`,
+//! and a new test program one line in [`suite`].
 #![expect(clippy::print_stdout, reason = "a command line tool talks on its standard output")]
 
 use std::process::ExitCode;

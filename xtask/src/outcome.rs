@@ -73,7 +73,8 @@ impl Outcome {
             Some((_, "ok")) => self.passed += 1,
             Some((name, "FAILED")) => self.failed.push(name.to_owned()),
             Some((name, verdict)) if verdict.starts_with("ignored") => {
-                // A test that is ignored from the start has its reason in brackets, before its name.
+                // A test that is ignored from the start has its reason in brackets, before its
+                // name.
                 let in_brackets = name.strip_prefix('[').and_then(|rest| Some(rest.rsplit_once(']')?.0));
                 let behind = verdict["ignored".len()..].trim_start_matches([',', ' ']);
                 let behind =

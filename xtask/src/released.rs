@@ -49,7 +49,8 @@ pub(crate) fn compile_programs(workspace: &Workspace) -> Result<Verdict, Failure
     Ok(Verdict::Passed)
 }
 
-/// A root manifest for the `members` of a release: its own dependencies, but today's libraries and profiles.
+/// A root manifest for the `members` of a release: its own dependencies, but today's libraries and
+/// profiles.
 fn manifest(today: &str, then: &str, members: &[String], root: &Path) -> String {
     let (today, then) = (Manifest::parse(today), Manifest::parse(then));
     let table = |manifest: &Manifest, name: &str| {
@@ -72,7 +73,8 @@ impl Release {
         self.programs.contains(&"hactl")
     }
 
-    /// Builds its `platform` with these features, and its `hactl`. Returns the folder that has them.
+    /// Builds its `platform` with these features, and its `hactl`. Returns the folder that has
+    /// them.
     pub(crate) fn build(self, workspace: &Workspace, features: &[&str]) -> Result<PathBuf, Failure> {
         let folder = workspace.target().join("released").join(self.commit);
         self.extract(workspace, &folder, &[])?;
@@ -82,7 +84,8 @@ impl Release {
             build.args(["--package", "hactl", "--bin", "hactl"]);
         }
         build.args(features.iter().map(|feature| format!("--features=ha-examples/{feature}")));
-        // In a shared target directory, cargo would take the crates of one tree for those of the other.
+        // In a shared target directory, cargo would take the crates of one tree for those of the
+        // other.
         let target = folder.join("target");
         build.current_dir(&folder).env("CARGO_TARGET_DIR", &target);
         build.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");

@@ -8,7 +8,8 @@ use std::process::Command;
 use crate::failure::Failure;
 use crate::outcome::Outcome;
 
-/// More failures are no matter of a busy machine. A pause fails about as many cases as run at a time.
+/// More failures are no matter of a busy machine. A pause fails about as many cases as run at a
+/// time.
 const TRIED_AGAIN_MAX: usize = 40;
 
 /// The variable that gives the cases more time, and how many times as much.

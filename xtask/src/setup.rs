@@ -197,7 +197,8 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(if is_new { Verdict::Passed } else { Verdict::Skipped("everything is here".to_owned()) })
 }
 
-/// Unpacks the tools with these names, and installs nothing. One that fails does not stop the others.
+/// Unpacks the tools with these names, and installs nothing. One that fails does not stop the
+/// others.
 pub(crate) fn fetch(workspace: &Workspace, names: &[&str]) -> Result<(), Failure> {
     let mut result = Ok(());
     for name in names {
@@ -322,7 +323,8 @@ fn java_is_here(tools: &Path) -> bool {
 fn get(workspace: &Workspace, tool: &Tool) -> Result<(), Failure> {
     let tools = workspace.target().join("tools");
     let root = tools.join("packages").join(tool.name);
-    // A fresh container has no package lists, and old ones name archives that the mirrors have dropped.
+    // A fresh container has no package lists, and old ones name archives that the mirrors have
+    // dropped.
     let apt = if tool.releases.is_empty() {
         Apt::with_own_lists(&tools)
     } else {

@@ -19,7 +19,8 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
 
 /// Fresh seeds, chosen by the commit; each planted defect; and the same course in two processes.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    // The seconds of fresh seeds for each recipe, and how many seeds two processes have to run alike.
+    // The seconds of fresh seeds for each recipe, and how many seeds two processes have to run
+    // alike.
     let (fresh, alike) = match tier {
         Tier::Ci => ("8", "4"),
         Tier::Full => ("30", "250"),

@@ -88,13 +88,15 @@ pub(crate) fn upgrade(workspace: &Workspace, stores: &[&str]) -> Result<(), Fail
 /// Runs the platform on `store`. Every second process is the `old` program.
 fn platform_beside(workspace: &Workspace, release: Release, old: &Path, store: &str) -> Result<(), Failure> {
     if store == "local" {
-        // A test program of the examples brings their programs, with the features of all other tests.
+        // A test program of the examples brings their programs, with the features of all other
+        // tests.
         executables::build(workspace, &[workspace.program("platform")?])?;
         return command::run(
             Command::new(workspace.target().join("debug/platform")).arg("--beside").arg(old),
         );
     }
-    // With another format, old and new processes use a namespace one after the other. That has its own test.
+    // With another format, old and new processes use a namespace one after the other. That has its
+    // own test.
     let arguments: &[&str] = if store == "redis" && !release.shares_redis { &["--ignored"] } else { &[] };
     suite::soak(
         workspace,

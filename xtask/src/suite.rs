@@ -93,7 +93,8 @@ pub(crate) const ETCD: Suite = Suite {
     ]],
 };
 
-/// One lane: several Java runtimes take so much of two cores that sessions of other tests would end.
+/// One lane: several Java runtimes take so much of two cores that sessions of other tests would
+/// end.
 pub(crate) const ZK: Suite = Suite {
     stage: "zk",
     lanes: &[&[

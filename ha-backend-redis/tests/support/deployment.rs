@@ -18,7 +18,8 @@ use super::servers::{Servers, Topology, Ways, connect};
 /// No server dies here, and one that is late on a busy machine is not to be replaced.
 const DOWN_AFTER: Duration = Duration::from_secs(15);
 
-/// The cases that need linearizable reads, or watches of touches. Watches here tell what was written.
+/// The cases that need linearizable reads, or watches of touches. Watches here tell what was
+/// written.
 const IGNORED: usize = 4;
 
 /// Judges the backend on servers of this `program`.
@@ -65,7 +66,8 @@ impl Deployment for Servers {
         administrator::session(&*connect(&self.url()), namespace).await.close().await.unwrap();
     }
 
-    /// Keeps the node from its mailbox until it gives that up. One broken connection interrupts nothing.
+    /// Keeps the node from its mailbox until it gives that up. One broken connection interrupts
+    /// nothing.
     async fn interrupt_watches(&self, route: &Route) {
         let connections = || route.proxies().iter().map(Proxy::connections).sum::<u64>();
         let tried = connections() + 5;

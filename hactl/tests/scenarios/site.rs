@@ -57,7 +57,8 @@ impl fmt::Display for Store {
     }
 }
 
-/// Half of the nodes, by the last byte of their names: `a` and `n1` are odd, `b` and `operator` even.
+/// Half of the nodes, by the last byte of their names: `a` and `n1` are odd, `b` and `operator`
+/// even.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Half {
     Even,

@@ -1,6 +1,7 @@
 //! A rolling upgrade: scenarios in which half of the nodes run the `hactl` of a release.
 //!
-//! `cargo xtask soak upgrade` builds that program. Each scenario runs twice, with the halves swapped.
+//! `cargo xtask soak upgrade` builds that program. Each scenario runs twice, with the halves
+//! swapped.
 
 use std::path::PathBuf;
 

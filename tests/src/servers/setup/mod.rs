@@ -1,7 +1,9 @@
-//! The suite on real servers: one harness that launches them, breaks the routes to them, and judges.
+//! The suite on real servers: one harness that launches them, breaks the routes to them, and
+//! judges.
 //!
-//! A backend implements [`Deployment`], which holds only what depends on its protocol. [`Setup::run`]
-//! starts the servers once for all cases. Each node of each case reaches them by its own [`Route`]:
+//! A backend implements [`Deployment`], which holds only what depends on its protocol.
+//! [`Setup::run`] starts the servers once for all cases. Each node of each case reaches them by its
+//! own [`Route`]:
 //!
 //! ```text
 //! backend ── proxy ── gateway ── server

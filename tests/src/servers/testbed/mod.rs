@@ -1,4 +1,5 @@
-//! Tests of faults on real stores: holders in processes of their own, and the verdict on their history.
+//! Tests of faults on real stores: holders in processes of their own, and the verdict on their
+//! history.
 //!
 //! Each backend has one [`Testbed`]. It starts scenes and judges them, and it has the tests that
 //! are the same for every store.
@@ -79,7 +80,8 @@ impl<S> Testbed<S> {
         bounds
     }
 
-    /// Waits until each holder is granted once more after the last fault, then [ends](Self::end) them.
+    /// Waits until each holder is granted once more after the last fault, then [ends](Self::end)
+    /// them.
     pub fn finish(&self, scene: &Scene, holders: &mut [Holder]) {
         scene.calm();
         wait_for_more_grants(holders, 1);
