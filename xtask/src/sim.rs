@@ -19,11 +19,11 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
 
 /// Fresh seeds, chosen by the commit; each planted defect; and the same course in two processes.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    // The seconds of fresh seeds for each recipe, and how many seeds two processes have to run
-    // alike.
-    let (fresh, alike) = match tier {
-        Tier::Ci => ("8", "4"),
-        Tier::Full => ("30", "250"),
+    // The fresh seeds of each recipe, and how many seeds two processes have to run alike. A short
+    // limit in time would leave only a handful of seeds beside the stages of servers.
+    let (fresh, alike): (&[&str], _) = match tier {
+        Tier::Ci => (&["--count", "30"], "4"),
+        Tier::Full => (&["--count", "2000", "--for", "30"], "250"),
     };
     if tier == Tier::Ci {
         // The tests of the simulator bring its program.
@@ -32,7 +32,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     let commit = commit(workspace);
     let from = commit.as_deref().map_or(0, first_seed).to_string();
     for recipe in RECIPES {
-        let seeds = ["--recipe", recipe, "--from", &from, "--count", "2000", "--for", fresh];
+        let seeds = [&["--recipe", recipe, "--from", &from], fresh].concat();
         command::run(&mut simulation(workspace, tier, &seeds))?;
     }
     command::run(&mut simulation(workspace, tier, &["zoo"]))?;
