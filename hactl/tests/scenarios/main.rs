@@ -6,13 +6,16 @@
 #![expect(clippy::print_stdout, reason = "a soak prints its figures")]
 
 mod address;
+mod answers;
 mod failover;
+mod inherited;
 mod input;
 mod operator;
 mod parent;
 mod released;
 mod render;
 mod site;
+mod templates;
 mod upgrade;
 
 use std::process::ExitCode;
@@ -61,12 +64,15 @@ use scenarios;
 fn main() -> ExitCode {
     let modules = [
         ("address", address::SCENARIOS),
+        ("answers", answers::SCENARIOS),
         ("failover", failover::SCENARIOS),
+        ("inherited", inherited::SCENARIOS),
         ("input", input::SCENARIOS),
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
         ("released", released::SCENARIOS),
         ("render", render::SCENARIOS),
+        ("templates", templates::SCENARIOS),
     ];
     let mut trials = upgrade::trials();
     for (module, scenarios) in modules {

@@ -1,0 +1,3 @@
+//! What `hactl` tells an operator is true.
+
+crate::scenarios! {}

@@ -1,0 +1,3 @@
+//! `hactl` in each state that it can inherit from its parent.
+
+crate::scenarios! {}

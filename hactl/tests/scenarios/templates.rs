@@ -1,0 +1,3 @@
+//! The language of templates.
+
+crate::scenarios! {}
