@@ -24,6 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(90);
 
 pub(crate) const FILE: &[Store] = &[Store::File];
 pub(crate) const ETCD: &[Store] = &[Store::Etcd];
+pub(crate) const REDIS: &[Store] = &[Store::Redis];
 pub(crate) const BOTH: &[Store] = &[Store::File, Store::Etcd];
 pub(crate) const ALL: &[Store] = &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis];
 
