@@ -72,7 +72,7 @@ fn nginx_follows_the_members_and_outlives_an_empty_group(site: &Site) {
     site.wait("an answer of the first", || get(front).ends_with("one"));
     let good = site.read("api.upstream");
 
-    let mut bad = member(site, "bad", "no; such directive");
+    let mut bad = member(site, "bad", "127.0.0.1:no-port");
     site.wait_for_text("lb.log", "the new files are taken back");
     bad.signal(Signal::TERM);
     bad.code(site);
