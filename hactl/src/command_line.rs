@@ -10,25 +10,32 @@ use rustix::fs::Access;
 
 use crate::failure::{Cause, Failure, Result};
 
-/// Words that mean something to a shell only.
+/// Words that mean something to a shell only. They are refused unless they are quoted.
 const OPERATORS: &[&str] = &["|", "||", "&", "&&", ";", "<", ">", ">>", "2>", "2>&1", ">/dev/null"];
+
+/// A shell acts on these anywhere in a word. Programs have uses for them too, as in `grep -E ok|up`
+/// or in a URL, so they get only a warning.
+const SYNTAX: &str = "|&;<>`*";
 
 /// A program and its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CommandLine {
     pub(crate) program: OsString,
     pub(crate) arguments: Vec<OsString>,
+    /// The first character of its text that a shell would have acted on.
+    shell_syntax: Option<char>,
 }
 
 impl CommandLine {
     /// `None` without words.
     pub(crate) fn of(words: &[OsString]) -> Option<Self> {
         let (program, arguments) = words.split_first()?;
-        Some(Self { program: program.clone(), arguments: arguments.to_vec() })
+        Some(Self { program: program.clone(), arguments: arguments.to_vec(), shell_syntax: None })
     }
 
     /// Fails unless the program is there and may be run, so that a typo holds nothing.
     pub(crate) fn check(&self) -> Result<()> {
+        self.warn_of_shell_syntax();
         let program = Path::new(&self.program);
         let places: Vec<PathBuf> = if self.program.as_bytes().contains(&b'/') {
             vec![program.to_owned()]
@@ -49,6 +56,17 @@ impl CommandLine {
         Err(Failure::new(cause, format_args!("cannot run {program:?}: {advice}")))
     }
 
+    /// The warning leaves the arguments out, because they may hold a secret.
+    pub(crate) fn warn_of_shell_syntax(&self) {
+        if let Some(character) = self.shell_syntax {
+            tracing::warn!(
+                "{:?} gets `{character}` as plain text, because no shell reads its line; \
+                 write sh -c '…' for a shell, or put the word in single quotes if it is meant so",
+                self.program
+            );
+        }
+    }
+
     pub(crate) fn mentions(&self, placeholder: &str) -> bool {
         self.arguments.iter().any(|argument| argument.to_string_lossy().contains(placeholder))
     }
@@ -58,7 +76,7 @@ impl CommandLine {
             let text = argument.to_string_lossy();
             text.split(placeholder).map(OsStr::new).collect::<Vec<_>>().join(value)
         };
-        Self { program: self.program.clone(), arguments: self.arguments.iter().map(replace).collect() }
+        Self { arguments: self.arguments.iter().map(replace).collect(), ..self.clone() }
     }
 }
 
@@ -67,18 +85,86 @@ impl FromStr for CommandLine {
 
     fn from_str(text: &str) -> std::result::Result<Self, Self::Err> {
         let words = shlex::split(text.trim()).ok_or("a quote is not closed")?;
-        if words.iter().any(|word| OPERATORS.contains(&word.as_str())) {
-            return Err("no shell reads it, so pipes and redirections do not work; write sh -c '…'");
+        let written = written_words(text.trim());
+        if written.iter().any(|word| OPERATORS.contains(&word.text.as_str())) {
+            return Err("no shell reads it, so pipes and redirections do not work; \
+                        write sh -c '…', or quote the word if it is an argument");
         }
-        Self::of(&words.into_iter().map(OsString::from).collect::<Vec<_>>()).ok_or("it is empty")
+        let line =
+            Self::of(&words.into_iter().map(OsString::from).collect::<Vec<_>>()).ok_or("it is empty")?;
+        Ok(Self { shell_syntax: shell_syntax(&written), ..line })
     }
 }
 
+/// Shows the words as a person would type them.
 impl fmt::Display for CommandLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.program.display())?;
-        self.arguments.iter().try_for_each(|argument| write!(f, " {}", argument.display()))
+        f.write_str(&quoted(&self.program))?;
+        self.arguments.iter().try_for_each(|argument| write!(f, " {}", quoted(argument)))
     }
+}
+
+fn quoted(word: &OsStr) -> String {
+    let is_plain = |character: char| character.is_alphanumeric() || "_-+=.,:/@%".contains(character);
+    match word.to_str() {
+        Some(text) if !text.is_empty() && text.chars().all(is_plain) => text.to_owned(),
+        Some(text) => format!("'{}'", text.replace('\'', r"'\''")),
+        None => format!("{word:?}"),
+    }
+}
+
+/// A word with its quotes.
+#[derive(Debug, Default)]
+struct WrittenWord {
+    text: String,
+    /// The first character outside of quotes that a shell would act on.
+    bare_syntax: Option<char>,
+    /// Whether a shell would expand something between its double quotes.
+    has_quoted_variable: bool,
+}
+
+/// Splits `text` where `shlex` does, and keeps what `shlex` drops: how each word was quoted.
+fn written_words(text: &str) -> Vec<WrittenWord> {
+    let (mut words, mut word, mut quote) = (Vec::new(), WrittenWord::default(), None);
+    let mut characters = text.chars().peekable();
+    while let Some(character) = characters.next() {
+        let next = characters.peek().copied().unwrap_or(' ');
+        let expands = character == '$' && (next.is_ascii_alphanumeric() || "_{(?$".contains(next));
+        let is_home = character == '~' && next == '/' && word.text.is_empty();
+        match (quote, character) {
+            (None, ' ' | '\t' | '\n') => {
+                words.push(std::mem::take(&mut word));
+                continue;
+            }
+            (None, '#') if word.text.is_empty() => {
+                characters.find(|character| *character == '\n');
+                continue;
+            }
+            (None | Some('"'), '\\') => {
+                word.text.push(character);
+                word.text.extend(characters.next());
+                continue;
+            }
+            (None, '\'' | '"') => quote = Some(character),
+            (Some(open), _) if open == character => quote = None,
+            (Some('"'), _) => word.has_quoted_variable |= expands,
+            (None, _) if expands || is_home || SYNTAX.contains(character) => {
+                word.bare_syntax.get_or_insert(character);
+            }
+            _ => {}
+        }
+        word.text.push(character);
+    }
+    words.push(word);
+    words
+}
+
+fn shell_syntax(words: &[WrittenWord]) -> Option<char> {
+    // In `sh -c "echo $HOME"` the variable does reach a shell.
+    let begins_script = |word: &WrittenWord| word.text.starts_with('-') && word.text.ends_with('c');
+    let has_variable =
+        words.iter().take_while(|word| !begins_script(word)).any(|word| word.has_quoted_variable);
+    words.iter().find_map(|word| word.bare_syntax).or(has_variable.then_some('$'))
 }
 
 #[cfg(test)]
@@ -92,6 +178,57 @@ mod tests {
         assert!("a | b".parse::<CommandLine>().unwrap_err().contains("sh -c"));
         assert!("'a".parse::<CommandLine>().is_err());
         assert!(" ".parse::<CommandLine>().is_err());
+    }
+
+    #[test]
+    fn a_quoted_operator_is_an_argument() {
+        for (text, last) in [("grep -q '|'", "|"), (r"find -exec true {} \;", ";"), ("test a \">\"", ">")] {
+            let line: CommandLine = text.parse().unwrap();
+            assert_eq!((line.arguments.last().unwrap().to_str(), line.shell_syntax), (Some(last), None));
+        }
+        assert!("grep '|' f | wc".parse::<CommandLine>().is_err());
+    }
+
+    #[test]
+    fn shell_syntax_within_a_word_is_noticed_and_passed_on() {
+        let cases = [
+            ("true 2>/dev/null", '>'),
+            ("grep -E ok|up", '|'),
+            ("curl http://h/?a=1&b=2", '&'),
+            ("echo 'x'; exit 1", ';'),
+            ("test $HOME = /", '$'),
+            ("test \"${HOME}\" = /", '$'),
+            ("test `id` = 0", '`'),
+            ("test -e /run/*.pid", '*'),
+            ("test -e ~/ready", '~'),
+        ];
+        for (text, character) in cases {
+            let line: CommandLine = text.parse().unwrap();
+            assert_eq!(line.shell_syntax, Some(character), "{text}");
+            assert_eq!(line.arguments.len() + 1, text.split(' ').count(), "{text}");
+        }
+    }
+
+    #[test]
+    fn text_that_a_shell_would_leave_alone_gets_no_warning() {
+        let texts = [
+            "sh -ec \"echo $HOME >f\"",
+            "grep ok$ a~/b",
+            r"echo \$a '$b' {file}",
+            "true # a | b",
+            r#"echo "\" | ""#,
+        ];
+        for text in texts {
+            assert_eq!(text.parse::<CommandLine>().unwrap().shell_syntax, None, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_line_is_shown_so_that_it_reads_as_the_same_words() {
+        let line =
+            CommandLine::of(&["sh", "-c", "echo 'a b' | wc", "", "--to=ä"].map(OsString::from)).unwrap();
+        assert_eq!(line.to_string().parse(), Ok(line));
+        assert_eq!(quoted(OsStr::from_bytes(b"caf\xe9")), r#""caf\xE9""#);
     }
 
     #[test]

@@ -278,6 +278,7 @@ fn arguments(table: &Table) -> Result<Vec<String>> {
             ("command", Value::String(line)) => {
                 let line: crate::command_line::CommandLine =
                     line.parse().map_err(|reason| Failure::usage(format_args!("`command`: {reason}")))?;
+                line.warn_of_shell_syntax();
                 let words = [line.program].into_iter().chain(line.arguments);
                 command = words.map(|word| word.to_string_lossy().into_owned()).collect();
             }
@@ -325,6 +326,13 @@ mod tests {
         let fields = "command = 'bot \"a b\"'\njoin = ['a', 'b']\nlabel = { v = 2 }\nno_preempt = true\nrestart = false";
         let expected = ["--join=a", "--join=b", "--label=v=2", "--no-preempt", "--", "bot", "a b"];
         assert_eq!(arguments(&table(fields)).unwrap(), expected);
+    }
+
+    #[test]
+    fn each_word_of_a_list_is_an_argument() {
+        let words = ["find", ";", "|", "2>&1", "it's $HOME", "*", "~/", "#"];
+        let list = Value::Array(words.map(Value::from).into());
+        assert_eq!(text(&list).parse().ok(), crate::command_line::CommandLine::of(&words.map(Into::into)));
     }
 
     #[test]
