@@ -1,11 +1,14 @@
 //! Where the store is and who this process is: from flags, variables and a file, in this order.
 
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use ha::{Coordinator, ErrorKind, Scheme, StoreUrl, setting};
 use serde::Deserialize;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
 
 use crate::failure::{Cause, Failure, Result};
 use crate::systemd;
@@ -13,6 +16,9 @@ use crate::systemd;
 const DEFAULT_FILE: &str = "/etc/hactl.toml";
 const DEFAULT_TTL: Duration = Duration::from_secs(10);
 const DEFAULT_CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Room for tens of thousands of tables. The limit refuses an endless file, such as a device.
+const FILE_BYTES: usize = 16 * 1024 * 1024;
 
 /// The flags that every command takes.
 #[derive(Clone, Debug, clap::Args)]
@@ -104,15 +110,72 @@ pub(crate) struct File {
 
 impl File {
     pub(crate) fn read(path: &Path) -> Result<Self> {
-        let text = std::fs::read_to_string(path)
-            .map_err(|error| Failure::usage(format_args!("cannot read {}: {error}", path.display())))?;
-        let text = text.trim_start_matches('\u{feff}');
-        // The error's own text quotes the line, which may hold a password.
-        toml::from_str(text).map_err(|error| {
-            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-            let line = before.matches('\n').count() + 1;
-            Failure::usage(format_args!("{}, line {line}: {}", path.display(), error.message()))
-        })
+        let refuse =
+            |reason: String| Failure::usage(format_args!("cannot read {}: {reason}", path.display()));
+        let mut bytes = Vec::new();
+        std::fs::File::open(path)
+            .and_then(|file| file.take(FILE_BYTES as u64 + 1).read_to_end(&mut bytes))
+            .map_err(|error| refuse(error.to_string()))?;
+        if bytes.len() > FILE_BYTES {
+            return Err(refuse(format!(
+                "it has more than {FILE_BYTES} bytes; name a file of settings in TOML"
+            )));
+        }
+        let text = String::from_utf8(bytes).map_err(|error| refuse(format!("{error}; save it as UTF-8")))?;
+        Self::parse(text.trim_start_matches('\u{feff}'))
+            .map_err(|reason| Failure::usage(format_args!("{}, {reason}", path.display())))
+    }
+
+    /// The errors of `toml` quote their line, which may hold a password. So only their messages are used.
+    fn parse(text: &str) -> std::result::Result<Self, String> {
+        let line_at = |offset: usize| text.get(..offset).unwrap_or_default().matches('\n').count();
+        let line_of = |error: &toml::de::Error| error.span().map_or(0, |span| line_at(span.start));
+        let describe = |error: &toml::de::Error| format!("line {}: {}", line_of(error) + 1, error.message());
+        let mut document = DeTable::parse(text).map_err(|error| {
+            describe(&error) + &text.lines().nth(line_of(&error)).and_then(look_alike).unwrap_or_default()
+        })?;
+        for (key, value) in document.get_mut().iter_mut() {
+            let (name, line) = (key.get_ref().as_ref(), line_at(key.span().start) + 1);
+            match (name, value.get_ref()) {
+                ("run" | "render", DeValue::Table(_)) => {
+                    return Err(format!("line {line}: write [[{name}]], with two brackets, above each task"));
+                }
+                ("store", DeValue::Array(_)) => {
+                    return Err(format!("line {line}: write [store], with one bracket"));
+                }
+                ("run" | "render", _) => keep_fractions_as_written(value, text),
+                _ => {}
+            }
+        }
+        Self::deserialize(toml::Deserializer::from(document)).map_err(|error| describe(&error))
+    }
+}
+
+/// Names a character that came with text from a web page, and looks like a blank or a quote.
+fn look_alike(line: &str) -> Option<String> {
+    line.chars().find_map(|character| {
+        let meant = match character {
+            '‘' | '’' | '“' | '”' | '„' => "a typographic quote; type ' or \"",
+            '\u{200b}' | '\u{2060}' | '\u{feff}' => "an invisible character; delete it",
+            _ if character.is_whitespace() && !character.is_ascii() => {
+                "a no-break or other special space; type a plain blank"
+            }
+            _ => return None,
+        };
+        Some(format!("; the line has U+{:04X}, {meant}", u32::from(character)))
+    })
+}
+
+/// The fields of a task become arguments, and as a number the version `3.10` would become `3.1`.
+fn keep_fractions_as_written<'a>(value: &mut Spanned<DeValue<'a>>, text: &'a str) {
+    let written = text.get(value.span()).unwrap_or_default();
+    match value.get_mut() {
+        number @ DeValue::Float(_) => *number = DeValue::String(written.into()),
+        DeValue::Array(items) => items.iter_mut().for_each(|item| keep_fractions_as_written(item, text)),
+        DeValue::Table(fields) => {
+            fields.iter_mut().for_each(|(_, field)| keep_fractions_as_written(field, text))
+        }
+        _ => {}
     }
 }
 
