@@ -6,6 +6,10 @@ use ha::{Effect, ErrorKind};
 
 pub(crate) type Result<T> = std::result::Result<T, Failure>;
 
+/// Why nothing is granted while [`ha::Health::recovering`] holds.
+pub(crate) const HELD_BACK: &str = "the store holds back all grants for up to the longest ttl, \
+    because the namespace is new or the server may have lost data; try again after that";
+
 /// A sentence for the operator, and a cause for the script.
 #[derive(Clone, Debug)]
 pub(crate) struct Failure {

@@ -192,13 +192,37 @@ async fn campaign(
     }
 }
 
+/// What `hactl status` shows of a holder.
 fn note(options: &Options) -> String {
     options.note.clone().unwrap_or_else(|| {
-        let mut what = options.line().map_or_else(|| "hactl".to_owned(), |line| line.to_string());
+        let mut what: String = options.vip.iter().map(|vip| format!("address {vip}, ")).collect();
+        what += &options.line().map_or_else(|| "hactl".to_owned(), |line| line.to_string());
         while what.len() > NOTE_BYTES {
             what.pop();
         }
-        let user = std::env::var("USER").unwrap_or_else(|_| rustix::process::getuid().as_raw().to_string());
-        format!("{what} ({user:.32}@{})", rustix::system::uname().nodename().to_string_lossy())
+        format!("{what} ({:.32}@{})", user(), rustix::system::uname().nodename().to_string_lossy())
     })
+}
+
+/// Containers and some crons set no `USER`.
+fn user() -> String {
+    let id = nix::unistd::getuid();
+    let listed = || Some(nix::unistd::User::from_uid(id).ok()??.name);
+    let named = std::env::var("USER").ok().filter(|name| !name.is_empty());
+    named.or_else(listed).unwrap_or_else(|| format!("uid {id}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Args, FromArgMatches};
+
+    use super::*;
+
+    #[test]
+    fn the_note_names_the_virtual_address() {
+        let words = ["run", "--lead", "e", "--vip", "192.0.2.1@eth0", "--", "nginx"];
+        let matches = Options::augment_args(clap::Command::new("run")).get_matches_from(words);
+        let note = note(&Options::from_arg_matches(&matches).unwrap());
+        assert!(note.starts_with("address 192.0.2.1/32@eth0, nginx ("), "{note}");
+    }
 }

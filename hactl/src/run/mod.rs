@@ -19,7 +19,7 @@ pub(crate) use tenure::{Tenure, Timing};
 
 use crate::clock::{self, Backoff};
 use crate::daemon::{Control, Daemon, Exit, Startup, beside, until};
-use crate::failure::{Cause, Failure, Result};
+use crate::failure::{Cause, Failure, HELD_BACK, Result};
 use crate::guard::Ended;
 use crate::settings::Settings;
 use crate::systemd;
@@ -148,7 +148,16 @@ impl Unit<'_> {
     }
 
     fn busy(&self) -> Result<Exit> {
-        let advice = "`hactl status` shows who has it";
+        let health = self.daemon.node.health();
+        let advice = if !*self.is_healthy.borrow() {
+            "its check has not succeeded on this node"
+        } else if health.recovering {
+            HELD_BACK
+        } else if health.drained && self.options.is_stopped_by_drain() {
+            "this node is drained; see `hactl undrain`"
+        } else {
+            "`hactl status` shows who has it"
+        };
         let failure =
             || Failure::new(Cause::Busy, format_args!("{:?} was not granted; {advice}", self.name()));
         self.options.busy_code.map(Exit::Code).ok_or_else(failure)
@@ -181,6 +190,10 @@ impl Unit<'_> {
         let is_kept_out = has_session && (!options.tries() || options.once_per.is_some());
         if is_kept_out || !*self.is_healthy.borrow() || node.health().drained {
             return Ok(Answer::Busy);
+        }
+        if has_session && node.health().recovering {
+            let message = format!("{:?} was not granted; {HELD_BACK}", self.name());
+            return Err(Failure::new(Cause::Unreachable, message));
         }
         Err(Failure::new(
             Cause::Unreachable,
@@ -225,11 +238,12 @@ impl Unit<'_> {
     fn explain(&self) {
         if self.options.holds_something() {
             let Timing { proven, stop_before, kill_before, .. } = self.timing;
+            tracing::info!("{:?} waits for {:?}", self.daemon.node.node(), self.name());
             tracing::info!(
-                "{:?} waits for {:?}; a renewal counts for about {proven:?}; without one, the stop signal \
-                 comes {stop_before:?} and SIGKILL {kill_before:?} before the end",
-                self.daemon.node.node(),
-                self.name(),
+                "if the store is away, a command is told to stop about {:.1?} after the last renewal, \
+                 and is killed after {:.1?}",
+                proven.saturating_sub(stop_before),
+                proven.saturating_sub(kill_before),
             );
         }
     }

@@ -1,6 +1,7 @@
 //! The flags of `hactl run`, which are also the fields of a `[[run]]` table.
 
 use std::ffi::OsString;
+use std::net::Ipv6Addr;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -93,7 +94,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "GROUP", value_parser = name, help_heading = "Membership")]
     pub(super) join: Vec<String>,
     /// Where this member or leader is reached, such as 10.0.0.1:8080
-    #[arg(long, value_parser = trimmed, help_heading = "Membership")]
+    #[arg(long, value_parser = address, help_heading = "Membership")]
     pub(super) address: Option<String>,
     /// A label of this member; may be repeated
     #[arg(long, requires = "join", value_name = "NAME=VALUE", value_parser = label, help_heading = "Membership")]
@@ -193,6 +194,9 @@ impl Options {
                 "nothing is to be held; add --lead, --lock, --read, --write, --permit, --slot, --job or --join",
             ));
         }
+        if let Some(doubt) = self.address.as_deref().and_then(doubt_about_address) {
+            tracing::warn!("--address {doubt}");
+        }
         let hooks = self.on.iter().map(|hook| &hook.command);
         self.line()
             .iter()
@@ -236,6 +240,11 @@ impl Options {
         self.lead.is_some() || self.slot.is_some() || self.job_name().is_some()
     }
 
+    /// A drained node still gets locks.
+    pub(super) fn is_stopped_by_drain(&self) -> bool {
+        self.lead.is_some() || self.slot.is_some()
+    }
+
     pub(super) fn schedule(&self) -> Result<Option<Schedule>> {
         let cron = self.cron.as_ref().map(|expression| Schedule::cron(expression, &self.time_zone));
         Ok(self.once_per.or(self.every).map(Schedule::every).or(cron).transpose()?)
@@ -269,6 +278,38 @@ fn label(text: &str) -> std::result::Result<(String, String), String> {
     Ok((name(label)?, trimmed(value)?))
 }
 
+/// Templates put an address into the files of other machines, where it must not end its directive.
+fn address(text: &str) -> std::result::Result<String, String> {
+    let address = ha::setting::trimmed(text);
+    let may_have_delimiters = address.contains("://") && !address.contains(char::is_whitespace);
+    let is_refused = |character: &char| {
+        character.is_control()
+            || matches!(character, '\u{2028}' | '\u{2029}')
+            || (matches!(character, ';' | '{' | '}') && !may_have_delimiters)
+    };
+    match address.chars().find(is_refused) {
+        Some(character) => Err(format!(
+            "an address has no {character:?}; write it as 10.0.0.1:8080, [fd00::1]:8080, a path or a URL, \
+             and give other facts by --label"
+        )),
+        None => Ok(address.to_owned()),
+    }
+}
+
+/// What is wrong with an address for most of its readers. Some templates may expect it so.
+fn doubt_about_address(address: &str) -> Option<String> {
+    let is_special = |character: &char| character.is_whitespace() || ";{}'\"`$\\".contains(*character);
+    if let Some(character) = address.chars().find(is_special) {
+        return Some(format!(
+            "has {character:?}, which a rendered file may read as syntax; give other facts by --label"
+        ));
+    }
+    let (host, port) = address.rsplit_once(':')?;
+    (host.parse::<Ipv6Addr>().is_ok() && port.parse::<u16>().is_ok()).then(|| {
+        format!("{address} reads as an IPv6 address without a port; for a port write [{host}]:{port}")
+    })
+}
+
 fn trimmed(text: &str) -> std::result::Result<String, String> {
     Ok(ha::setting::trimmed(text).to_owned())
 }
@@ -293,6 +334,31 @@ mod tests {
             assert_eq!(signal(text), Ok(Signal::HUP), "{text}");
         }
         assert!(signal("0").is_err() && signal("reload").is_err());
+    }
+
+    #[test]
+    fn an_address_that_could_end_a_directive_is_refused() {
+        for text in
+            ["h:1; } server {", "h:1;}", "h:1\nlisten 2", "h\u{1b}[2J", "http://h; root /", "h\u{2028}i"]
+        {
+            assert!(address(text).is_err(), "{text:?}");
+        }
+    }
+
+    #[test]
+    fn hosts_paths_and_urls_are_addresses() {
+        for text in
+            ["10.0.0.1:80", "[::1]:80", "fd00::1", "bücher.example", "unix:/run/a", "http://h/?a=1&b#c", ""]
+        {
+            assert_eq!((address(text).as_deref(), doubt_about_address(text)), (Ok(text), None));
+        }
+    }
+
+    #[test]
+    fn an_odd_address_that_a_template_may_expect_gets_a_warning() {
+        for text in ["h:80 backup", "jdbc:sqlserver://h;database=a", "$(id)", "::1:9101"] {
+            assert!(address(text).is_ok() && doubt_about_address(text).is_some(), "{text}");
+        }
     }
 
     #[test]
