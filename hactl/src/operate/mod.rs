@@ -2,6 +2,7 @@
 
 mod bench;
 mod doctor;
+mod json_text;
 mod status;
 mod steer;
 mod store;
@@ -13,7 +14,7 @@ use ha::Coordinator;
 use serde_json::json;
 
 use crate::daemon::Exit;
-use crate::failure::Result;
+use crate::failure::{HELD_BACK, Result};
 use crate::output;
 use crate::settings::{self, Role, Settings};
 
@@ -96,6 +97,13 @@ impl Operator {
         let done = Box::pin(work(&operator)).await;
         settings::leave(&operator.node).await;
         done
+    }
+
+    /// A node takes its name by a grant too. So meanwhile the store shows no node that is new.
+    fn warn_if_held_back(&self) {
+        if self.node.health().recovering {
+            tracing::warn!("nodes that wait may not show yet: {HELD_BACK}");
+        }
     }
 
     fn show(&self, object: serde_json::Value, text: impl std::fmt::Display) -> Result<()> {

@@ -1,14 +1,18 @@
 //! `hactl work-set`: a queue whose items are completed once, for scripts.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead, Read};
 use std::time::Duration;
 
-use ha::inspect::{ItemInfo, ItemState};
+use ha::Coordinator;
+use ha::inspect::{ItemInfo, ItemState, WorkSetInfo};
+use ha::spi::Name;
 use ha::work_set::{Item, Status, WorkSet};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use wildmatch::WildMatch;
 
+use super::json_text::{self, JsonText};
 use super::{Operator, read_input, steer, worker};
 use crate::daemon::Exit;
 use crate::failure::{Cause, Failure, Result};
@@ -47,7 +51,7 @@ pub(crate) enum Command {
     Redrive(Choice),
     /// Forgets items; --reason and --all choose among the dead letters
     Remove(Choice),
-    /// Waits until every item is done or dead; exits with 1 if one is dead
+    /// Waits until every item is done or dead; exits with 1 if one is dead, or the work-set is not there
     Wait {
         #[command(flatten)]
         set: Set,
@@ -113,8 +117,8 @@ pub(crate) enum State {
 #[serde(deny_unknown_fields)]
 struct Line {
     id: String,
-    #[serde(default)]
-    payload: Value,
+    #[serde(default = "json_text::null")]
+    payload: JsonText,
 }
 
 impl Command {
@@ -144,14 +148,18 @@ impl Command {
 }
 
 impl Set {
-    fn open(&self, operator: &Operator) -> Result<WorkSet<Value>> {
+    fn open(&self, operator: &Operator) -> Result<WorkSet<JsonText>> {
         Ok(operator.node.work_set(&self.set)?)
     }
 
-    async fn stats(&self, operator: &Operator) -> Result<()> {
+    /// Fails if it is not there.
+    async fn find(&self, operator: &Operator) -> Result<WorkSetInfo> {
         let found = operator.settings.read(operator.node.inspect().work_set(&self.set)).await?.found;
-        let not_there = || Failure::new(Cause::No, format_args!("work-set {:?} is not there", self.set));
-        let found = found.ok_or_else(not_there)?;
+        found.ok_or_else(|| not_there(&operator.node, &self.set))
+    }
+
+    async fn stats(&self, operator: &Operator) -> Result<()> {
+        let found = self.find(operator).await?;
         let (counts, mut table) =
             (&found.counts, Table::new(&["READY", "CLAIMED", "DONE", "DEAD", "PAUSED"]));
         table.row(&[&counts.ready, &counts.claimed, &counts.done, &counts.dead, &found.paused]);
@@ -189,6 +197,7 @@ impl Set {
         });
         let mut table = Table::new(&["ID", "STATE", "ATTEMPTS", "WORKER", "DUE", "REASON"]);
         let as_json = operator.settings.flags.json;
+        warn_if_absent(&operator.settings, &operator.node, &self.set).await;
         self.pages(operator, state, async |items| {
             for item in items {
                 if as_json {
@@ -214,26 +223,62 @@ impl Set {
     }
 
     async fn show(&self, operator: &Operator, id: &str) -> Result<()> {
-        let seen = operator.settings.read(self.open(operator)?.get(id)).await?;
-        let seen =
-            seen.ok_or_else(|| Failure::new(Cause::No, format_args!("{id:?} is not in {:?}", self.set)))?;
-        let (state, result) = match seen.status() {
-            Status::Ready => ("ready", Value::Null),
-            Status::Claimed => ("claimed", Value::Null),
-            Status::Done(result) => ("done", result.decode()?),
-            Status::Dead(_) => ("dead", Value::Null),
-            _ => ("unknown", Value::Null),
+        let Some(seen) = operator.settings.read(self.open(operator)?.get(id)).await? else {
+            self.find(operator).await?;
+            return Err(Failure::new(Cause::No, format_args!("{id:?} is not in {:?}", self.set)));
         };
+        let (status, payload) = (seen.status(), seen.payload()?);
+        let listed = if status == Status::Ready { self.listed(operator, id).await? } else { None };
+        let due = listed.filter(|item| item.state == ItemState::Delayed).and_then(|item| item.due);
+        let (state, result) = match status {
+            Status::Ready if due.is_some() => ("delayed", None),
+            Status::Ready => ("ready", None),
+            Status::Claimed => ("claimed", None),
+            Status::Done(result) => ("done", Some(result.decode::<JsonText>()?)),
+            Status::Dead(_) => ("dead", None),
+            _ => ("unknown", None),
+        };
+        let as_json = operator.settings.flags.json;
         let object = json!({
-            "id": id, "state": state, "payload": seen.payload()?, "result": result, "reason": seen.reason(),
+            "id": id, "state": state, "due": due.map(|due| output::time(due.as_millis())), "reason": seen.reason(),
             "attempts": seen.attempts(), "failures": seen.failures(), "priority": seen.priority(),
         });
+        let object = if as_json { output::versioned(object) } else { object };
+        let own = object.as_object().into_iter().flatten();
+        let mut fields: BTreeMap<&str, JsonText> =
+            own.map(|(field, value)| (field.as_str(), json_text::of(value))).collect();
+        for (field, json) in [("payload", &payload), ("result", &result)] {
+            fields.insert(field, json.as_deref().map_or_else(json_text::null, json_text::one_line));
+        }
+        if as_json {
+            return output::line(
+                serde_json::to_string(&fields).map_err(Failure::own("write the item as JSON"))?,
+            );
+        }
         let mut table = Table::new(&["FIELD", "VALUE"]);
-        object.as_object().into_iter().flatten().for_each(|(field, value)| table.row(&[field, value]));
-        operator.show(object, table)
+        for (field, value) in fields {
+            let is_forgotten = field == "payload" && payload.is_none();
+            table.row(&[&field, &if is_forgotten { "(not kept once an item is done)" } else { value.get() }]);
+        }
+        output::line(table)
+    }
+
+    /// The item as `list` shows it. Only a listing says when an item is due.
+    async fn listed(&self, operator: &Operator, id: &str) -> Result<Option<ItemInfo>> {
+        let (inspect, mut after) = (operator.node.inspect(), just_before(id));
+        loop {
+            let page =
+                operator.settings.read(inspect.items(&self.set, None, after.as_deref(), 16)).await?.found;
+            let reached = page.items.into_iter().find(|item| item.id.as_str() >= id);
+            if reached.is_some() || page.next.is_none() {
+                return Ok(reached.filter(|item| item.id == id));
+            }
+            after = page.next;
+        }
     }
 
     async fn wait(&self, operator: &Operator, timeout: Option<Duration>) -> Result<()> {
+        self.find(operator).await?;
         let (work, timeout) = (self.open(operator)?, timeout.unwrap_or(Duration::MAX));
         let Ok(counts) = tokio::time::timeout(timeout, work.wait_drained()).await else {
             let left = operator.settings.read(work.stats()).await?;
@@ -249,6 +294,30 @@ impl Set {
         }
         Ok(())
     }
+}
+
+fn not_there(node: &Coordinator, set: &str) -> Failure {
+    let advice = format!("`hactl status work-sets` lists what namespace {:?} has", node.namespace());
+    Failure::new(Cause::No, format_args!("work-set {set:?} is not there; {advice}"))
+}
+
+/// For commands that a script may run before the first item is added, so that they cannot refuse.
+pub(super) async fn warn_if_absent(settings: &Settings, node: &Coordinator, set: &str) {
+    if settings.read(node.inspect().work_set(set)).await.is_ok_and(|report| report.found.is_none()) {
+        tracing::warn!("{}", not_there(node, set));
+    }
+}
+
+/// A name that sorts before `id`, with hardly any id between them; `None` for the very beginning.
+fn just_before(id: &str) -> Option<String> {
+    let mut before = id.to_owned();
+    if let Some(lower) = ('\0'..before.pop()?).next_back() {
+        before.extend([lower, char::MAX]);
+    }
+    while before.len() > Name::MAX_BYTES {
+        before.pop();
+    }
+    Some(before).filter(|before| !before.is_empty())
 }
 
 impl Add {
@@ -274,19 +343,20 @@ impl Add {
         }
     }
 
-    fn item(&self, line: Line) -> Item<Value> {
-        self.after.into_iter().fold(Item::new(line.id, line.payload).priority(self.priority), Item::after)
+    fn item(&self, line: Line) -> Item<JsonText> {
+        let item = Item::new(line.id, json_text::to_store(&line.payload)).priority(self.priority);
+        self.after.into_iter().fold(item, Item::after)
     }
 
-    fn payload(&self) -> Result<Value> {
+    fn payload(&self) -> Result<JsonText> {
         let text = match self.payload.as_deref() {
-            None => return Ok(Value::Null),
+            None => return Ok(json_text::null()),
             Some("-") => String::from_utf8(read_input(LINE_BYTES)?)
                 .map_err(|error| Failure::usage(format_args!("the payload is no UTF-8: {error}")))?,
             Some(text) => text.to_owned(),
         };
         if self.text {
-            return Ok(text.into());
+            return Ok(json_text::of(&text.into()));
         }
         serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
             Failure::usage(format_args!("the payload is no JSON ({error}); add --text for a text"))
@@ -318,6 +388,7 @@ fn input_lines() -> impl Iterator<Item = Result<Line>> {
 
 impl Choice {
     async fn run(&self, operator: &Operator, redrives: bool) -> Result<()> {
+        warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;
         let (work, mut count) = (self.set.open(operator)?, 0);
         let mut apply = async |ids: &[String]| {
             let ids = ids.iter().map(String::as_str);
@@ -347,5 +418,20 @@ impl Choice {
             ));
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_listing_can_begin_just_before_any_id() {
+        for id in ["a", "order-2", "a\0", "ä", "\u{e000}", &"x".repeat(Name::MAX_BYTES)] {
+            let before = just_before(id).unwrap();
+            assert!(before.as_str() < id && Name::parse(&before).is_ok(), "{id:?}");
+        }
+        assert!(just_before("order-2").unwrap().as_str() > "order-1999");
+        assert_eq!(just_before("\0"), None);
     }
 }

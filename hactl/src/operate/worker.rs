@@ -10,10 +10,11 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use ha::work_set::{Claim, Retry, WorkSet};
 use rustix::process::Signal;
-use serde_json::Value;
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
 
+use super::json_text::{self, JsonText};
+use super::work_set;
 use crate::command_line::CommandLine;
 use crate::daemon::{Control, Daemon, Exit, Startup, beside};
 use crate::failure::{Failure, Result};
@@ -62,12 +63,12 @@ struct Worker<'a> {
     control: &'a Control,
     line: CommandLine,
     timing: Timing,
-    work: WorkSet<Value>,
+    work: WorkSet<JsonText>,
 }
 
 /// What becomes of an item.
 enum Verdict {
-    Done(Value),
+    Done(JsonText),
     Failed(String),
     Buried(String),
     /// It was not the fault of the item.
@@ -81,6 +82,9 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let startup =
         Startup { task, pass_password: options.pass_password, is_patient: false, ends_on_hang_up: true };
     Daemon::run(settings, startup, async |daemon, control| {
+        if options.until_drained {
+            work_set::warn_if_absent(&daemon.settings, &daemon.node, &options.set).await;
+        }
         let retry = Retry::default().max_failures(options.max_failures.get().into()).backoff(options.backoff);
         let (work, timing) =
             (daemon.node.work_set(&options.set)?.retry(retry), Timing::of(&daemon.node, &options.stopping)?);
@@ -111,12 +115,13 @@ impl Worker<'_> {
         Ok(())
     }
 
-    async fn execute(&self, claim: &Claim<Value>) -> Result<Verdict> {
+    async fn execute(&self, claim: &Claim<JsonText>) -> Result<Verdict> {
         let mut tenure = Tenure::new("item", vec![claim.grant()], self.timing);
         tenure.tell("HA_ITEM", claim.id());
         tenure.tell("HA_ATTEMPT", claim.attempt());
         let ((output, their_output), (errors, their_errors)) = (open_pipe()?, open_pipe()?);
-        let streams = [guard::input(format!("{}\n", claim.item()).as_bytes())?, their_output, their_errors];
+        let payload = format!("{}\n", json_text::one_line(claim.item()));
+        let streams = [guard::input(payload.as_bytes())?, their_output, their_errors];
         let start = Start { line: &self.line, environment: Vec::new(), streams, interactive: false };
         let is_overdue = Cell::new(false);
         let stop = async {
@@ -130,7 +135,7 @@ impl Worker<'_> {
         let command = tenure.run(&self.daemon.guard, start, self.control, stop);
         let (ended, output, errors) = tokio::join!(
             command,
-            tail(output, WorkSet::<Value>::PAYLOAD_BYTES + 1, false),
+            tail(output, json_text::MOST_BYTES + 1, false),
             tail(errors, REASON_BYTES, true)
         );
         let ended = ended?;
@@ -140,19 +145,18 @@ impl Worker<'_> {
                 self.options.timeout.unwrap_or_default()
             )));
         }
-        Ok(self.judge(ended, &output, &errors))
+        Ok(self.judge(claim.id(), ended, &output, &errors))
     }
 
-    fn judge(&self, ended: Ended, output: &[u8], errors: &[u8]) -> Verdict {
+    fn judge(&self, id: &str, ended: Ended, output: &[u8], errors: &[u8]) -> Verdict {
         // A command that was told to stop may exit with 0 in the middle of its work.
         if ended.reason != Reason::Itself {
             return Verdict::Interrupted;
         }
         if ended.is_success() {
-            let fits = output.len() <= WorkSet::<Value>::PAYLOAD_BYTES;
-            return Verdict::Done(serde_json::from_slice(output).ok().filter(|_| fits).unwrap_or_default());
+            return Verdict::Done(result(id, output).unwrap_or_else(json_text::null));
         }
-        let errors = String::from_utf8_lossy(errors);
+        let errors = escape_invalid(errors);
         let said = errors.lines().map(str::trim).rfind(|line| !line.is_empty());
         let reason = said.map_or_else(|| ended.to_string(), |line| format!("{line:.200} ({ended})"));
         match ended.status {
@@ -162,14 +166,34 @@ impl Worker<'_> {
     }
 }
 
-async fn settle(claim: Claim<Value>, verdict: Verdict) -> std::result::Result<(), ha::Error> {
+/// The output of the command for item `id`, if it is JSON that fits.
+fn result(id: &str, output: &[u8]) -> Option<JsonText> {
+    if output.len() > json_text::MOST_BYTES {
+        return None;
+    }
+    let text = String::from_utf8_lossy(output);
+    let json: JsonText = serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()?;
+    if let Err(error) = std::str::from_utf8(output) {
+        tracing::warn!("item {id:?} is done without its result: {error}; let the command print UTF-8");
+        return None;
+    }
+    Some(json_text::one_line(&json))
+}
+
+/// Shows the bytes that are no UTF-8 as `\xe9` and the like.
+fn escape_invalid(bytes: &[u8]) -> String {
+    bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
+}
+
+async fn settle(claim: Claim<JsonText>, verdict: Verdict) -> std::result::Result<(), ha::Error> {
     let id = claim.id().to_owned();
     let settled = match verdict {
         Verdict::Done(mut result) => loop {
             match claim.complete(&result).await {
                 // The work is done, so the item must not come again for the sake of its result.
-                Err(error) if error.kind() == ha::ErrorKind::TooLarge && !result.is_null() => {
-                    result = Value::Null
+                Err(error) if error.kind() == ha::ErrorKind::TooLarge && result.get() != "null" => {
+                    tracing::warn!("item {id:?} is done without its result: {error}");
+                    result = json_text::null();
                 }
                 Err(error) if error.is_transient() && claim.is_valid() => {
                     tokio::time::sleep(Duration::from_millis(200)).await;

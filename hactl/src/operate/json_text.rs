@@ -1,0 +1,81 @@
+//! Payloads and results: JSON that `hactl` passes on as text.
+//!
+//! Reading it as a value would round large numbers, turn `19.90` into `19.9`, and sort the keys.
+
+use ha::work_set::WorkSet;
+use serde_json::value::RawValue;
+
+/// Checked JSON, as it was written.
+pub(super) type JsonText = Box<RawValue>;
+
+/// The most bytes that a work-set takes.
+pub(super) const MOST_BYTES: usize = WorkSet::<JsonText>::PAYLOAD_BYTES;
+
+pub(super) fn null() -> JsonText {
+    RawValue::NULL.to_owned()
+}
+
+/// JSON that `hactl` makes itself.
+pub(super) fn of(value: &serde_json::Value) -> JsonText {
+    serde_json::value::to_raw_value(value).unwrap_or_else(|_| null())
+}
+
+/// Drops the white space between tokens, so that a script gets all of it by reading one line.
+pub(super) fn one_line(json: &RawValue) -> JsonText {
+    rewrite(json, str::to_owned)
+}
+
+/// One line. If that is too long, escapes such as `\u00e4` become their shorter letters.
+pub(super) fn to_store(json: &RawValue) -> JsonText {
+    let line = one_line(json);
+    if line.get().len() <= MOST_BYTES {
+        return line;
+    }
+    rewrite(&line, |string| {
+        let shortest = serde_json::from_str::<String>(string).and_then(|text| serde_json::to_string(&text));
+        shortest.unwrap_or_else(|_| string.to_owned())
+    })
+}
+
+/// Copies the tokens of `json`. Each string goes through `copy_string`, with its quotes.
+fn rewrite(json: &RawValue, copy_string: impl Fn(&str) -> String) -> JsonText {
+    let (text, mut line) = (json.get(), String::new());
+    let (mut string_start, mut is_escaped) = (None, false);
+    for (at, character) in text.char_indices() {
+        match (string_start, character) {
+            (None, '"') => string_start = Some(at),
+            (None, ' ' | '\t' | '\r' | '\n') => {}
+            (None, _) => line.push(character),
+            (Some(start), '"') if !is_escaped => {
+                line += &copy_string(&text[start..=at]);
+                string_start = None;
+            }
+            (Some(_), _) => is_escaped = character == '\\' && !is_escaped,
+        }
+    }
+    RawValue::from_string(line).unwrap_or_else(|_| json.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn stored(text: &str) -> String {
+        to_store(&serde_json::from_str::<JsonText>(text).unwrap()).get().to_owned()
+    }
+
+    #[test]
+    fn only_the_white_space_between_tokens_is_dropped() {
+        let written = "{\r\n\t\"z\": [19.90, 1E400, -0],\n \"a \\\\\": \"\\\" \\u00e4 ö\", \"z\": 18446744073709551617 }";
+        assert_eq!(
+            stored(written),
+            r#"{"z":[19.90,1E400,-0],"a \\":"\" \u00e4 ö","z":18446744073709551617}"#
+        );
+    }
+
+    #[test]
+    fn escaped_letters_do_not_make_a_payload_too_large() {
+        let written = format!("[19.90, \"{}\"]", r"\u00e4".repeat(10_000));
+        assert_eq!(stored(&written), format!("[19.90,\"{}\"]", "ä".repeat(10_000)));
+    }
+}
