@@ -3,13 +3,17 @@
 use std::time::Duration;
 
 use ha::Token;
-use ha::inspect::Kind;
+use ha::inspect::{Candidate, ElectionInfo, Kind};
 use ha::steer::Answer;
 
 use super::{Operator, is_of};
 use crate::failure::{Cause, Failure, Result};
-use crate::output;
 use crate::settings::{duration, name};
+use crate::{clock, output};
+
+/// How long a transfer looks whether it lasts. A leader yields to a higher priority after half a
+/// second, and its command needs a moment to end.
+const SETTLING: Duration = Duration::from_secs(3);
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -64,6 +68,7 @@ pub(crate) enum Command {
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub(crate) enum Holdable {
+    #[value(alias = "leader")]
     Election,
     Lock,
     Slot,
@@ -73,14 +78,9 @@ pub(crate) enum Holdable {
 impl Command {
     pub(super) async fn run(self, operator: &Operator) -> Result<()> {
         let steering = operator.node.steer();
+        operator.warn_if_held_back();
         let answer = match self {
-            Self::Transfer { election, to, within } => {
-                let to = match to {
-                    Some(machine) => Some(candidate(operator, &election, machine).await?),
-                    None => None,
-                };
-                steering.timeout(within).hand_over(&election, to.as_deref()).await?
-            }
+            Self::Transfer { election, to, within } => transfer(operator, &election, to, within).await?,
             Self::LetGo { kind, name, token, wait } => {
                 let kind = match kind {
                     Holdable::Election => Kind::Election,
@@ -101,21 +101,70 @@ impl Command {
     }
 }
 
-/// The node of `machine` that stands. The library refuses any other name with its own words.
-async fn candidate(operator: &Operator, election: &str, machine: String) -> Result<String> {
-    let Some(found) = operator.settings.read(operator.node.inspect().election(election)).await?.found else {
-        return Ok(machine);
-    };
-    let nodes: Vec<String> = found
-        .leader
-        .map(|it| it.node)
-        .into_iter()
-        .chain(found.candidates.into_iter().map(|it| it.node))
-        .collect();
-    if nodes.contains(&machine) {
-        return Ok(machine);
+async fn transfer(
+    operator: &Operator,
+    election: &str,
+    to: Option<String>,
+    within: Duration,
+) -> Result<Answer> {
+    let before = operator.settings.read(operator.node.inspect().election(election)).await?.found;
+    let to = to.map(|machine| before.as_ref().and_then(|it| node_of(it, &machine)).unwrap_or(machine));
+    let answer = operator.node.steer().timeout(within).hand_over(election, to.as_deref()).await?;
+    match before {
+        Some(before) if answer == Answer::Done => {
+            Ok(confirm(operator, election, &before, to.as_deref()).await)
+        }
+        _ => Ok(answer),
     }
-    Ok(nodes.into_iter().find(|node| is_of(node, &machine)).unwrap_or(machine))
+}
+
+/// The node of `machine` that leads or stands. The library refuses any other name with its own words.
+fn node_of(election: &ElectionInfo, machine: &str) -> Option<String> {
+    let nodes =
+        || election.leader.iter().map(|it| &it.node).chain(election.candidates.iter().map(|it| &it.node));
+    nodes().find(|node| *node == machine).or_else(|| nodes().find(|node| is_of(node, machine))).cloned()
+}
+
+/// Looks whether a higher priority undoes a transfer that was done.
+///
+/// That cannot be known before: a report has neither the priority of the leader, nor whether a
+/// candidate has `--no-preempt`. The priority of the old leader shows once it stands again.
+async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to: Option<&str>) -> Answer {
+    let successor = before.candidates.iter().find(|it| to.is_none_or(|to| to == it.node));
+    let Some((old, successor)) = before.leader.as_ref().zip(successor) else { return Answer::Done };
+    let (deadline, mut rival) = (clock::now() + SETTLING, None);
+    let advice = "to move it for good, use `hactl drain MACHINE`, or run all nodes with --no-preempt";
+    while clock::now() < deadline {
+        let look = tokio::time::timeout(SETTLING, operator.node.inspect().election(election)).await;
+        let Some(now) = look.ok().and_then(|report| report.ok()?.found) else { break };
+        if let Some(leader) = now.leader.filter(|leader| leader.node != successor.node) {
+            let is_rival = |it: &Candidate| it.node == leader.node && it.priority > successor.priority;
+            if leader.node == old.node || before.candidates.iter().chain(&rival).any(is_rival) {
+                return Answer::Unknown(format!(
+                    "{:?} has led, but {:?} has taken over at once, as a higher priority does; {advice}",
+                    successor.node, leader.node
+                ));
+            }
+            return Answer::Done;
+        }
+        let stands_again = now.candidates.iter().any(|it| it.node == old.node);
+        let better = now.candidates.into_iter().filter(|it| it.priority > successor.priority);
+        rival = better.max_by_key(|it| it.priority);
+        if stands_again && rival.is_none() {
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    if let Some(rival) = rival {
+        tracing::warn!(
+            "{:?} has priority {} and {:?} only {}, so it takes over unless the new leader has --no-preempt; {advice}",
+            rival.node,
+            rival.priority,
+            successor.node,
+            successor.priority
+        );
+    }
+    Answer::Done
 }
 
 async fn end(operator: &Operator, machine: &str) -> Result<Answer> {
