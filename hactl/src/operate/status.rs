@@ -1,5 +1,10 @@
 //! `hactl status`: the reports of the library as tables, or as they are.
 
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
+
+use clap::ValueEnum;
+use clap::builder::{PossibleValue, TypedValueParser};
 use futures_util::{StreamExt, stream};
 use ha::Timestamp;
 use ha::inspect::{
@@ -20,17 +25,46 @@ const AT_ONCE: usize = 16;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Default: all kinds
-    #[arg(ignore_case = true)]
-    kind: Option<Topic>,
+    /// A kind, or a name to look for in every kind; default: everything
+    #[arg(ignore_case = true, value_parser = SubjectParser)]
+    kind: Option<Subject>,
     /// Default: all of that kind
     #[arg(value_parser = settings::name)]
     name: Option<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+/// The first argument.
+#[derive(Clone, Debug)]
+enum Subject {
+    Kind(Topic),
+    Name(String),
+}
+
+/// Takes any name, and still lists the kinds for `--help` and for completions.
+#[derive(Clone, Copy, Debug)]
+struct SubjectParser;
+
+impl TypedValueParser for SubjectParser {
+    type Value = Subject;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        argument: Option<&clap::Arg>,
+        value: &OsStr,
+    ) -> std::result::Result<Subject, clap::Error> {
+        let name = settings::name.parse_ref(command, argument, value)?;
+        Ok(Topic::from_str(&name, true).map_or(Subject::Name(name), Subject::Kind))
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(Topic::value_variants().iter().filter_map(Topic::to_possible_value)))
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Topic {
-    #[value(alias = "election")]
+    #[value(aliases = ["election", "leader", "leaders"])]
     Elections,
     #[value(alias = "lock")]
     Locks,
@@ -66,20 +100,43 @@ trait Rows: Serialize {
     fn rows(&self, name: &str, now: Timestamp, table: &mut Table);
 }
 
+impl Options {
+    /// The kinds to look at, and the name to look for.
+    fn scope(&self) -> Result<(&[Topic], Option<&str>)> {
+        match (&self.kind, self.name.as_deref()) {
+            (Some(Subject::Kind(topic)), name) => Ok((std::slice::from_ref(topic), name)),
+            (Some(Subject::Name(name)), None) => Ok((Topic::value_variants(), Some(name))),
+            (Some(Subject::Name(kind)), Some(_)) => Err(Failure::usage(format_args!(
+                "{kind:?} is no kind, such as elections or locks; `hactl status --help` lists them"
+            ))),
+            (None, _) => Ok((Topic::value_variants(), None)),
+        }
+    }
+}
+
 pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
-    let topics =
-        options.kind.as_ref().map_or(<Topic as clap::ValueEnum>::value_variants(), std::slice::from_ref);
+    let (topics, name) = options.scope()?;
     let mut sections = Vec::new();
     for topic in topics {
-        sections.push(section(operator, *topic, options.name.as_deref()).await?);
+        sections.push(section(operator, *topic, name).await?);
     }
-    if let Some(name) = options.name.as_ref().filter(|_| sections.iter().all(|it| it.count == 0)) {
-        let (key, namespace) = (sections[0].key.replace('_', "-"), operator.node.namespace());
-        let advice = format!("`hactl status {key}` lists what namespace {namespace:?} has");
+    operator.warn_if_held_back();
+    if let Some(name) = name.filter(|_| sections.iter().all(|it| it.count == 0)) {
+        let command = match &sections[..] {
+            [section] => format!("hactl status {}", section.key.replace('_', "-")),
+            _ => "hactl status".to_owned(),
+        };
+        let advice = format!("`{command}` lists what namespace {:?} has", operator.node.namespace());
         return Err(Failure::new(Cause::No, format_args!("{name:?} is not there; {advice}")));
     }
+    if options.kind.is_none() {
+        leave_out_shown_nodes(&mut sections);
+    }
     let wishes = operator.settings.read(operator.node.inspect().wishes()).await?;
-    let mut document = json!({ "as_of": output::json(&wishes.as_of), "wishes": output::json(&wishes.found) });
+    let is_held_back = operator.node.health().recovering;
+    let mut document = json!({
+        "as_of": output::json(&wishes.as_of), "wishes": output::json(&wishes.found), "recovering": is_held_back,
+    });
     let mut tables = Vec::new();
     for section in sections {
         document[section.key] = section.objects.into();
@@ -87,8 +144,22 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
     }
     tables.push(wish_table(&wishes));
     let texts: Vec<String> = tables.iter().filter(|table| !table.is_empty()).map(Table::to_string).collect();
-    let nothing = format!("nothing is there in namespace {:?}", operator.node.namespace());
+    let nothing = if is_held_back { "nothing is granted yet" } else { "nothing is there" };
+    let nothing = format!("{nothing} in namespace {:?}", operator.node.namespace());
     operator.show(document, if texts.is_empty() { nothing } else { texts.join("\n\n") })
+}
+
+/// Keeps in the table of nodes only those that no other table names.
+fn leave_out_shown_nodes(sections: &mut [Section]) {
+    let Some((nodes, others)) = sections.split_last_mut().filter(|(last, _)| last.key == NodeInfo::KEY)
+    else {
+        return;
+    };
+    let texts: Vec<String> = others.iter().map(|section| section.table.to_string()).collect();
+    let shown: BTreeSet<&str> = texts.iter().flat_map(|text| text.split_whitespace()).collect();
+    nodes.table = Table::new(&["ALSO CONNECTED"]);
+    let names = nodes.objects.iter().filter_map(|node| node["name"].as_str());
+    names.filter(|name| !shown.contains(name)).for_each(|name| nodes.table.row(&[&name]));
 }
 
 async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Result<Section> {
