@@ -15,7 +15,7 @@ use crate::output::Table;
 use crate::settings::{self, Role};
 
 /// The collection that commits go to. Its entry is deleted again.
-const COLLECTION: &str = "hactl-bench";
+pub(super) const COLLECTION: &str = "hactl-bench";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use ha::spi::Scope;
+use ha::Scheme;
+use ha::spi::{Capabilities, Scope, Txn};
 use serde_json::json;
 
 use super::{Operator, bench};
@@ -17,6 +18,9 @@ const SAMPLES: usize = 5;
 /// The session of the examination has to last even if the ttl of the settings is too short.
 const OWN_TTL: Duration = Duration::from_secs(30);
 
+/// On ZooKeeper this ttl outlasts an outage of 8.6 s, in which its servers can elect a leader.
+const ZOOKEEPER_TTL: Duration = Duration::from_secs(30);
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
     /// Checks that no other process of this machine has the node name that `run` would take
@@ -28,56 +32,100 @@ pub(crate) struct Options {
 }
 
 /// What each check has found.
-type Findings = Vec<(&'static str, Result<String>)>;
+type Findings = Vec<(&'static str, Result<Passed>)>;
+
+/// The finding of a check that has not failed.
+#[derive(Debug)]
+enum Passed {
+    Fine(String),
+    /// It works, but the operator has to know this. The exit code stays 0.
+    Warning(String),
+}
 
 pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> {
-    let mut findings: Findings = Vec::new();
-    findings
-        .extend(options.vip.iter().map(|vip| ("address", vip.check().map(|()| format!("{vip} can be set")))));
+    let can_be_set = |vip: &Vip| vip.check().map(|()| Passed::Fine(format!("{vip} can be set")));
+    let mut findings: Findings = options.vip.iter().map(|vip| ("address", can_be_set(vip))).collect();
     let as_json = settings.flags.json;
     let wanted = settings.ttl();
-    settings.config.ttl = Some(wanted.max(OWN_TTL));
+    if forgets_ttls(&settings) {
+        settings.config.ttl = Some(wanted.max(OWN_TTL));
+    }
     match settings.connect(&Role::passing("hactl")).await {
         Ok(node) => {
-            let ttl = wanted.max(node.capabilities().ttl_min).min(node.granted_ttl().unwrap_or(wanted));
+            let ttl = wanted.min(node.granted_ttl().unwrap_or(wanted));
             let operator = Operator { settings, node };
             examine(&operator, &options, ttl, &mut findings).await;
             settings::leave(&operator.node).await;
         }
         Err(error) => findings.push(("store", Err(advise(error)))),
     }
+    report(findings, as_json)
+}
+
+/// Redis remembers the longest ttl of any session, and holds back grants for so long after each restart.
+fn forgets_ttls(settings: &Settings) -> bool {
+    let scheme = settings.config.url.as_ref().map(ha::StoreUrl::scheme);
+    matches!(scheme, Some(Scheme::Local | Scheme::Etcd | Scheme::Etcds | Scheme::Zk | Scheme::Zks))
+}
+
+/// Prints the findings, and fails as the first check has that failed.
+fn report(findings: Findings, as_json: bool) -> Result<()> {
     let (mut table, mut objects) = (Table::new(&["CHECK", "RESULT", "FINDING"]), Vec::new());
     for (check, finding) in &findings {
-        let text = finding.clone().unwrap_or_else(|failure| failure.to_string());
-        table.row(&[check, &if finding.is_ok() { "ok" } else { "FAILED" }, &text]);
-        objects.push(json!({ "check": check, "ok": finding.is_ok(), "finding": text }));
+        let (result, text) = match finding {
+            Ok(Passed::Fine(text)) => ("ok", text.clone()),
+            Ok(Passed::Warning(text)) => ("warning", text.clone()),
+            Err(failure) => ("FAILED", failure.to_string()),
+        };
+        table.row(&[check, &result, &text]);
+        let is_warning = matches!(finding, Ok(Passed::Warning(_)));
+        objects
+            .push(json!({ "check": check, "ok": finding.is_ok(), "warning": is_warning, "finding": text }));
     }
     output::show(as_json, json!({ "checks": objects }), table)?;
-    findings.into_iter().try_for_each(|(_, finding)| finding.map(drop))
+    match findings.into_iter().find_map(|(check, finding)| Some((check, finding.err()?))) {
+        Some((check, failure)) if has_one_reader() => {
+            Err(Failure::new(failure.cause, format_args!("the check {check:?} has failed")))
+        }
+        Some((_, failure)) => Err(failure),
+        None => Ok(()),
+    }
+}
+
+/// Whether standard output and standard error go to the same terminal, pipe or file.
+fn has_one_reader() -> bool {
+    let files = rustix::fs::fstat(std::io::stdout()).ok().zip(rustix::fs::fstat(std::io::stderr()).ok());
+    files.is_some_and(|(output, errors)| (output.st_dev, output.st_ino) == (errors.st_dev, errors.st_ino))
 }
 
 fn advise(error: ha::Error) -> Failure {
+    let kind = error.kind();
     let failure = Failure::from(error);
     let advice = match failure.cause {
         Cause::Unreachable => {
             "check that the store runs, and that this host reaches the hosts and ports of the URL"
         }
-        Cause::Denied => "check the user in the URL, its rights, and HA_PASSWORD or --password-file",
+        Cause::Denied if kind == ha::ErrorKind::Denied => {
+            "the user comes from the URL, and the password from HA_PASSWORD or --password-file"
+        }
         _ => return failure,
     };
-    Failure::new(failure.cause, format_args!("{failure}; {advice}"))
+    // The backends give the same advice as a question, such as "are the servers reachable?".
+    let text = failure.to_string();
+    let facts: Vec<&str> = text.split("; ").filter(|part| !part.ends_with('?')).collect();
+    Failure::new(failure.cause, format_args!("{}; {advice}", facts.join("; ")))
 }
 
 async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings: &mut Findings) {
     let (node, capabilities) = (&operator.node, operator.node.capabilities());
     let reach = if capabilities.scope == Scope::Hosts { "several machines" } else { "this machine only" };
-    findings.push((
-        "store",
-        Ok(format!("{}, namespace {:?}, for {reach}", capabilities.backend, node.namespace())),
-    ));
-    findings.push(("ttl", ttl_fits(operator, ttl).await));
+    let store = format!("{}, namespace {:?}, for {reach}", capabilities.backend, node.namespace());
+    findings.push(("store", Ok(Passed::Fine(store))));
+    let slowest =
+        bench::commits(operator, SAMPLES).await.map(|times| times.into_iter().max().unwrap_or_default());
+    findings.push(("ttl", slowest.and_then(|slowest| ttl_fits(capabilities, ttl, slowest))));
     if let Some(task) = &options.lead {
-        findings.push(("name", name_is_free(operator, task).await));
+        findings.push(("name", name_is_free(operator, task).await.map(Passed::Fine)));
     }
     if !options.vip.is_empty() {
         let is_shared = capabilities.scope == Scope::Hosts || operator.settings.config.require.is_some();
@@ -85,14 +133,33 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
             Failure::new(Cause::Denied, "an address needs a store that all hosts share, such as etcd");
         let fits =
             if is_shared { vip::check_ttl(ttl, capabilities.validity_per_mille) } else { Err(not_shared) };
-        findings.push(("address", fits.map(|()| "store and ttl fit".to_owned())));
+        findings.push(("address", fits.map(|()| Passed::Fine("store and ttl fit".to_owned()))));
+    }
+    if node.health().recovering {
+        findings.push(("grants", Ok(Passed::Warning(wait_for_grants(operator).await))));
     }
 }
 
+/// Says how long the store holds back grants. Only its refusal of one tells that.
+async fn wait_for_grants(operator: &Operator) -> String {
+    let (store, runtime) = (operator.node.store(), operator.node.runtime());
+    let refusal = async {
+        let key = store.collection(bench::COLLECTION)?.key(operator.node.node())?;
+        store.commit(Txn::new().absent(key).granting()).await
+    };
+    let refusal = tokio::time::timeout(operator.settings.patience(), refusal).await;
+    let left = refusal.ok().and_then(|answer| Some(answer.err()?.until()?.saturating_since(runtime.now())));
+    let span = left.map_or_else(|| "up to the longest ttl".to_owned(), |left| format!("{left:.1?} more"));
+    format!("nothing is granted for {span}, because the namespace is new or the server may have lost data")
+}
+
 /// A renewal is sent again after a sixth of the validity, so the store has to answer within that.
-async fn ttl_fits(operator: &Operator, ttl: Duration) -> Result<String> {
-    let share = operator.node.capabilities().validity_per_mille.max(1);
-    let slowest = bench::commits(operator, SAMPLES).await?.into_iter().max().unwrap_or_default();
+fn ttl_fits(capabilities: &Capabilities, ttl: Duration, slowest: Duration) -> Result<Passed> {
+    if ttl < capabilities.ttl_min {
+        let finding = format!("this store refuses {ttl:?}; take --ttl {:?} or more", capabilities.ttl_min);
+        return Err(Failure::new(Cause::No, finding));
+    }
+    let share = capabilities.validity_per_mille.max(1);
     let needed = slowest * 6 * 1_000 / share;
     if needed > ttl {
         let advised = Duration::from_secs(2 * needed.as_secs() + 2);
@@ -101,7 +168,13 @@ async fn ttl_fits(operator: &Operator, ttl: Duration) -> Result<String> {
         );
         return Err(Failure::new(Cause::No, finding));
     }
-    Ok(format!("{ttl:?} is enough; the slowest of {SAMPLES} commits took {slowest:.1?}"))
+    let measured = format!("the slowest of {SAMPLES} commits took {slowest:.1?}");
+    if capabilities.backend == "zk" && ttl < ZOOKEEPER_TTL {
+        return Ok(Passed::Warning(format!(
+            "with {ttl:?}, a change of ZooKeeper's own leader can end all grants; take --ttl {ZOOKEEPER_TTL:?}; {measured}"
+        )));
+    }
+    Ok(Passed::Fine(format!("{ttl:?} is enough; {measured}")))
 }
 
 async fn name_is_free(operator: &Operator, task: &str) -> Result<String> {
@@ -116,5 +189,37 @@ async fn name_is_free(operator: &Operator, task: &str) -> Result<String> {
                 process.session
             ),
         )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn judge(backend: &'static str, ttl: &str) -> Result<Passed> {
+        let (capabilities, ttl) =
+            (Capabilities::new(backend, Scope::Hosts), settings::duration(ttl).unwrap());
+        ttl_fits(&capabilities, ttl, Duration::from_millis(1))
+    }
+
+    #[test]
+    fn a_ttl_that_zookeeper_can_outlast_gets_a_warning() {
+        assert!(matches!(judge("zk", "10s"), Ok(Passed::Warning(text)) if text.contains("--ttl 30s")));
+        assert!(matches!(
+            (judge("zk", "30s"), judge("etcd", "10s")),
+            (Ok(Passed::Fine(_)), Ok(Passed::Fine(_)))
+        ));
+    }
+
+    #[test]
+    fn advice_is_given_once() {
+        let error =
+            ha::Error::new(ha::ErrorKind::Unavailable, "connect").because("refused; is it up?; given up");
+        assert!(advise(error).to_string().contains("refused; given up; check that the store runs"));
+    }
+
+    #[test]
+    fn a_ttl_that_the_store_refuses_is_not_called_enough() {
+        assert!(judge("etcd", "500ms").unwrap_err().to_string().contains("--ttl 1s"));
     }
 }
