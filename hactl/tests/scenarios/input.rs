@@ -1,9 +1,14 @@
 //! Input that is wrong, or only looks so: each refusal names its remedy and changes nothing.
 
+use crate::answers::warning;
 use crate::site::Site;
 
 crate::scenarios! {
     bad_input_names_its_remedy_and_touches_no_store on FILE,
+    shell_syntax_gets_a_warning_unless_it_is_quoted_or_listed on FILE,
+    an_address_cannot_bring_directives on FILE,
+    a_slip_in_the_file_of_settings_is_named on FILE,
+    a_label_keeps_the_digits_of_its_version on FILE,
     an_undefined_value_leaves_the_file_alone on FILE,
     a_flag_beats_a_variable_which_beats_the_file on FILE,
     completions_and_manual_pages_need_no_store on FILE,
@@ -45,6 +50,45 @@ fn bad_input_names_its_remedy_and_touches_no_store(site: &Site) {
     assert!(!site.path("store.db").exists() && !site.path("out").exists());
     site.fails("hactl run --lock l --stop-lost 3s -- touch out", 125, "raise --ttl");
     assert!(!site.path("out").exists());
+}
+
+fn shell_syntax_gets_a_warning_unless_it_is_quoted_or_listed(site: &Site) {
+    for field in ["check = 'true x; exit 1'", "command = 'true 2>/dev/null'", "on = { lost = 'true $HOME' }"]
+    {
+        site.write("hactl.toml", &format!("[[run]]\nlead = 'e'\n{field}\n"));
+        assert!(warning(site, "hactl serve --check").contains("sh -c"), "{field}");
+    }
+    site.write("hactl.toml", "[[run]]\nlead = 'e'\ncheck = ['true', ';']\ncommand = \"true '|'\"\n");
+    assert_eq!(site.fails("hactl serve --check", 0, ""), "");
+    assert_eq!(site.fails("hactl run --lock l -- true '|' 'a;b'", 0, ""), "");
+}
+
+fn an_address_cannot_bring_directives(site: &Site) {
+    site.fails("hactl run --join api --address 'h:1; } server {' -- true", 125, "10.0.0.1:8080");
+    assert!(warning(site, "hactl run --join api --address ::1:9101 -- true").contains("[::1]:9101"));
+}
+
+fn a_slip_in_the_file_of_settings_is_named(site: &Site) {
+    let cases = [
+        ("\n[run]\nlead = 'e'\n", "line 2: write [[run]]"),
+        ("[[store]]\n", "line 1: write [store]"),
+        ("[[run]]\nlead\u{a0}= 'e'\n", "U+00A0, a no-break"),
+        ("[[run]]\nlead = “e”\n", "a typographic quote"),
+    ];
+    for (text, remedy) in cases {
+        site.write("hactl.toml", text);
+        site.fails("hactl serve --check", 2, remedy);
+    }
+    // Without the limit on memory, a defect would take all of the machine's.
+    site.fails("sh -c 'ulimit -d 1000000; hactl status -c /dev/zero'", 2, "more than 16777216 bytes");
+}
+
+fn a_label_keeps_the_digits_of_its_version(site: &Site) {
+    site.write("hactl.toml", "[[run]]\njoin = 'api'\nlabel = { version = 3.10 }\n");
+    let _serve = site.start("a", "hactl serve");
+    let version = || site.json("status groups")["groups"][0]["members"][0]["labels"]["version"].clone();
+    site.wait("the member", || !version().is_null());
+    assert_eq!(version(), "3.10");
 }
 
 fn an_undefined_value_leaves_the_file_alone(site: &Site) {
