@@ -5,9 +5,11 @@
 
 use std::fmt;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use ha::election::Observer;
 use ha::group::Changes;
-use ha::spi::{Entry, Page};
+use ha::spi::Page;
 use ha::store::Watch;
 use ha::{Coordinator, Error};
 use serde_json::{Map, Value, json};
@@ -20,7 +22,7 @@ pub(crate) enum Source {
     Group(String),
     /// The leader, or null.
     Leader(String),
-    /// The text of an entry, or null.
+    /// The text of an entry, or null. Bytes that are no UTF-8 are `{"base64": "…"}`.
     Entry {
         collection: String,
         name: String,
@@ -51,7 +53,7 @@ impl Source {
                     .into()
             }
             Self::Entry { collection, name } => {
-                node.store().collection(collection)?.get(name).await?.as_ref().map(text).into()
+                node.store().collection(collection)?.get(name).await?.map(|entry| text(entry.value())).into()
             }
             Self::Collection(name) => collection(node, name).await?.into(),
             Self::Lock(name) => output::json(&node.inspect().lock(name).await?.found),
@@ -122,7 +124,7 @@ async fn collection(node: &Coordinator, name: &str) -> Result<Map<String, Value>
     loop {
         let listing = entries.list(page).await?;
         all.extend(
-            listing.entries().iter().map(|entry| (entry.key().name().to_string(), text(entry).into())),
+            listing.entries().iter().map(|entry| (entry.key().name().to_string(), text(entry.value()))),
         );
         match listing.entries().last().filter(|_| listing.has_more()) {
             Some(last) => page = Page::after(last.key().name().clone(), 1_000),
@@ -131,6 +133,27 @@ async fn collection(node: &Coordinator, name: &str) -> Result<Map<String, Value>
     }
 }
 
-fn text(entry: &Entry) -> String {
-    String::from_utf8_lossy(entry.value()).into_owned()
+fn text(bytes: &[u8]) -> Value {
+    str::from_utf8(bytes).map_or_else(|_| json!({ "base64": BASE64_STANDARD.encode(bytes) }), Value::from)
+}
+
+/// The stored bytes of an entry that [`Source::read`] has given. `None` for null.
+pub(crate) fn bytes(entry: &Value) -> Option<Vec<u8>> {
+    match entry {
+        Value::String(text) => Some(text.clone().into_bytes()),
+        other => BASE64_STANDARD.decode(other["base64"].as_str()?).ok(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_entry_keeps_its_bytes() {
+        assert_eq!((text("é".as_bytes()), text(b"caf\xe9")), (json!("é"), json!({ "base64": "Y2Fm6Q==" })));
+        for stored in ["é".as_bytes(), b"caf\xe9", b""] {
+            assert_eq!(bytes(&text(stored)).unwrap(), stored);
+        }
+    }
 }

@@ -5,20 +5,26 @@
 //! | name | there while |
 //! |---|---|
 //! | `.NAME.hactl-new-PID` | the new content is verified |
+//! | `.NAME.hactl-new-PID.EXT` | the same, for a verification that needs the extension |
 //! | `.NAME.hactl-undo` | the service may run on other content than the file has |
 //!
 //! A process locks the undo file while it replaces and reloads. So an unlocked one is left by a dead
 //! process, or by a reload that is still owed.
+//!
+//! All of this waits for the disk, also the drop of a [`Staged`] or a [`Replacement`]. So none of
+//! it belongs on the thread of the runtime.
 
-use std::fs::{self, File, Permissions};
+use std::ffi::OsString;
+use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use rustix::fs::{Access, Mode, OFlags};
 use serde::{Deserialize, Serialize};
 
-use super::options::{Options, Owner};
+use super::options::Options;
+use super::rights::{Attributes, Rights};
 use crate::failure::{Failure, Result};
 
 /// What an undo file holds. An empty one only says that a reload is owed.
@@ -32,30 +38,27 @@ struct Undo {
 #[derive(Clone, Debug)]
 pub(super) struct Destination {
     pub(super) path: PathBuf,
-    owner: Option<Owner>,
-    mode: Option<u32>,
+    asked: Rights,
     in_place: bool,
     backup: bool,
 }
 
 impl Destination {
-    /// A link stays a link: the file behind it is replaced.
+    /// A link stays a link: the file behind it is replaced, or created.
     pub(super) fn new(path: &Path, options: &Options) -> Self {
-        let path =
-            fs::canonicalize(path).or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_owned());
-        Self {
-            path,
-            owner: options.owner,
-            mode: options.mode,
-            in_place: options.in_place,
-            backup: options.backup,
-        }
+        let asked = Rights { mode: options.mode, ..options.owner.unwrap_or_default() };
+        Self { path: resolve(path), asked, in_place: options.in_place, backup: options.backup }
     }
 
     pub(super) fn check(&self) -> Result<()> {
         let path = self.path.display();
         if self.path.exists() && !self.path.is_file() {
             return Err(Failure::usage(format_args!("cannot write {path}: it is no regular file")));
+        }
+        if self.path.is_symlink() {
+            return Err(Failure::usage(format_args!(
+                "cannot write {path}: this link cannot be followed; name the file behind it"
+            )));
         }
         if !self.folder().is_dir() {
             return Err(Failure::usage(format_args!(
@@ -70,9 +73,41 @@ impl Destination {
         read(&self.path).map_err(Failure::own(format!("read {}", self.path.display())))
     }
 
+    /// Whether writing this file would overwrite `other`.
+    pub(super) fn overwrites(&self, other: &Path) -> bool {
+        let inode = |path: &Path| path.metadata().map(|file| (file.dev(), file.ino())).ok();
+        resolve(other) == self.path
+            || self.in_place && inode(other).is_some() && inode(other) == inode(&self.path)
+    }
+
+    /// The lines that say what `--owner` and `--mode` would change. Empty if nothing.
+    pub(super) fn difference_of_rights(&self) -> Result<String> {
+        let present = open(&self.path).and_then(|file| file.as_ref().map(Rights::of).transpose());
+        let present = present.map_err(Failure::own(format!("read {}", self.path.display())))?;
+        Ok(present.map(|present| self.asked.difference(present)).unwrap_or_default())
+    }
+
+    /// Applies `--owner` and `--mode` to a file whose content stays, and to its backup.
+    pub(super) fn give_rights(&self) -> Result<()> {
+        let backup = Some(self.backup_path()).filter(|backup| self.backup && !backup.is_symlink());
+        for path in [self.path.clone()].into_iter().chain(backup) {
+            let given = open(&path).and_then(|file| file.iter().try_for_each(|file| self.asked.give(file)));
+            given.map_err(|error| {
+                let attempt = format!("apply --owner and --mode to {}", path.display());
+                Failure::own(attempt)(format_args!("{error}; run hactl as root, or leave them out"))
+            })?;
+        }
+        tracing::info!("{} has got its owner and mode", self.path.display());
+        Ok(())
+    }
+
     /// Writes `content` where it can be verified. The file goes when the result is dropped.
-    pub(super) fn stage(&self, content: &[u8]) -> Result<Staged> {
-        let staged = self.scratch("new");
+    pub(super) fn stage(&self, content: &[u8], with_extension: bool) -> Result<Staged> {
+        let mut path = self.helper(&format!("new-{}", std::process::id())).into_os_string();
+        if let Some(extension) = self.path.extension().filter(|_| with_extension) {
+            path.extend([".".as_ref(), extension]);
+        }
+        let staged = Staged(path.into());
         self.create(&staged.0, content).map_err(self.failure())?;
         Ok(staged)
     }
@@ -106,7 +141,7 @@ impl Destination {
                 self.restore(undo.old.as_deref())?;
             }
         }
-        lock.set_len(0).map(|()| true).map_err(self.failure())
+        lock.set_len(0).and_then(|()| lock.unlock()).map(|()| true).map_err(self.failure())
     }
 
     /// The service has loaded the file, so nothing is owed.
@@ -129,7 +164,7 @@ impl Destination {
 
     fn restore(&self, old: Option<&[u8]>) -> Result<()> {
         match old {
-            Some(old) => self.install(&self.stage(old)?).map_err(self.failure()),
+            Some(old) => self.install(&self.stage(old, false)?).map_err(self.failure()),
             None => remove(&self.path).map_err(self.failure()),
         }
     }
@@ -139,9 +174,16 @@ impl Destination {
             let content = fs::read(&staged.0)?;
             // Written first and cut afterwards, so that it is never empty.
             let mut file = File::options().write(true).create(true).truncate(false).open(&self.path)?;
-            self.dress(&file)?;
+            self.asked.give(&file)?;
+            let (rights, attributes) = (Rights::of(&file)?, Attributes::of(&file));
             file.write_all(&content)?;
             file.set_len(content.len() as u64)?;
+            // A write clears capabilities and the set-user-ID bit.
+            if let Err(error) =
+                attributes.and_then(|it| it.give(&file)).and_then(|()| rights.give_mode(&file))
+            {
+                tracing::warn!("{} may have lost a right: {error}", self.path.display());
+            }
             return file.sync_all();
         }
         fs::rename(&staged.0, &self.path)?;
@@ -154,30 +196,41 @@ impl Destination {
         fs::rename(&part.0, path)
     }
 
-    /// Creates a file with the owner and mode of the destination, and follows no link.
+    /// Creates a file with the rights and attributes of the destination, and follows no link.
     fn create(&self, path: &Path, content: &[u8]) -> io::Result<()> {
         remove(path)?;
-        let is_private = self.mode.is_some() || self.path.exists();
+        let old = open(&self.path)?;
+        let is_private = self.asked.mode.is_some() || old.is_some();
         let mut file = File::options()
             .write(true)
             .create_new(true)
             .mode(if is_private { 0o600 } else { 0o644 })
             .open(path)?;
-        self.dress(&file)?;
         file.write_all(content)?;
+        match old {
+            Some(old) => self.dress(&file, &old)?,
+            None => self.asked.give(&file)?,
+        }
         file.sync_all()
     }
 
-    fn dress(&self, file: &File) -> io::Result<()> {
-        let (old, own) = (fs::metadata(&self.path).ok(), file.metadata()?);
-        let kept = old.as_ref().filter(|_| !self.in_place);
-        let user = self.owner.and_then(|owner| owner.user).or(kept.map(MetadataExt::uid));
-        let group = self.owner.and_then(|owner| owner.group).or(kept.map(MetadataExt::gid));
-        fchown(file, user.filter(|id| *id != own.uid()), group.filter(|id| *id != own.gid()))?;
-        match self.mode.or(old.map(|old| old.mode() & 0o7777)) {
-            Some(mode) if mode != own.mode() & 0o7777 => file.set_permissions(Permissions::from_mode(mode)),
-            _ => Ok(()),
+    fn dress(&self, file: &File, old: &File) -> io::Result<()> {
+        let rights = self.asked.or(Rights::of(old)?);
+        // With `--in-place` this file never becomes the destination, and its user need not own
+        // that.
+        if self.in_place { self.asked } else { rights }.give_owner(file)?;
+        match Attributes::of(old).and_then(|attributes| attributes.give(file)) {
+            // Without the access list, the mode could open the file to its group. So it stays
+            // private.
+            Err(_) if self.in_place => Ok(()),
+            given => given.and_then(|()| rights.give_mode(file)),
         }
+    }
+
+    fn backup_path(&self) -> PathBuf {
+        let mut path = self.path.clone().into_os_string();
+        path.push(".bak");
+        path.into()
     }
 
     fn scratch(&self, kind: &str) -> Staged {
@@ -189,7 +242,9 @@ impl Destination {
             let name = self.path.to_string_lossy().replace('/', "%");
             return std::env::temp_dir().join(format!(".{name}.hactl-{kind}"));
         }
-        self.folder().join(format!(".{}.hactl-{kind}", self.path.file_name().unwrap_or_default().display()))
+        let parts =
+            [".".as_ref(), self.path.file_name().unwrap_or_default(), ".hactl-".as_ref(), kind.as_ref()];
+        self.folder().join(OsString::from_iter(parts))
     }
 
     fn folder(&self) -> &Path {
@@ -198,9 +253,19 @@ impl Destination {
 
     fn failure(&self) -> impl FnOnce(io::Error) -> Failure {
         let attempt = format!("write {}", self.path.display());
+        let advice = if self.asked.user.or(self.asked.group).or(self.asked.mode).is_some() {
+            "run hactl as root, or see --owner and --mode"
+        } else if self.in_place {
+            "run hactl as a user who may write the file"
+        } else {
+            "run hactl as the owner of the file and its folder, or add --in-place"
+        };
         move |error| match error.kind() {
             ErrorKind::ResourceBusy => Failure::own(attempt)("it is mounted alone; add --in-place"),
             ErrorKind::WouldBlock => Failure::own(attempt)("another hactl is replacing it; try again"),
+            ErrorKind::PermissionDenied | ErrorKind::Unsupported => {
+                Failure::own(attempt)(format_args!("{error}; {advice}"))
+            }
             _ => Failure::own(attempt)(error),
         }
     }
@@ -220,9 +285,7 @@ impl Replacement {
     pub(super) fn install(&self, staged: &Staged) -> Result<()> {
         let destination = &self.destination;
         if let Some(old) = self.undo.old.as_ref().filter(|_| destination.backup) {
-            let mut backup = destination.path.clone().into_os_string();
-            backup.push(".bak");
-            destination.create_whole(Path::new(&backup), old).map_err(destination.failure())?;
+            destination.create_whole(&destination.backup_path(), old).map_err(destination.failure())?;
         }
         destination.install(staged).map_err(destination.failure())?;
         tracing::info!("{} is replaced", destination.path.display());
@@ -255,6 +318,31 @@ impl Drop for Staged {
     }
 }
 
+/// The file that `path` stands for, also if the last link leads to a file that is not there yet.
+fn resolve(path: &Path) -> PathBuf {
+    /// As many as the kernel follows.
+    const LINKS: usize = 40;
+    let mut path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    for _ in 0..LINKS {
+        // A loop gives another error, and so does a link that the kernel forbids to follow.
+        let is_missing = path.metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound);
+        let Some(target) = fs::read_link(&path).ok().filter(|_| is_missing) else { break };
+        path.pop();
+        path.push(target);
+    }
+    let in_real_folder = || Some(fs::canonicalize(path.parent()?).ok()?.join(path.file_name()?));
+    fs::canonicalize(&path).ok().or_else(in_real_folder).unwrap_or(path)
+}
+
+/// `None` if there is no file. It follows no link, and does not wait for a pipe.
+fn open(path: &Path) -> io::Result<Option<File>> {
+    let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    match rustix::fs::open(path, flags, Mode::empty()) {
+        Err(rustix::io::Errno::NOENT) => Ok(None),
+        opened => Ok(Some(opened?.into())),
+    }
+}
+
 fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
     match fs::read(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -266,5 +354,36 @@ fn remove(path: &Path) -> io::Result<()> {
     match fs::remove_file(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         removed => removed,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    fn destination(path: &Path) -> Destination {
+        Destination { path: resolve(path), asked: Rights::default(), in_place: false, backup: false }
+    }
+
+    #[test]
+    fn a_link_to_a_file_that_is_not_there_stays_a_link() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = |name: &str| folder.path().join(name);
+        fs::create_dir(path("available")).unwrap();
+        symlink("available/next", path("enabled")).unwrap();
+        symlink("../available/site", path("available/next")).unwrap();
+        destination(&path("enabled")).restore(Some(b"text")).unwrap();
+        assert!(path("enabled").is_symlink() && path("available/next").is_symlink());
+        assert_eq!(fs::read(path("available/site")).unwrap(), b"text");
+    }
+
+    #[test]
+    fn a_link_to_itself_is_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        symlink("loop", folder.path().join("loop")).unwrap();
+        let failure = destination(&folder.path().join("loop")).check().unwrap_err();
+        assert!(failure.to_string().contains("cannot be followed"), "{failure}");
     }
 }

@@ -1,9 +1,12 @@
 //! `hactl render`: keeps files as their templates say, and decides when a service is reloaded.
 
+mod edits;
 mod file;
 mod options;
 mod pass;
+mod rights;
 mod template;
+mod unit;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -38,8 +41,10 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
         let task = format!("render/{}", std::process::id());
         let startup =
             Startup { task, pass_password: options.pass_password, is_patient: true, ends_on_hang_up: false };
-        return Daemon::run(settings, startup, async |daemon, control| unit(daemon, &options, control).await)
-            .await;
+        return Box::pin(Daemon::run(settings, startup, async |daemon, control| {
+            unit(daemon, &options, control).await
+        }))
+        .await;
     }
     let takes_turns = !options.dry_run && all.iter().any(|options| options.one_at_a_time.is_some());
     let role = if takes_turns { Role::passing("render") } else { Role::Observer };
@@ -48,7 +53,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     if !options.keeps_running() {
         if let Some(node) = control.unless_stopped(settings.connect(&role)).await.transpose()? {
             let services = all.iter().map(|options| Service { settings: &settings, node: &node, options });
-            let done = once(services, &control, options.dry_run).await;
+            let done = Box::pin(once(services, &control, options.dry_run)).await;
             settings::leave(&node).await;
             done?;
         }
@@ -61,7 +66,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
         };
         let keep = async |options| {
             let service = Service { settings: &settings, node: &node, options };
-            Renderer::new(service, &control).keep(&watch::Sender::new(false)).await;
+            Renderer::new(service, &control).await.keep(&watch::Sender::new(false)).await;
         };
         join_all(all.iter().map(keep)).await;
         settings::leave(&node).await;
@@ -91,7 +96,7 @@ async fn once(services: impl Iterator<Item = Service<'_>>, control: &Control, is
     let mut failures = Vec::new();
     for service in services {
         let mut plan =
-            if is_dry { service.plan().await } else { Renderer::new(service, control).pass().await };
+            if is_dry { service.plan().await } else { Renderer::new(service, control).await.pass().await };
         if is_dry {
             service.show(&mut plan).await?;
         }
@@ -128,7 +133,7 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
     let renderer = Renderer {
         command: options.line().map(|_| control),
         refreshes: control.refreshes(),
-        ..Renderer::new(service, &rendering)
+        ..Renderer::new(service, &rendering).await
     };
     tokio::join!(command, Box::pin(renderer.keep(&is_written))).0
 }
@@ -147,8 +152,9 @@ struct Renderer<'a> {
 }
 
 impl<'a> Renderer<'a> {
-    fn new(service: Service<'a>, control: &'a Control) -> Self {
-        let owes_reload = service.options.recover();
+    async fn new(service: Service<'a>, control: &'a Control) -> Self {
+        let options = service.options.clone();
+        let owes_reload = blocking(move || Ok(options.recover())).await.unwrap_or(true);
         Self {
             service,
             control,
@@ -179,8 +185,8 @@ impl<'a> Renderer<'a> {
                 backoff.next()
             };
             told = failures;
-            let control = self.control;
-            control.unless_stopped(self.next_change(retry)).await;
+            let (control, edits) = (self.control, edits::warn(plan.templates, self.service.options));
+            control.unless_stopped(beside(self.next_change(retry), edits)).await;
         }
     }
 
@@ -188,6 +194,7 @@ impl<'a> Renderer<'a> {
         let Some(mut plan) = self.control.unless_stopped(self.service.plan()).await else {
             return Plan::default();
         };
+        self.service.adjust(&mut plan).await;
         if plan.changes.is_empty() && !self.owes_reload {
             return plan;
         }
@@ -202,6 +209,7 @@ impl<'a> Renderer<'a> {
         };
         if has_to_wait {
             plan = self.service.plan().await;
+            self.service.adjust(&mut plan).await;
         }
         if let Err(failure) = self.apply(&mut plan, turn.as_ref()).await {
             plan.failures.push(failure);
@@ -218,33 +226,55 @@ impl<'a> Renderer<'a> {
 
     async fn apply(&mut self, plan: &mut Plan, turn: Option<&SemaphoreGuard>) -> Result<()> {
         let (options, mut replaced) = (self.service.options, Vec::new());
-        let take_back = |replaced: Vec<Replacement>, failure: Failure| {
-            let taken_back = replaced.into_iter().map(Replacement::take_back).fold(Ok(()), Result::and);
-            taken_back.and(Err(failure.at("the new files are taken back")))
-        };
         if let Err(failure) = self.service.replace(plan, &mut replaced).await {
-            return take_back(replaced, failure);
+            return take_back(replaced, failure).await;
         }
         if replaced.is_empty() && !self.owes_reload {
             return Ok(());
         }
+        let mut is_put_off = false;
+        let reload = async {
+            self.unit_started().await.inspect_err(|_| is_put_off = true)?;
+            self.reload().await
+        };
         let reloaded = tokio::select! {
             biased;
             reason = first(turn.map(|turn| turn.lost())) => {
                 Err(Failure::new(Cause::Unreachable, format_args!("the turn to reload is lost: {reason}")))
             }
-            reloaded = self.reload() => reloaded,
+            reloaded = reload => reloaded,
         };
+        // A reload that was never tried says nothing against the new files.
+        let keeps = options.keep || is_put_off;
         self.next_reload = clock::now() + options.reload_every;
-        self.owes_reload = reloaded.is_err() && (options.keep || self.owes_reload);
+        self.owes_reload = reloaded.is_err() && (keeps || self.owes_reload);
         match reloaded {
-            Err(failure) if !options.keep => take_back(replaced, failure),
+            Err(failure) if !keeps => take_back(replaced, failure).await,
             reloaded => {
-                replaced.into_iter().try_for_each(Replacement::keep)?;
-                reloaded.map_err(|failure| failure.at("the new files are kept"))?;
-                options.destinations().try_for_each(|destination| destination.settle())
+                let options = options.clone();
+                blocking(move || {
+                    replaced.into_iter().try_for_each(Replacement::keep)?;
+                    reloaded.map_err(|failure| failure.at("the new files are kept"))?;
+                    options.destinations().try_for_each(|destination| destination.settle())
+                })
+                .await
             }
         }
+    }
+
+    /// Waits while the unit of `--unit` is starting.
+    async fn unit_started(&self) -> Result<()> {
+        let options = self.service.options;
+        // A command that has not started yet gets no reload.
+        let is_reloaded = self.command.is_none_or(Control::has_listener);
+        let Some(name) = options.unit.as_ref().filter(|_| is_reloaded) else { return Ok(()) };
+        if tokio::time::timeout(options.timeout, unit::has_started(name, self.control)).await == Ok(true) {
+            return Ok(());
+        }
+        Err(Failure::new(
+            Cause::No,
+            format_args!("{name} is still starting, so its reload waits for the next render; see --timeout"),
+        ))
     }
 
     async fn reload(&self) -> Result<()> {
@@ -288,4 +318,18 @@ impl<'a> Renderer<'a> {
     async fn alarm(&mut self) {
         first(self.alarms.values_mut().map(Alarm::rings)).await;
     }
+}
+
+async fn take_back(replaced: Vec<Replacement>, failure: Failure) -> Result<()> {
+    blocking(move || replaced.into_iter().map(Replacement::take_back).fold(Ok(()), Result::and)).await?;
+    Err(failure.at("the new files are taken back"))
+}
+
+/// Does work that waits for the disk or computes for long.
+///
+/// The runtime has one thread, which also feeds the watchdog and extends deadlines and addresses.
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
+    tokio::task::spawn_blocking(work).await.map_err(Failure::own("work on files"))?
 }

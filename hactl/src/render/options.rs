@@ -1,7 +1,8 @@
 //! The flags of `hactl render`, which are also the fields of a `[[render]]` table.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ArgGroup;
@@ -9,6 +10,8 @@ use nix::unistd::{Group, User};
 use rustix::process::Signal;
 
 use super::file::Destination;
+use super::pass::{FILE, FILE_WITH_EXTENSION};
+use super::rights::Rights;
 use super::template::Template;
 use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
@@ -37,7 +40,7 @@ pub(crate) struct Options {
     #[arg(long)]
     pub(super) allow_empty: bool,
 
-    /// Checks each new {file} before it is used; without {file}, checks all files in their places
+    /// Checks each new {file} before it is used, or {file.ext}, which has its extension; without them, checks all files in their places
     #[arg(long, value_name = "COMMAND", help_heading = "Reloading")]
     pub(super) verify: Option<CommandLine>,
     /// Runs once after files have changed
@@ -45,7 +48,7 @@ pub(crate) struct Options {
     reload: Option<CommandLine>,
     /// Reloads this unit of systemd, if it runs
     #[arg(long, value_parser = name, help_heading = "Reloading")]
-    unit: Option<String>,
+    pub(super) unit: Option<String>,
     /// Sends this signal to the command; default with a command: HUP
     #[arg(long, requires = "command", value_parser = crate::run::signal, help_heading = "Reloading")]
     pub(super) signal: Option<Signal>,
@@ -64,7 +67,7 @@ pub(crate) struct Options {
 
     /// The owner of the files; default: as they are
     #[arg(long, value_name = "USER[:GROUP]", value_parser = owner, help_heading = "Files")]
-    pub(super) owner: Option<Owner>,
+    pub(super) owner: Option<Rights>,
     /// The mode of the files, such as 0640; default: as they are
     #[arg(long, value_parser = mode, help_heading = "Files")]
     pub(super) mode: Option<u32>,
@@ -97,31 +100,74 @@ pub(super) struct Settle {
     pub(super) latest: Duration,
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Owner {
-    pub(super) user: Option<u32>,
-    pub(super) group: Option<u32>,
+impl Pair {
+    /// consul-template has a command behind a second colon, and other tools take `-` for the
+    /// output.
+    fn check_name(&self) -> Result<()> {
+        let name = self.file.display().to_string();
+        let command = name.split_once(':').map(|(_, command)| command);
+        let advice = match command {
+            Some(_) => "for a command, use --reload",
+            None if name == "-" => "to see the text, use --dry-run",
+            None => return Ok(()),
+        };
+        let in_folder_of_that_name =
+            |it: &Path| it.is_dir() && it.as_os_str().as_encoded_bytes().contains(&b':');
+        if self.file.exists() || self.file.parent().is_some_and(in_folder_of_that_name) {
+            return Ok(());
+        }
+        if command.is_some_and(|command| !command.contains([' ', '/'])) {
+            tracing::warn!("{name:?} is taken as the name of a file; {advice}");
+            return Ok(());
+        }
+        Err(Failure::usage(format_args!(
+            "cannot write {name:?}: it looks like no name of a file; {advice}, or create the file first"
+        )))
+    }
 }
 
 impl Options {
     /// Finds what is wrong before anything is changed.
     pub(crate) fn check(&self) -> Result<()> {
         for pair in &self.files {
-            Template::load(&pair.template)?;
-            Destination::new(&pair.file, self).check()?;
+            Template::load(&pair.template, "")?;
+            pair.check_name()?;
+            let destination = Destination::new(&pair.file, self);
+            destination.check()?;
+            if destination.overwrites(&pair.template) {
+                return Err(Failure::usage(format_args!(
+                    "cannot write {}: it is the template itself; name another file",
+                    pair.file.display()
+                )));
+            }
+        }
+        if self.reload.as_ref().is_some_and(|it| it.mentions(FILE) || it.mentions(FILE_WITH_EXTENSION)) {
+            tracing::warn!(
+                "--reload runs once for all files, so {FILE} stays as it is; write the path itself"
+            );
         }
         self.verify.iter().chain(&self.reload()).chain(&self.line()).try_for_each(CommandLine::check)
     }
 
     /// Refuses two templates for one file, which would replace each other's text for ever.
     pub(crate) fn check_together<'a>(all: impl IntoIterator<Item = &'a Self>) -> Result<()> {
-        let mut seen = std::collections::BTreeSet::new();
-        match all.into_iter().flat_map(Self::destinations).find(|it| !seen.insert(it.path.clone())) {
-            Some(twice) => {
-                Err(Failure::usage(format_args!("two templates write {}; keep one", twice.path.display())))
+        let (mut written, mut templates) = (BTreeSet::new(), BTreeSet::new());
+        for options in all {
+            templates.extend(options.files.iter().filter_map(|pair| pair.template.canonicalize().ok()));
+            if let Some(twice) = options.destinations().find(|it| !written.insert(it.path.clone())) {
+                return Err(Failure::usage(format_args!(
+                    "two templates write {}; keep one",
+                    twice.path.display()
+                )));
             }
-            None => Ok(()),
         }
+        for both in written.intersection(&templates) {
+            tracing::warn!(
+                "{} is written and is a template too, so stored text runs as code",
+                both.display()
+            );
+        }
+        Ok(())
     }
 
     /// Takes back what a dead process has left half done. True if the service is owed a reload.
@@ -183,7 +229,7 @@ fn mode(text: &str) -> Parsed<u32> {
     mode.filter(|mode| *mode <= 0o7777).ok_or_else(|| "write it in octal, such as 0640".into())
 }
 
-fn owner(text: &str) -> Parsed<Owner> {
+fn owner(text: &str) -> Parsed<Rights> {
     let (user, group) = text.split_once(':').unwrap_or((text, ""));
     let id = |kind: &str, name: &str, look_up: fn(&str) -> Option<u32>| match name.trim() {
         "" => Ok(None),
@@ -194,7 +240,8 @@ fn owner(text: &str) -> Parsed<Owner> {
             .map(Some)
             .ok_or(format!("there is no {kind} {name:?}")),
     };
-    Ok(Owner {
+    Ok(Rights {
+        mode: None,
         user: id("user", user, |name| Some(User::from_name(name).ok()??.uid.as_raw()))?,
         group: id("group", group, |name| Some(Group::from_name(name).ok()??.gid.as_raw()))?,
     })

@@ -10,6 +10,8 @@ use ha::spi::Visible;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::json;
 
+use super::blocking;
+use super::edits::Seen;
 use super::file::{Destination, Replacement, Staged};
 use super::options::{Options, Pair};
 use super::template::{Step, Template, Values};
@@ -20,7 +22,10 @@ use crate::settings::Settings;
 use crate::source::Source;
 
 /// The argument of `--verify` that stands for the new file.
-const FILE: &str = "{file}";
+pub(super) const FILE: &str = "{file}";
+/// The same, for a program that wants the extension of the destination. It is not the default,
+/// because a service that reads `*.yml` could then read the file before it is verified.
+pub(super) const FILE_WITH_EXTENSION: &str = "{file.ext}";
 
 /// The files of one service.
 #[derive(Clone, Copy, Debug)]
@@ -34,10 +39,13 @@ pub(super) struct Service<'a> {
 #[derive(Debug, Default)]
 pub(super) struct Plan {
     pub(super) changes: Vec<Change>,
+    /// The files whose text is current, and whose owner or mode is not.
+    adjustments: Vec<Change>,
     /// Why files stay as they are. The other files go on.
     pub(super) failures: Vec<Failure>,
     /// What the templates have read, or tried to.
     pub(super) sources: BTreeSet<Source>,
+    pub(super) templates: Vec<Seen>,
 }
 
 #[derive(Debug)]
@@ -45,6 +53,8 @@ pub(super) struct Change {
     destination: Destination,
     old: Option<Vec<u8>>,
     new: String,
+    /// The lines that say how its owner and mode change.
+    rights: String,
 }
 
 impl Service<'_> {
@@ -52,10 +62,12 @@ impl Service<'_> {
     pub(super) async fn plan(&self) -> Plan {
         let (mut plan, mut values) = (Plan::default(), Arc::new(Values::new()));
         for pair in &self.options.files {
-            match self.change(pair, &mut values, &mut plan.sources).await {
-                Ok(change) => plan.changes.extend(change),
+            match self.change(pair, &mut values, &mut plan).await {
+                Ok(change) if change.has_new_text() => plan.changes.push(change),
+                Ok(change) => plan.adjustments.extend(Some(change).filter(|it| !it.rights.is_empty())),
                 Err(failure) if failure.cause == Cause::Unreachable => {
                     plan.changes.clear();
+                    plan.adjustments.clear();
                     plan.failures = vec![failure.at("all files stay as they are")];
                     break;
                 }
@@ -67,16 +79,29 @@ impl Service<'_> {
         plan
     }
 
-    async fn change(
+    async fn change(&self, pair: &Pair, values: &mut Arc<Values>, plan: &mut Plan) -> Result<Change> {
+        let (path, machine) = (pair.template.clone(), self.settings.machine());
+        let template = Arc::new(blocking(move || Template::load(&path, &machine)).await?);
+        let new = self.render(&template, values, &mut plan.sources).await;
+        let (file, options, templates) = (pair.file.clone(), self.options.clone(), template.files());
+        plan.templates.extend(templates.iter().cloned());
+        blocking(move || {
+            Change::new(Destination::new(&file, &options), new?, &templates, options.allow_empty)
+        })
+        .await
+    }
+
+    async fn render(
         &self,
-        pair: &Pair,
+        template: &Arc<Template>,
         values: &mut Arc<Values>,
         read: &mut BTreeSet<Source>,
-    ) -> Result<Option<Change>> {
-        let template = Template::load(&pair.template)?;
-        let new = loop {
-            match template.run(&self.settings.machine(), values, &self.options.min)? {
-                Step::Text(text) => break text,
+    ) -> Result<String> {
+        loop {
+            let (template, known, minimums) =
+                (Arc::clone(template), Arc::clone(values), self.options.min.clone());
+            match blocking(move || template.run(known, minimums)).await? {
+                Step::Text(text) => return Ok(text),
                 Step::Needs(source) => {
                     read.insert(source.clone());
                     let value =
@@ -84,34 +109,30 @@ impl Service<'_> {
                     Arc::make_mut(values).insert(source, value);
                 }
             }
-        };
-        let destination = Destination::new(&pair.file, self.options);
-        let old = destination.read()?;
-        let has_text = |bytes: &[u8]| !bytes.trim_ascii().is_empty();
-        if !has_text(new.as_bytes()) && old.as_deref().is_some_and(has_text) && !self.options.allow_empty {
-            return Err(Failure::new(Cause::No, "its template gives no text; see --allow-empty"));
         }
-        Ok((old.as_deref() != Some(new.as_bytes())).then_some(Change { destination, old, new }))
     }
 
-    /// Prints what [`replace`](Self::replace) would do. It verifies as far as no file has to move for that.
+    /// Prints what a pass would do. It verifies as far as no file has to move for that.
     pub(super) async fn show(&self, plan: &mut Plan) -> Result<()> {
-        for change in std::mem::take(&mut plan.changes) {
-            if self.verifies_each().is_some() {
-                plan.failures.extend(self.stage(&change).await.err());
+        for change in plan.changes.drain(..).chain(plan.adjustments.drain(..)) {
+            if self.verifies_each().is_some() && change.has_new_text() {
+                match self.stage(&change).await {
+                    Ok(staged) => discard(staged).await,
+                    Err(failure) => plan.failures.push(failure),
+                }
             }
-            let (name, old) = (change.destination.path.to_string_lossy(), change.old.unwrap_or_default());
-            let old = String::from_utf8_lossy(&old);
-            let lines = similar::TextDiff::from_lines(&*old, &*change.new);
-            let difference = lines.unified_diff().header(&name, &name).to_string();
-            let object = json!({ "file": name, "diff": difference });
-            output::show(
-                self.settings.flags.json,
-                object,
-                difference.strip_suffix('\n').unwrap_or(&difference),
-            )?;
+            let (name, difference) = (change.name(), change.difference());
+            let text = harmless(difference.strip_suffix('\n').unwrap_or(&difference));
+            output::show(self.settings.flags.json, json!({ "file": name, "diff": difference }), text)?;
         }
         Ok(())
+    }
+
+    /// Gives the files whose text is current their owner and mode. That takes no reload.
+    pub(super) async fn adjust(&self, plan: &mut Plan) {
+        for change in std::mem::take(&mut plan.adjustments) {
+            plan.failures.extend(blocking(move || change.destination.give_rights()).await.err());
+        }
     }
 
     /// Puts the changes in place that pass the verification.
@@ -125,28 +146,41 @@ impl Service<'_> {
                 Err(failure) => plan.failures.push(failure),
             }
         }
-        for (change, staged) in verified {
-            let replacement = change.destination.begin(change.old, change.new)?;
-            let installed = replacement.install(&staged);
-            replaced.push(replacement);
-            installed?;
-        }
-        match self.options.verify.as_ref().filter(|verify| !verify.mentions(FILE) && !replaced.is_empty()) {
+        let install_all = move || {
+            let mut begun = Vec::new();
+            let installed = verified.into_iter().try_for_each(|(change, staged)| {
+                let replacement = change.destination.begin(change.old, change.new)?;
+                let installed = replacement.install(&staged);
+                begun.push(replacement);
+                installed
+            });
+            Ok((begun, installed))
+        };
+        let (begun, installed) = blocking(install_all).await?;
+        replaced.extend(begun);
+        installed?;
+        match self.options.verify.as_ref().filter(|_| self.verifies_each().is_none() && !replaced.is_empty())
+        {
             Some(verify) => self.execute(verify).await,
             None => Ok(()),
         }
     }
 
     fn verifies_each(&self) -> Option<&CommandLine> {
-        self.options.verify.as_ref().filter(|verify| verify.mentions(FILE))
+        self.options.verify.as_ref().filter(|it| it.mentions(FILE) || it.mentions(FILE_WITH_EXTENSION))
     }
 
     async fn stage(&self, change: &Change) -> Result<Staged> {
-        let staged = change.destination.stage(change.new.as_bytes())?;
-        if let Some(verify) = self.verifies_each() {
-            let verified = self.execute(&verify.replacing(FILE, staged.0.as_os_str())).await;
-            verified
-                .map_err(|it| it.at(format_args!("{} stays as it is", change.destination.path.display())))?;
+        let with_extension = self.verifies_each().is_some_and(|verify| verify.mentions(FILE_WITH_EXTENSION));
+        let (destination, new) = (change.destination.clone(), change.new.clone());
+        let staged = blocking(move || destination.stage(new.as_bytes(), with_extension)).await?;
+        let Some(verify) = self.verifies_each() else { return Ok(staged) };
+        let path = staged.0.as_os_str();
+        if let Err(failure) =
+            self.execute(&verify.replacing(FILE_WITH_EXTENSION, path).replacing(FILE, path)).await
+        {
+            discard(staged).await;
+            return Err(failure.at(format_args!("{} stays as it is", change.destination.path.display())));
         }
         Ok(staged)
     }
@@ -169,6 +203,57 @@ impl Service<'_> {
     }
 }
 
+impl Change {
+    fn new(destination: Destination, new: String, templates: &[Seen], may_be_empty: bool) -> Result<Self> {
+        if templates.iter().any(|template| destination.overwrites(&template.path)) {
+            return Err(Failure::usage("it is a part of its own template; name another file"));
+        }
+        let old = destination.read()?;
+        let has_text = |bytes: &[u8]| !bytes.trim_ascii().is_empty();
+        if !has_text(new.as_bytes()) && old.as_deref().is_some_and(has_text) && !may_be_empty {
+            return Err(Failure::new(Cause::No, "its template gives no text; see --allow-empty"));
+        }
+        Ok(Self { rights: destination.difference_of_rights()?, destination, old, new })
+    }
+
+    fn has_new_text(&self) -> bool {
+        self.old.as_deref() != Some(self.new.as_bytes())
+    }
+
+    fn name(&self) -> String {
+        text(self.destination.path.as_os_str().as_encoded_bytes())
+    }
+
+    fn difference(&self) -> String {
+        let (name, old) = (self.name(), text(self.old.as_deref().unwrap_or_default()));
+        if !self.has_new_text() {
+            return format!("{}--- {name}\n+++ {name}\n", self.rights);
+        }
+        let lines = similar::TextDiff::from_lines(&*old, &*self.new);
+        format!("{}{}", self.rights, lines.unified_diff().header(&name, &name))
+    }
+}
+
+/// A byte that is no UTF-8 shows as its number, such as `\xe9`.
+fn text(bytes: &[u8]) -> String {
+    bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
+}
+
+/// Stored text cannot steer the terminal. Tabs and the ends of lines stay, so that `patch` can read
+/// it.
+fn harmless(text: &str) -> String {
+    let show = |(at, c): (usize, char)| {
+        let is_layout =
+            c == '\t' || c == '\n' || c == '\r' && matches!(text.as_bytes().get(at + 1), None | Some(b'\n'));
+        if is_layout { c.to_string() } else { Visible(c).to_string() }
+    };
+    text.char_indices().map(show).collect()
+}
+
+async fn discard(staged: Staged) {
+    tokio::task::spawn_blocking(move || drop(staged)).await.ok();
+}
+
 /// A child whose process group is killed unless it has ended by itself.
 struct Unfinished(tokio::process::Child);
 
@@ -178,5 +263,21 @@ impl Drop for Unfinished {
         if let Some(group) = self.0.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) {
             kill_process_group(group, Signal::KILL).ok();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_difference_keeps_its_layout_and_shows_all_else_that_a_terminal_would_obey() {
+        let shown = harmless("+\ta\u{1b}]0;b\u{7}\r\n+c\rd\u{9b}\u{202e}é\n");
+        assert_eq!(shown, "+\ta\\u{1b}]0;b\\u{7}\r\n+c\\rd\\u{9b}\\u{202e}é\n");
+    }
+
+    #[test]
+    fn a_difference_shows_a_byte_that_is_no_utf8() {
+        assert_eq!(text(b"caf\xe9 \xc3\xa9"), "caf\\xe9 é");
     }
 }

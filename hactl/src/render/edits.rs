@@ -1,0 +1,66 @@
+//! Notices that a template or a rendered file has changed behind the back of `hactl`.
+//!
+//! It only warns. A render would undo an operator's repair, or use a template that is half edited.
+
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::blocking;
+use super::options::Options;
+use crate::failure::Result;
+use crate::systemd;
+
+const LOOK_EVERY: Duration = Duration::from_secs(2);
+
+/// A file as it was at one moment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Seen {
+    pub(super) path: PathBuf,
+    /// `None` if it was not there.
+    version: Option<Version>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Version {
+    inode: u64,
+    bytes: u64,
+    modified: (i64, i64),
+}
+
+impl Seen {
+    pub(super) fn now(path: &Path) -> Self {
+        let version = path.metadata().ok().map(|file| Version {
+            inode: file.ino(),
+            bytes: file.len(),
+            modified: (file.mtime(), file.mtime_nsec()),
+        });
+        Self { path: path.to_owned(), version }
+    }
+}
+
+/// Warns of each change of the `templates` and of the files of `options`, for as long as it is
+/// polled.
+pub(super) async fn warn(mut templates: Vec<Seen>, options: &Options) -> Result<()> {
+    templates.sort_by(|one, other| one.path.cmp(&other.path));
+    templates.dedup();
+    let files = look(options.files.iter().map(|pair| pair.file.clone()).collect()).await?;
+    let mut known = [templates, files].concat();
+    loop {
+        tokio::time::sleep(LOOK_EVERY).await;
+        let present = look(known.iter().map(|file| file.path.clone()).collect()).await?;
+        for (file, _) in present.iter().zip(&known).filter(|(now, before)| now != before) {
+            let warning = format!(
+                "{} has changed since the last render; SIGHUP or the next change in the store renders again",
+                file.path.display()
+            );
+            tracing::warn!("{warning}");
+            systemd::status(warning);
+        }
+        known = present;
+    }
+}
+
+async fn look(paths: Vec<PathBuf>) -> Result<Vec<Seen>> {
+    blocking(move || Ok(paths.iter().map(|path| Seen::now(path)).collect())).await
+}

@@ -1,0 +1,303 @@
+//! The filters and tests that the engine lacks: those for addresses and shells, and those of
+//! Ansible.
+
+use std::net::Ipv6Addr;
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use minijinja::value::{Kwargs, Rest, Serde, Value, ValueKind, ValueOrKwargs, from_args};
+use minijinja::{Environment, Error, ErrorKind, State};
+use regex_lite::{Captures, Regex, RegexBuilder};
+
+use super::missing;
+
+type Result<T> = std::result::Result<T, Error>;
+
+/// Names that Ansible or Python knows and a template does not, each with what to write instead.
+const SPELLINGS: &[(&[&str], &str)] = &[
+    (&["ansible"], "leave out the prefix, such as `ansible.builtin.`"),
+    (&["inventory_hostname", "inventory_hostname_short", "ansible_hostname", "ansible_fqdn"], "write `node`"),
+    (&["groups", "hostvars", "ansible_play_hosts"], "write `members(\"GROUP\")`"),
+    (&["lookup", "query", "ansible_env"], "write `env(\"NAME\")`, `get(…)` or `{% include … %}`"),
+    (&["ansible_managed"], "write the comment itself"),
+    (&["to_yaml", "to_nice_yaml"], "write `| to_json`, because YAML reads JSON"),
+    (&["from_yaml"], "store JSON, and write `| from_json`"),
+    (&["ipaddr", "ipv4", "ipv6", "ipwrap", "urlsplit"], "write `| address`, `| host` or `| port`"),
+    (&["rsplit", "partition", "rpartition"], "write `| host` and `| port` for an address, or `| split`"),
+    (&["ternary"], "write `A if TEST else B`"),
+    (&["mandatory"], "leave it out, because each value is mandatory"),
+    (&["dict2items", "iteritems"], "write `| items`, which gives pairs"),
+    (&["has_key"], "write `KEY in MAP`"),
+    (&["combine", "update"], "write `dict(A, **B)`"),
+    (
+        &["append", "extend"],
+        "write `{% set ns = namespace(all=[]) %}` and `{% set ns.all = ns.all + [ITEM] %}`",
+    ),
+    (&["flatten"], "write `| sum(start=[])`"),
+    (&["union"], "write `(A + B) | unique`"),
+    (&["intersect"], "write `A | select(\"in\", B)`"),
+    (&["difference"], "write `A | reject(\"in\", B)`"),
+    (&["basename"], "write `| split(\"/\") | last`"),
+    (&["dirname"], "write `| regex_replace(\"/[^/]*$\", \"\")`"),
+    (&["json_query"], "write `| selectattr(…)` and `| map(attribute=…)`"),
+];
+
+/// What to write for the unknown name that `text` mentions.
+pub(super) fn spelling(text: &str) -> Option<&'static str> {
+    let mut words = text.split(|c: char| !c.is_alphanumeric() && c != '_');
+    words
+        .find_map(|word| SPELLINGS.iter().find(|(names, _)| names.contains(&word)))
+        .map(|(_, advice)| *advice)
+}
+
+/// Adds what can meet missing values or bytes, and decides on them itself.
+pub(super) fn add(environment: &mut Environment<'static>) {
+    environment.add_filter("bool", boolean);
+    environment.add_filter("default", default);
+    environment.add_filter("d", default);
+    environment.add_filter("int", |state: &State<'_, '_>, value: &Value, default, base, named| {
+        minijinja::filters::int(state, &trimmed(state, value)?, default, base, named)
+            .map_err(no_number(value))
+    });
+    environment.add_filter("float", |state: &State<'_, '_>, value: &Value, default, named| {
+        minijinja::filters::float(state, &trimmed(state, value)?, default, named).map_err(no_number(value))
+    });
+    environment.add_filter("b64encode", |state: &State<'_, '_>, value: &Value| match value.as_bytes() {
+        Some(bytes) => Ok(BASE64_STANDARD.encode(bytes)),
+        None => missing::check(state, value).map(|()| BASE64_STANDARD.encode(value.to_string())),
+    });
+    environment.add_test("address", |value: &Value| value.as_str().and_then(Address::parse).is_some());
+    // Where Python gives None, as for `.get(…)`, a template gets an undefined value.
+    environment.add_test("none", |value: &Value| value.is_none() || value.is_undefined());
+    for (name, is_anchored) in [("match", true), ("search", false), ("regex", false)] {
+        environment.add_test(
+            name,
+            move |state: &State<'_, '_>, value: &Value, pattern: &str, named: Kwargs| {
+                missing::check(state, value)?;
+                let text = value.to_string();
+                let (regex, subject) = compile(state, pattern, &text, &named)?;
+                Ok::<_, Error>(regex.find(subject).is_some_and(|found| !is_anchored || found.start() == 0))
+            },
+        );
+    }
+}
+
+/// Adds the filters that [`missing`] calls after its check. Each needs its name in the list there.
+pub(super) fn add_consumers(environment: &mut Environment<'static>) {
+    environment.add_filter("address", |text: String| Address::of(&text).map(|it| it.whole.to_owned()));
+    environment.add_filter("host", |text: String| Address::of(&text).map(|it| it.host.to_owned()));
+    environment.add_filter("port", |text: String| {
+        Address::of(&text).map(|it| it.port.map_or(Value::UNDEFINED, Value::from))
+    });
+    environment.add_filter("quote", |text: String| {
+        shlex::try_quote(&text)
+            .map(String::from)
+            .map_err(|error| invalid(format!("{error}; use `| b64encode`")))
+    });
+    for (name, indent) in [("to_json", None), ("to_nice_json", Some(4))] {
+        environment.add_filter(name, move |state: &mut State<'_, '_>, value: Value, named: Kwargs| {
+            // Keys are always sorted, and text is the same to a reader whether it is escaped or
+            // not.
+            named.get::<Option<bool>>("sort_keys").and(named.get::<Option<bool>>("ensure_ascii"))?;
+            let indent = named.get::<Option<usize>>("indent")?.or(indent);
+            named.assert_all_used()?;
+            state.apply_filter("tojson", &[value, indent.map_or(Value::from(false), Value::from)])
+        });
+    }
+    environment.add_filter("from_json", |text: &str| {
+        serde_json::from_str(text).map(of_json).map_err(|error| invalid(format!("it is no JSON: {error}")))
+    });
+    environment.add_filter("b64decode", |text: &str| {
+        let decoded = BASE64_STANDARD.decode(text.split_ascii_whitespace().collect::<String>());
+        decoded.map(text_or_bytes).map_err(|error| invalid(format!("it is no Base64: {error}")))
+    });
+    environment.add_filter("regex_escape", |text: String| regex_lite::escape(&text));
+    environment.add_filter("regex_findall", regex_findall);
+    environment.add_filter("regex_replace", regex_replace);
+    environment.add_filter("regex_search", regex_search);
+}
+
+pub(super) fn text_or_bytes(bytes: Vec<u8>) -> Value {
+    String::from_utf8(bytes).map_or_else(|error| Value::from_bytes(error.into_bytes()), Value::from)
+}
+
+/// `HOST` or `HOST:PORT`, of characters that have no meaning in the syntax of any file.
+#[derive(Debug)]
+struct Address<'a> {
+    whole: &'a str,
+    /// Without the brackets of IPv6.
+    host: &'a str,
+    port: Option<u16>,
+}
+
+impl<'a> Address<'a> {
+    fn of(text: &'a str) -> Result<Self> {
+        Self::parse(text).ok_or_else(|| {
+            invalid(format!(
+                "{text:?} is no address such as 10.0.0.1:80, [fd00::1]:80 or db.example; \
+                 `hactl status groups` shows which member has it, and `is address` tests for it"
+            ))
+        })
+    }
+
+    fn parse(text: &'a str) -> Option<Self> {
+        let whole = text.trim_ascii();
+        let (host, rest) = match whole.strip_prefix('[') {
+            Some(rest) => rest.split_once(']').filter(|(host, _)| host.parse::<Ipv6Addr>().is_ok())?,
+            None => {
+                Some(whole.split_at(whole.find(':').unwrap_or(whole.len()))).filter(|it| is_name(it.0))?
+            }
+        };
+        let port = match rest.strip_prefix(':') {
+            Some(digits) if digits.bytes().all(|byte| byte.is_ascii_digit()) => Some(digits.parse().ok()?),
+            None if rest.is_empty() => None,
+            _ => return None,
+        };
+        Some(Self { whole, host, port })
+    }
+}
+
+/// A host name or an IPv4 address. A command would take a leading `-` for an option.
+fn is_name(host: &str) -> bool {
+    let is_letter = |c: char| c.is_ascii_alphanumeric() || c == '_';
+    host.starts_with(is_letter) && host.chars().all(|c| is_letter(c) || c == '.' || c == '-')
+}
+
+/// Each stored value is a text, so `"false"` has to be false.
+fn boolean(value: &Value) -> bool {
+    match value.as_bytes() {
+        Some(text) => ["true", "yes", "on", "1"]
+            .iter()
+            .any(|word| text.trim_ascii().eq_ignore_ascii_case(word.as_bytes())),
+        None => value.is_true(),
+    }
+}
+
+/// The engine's `default`, whose second argument can have its name: `default("a", boolean=true)`.
+fn default(state: &State<'_, '_>, value: &Value, arguments: Rest<ValueOrKwargs>) -> Result<Value> {
+    let arguments = arguments.into_values();
+    let (positional, named): (&[Value], Kwargs) = from_args(&arguments)?;
+    let positional = positional.iter().cloned().chain(named.get::<Option<Value>>("boolean")?).collect();
+    named.assert_all_used()?;
+    minijinja::filters::default(state, value, Rest(positional))
+}
+
+/// `echo 7 | hactl store put …` stores a line break too.
+fn trimmed(state: &State<'_, '_>, value: &Value) -> Result<Value> {
+    missing::check(state, value)?;
+    Ok(value.as_str().map_or_else(|| value.clone(), |text| text.trim().into()))
+}
+
+fn no_number(value: &Value) -> impl FnOnce(Error) -> Error {
+    move |error| match (error.kind(), value.kind()) {
+        (ErrorKind::InvalidOperation, ValueKind::String) => {
+            invalid(format!("{value:?} is no number; give the filter a default, as in `| int(0)`"))
+        }
+        _ => error,
+    }
+}
+
+/// A number that the parser has rounded becomes an error, which shows only if the template uses it.
+fn of_json(json: serde_json::Value) -> Value {
+    match json {
+        serde_json::Value::Array(items) => items.into_iter().map(of_json).collect::<Vec<_>>().into(),
+        serde_json::Value::Object(fields) => {
+            let fields = fields.into_iter().map(|(name, field)| (name, of_json(field)));
+            fields.collect::<std::collections::BTreeMap<_, _>>().into()
+        }
+        _ if json.is_f64() && json.as_f64().is_some_and(|number| number.abs() >= 2_f64.powi(53)) => {
+            invalid("a number of the JSON is too large to stay exact; store it in quotes").into()
+        }
+        other => Serde(other).into(),
+    }
+}
+
+/// Returns the expression, and the part of `text` to look at. As in Python, `$` also matches before
+/// a last line break.
+fn compile<'a>(
+    state: &State<'_, '_>,
+    pattern: &str,
+    text: &'a str,
+    named: &Kwargs,
+) -> Result<(Regex, &'a str)> {
+    let mut builder = RegexBuilder::new(pattern);
+    builder.case_insensitive(named.get::<Option<bool>>("ignorecase")?.unwrap_or(false));
+    builder.multi_line(named.get::<Option<bool>>("multiline")?.unwrap_or(false));
+    named.assert_all_used()?;
+    state.consume_fuel((pattern.len() as u64 + 1).saturating_mul(text.len() as u64 + 16) / 16)?;
+    let regex =
+        builder.build().map_err(|error| invalid(format!("cannot use the pattern {pattern:?}: {error}")))?;
+    let subject = text.strip_suffix('\n').filter(|_| !regex.is_match(text)).unwrap_or(text);
+    Ok((regex, subject))
+}
+
+fn regex_replace(state: &State<'_, '_>, text: String, arguments: Rest<ValueOrKwargs>) -> Result<String> {
+    let arguments = arguments.into_values();
+    let (pattern, replacement, named): (&str, Option<String>, Kwargs) = from_args(&arguments)?;
+    let count = named.get::<Option<usize>>("count")?.filter(|count| *count > 0).unwrap_or(usize::MAX);
+    let (regex, subject) = compile(state, pattern, &text, &named)?;
+    let (mut replaced, mut copied) = (String::new(), 0);
+    for groups in regex.captures_iter(subject).take(count) {
+        let found = groups.get(0).map_or(copied..copied, |found| found.range());
+        let expanded = expand(&regex, &groups, replacement.as_deref().unwrap_or_default())?;
+        state.consume_fuel(1 + expanded.len() as u64 / 64)?;
+        replaced.extend([&text[copied..found.start], &expanded]);
+        copied = found.end;
+    }
+    Ok(replaced + &text[copied..])
+}
+
+/// The first match, or the list of the groups that the further arguments name.
+fn regex_search(state: &State<'_, '_>, text: String, arguments: Rest<ValueOrKwargs>) -> Result<Value> {
+    let arguments = arguments.into_values();
+    let (pattern, wanted, named): (&str, &[Value], Kwargs) = from_args(&arguments)?;
+    let (regex, subject) = compile(state, pattern, &text, &named)?;
+    let Some(groups) = regex.captures(subject) else { return Ok(Value::UNDEFINED) };
+    if wanted.is_empty() {
+        return Ok(groups[0].into());
+    }
+    let wanted = wanted.iter().map(|group| expand(&regex, &groups, &group.to_string()));
+    Ok(wanted.collect::<Result<Vec<_>>>()?.into())
+}
+
+/// For each match its text, its one group, or the list of its groups.
+fn regex_findall(state: &State<'_, '_>, text: String, pattern: &str, named: Kwargs) -> Result<Vec<Value>> {
+    let (regex, subject) = compile(state, pattern, &text, &named)?;
+    let describe = |groups: Captures<'_>| {
+        let text = |number| Value::from(groups.get(number).map_or("", |group| group.as_str()));
+        if groups.len() <= 2 { text(groups.len() - 1) } else { (1..groups.len()).map(text).collect() }
+    };
+    Ok(regex.captures_iter(subject).map(describe).collect())
+}
+
+/// Fills in `\1` and `\g<name>`, as Python does.
+fn expand(regex: &Regex, groups: &Captures<'_>, replacement: &str) -> Result<String> {
+    let (mut expanded, mut rest) = (String::new(), replacement);
+    while let Some((before, escape)) = rest.split_once('\\') {
+        let digits = escape.bytes().take(2).take_while(u8::is_ascii_digit).count();
+        let numbered = (digits > 0).then(|| escape.split_at(digits));
+        let (text, after) = match numbered.or_else(|| escape.strip_prefix("g<")?.split_once('>')) {
+            Some((name, after)) => {
+                let number =
+                    name.parse().ok().or_else(|| regex.capture_names().position(|it| it == Some(name)));
+                let number = number.filter(|number| *number < groups.len());
+                let number = number.ok_or_else(|| invalid(format!("the pattern has no group {name}")))?;
+                (groups.get(number).map_or("", |group| group.as_str()), after)
+            }
+            None => [("n", "\n"), ("r", "\r"), ("t", "\t"), ("\\", "\\")]
+                .into_iter()
+                .find_map(|(letter, text)| Some((text, escape.strip_prefix(letter)?)))
+                .unwrap_or(("\\", escape)),
+        };
+        expanded.extend([before, text]);
+        rest = after;
+    }
+    if replacement.contains(|c| ('\u{1}'..='\u{7}').contains(&c)) {
+        return Err(invalid(r"Jinja reads '\1' as a control character; write '\\1' for a group"));
+    }
+    Ok(expanded + rest)
+}
+
+fn invalid(detail: impl Into<String>) -> Error {
+    Error::new(ErrorKind::InvalidOperation, detail.into())
+}
