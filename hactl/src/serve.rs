@@ -101,7 +101,13 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
             _ = process.stopped() => break,
             Some(ended) = tasks.next() => running.retain(|(table, _)| *table != ended),
             Ok(signal) = signals.recv() => match signal {
-                Signal::HUP => match read_again(daemon, file) {
+                // The tasks go on while the disk is slow, because they extend the deadlines of
+                // commands.
+                Signal::HUP => match crate::daemon::beside(read_again(daemon, file), async {
+                    while let Some(ended) = tasks.next().await {
+                        running.retain(|(table, _)| *table != ended);
+                    }
+                }).await {
                     Ok(tasks) => {
                         wanted = tasks;
                         running.iter().for_each(|(_, control)| control.refresh());
@@ -123,9 +129,10 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
     crate::daemon::beside(tasks.count(), hurry).await;
 }
 
-fn read_again(daemon: &Daemon, file: &Path) -> Result<Vec<Task>> {
+async fn read_again(daemon: &Daemon, file: &Path) -> Result<Vec<Task>> {
     let ttl = daemon.node.granted_ttl().unwrap_or_default();
-    let tasks = read(file, ttl, daemon.node.capabilities().validity_per_mille)?;
+    let (path, per_mille) = (file.to_owned(), daemon.node.capabilities().validity_per_mille);
+    let tasks = render::blocking(move || read(&path, ttl, per_mille)).await?;
     let is_unchecked =
         daemon.settings.config.require.is_none() && daemon.node.capabilities().scope != Scope::Hosts;
     if is_unchecked && tasks.iter().any(Task::has_address) {
