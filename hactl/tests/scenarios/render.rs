@@ -4,11 +4,14 @@ use std::fs;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::os::unix::net::UnixDatagram;
 use std::thread::sleep;
 use std::time::Duration;
 
 use ha::group::Profile;
-use ha_conformance::servers::{Address, Program};
+use ha_conformance::Missing;
+use ha_conformance::servers::{Address, Program, need};
+use rustix::fs::{XattrFlags, getxattr, setxattr};
 use rustix::process::Signal;
 
 use crate::site::{Running, Site, now};
@@ -25,6 +28,14 @@ crate::scenarios! {
     a_dry_run_shows_the_very_difference on BOTH,
     ten_nodes_never_reload_together on BOTH,
     modes_links_and_backups_are_kept on FILE,
+    a_current_file_gets_its_mode_without_a_reload on FILE,
+    a_current_file_gets_its_owner_or_the_refusal_names_a_remedy on FILE needs ["root", "setpriv"],
+    a_file_keeps_its_access_list_and_attributes_and_inherits_none on FILE,
+    a_destination_that_cannot_be_meant_is_refused on FILE,
+    a_verification_can_have_the_extension_and_a_reload_has_no_file on FILE,
+    a_reload_waits_for_a_unit_that_is_starting on FILE,
+    an_edited_template_and_an_edited_file_are_reported on FILE,
+    a_disk_that_hangs_does_not_starve_the_watchdog on FILE needs ["cc"],
 }
 
 const QUICK: &str = "--settle 50ms --reload-every 0s";
@@ -61,7 +72,7 @@ fn nginx_follows_the_members_and_outlives_an_empty_group(site: &Site) {
     );
     site.write(
         "t",
-        "upstream api {\n{% for it in available('api') %}\n  server {{ it.address }};\n{% endfor %}\n}\n",
+        "upstream api {\n{% for it in available('api') %}\n  server {{ it.address | address }} weight={{ it.weight }};\n{% endfor %}\n}\n",
     );
     let nginx =
         format!("{} -e stderr -c {}", Program::find("nginx").unwrap(), site.path("nginx.conf").display());
@@ -72,7 +83,7 @@ fn nginx_follows_the_members_and_outlives_an_empty_group(site: &Site) {
     site.wait("an answer of the first", || get(front).ends_with("one"));
     let good = site.read("api.upstream");
 
-    let mut bad = member(site, "bad", "127.0.0.1:no-port");
+    let mut bad = site.start("bad", &format!("hactl run --join api --address {two} --weight 0"));
     site.wait_for_text("lb.log", "the new files are taken back");
     bad.signal(Signal::TERM);
     bad.code(site);
@@ -268,4 +279,192 @@ fn neither_a_dry_run_nor_a_stop_puts_an_unverified_file_in_place(site: &Site) {
     stopped.signal(Signal::TERM);
     site.write("go", "");
     assert_eq!((stopped.code(site), site.read("out")), (1, "good".into()));
+}
+
+fn a_current_file_gets_its_mode_without_a_reload(site: &Site) {
+    let mode = |name| fs::metadata(site.path(name)).unwrap().mode() & 0o7777;
+    site.write("t", "secret\n");
+    site.write("out", "older secret\n");
+    site.ok("hactl render t:out --once --backup --mode 0644");
+    assert!(
+        site.ok("hactl render t:out --dry-run --mode 0600").starts_with("old mode 0644\nnew mode 0600\n--- ")
+    );
+    assert_eq!(mode("out"), 0o644);
+    site.ok("hactl render t:out --once --backup --mode 0600 --reload false");
+    assert_eq!((mode("out"), mode("out.bak")), (0o600, 0o600));
+    assert_eq!(site.ok("hactl render t:out --dry-run --mode 0600"), "");
+}
+
+fn a_current_file_gets_its_owner_or_the_refusal_names_a_remedy(site: &Site) {
+    let file = || fs::metadata(site.path("out")).map(|it| (it.uid(), it.gid(), it.mode() & 0o7777)).unwrap();
+    site.write("t", "{{ env('X') }}");
+    site.ok("X=1 hactl render t:out --once --owner 0:0 --mode 4750");
+    assert!(
+        site.ok("X=1 hactl render t:out --dry-run --owner 7").starts_with("old owner 0:0\nnew owner 7:0\n")
+    );
+    site.ok("X=1 hactl render t:out --once --owner 7:8");
+    assert_eq!(file(), (7, 8, 0o4750));
+    let limited = "X=2 setpriv --bounding-set=-chown,-fsetid --inh-caps=-all hactl render t:out --once";
+    site.fails(limited, 7, "add --in-place");
+    site.ok(&format!("{limited} --in-place"));
+    assert_eq!((file(), site.read("out")), ((7, 8, 0o4750), "2".into()));
+}
+
+fn a_file_keeps_its_access_list_and_attributes_and_inherits_none(site: &Site) {
+    const ACCESS: &str = "system.posix_acl_access";
+    // The kernel's form of `user::rw-, user:ID:r--, group::---, mask::r--, other::---`.
+    let list = |user: u32| {
+        let entries = [(0x01, 6, !0), (0x02, 4, user), (0x04, 0, !0), (0x10, 4, !0), (0x20, 0, !0)];
+        let words =
+            entries.into_iter().flat_map(|(tag, rights, id): (u32, u32, u32)| [tag | rights << 16, id]);
+        [2].into_iter().chain(words).flat_map(u32::to_le_bytes).collect::<Vec<u8>>()
+    };
+    let set = |file: &str, name: &str, value: &[u8]| {
+        let set = setxattr(site.path(file), name, value, XattrFlags::empty());
+        need(set.map_err(|error| Missing::new(format!("the temporary folder takes no {name}: {error}"))));
+    };
+    let get = |file: &str, name: &str| {
+        let mut value = [0; 256];
+        getxattr(site.path(file), name, &mut value[..]).ok().map(|length| value[..length].to_vec())
+    };
+    fs::create_dir(site.path("etc")).unwrap();
+    for name in ["t", "etc/listed", "etc/plain"] {
+        site.write(name, name);
+    }
+    set("etc/listed", ACCESS, &list(4_000));
+    set("etc/listed", "user.origin", b"\xff");
+    set("etc", "system.posix_acl_default", &list(4_001));
+    for flags in ["--reload false", "--backup"] {
+        site.run(&format!("hactl render t:etc/listed t:etc/plain --once {flags}"));
+        assert_eq!((get("etc/listed", ACCESS), get("etc/plain", ACCESS)), (Some(list(4_000)), None));
+        assert_eq!(get("etc/listed", "user.origin").unwrap(), b"\xff");
+    }
+    assert_eq!((site.read("etc/listed"), get("etc/listed.bak", ACCESS)), ("t".into(), Some(list(4_000))));
+}
+
+fn a_destination_that_cannot_be_meant_is_refused(site: &Site) {
+    site.write("t", "{% include 'part' %}");
+    site.write("part", "{{ node }}");
+    site.ok("sh -c 'ln -s t link && ln t hard'");
+    for files in ["t:t", "t:./link", "link:t", "t:hard --in-place"] {
+        site.fails(&format!("hactl render --once {files}"), 2, "the template itself");
+    }
+    site.fails("hactl render --once t:part", 2, "a part of its own template");
+    site.fails("hactl render --once 't:out:service nginx reload'", 2, "use --reload");
+    site.fails("hactl render --once t:-", 2, "use --dry-run");
+    assert!(site.read("t").contains("include") && site.read("part") == "{{ node }}");
+    site.fails("hactl render --once t:db:80.conf", 0, "is taken as the name of a file");
+    assert_eq!(site.read("db:80.conf"), "operator");
+}
+
+fn a_verification_can_have_the_extension_and_a_reload_has_no_file(site: &Site) {
+    site.write("t", "text");
+    site.fails("hactl render t:a.yml --once --verify 'ls {file.ext}'", 0, ".yml\n");
+    let said = site.fails(
+        "hactl render t:b.yml --once --verify 'ls {file}' --reload 'true {file}'",
+        0,
+        "the path itself",
+    );
+    assert!(!said.contains(".yml\n") && !site.ok("ls -A").contains(".hactl-"), "{said}");
+}
+
+fn a_reload_waits_for_a_unit_that_is_starting(site: &Site) {
+    // Like systemd, it drops the reload of a unit that is not active.
+    let systemctl = "#!/bin/sh\ncase $1 in show) cat state; echo >>asked;; *) ! grep -q =active state || cp out loaded;; esac\n";
+    site.write("script", systemctl);
+    site.ok("install -D script bin/systemctl");
+    let render =
+        |flags: &str| format!("sh -c 'PATH=bin:$PATH exec hactl render t:out --once --unit a {flags}'");
+    site.write("t", "new");
+    site.write("state", "ActiveState=activating\n");
+    site.fails(&render("--timeout 100ms"), 1, "a is still starting");
+    assert_eq!(site.read("out"), "new");
+
+    let waiting = || {
+        site.write("asked", "");
+        let hactl = site.start("lb", &render(""));
+        site.wait_for_text("asked", "\n");
+        hactl
+    };
+    let mut stopped = waiting();
+    stopped.signal(Signal::TERM);
+    assert_eq!(stopped.code(site), 1);
+    let mut patient = waiting();
+    site.write("state", "ActiveState=active\n");
+    assert_eq!((patient.code(site), site.read("loaded")), (0, "new".into()));
+}
+
+fn an_edited_template_and_an_edited_file_are_reported(site: &Site) {
+    site.write("t", "one");
+    let mut hactl = site.start("lb", &format!("hactl render t:out {QUICK}"));
+    site.wait_for_text("out", "one");
+    site.write("t", "two");
+    site.wait_for_text("lb.log", " t has changed");
+    site.write("out", "by hand");
+    site.wait_for_text("lb.log", " out has changed");
+    assert_eq!(site.read("out"), "by hand");
+    hactl.signal(Signal::HUP);
+    site.wait_for_text("out", "two");
+}
+
+/// A library whose `fsync` of a file below `slow` lasts until the file `hangs` is removed.
+const SLOW_DISK: &str = r#"
+#define _GNU_SOURCE
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+int fsync(int file) {
+    char name[32], target[4096] = {0};
+    sprintf(name, "/proc/self/fd/%d", file);
+    if (readlink(name, target, sizeof target - 1) < 0 || !strstr(target, "/slow")) return 0;
+    close(creat("hangs", 0600));
+    while (access("hangs", F_OK) == 0) usleep(5000);
+    return 0;
+}
+"#;
+
+fn a_disk_that_hangs_does_not_starve_the_watchdog(site: &Site) {
+    site.write("disk.c", SLOW_DISK);
+    site.ok("sh -c 'cc -shared -fPIC -o disk.so disk.c && mkdir slow && mkfifo pipe'");
+    site.write("t", "new");
+    site.write("slow/out", "old");
+    site.write(
+        "hactl.toml",
+        "[[render]]\nsource = 't'\ndestination = 'slow/out'\nreload = 'false'\nreload_every = '1h'",
+    );
+    let systemd = UnixDatagram::bind(site.path("notify")).unwrap();
+    systemd.set_nonblocking(true).unwrap();
+    let is_fed = || {
+        let mut message = [0; 4096];
+        let receive = || systemd.recv(&mut message).ok().map(|length| &message[..length] == b"WATCHDOG=1");
+        std::iter::from_fn(receive).filter(|is_food| *is_food).count() > 0
+    };
+    // The first signs of life can be from before the disk hung.
+    let lives = || (0..3).for_each(|_| site.wait("a sign of life", is_fed));
+    let variables =
+        format!("LD_PRELOAD=./disk.so WATCHDOG_USEC=60000 NOTIFY_SOCKET={}", site.path("notify").display());
+    let mut hactl = site.start("lb", &format!("{variables} hactl serve"));
+    let mut hangs = 0;
+    site.wait("the failed reload", || {
+        if is_fed() && site.path("hangs").exists() {
+            lives();
+            fs::remove_file(site.path("hangs")).unwrap();
+            hangs += 1;
+        }
+        site.read("lb.log").contains("taken back")
+    });
+    assert!(hangs >= 5 && site.read("slow/out") == "old", "{hangs}");
+
+    // The file of settings hangs when it is read again.
+    fs::rename(site.path("pipe"), site.path("hactl.toml")).unwrap();
+    hactl.signal(Signal::HUP);
+    let mut writer = None;
+    site.wait("the read", || {
+        let flags = rustix::fs::OFlags::WRONLY | rustix::fs::OFlags::NONBLOCK;
+        writer = rustix::fs::open(site.path("hactl.toml"), flags, rustix::fs::Mode::empty()).ok();
+        is_fed();
+        writer.is_some()
+    });
+    lives();
 }
