@@ -23,7 +23,8 @@ pub(crate) struct Postgres {
 struct Copy(String);
 
 impl Postgres {
-    /// Starts a server on `ip`, which trusts all clients.
+    /// Starts a server on `ip`, which trusts all clients. As in `docs/deployment.md`, the role
+    /// `platform` is no superuser, and owns one database.
     pub(crate) fn start(ip: &str) -> Self {
         let launcher = need(Program::find("postgres-15"));
         let folder = Folder::new("postgres");
@@ -42,13 +43,30 @@ impl Postgres {
         let (initdb, server) = (format!("{bin}/initdb"), format!("{bin}/postgres"));
         run(&[
             &user[..],
-            &[&initdb, "-D", &data, "-U", "platform", "-A", "trust", "-E", "UTF8", "--no-locale", "-N"],
+            &[&initdb, "-D", &data, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale", "-N"],
         ]
         .concat());
+        let setup =
+            "printf '%s\\n' 'CREATE ROLE platform LOGIN' 'CREATE DATABASE platform OWNER platform' | \"$@\"";
+        let alone = [
+            "sh",
+            "-c",
+            setup,
+            "sh",
+            &server,
+            "--single",
+            "-F",
+            "-D",
+            &data,
+            "-c",
+            "exit_on_error=on",
+            "postgres",
+        ];
+        run(&[&user[..], &alone].concat());
         std::fs::write(format!("{data}/pg_hba.conf"), "host all all samenet trust\n").unwrap();
         let own = [&server, "-D", &data, "-h", ip, "-k", "", "-c", "max_connections=200", "-c", "jit=off"];
         let command = user.into_iter().chain(own).map(String::from).collect();
-        let url = format!("postgres://platform@{ip}/postgres");
+        let url = format!("postgres://platform@{ip}/platform");
         let mut postgres = Self { process: None, command, url, folder, _copy: copy };
         postgres.launch();
         postgres
