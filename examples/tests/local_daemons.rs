@@ -212,7 +212,14 @@ async fn only_users_are_served_and_a_node_with_other_users_than_most_is_not_read
             .await;
     let (mut first, _second) = (site.start("box-1", "api"), site.start("box-2", "api"));
     let (api, _) = (site.address("box-2", "api").await, site.address("box-1", "api").await);
-    for (header, status) in [("Bearer foo", 200), ("Bearer bar", 401), ("foo", 401)] {
+    for (header, status) in [
+        ("Bearer foo", 200),
+        ("bearer foo", 200),
+        ("BEARER  foo", 200),
+        ("Bearer FOO", 401),
+        ("Bearer bar", 401),
+        ("foo", 401),
+    ] {
         let request = Request::get(format!("{api}/rules")).header("authorization", header);
         assert_eq!(site.client.send(request, None).await.unwrap().0, status);
     }
@@ -472,6 +479,26 @@ async fn a_client_of_the_stream_resumes_at_another_node_and_is_told_of_a_gap() {
     let late = client(3);
     let gap = until("the gap", async || late.lock().unwrap().first().cloned()).await;
     assert_eq!((gap.kind.as_str(), gap.data.as_str()), ("gap", r#"{"after":3,"through":15}"#));
+}
+
+#[tokio::test]
+async fn a_client_that_is_ahead_of_the_database_is_told_of_a_gap_and_gets_the_next_event() {
+    let (site, _api, api) = with_api("").await;
+    let _stream = site.start("box-1", "stream");
+    let push = async || site.send("POST", &format!("{api}/webhooks/push"), json!({})).await;
+    push().await;
+    let (group, got) = (site.console.group("stream").unwrap(), Arc::new(Mutex::new(Vec::<Received>::new())));
+    let keep = Arc::clone(&got);
+    tokio::spawn(async move { follow(&group, 999_999, |event| keep.lock().unwrap().push(event)).await });
+    let event =
+        async |number: usize| until("an event", async || got.lock().unwrap().get(number).cloned()).await;
+    assert_eq!(event(0).await.data, r#"{"after":999999,"through":1}"#);
+    push().await;
+    assert_eq!(event(1).await.id, 2);
+
+    // The database goes back while the client is connected.
+    site.database.write(Change::default().then(sql!("DELETE FROM events WHERE seq = 2"))).await.unwrap();
+    assert_eq!(event(2).await.data, r#"{"after":2,"through":1}"#);
 }
 
 #[tokio::test]

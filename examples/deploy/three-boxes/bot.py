@@ -33,6 +33,7 @@ def follow() -> None:
             if field == b"data" and event[b"event"] == b"execution":
                 key = {"Idempotency-Key": f"chat-{event[b'id'].decode()}"}
                 urlopen(Request(CHAT, value, JSON | key), timeout=3).close()
+            if field == b"data" and event[b"event"] in (b"execution", b"gap"):
                 save = Request(CURSOR, event[b"id"], JSON | USER, method="PUT")
                 urlopen(save, timeout=3).close()
 

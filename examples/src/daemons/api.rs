@@ -85,8 +85,7 @@ pub(super) fn only_for_users<S: Clone + Send + Sync + 'static>(
 }
 
 async fn authenticate(State(options): State<Arc<Options>>, request: Request, next: Next) -> Response {
-    let key =
-        request.headers().get("authorization").and_then(|header| header.as_bytes().strip_prefix(b"Bearer "));
+    let key = request.headers().get("authorization").and_then(|header| bearer_key(header.as_bytes()));
     let hash =
         key.map(|key| Sha256::digest(key).iter().map(|byte| format!("{byte:02x}")).collect::<String>());
     let is_user =
@@ -97,6 +96,12 @@ async fn authenticate(State(options): State<Arc<Options>>, request: Request, nex
     let refusal =
         Refusal(StatusCode::UNAUTHORIZED, anyhow!("send the key of a user as `Authorization: Bearer KEY`"));
     ([("www-authenticate", "Bearer")], refusal).into_response()
+}
+
+/// The scheme can have any case, and several blanks behind it (RFC 9110, 11.1 and 11.4).
+fn bearer_key(header: &[u8]) -> Option<&[u8]> {
+    let (scheme, key) = header.split_at_checked("bearer ".len())?;
+    scheme.eq_ignore_ascii_case(b"bearer ").then(|| key.trim_ascii_start())
 }
 
 /// Withdraws this node while more nodes have other users than have its own. A tie withdraws none.

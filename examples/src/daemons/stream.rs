@@ -2,7 +2,9 @@
 //!
 //! All nodes read the same table, so a client that sends its `Last-Event-ID` goes on at any node.
 //! Without that header it begins with the next event. If the collector has deleted events that
-//! the client has not seen, an event `gap` says so. The users of the API are those of the stream.
+//! the client has not seen, an event `gap` says so. A client whose id is beyond the newest event,
+//! as after a restore of the database, gets a `gap` too and goes on from the newest one. The users
+//! of the API are those of the stream.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -70,13 +72,15 @@ async fn events(
     State((service, newest)): State<(Service, watch::Receiver<Option<u64>>)>,
     headers: HeaderMap,
 ) -> Result<impl IntoResponse, Refusal> {
-    let last = match headers.get("last-event-id") {
+    let latest = newest_event(&service).await?;
+    let seen = match headers.get("last-event-id") {
         Some(id) => String::from_utf8_lossy(id.as_bytes())
             .parse()
             .context("Last-Event-ID is no id of an event")
             .map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))?,
-        None => newest_event(&service).await?,
+        None => latest,
     };
+    let last = seen.min(latest);
     let pages = stream::unfold(Reader { service, newest, last }, async |mut reader| {
         let stopping = reader.service.stopping.clone();
         // An error ends the stream, and the client goes on at a node that can read.
@@ -84,8 +88,14 @@ async fn events(
         Some((stream::iter(page), reader))
     });
     // The id alone is no event. It lets a client resume that has seen none yet.
-    let events = stream::iter([Event::default().id(last.to_string())]).chain(pages.flatten());
+    let first = if seen > latest { gap(seen, latest) } else { Event::default().id(last.to_string()) };
+    let events = stream::iter([first]).chain(pages.flatten());
     Ok(Sse::new(events.map(Ok::<_, Infallible>)).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)))
+}
+
+fn gap(after: u64, through: u64) -> Event {
+    let data = json!({ "after": after, "through": through }).to_string();
+    Event::default().id(through.to_string()).event("gap").data(data)
 }
 
 /// The place of one client.
@@ -98,16 +108,28 @@ struct Reader {
 impl Reader {
     async fn next_page(&mut self) -> Result<Vec<Event>> {
         let last = self.last;
-        let newest = *self.newest.wait_for(|newest| newest.is_none_or(|newest| newest > last)).await?;
-        newest.context("the database is away")?;
+        loop {
+            let newest = self.newest.borrow_and_update().context("the database is away")?;
+            if newest > last {
+                break;
+            }
+            // The shared look can be late, so only a new read shows that the database went back.
+            if newest < last {
+                let newest = newest_event(&self.service).await?;
+                if newest < last {
+                    self.last = newest;
+                    return Ok(vec![gap(last, newest)]);
+                }
+            }
+            self.newest.changed().await?;
+        }
         let query = "SELECT seq, kind, body FROM events WHERE seq > $1 ORDER BY seq LIMIT 200";
         let rows = self.service.database.read(sql!(query, last)).await?;
         // After the rows, so that no deletion can hide between the two reads.
         let deleted = deleted(&self.service).await?;
         if deleted > last {
             self.last = deleted;
-            let gap = json!({ "after": last, "through": deleted }).to_string();
-            return Ok(vec![Event::default().id(deleted.to_string()).event("gap").data(gap)]);
+            return Ok(vec![gap(last, deleted)]);
         }
         self.last = rows.last().context("the database has lost events")?.number(0);
         let events = rows
