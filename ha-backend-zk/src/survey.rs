@@ -62,6 +62,7 @@ async fn survey(settings: &Settings) -> Option<Duration> {
             let [major, minor, patch] = release;
             tracing::warn!(
                 server,
+                version = format_args!("{major}.{minor}.{patch}"),
                 "ZooKeeper {major}.{minor}.{patch} can lose data when its leader changes, and then two processes can hold the \
                  same lock; run 3.9.4 or later"
             );
