@@ -33,6 +33,8 @@ pub(crate) enum Cause {
     Busy,
     CannotRun,
     NotFound,
+    /// The reader of standard output has gone, as `head` does. `hactl` then ends by SIGPIPE.
+    BrokenPipe,
 }
 
 impl Cause {
@@ -46,6 +48,7 @@ impl Cause {
             Self::Conflict | Self::Lost => 5,
             Self::Unknown => 6,
             Self::Own => 7,
+            Self::BrokenPipe => 141,
         }
     }
 
@@ -59,6 +62,7 @@ impl Cause {
             Self::No | Self::Usage | Self::Conflict | Self::Own => 125,
             Self::CannotRun => 126,
             Self::NotFound => 127,
+            Self::BrokenPipe => 141,
         }
     }
 }
