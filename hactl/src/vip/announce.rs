@@ -5,15 +5,17 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::os::fd::{AsRawFd, OwnedFd};
 
-use nix::net::if_::InterfaceFlags;
 use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockType, sendto, socket};
 
 use super::Vip;
+use super::link::{Link, setting};
 
 type Mac = [u8; 6];
 
 const ARP_REQUEST: u8 = 1;
 const ARP_REPLY: u8 = 2;
+const FLAG_ROUTER: u8 = 0x80;
+const FLAG_OVERRIDE: u8 = 0x20;
 const ICMP_V6: u8 = 58;
 const ALL_NODES: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 
@@ -28,18 +30,17 @@ impl Announcer {
     }
 
     pub(super) fn announce(&self, vip: &Vip) -> io::Result<()> {
-        let link = nix::ifaddrs::getifaddrs()?
-            .filter(|it| it.interface_name == vip.interface && !it.flags.contains(InterfaceFlags::IFF_NOARP))
-            .find_map(|it| it.address?.as_link_addr().copied());
+        let link = Link::find(&vip.interface)?;
         // A tunnel has no neighbours to tell.
-        let Some((link, mac)) = link.and_then(|link| Some((link, link.addr()?))) else { return Ok(()) };
+        let Some((device, mac)) = link.address().and_then(|it| Some((it, it.addr()?))) else { return Ok(()) };
+        let forwards = || setting(&vip.interface, "ipv6", "forwarding") == Some(true);
         let frames = match vip.ip {
             // Some devices heed only requests, and others only replies.
             IpAddr::V4(ip) => vec![arp(ARP_REQUEST, mac, ip), arp(ARP_REPLY, mac, ip)],
-            IpAddr::V6(ip) => vec![advertisement(mac, ip)],
+            IpAddr::V6(ip) => vec![advertisement(mac, ip, forwards())],
         };
         for frame in frames {
-            sendto(self.0.as_raw_fd(), &frame, &link, MsgFlags::empty())?;
+            sendto(self.0.as_raw_fd(), &frame, &device, MsgFlags::empty())?;
         }
         Ok(())
     }
@@ -54,9 +55,12 @@ fn arp(operation: u8, mac: Mac, ip: Ipv4Addr) -> Vec<u8> {
 }
 
 /// An unsolicited neighbour advertisement that overrides what caches hold (RFC 4861).
-fn advertisement(mac: Mac, ip: Ipv6Addr) -> Vec<u8> {
-    let (kind, overrides, target_link_address) = ([136, 0, 0, 0], [0x20, 0, 0, 0], [2, 1]);
-    let mut message = [&kind[..], &overrides, &ip.octets(), &target_link_address, &mac].concat();
+///
+/// A host drops its default route through a router that does not say that it is one (section 7.2.5).
+fn advertisement(mac: Mac, ip: Ipv6Addr, is_router: bool) -> Vec<u8> {
+    let flags = [if is_router { FLAG_ROUTER | FLAG_OVERRIDE } else { FLAG_OVERRIDE }, 0, 0, 0];
+    let (kind, target_link_address) = ([136, 0, 0, 0], [2, 1]);
+    let mut message = [&kind[..], &flags, &ip.octets(), &target_link_address, &mac].concat();
     let (length, addresses) = (32, [ip.octets(), ALL_NODES.octets()].concat());
     let sum = checksum(&[&addresses[..], &[0, length, 0, ICMP_V6], &message].concat());
     message[2..4].copy_from_slice(&sum.to_be_bytes());

@@ -1,7 +1,13 @@
 //! Addresses in the kernel, by netlink. The calls block, because the kernel answers at once.
+//!
+//! An address with a length shares its network with the host's own addresses, and must not harm them:
+//!
+//! * The first IPv4 address of a network is its *primary* one. It is the source of new connections,
+//!   and by default its removal takes all *secondary* ones along.
+//! * IPv6 addresses share one route to their network, and the latest lifetime becomes that of the route.
 
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::os::fd::OwnedFd;
 
 use netlink_packet_core::{
@@ -11,12 +17,17 @@ use netlink_packet_core::{
 use netlink_packet_route::address::{
     AddressAttribute, AddressFlags, AddressHeaderFlags, AddressMessage, CacheInfo,
 };
+use netlink_packet_route::link::{AfSpecInet, AfSpecUnspec, InetDevConf, LinkAttribute, LinkMessage};
+use netlink_packet_route::route::{RouteAttribute, RouteHeader, RouteMessage, RouteProtocol, RouteType};
 use netlink_packet_route::{AddressFamily, RouteNetlinkMessage};
 use rustix::io::Errno;
 use rustix::net::{SocketFlags, SocketType};
 use rustix::thread::CapabilitySet;
 
 use super::Vip;
+
+/// The route to the network of a virtual address loses against the routes of the host.
+const ROUTE_METRIC: u32 = 1 << 20;
 
 #[derive(Debug)]
 pub(super) struct Kernel(OwnedFd);
@@ -59,26 +70,82 @@ impl Kernel {
         }
     }
 
-    /// Whether an interface has `ip` without a lifetime.
-    pub(super) fn is_permanent(&self, ip: IpAddr) -> io::Result<bool> {
-        let all = self.ask(RouteNetlinkMessage::GetAddress(AddressMessage::default()), NLM_F_DUMP)?;
-        Ok(all.iter().any(|address| {
-            address.header.flags.contains(AddressHeaderFlags::Permanent)
-                && address.attributes.contains(&AddressAttribute::Address(ip))
-        }))
+    /// Whether an interface has `ip` as an address of the host itself.
+    pub(super) fn is_configured(&self, ip: IpAddr) -> io::Result<bool> {
+        Ok(self.list(AddressFamily::Unspec)?.iter().any(|it| is_of_host(it) && ip_of(it) == Some(ip)))
+    }
+
+    /// Lets the other addresses of the interface survive the removal of `vip`, also by its lifetime.
+    ///
+    /// It uses netlink, because `/proc/sys` is read-only in containers and in hardened units.
+    pub(super) fn promote_secondaries(&self, vip: &Vip) -> io::Result<()> {
+        let mut settings = InetDevConf::default();
+        settings.promote_secondaries = 1;
+        let mut link = LinkMessage::default();
+        link.header.index = index(&vip.interface)?;
+        let ipv4 = AfSpecUnspec::Inet(vec![AfSpecInet::DevConfRequest(settings)]);
+        link.attributes.push(LinkAttribute::AfSpecUnspec(vec![ipv4]));
+        self.ask(RouteNetlinkMessage::SetLink(link), NLM_F_ACK).map(drop)
+    }
+
+    /// Whether `vip` is the primary address of a network in which the host has an address too.
+    pub(super) fn displaces_host(&self, vip: &Vip) -> io::Result<bool> {
+        let (index, mut all) = (index(&vip.interface)?, self.list(AddressFamily::Inet)?);
+        all.retain(|it| {
+            (it.header.index, it.header.prefix_len) == (index, vip.prefix)
+                && ip_of(it).is_some_and(|ip| network(ip, vip.prefix) == network(vip.ip, vip.prefix))
+        });
+        let is_primary = |it: &AddressMessage| !it.header.flags.contains(AddressHeaderFlags::Secondary);
+        let (own, others): (Vec<_>, Vec<_>) = all.iter().partition(|it| ip_of(it) == Some(vip.ip));
+        Ok(own.into_iter().any(is_primary) && others.into_iter().any(is_of_host))
+    }
+
+    fn list(&self, family: AddressFamily) -> io::Result<Vec<AddressMessage>> {
+        let mut request = AddressMessage::default();
+        request.header.family = family;
+        self.ask(RouteNetlinkMessage::GetAddress(request), NLM_F_DUMP)
     }
 
     fn set(&self, vip: &Vip, seconds: u32, how: u16) -> io::Result<()> {
         let mut message = message(vip)?;
-        // It is never preferred, so connections that this host opens do not move with it.
+        // It is never preferred, so the IPv6 connections that this host opens do not move with it.
         let mut lifetime = CacheInfo::default();
         lifetime.ifa_valid = seconds;
         message.attributes.push(AddressAttribute::CacheInfo(lifetime));
+        let needs_route = vip.ip.is_ipv6() && vip.has_network();
         if vip.ip.is_ipv6() {
             // Duplicate detection takes over a second, and one failure of it stays for ever.
-            message.attributes.push(AddressAttribute::Flags(AddressFlags::Nodad));
+            let mut flags = AddressFlags::Nodad;
+            flags.set(AddressFlags::Noprefixroute, needs_route);
+            message.attributes.push(AddressAttribute::Flags(flags));
+        } else if vip.has_network() {
+            message.attributes.push(AddressAttribute::RoutePriority(ROUTE_METRIC));
         }
-        self.ask(RouteNetlinkMessage::NewAddress(message), NLM_F_ACK | NLM_F_CREATE | how).map(drop)
+        self.ask(RouteNetlinkMessage::NewAddress(message), NLM_F_ACK | NLM_F_CREATE | how)?;
+        if needs_route { self.set_route(vip, seconds) } else { Ok(()) }
+    }
+
+    /// Gives an IPv6 address a route of its own to its network, with the same lifetime.
+    fn set_route(&self, vip: &Vip, seconds: u32) -> io::Result<()> {
+        let mut route = RouteMessage::default();
+        route.header.address_family = AddressFamily::Inet6;
+        route.header.destination_prefix_length = vip.prefix;
+        route.header.table = RouteHeader::RT_TABLE_MAIN;
+        route.header.protocol = RouteProtocol::Static;
+        route.header.kind = RouteType::Unicast;
+        route.attributes = vec![
+            RouteAttribute::Destination(network(vip.ip, vip.prefix).into()),
+            RouteAttribute::Oif(index(&vip.interface)?),
+            RouteAttribute::Priority(ROUTE_METRIC),
+            RouteAttribute::Expires(seconds),
+        ];
+        match self.ask(RouteNetlinkMessage::NewRoute(route), NLM_F_ACK | NLM_F_CREATE) {
+            // The kernel has extended a route that exists. An interface that is down takes none.
+            Err(error) if matches!(Errno::from_io_error(&error), Some(Errno::EXIST | Errno::NETDOWN)) => {
+                Ok(())
+            }
+            set => set.map(drop),
+        }
     }
 
     /// Returns the addresses that the answer lists.
@@ -118,4 +185,25 @@ fn message(vip: &Vip) -> io::Result<AddressMessage> {
     message.header.index = index(&vip.interface)?;
     message.attributes = vec![AddressAttribute::Local(vip.ip), AddressAttribute::Address(vip.ip)];
     Ok(message)
+}
+
+fn ip_of(address: &AddressMessage) -> Option<IpAddr> {
+    address.attributes.iter().find_map(|attribute| match attribute {
+        AddressAttribute::Address(ip) => Some(*ip),
+        _ => None,
+    })
+}
+
+/// A virtual address has a lifetime and is never preferred. One from DHCP has a lifetime too.
+fn is_of_host(address: &AddressMessage) -> bool {
+    let flags = address.header.flags;
+    flags.contains(AddressHeaderFlags::Permanent) || !flags.contains(AddressHeaderFlags::Deprecated)
+}
+
+/// `prefix` is at least 1, and fits the family of `ip`.
+fn network(ip: IpAddr, prefix: u8) -> IpAddr {
+    match ip {
+        IpAddr::V4(ip) => Ipv4Addr::from_bits(ip.to_bits() & (u32::MAX << (32 - prefix))).into(),
+        IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() & (u128::MAX << (128 - prefix))).into(),
+    }
 }

@@ -10,6 +10,7 @@
 
 mod announce;
 mod kernel;
+mod link;
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -20,6 +21,7 @@ use std::time::Duration;
 use ha::spi::{Change, Entry, Stamp, Txn, WatchEvent};
 use ha::store::Entries;
 use ha::{Coordinator, ErrorKind, Token};
+use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
@@ -27,13 +29,15 @@ use crate::clock::{self, Instant};
 use crate::daemon::until;
 use crate::failure::{Cause, Failure, Result};
 use crate::run::Tenure;
+use crate::systemd;
 use announce::Announcer;
 use kernel::Kernel;
+use link::{Changes, Link};
 
 /// The collection of the store with one record for each address that may be on a host.
 const COLLECTION: &str = "hactl-addresses";
 
-/// The kernel removes an address up to a second after its lifetime.
+/// The kernel looks at lifetimes at most once a second. See [`lifetime`] for long ones.
 const KERNEL_LATENESS: Duration = Duration::from_millis(1_100);
 
 /// Below this, a lifetime of whole seconds would run out between two renewals.
@@ -51,6 +55,11 @@ pub(crate) struct Vip {
 }
 
 impl Vip {
+    /// Whether its length leaves room for other addresses.
+    fn has_network(&self) -> bool {
+        self.prefix < if self.ip.is_ipv4() { 32 } else { 128 }
+    }
+
     /// Fails unless this process can set and announce it.
     pub(crate) fn check(&self) -> Result<()> {
         let refuse =
@@ -65,12 +74,12 @@ impl Vip {
             );
         }
         if Kernel::open()
-            .and_then(|kernel| kernel.is_permanent(self.ip))
+            .and_then(|kernel| kernel.is_configured(self.ip))
             .map_err(Failure::own("list addresses"))?
         {
             return refuse(
                 Cause::Denied,
-                "this host has it permanently; take it out of the network configuration, and see `ip address del`",
+                "this host has it permanently or by DHCP; take it out of the network configuration, and see `ip address del`",
             );
         }
         Ok(())
@@ -117,6 +126,15 @@ pub(crate) struct Address {
     records: Entries,
     kernel: Kernel,
     announcer: Announcer,
+    changes: Changes,
+    /// Whether the interface is there, is up, and has a carrier.
+    has_link: watch::Sender<bool>,
+    /// Whether the link has returned since the last look. A gap can be shorter than a tick.
+    link_is_back: Cell<bool>,
+    /// Whether an address of the host may have come or gone since the last look.
+    has_changes: Cell<bool>,
+    /// When the lifetime in the kernel ends.
+    expires: Cell<Instant>,
     /// The latest record that this process knows, and when it first saw it.
     seen: RefCell<Option<(Stamp, Instant)>>,
     /// Until when our record lets the address be here.
@@ -135,6 +153,11 @@ impl Address {
             records: node.store().collection(COLLECTION)?,
             kernel: Kernel::open().map_err(Failure::own("open a netlink socket"))?,
             announcer: Announcer::open().map_err(Failure::own("open a packet socket"))?,
+            changes: Changes::open().map_err(Failure::own("follow the state of links"))?,
+            has_link: watch::Sender::new(has_link(vip)),
+            link_is_back: Cell::new(false),
+            has_changes: Cell::new(false),
+            expires: Cell::new(clock::now()),
             seen: RefCell::new(None),
             recorded_until: watch::Sender::new(None),
             is_set: watch::Sender::new(false),
@@ -142,8 +165,51 @@ impl Address {
         })
     }
 
-    /// Notes when each record appears.
+    /// Follows the record and the interface, also between terms.
     pub(crate) async fn observe(&self) {
+        tokio::join!(self.observe_record(), self.observe_interface());
+    }
+
+    /// Keeps `is_usable` true while the interface has a link, or lacks it for less than `patience`.
+    pub(crate) async fn follow_link(&self, patience: Duration, is_usable: impl Fn(bool)) {
+        let (interface, mut has_link) = (&self.vip.interface, *self.has_link.borrow());
+        let returns = || until(&self.has_link, |has_link| *has_link);
+        loop {
+            if !has_link {
+                tracing::warn!("{interface:?} has no link, so this node does not serve");
+                systemd::status(format_args!("{interface:?} has no link"));
+                is_usable(false);
+                returns().await;
+                tracing::info!("{interface:?} has a link");
+            }
+            is_usable(true);
+            until(&self.has_link, |has_link| !has_link).await;
+            tracing::warn!(
+                "{interface:?} has no link; this node gives way unless it returns in {patience:?}"
+            );
+            has_link = tokio::time::timeout(patience, returns()).await.is_ok();
+        }
+    }
+
+    pub(crate) fn has_link(&self) -> bool {
+        *self.has_link.borrow()
+    }
+
+    async fn observe_interface(&self) {
+        loop {
+            self.changes.next().await;
+            self.has_changes.set(true);
+            let had_link = self.has_link.send_replace(has_link(&self.vip));
+            if !had_link && self.has_link() {
+                self.link_is_back.set(true);
+            }
+            // A host that starts many containers has many changes.
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
+    /// Notes when each record appears.
+    async fn observe_record(&self) {
         let Ok(mut watch) = self.records.watch_entry(&self.vip.ip.to_string()) else { return };
         while let Some(event) = watch.next().await {
             let entry = match event {
@@ -291,13 +357,23 @@ impl Address {
         let (mut set_until, mut announced, mut next_announcement) = (None, 0, clock::never());
         loop {
             let until = tenure.reserved_until().min(*recorded.borrow_and_update());
-            match self.set(until, until != set_until) {
+            let link_is_back = self.link_is_back.take();
+            match self.set(until, until != set_until || link_is_back) {
                 Ok(true) => (announced, next_announcement) = (0, clock::now()),
+                Ok(false) if link_is_back && *self.is_set.borrow() => {
+                    tracing::info!("{} is announced again", self.vip);
+                    (announced, next_announcement) = (0, clock::now());
+                }
                 Ok(false) => {}
+                // An interface that is gone counts as a dead link. It may be made anew.
+                Err(error) if Errno::from_io_error(&error) == Some(Errno::NODEV) => {}
                 Err(error) => return Failure::own(format_args!("set {}", self.vip))(error),
             }
             set_until = until;
-            if clock::now() >= next_announcement && until.is_some_and(|until| lifetime(until) > 0) {
+            if self.has_link()
+                && clock::now() >= next_announcement
+                && until.is_some_and(|it| lifetime(it) > 0)
+            {
                 if let Err(error) = self.announcer.announce(&self.vip) {
                     tracing::warn!("cannot announce {}: {error}", self.vip);
                 }
@@ -324,10 +400,18 @@ impl Address {
             }
             return Ok(false);
         };
+        // Without an interface, the address must not count as up.
+        kernel::index(&self.vip.interface)?;
         let was_set = self.is_set.send_replace(true);
+        self.protect_host(was_set)?;
+        // A long lifetime ends well before `until`. During an outage, shorter ones fill the rest.
+        let runs_out = self.expires.get() < clock::now() + Duration::from_secs(1);
         let is_new = self.kernel.add(&self.vip, seconds)?;
-        if !is_new && has_moved {
+        if !is_new && (has_moved || runs_out) {
             self.kernel.extend(&self.vip, seconds)?;
+        }
+        if is_new || has_moved || runs_out {
+            self.expires.set(clock::now() + Duration::from_secs(seconds.into()));
         }
         // This process may have been frozen since it read the clock.
         if lifetime(until + Duration::from_millis(50)) < seconds {
@@ -339,6 +423,26 @@ impl Address {
         }
         Ok(is_new || !was_set)
     }
+
+    /// Keeps the host's own IPv4 address alive and primary. The caller adds the virtual one afterwards.
+    fn protect_host(&self, was_set: bool) -> std::io::Result<()> {
+        if self.vip.ip.is_ipv4() && self.vip.has_network() && (self.has_changes.take() || !was_set) {
+            // Setting it counts as a change, so it must not be set after each one.
+            if !link::setting(&self.vip.interface, "ipv4", "promote_secondaries").unwrap_or(was_set) {
+                self.kernel.promote_secondaries(&self.vip)?;
+            }
+            if self.kernel.displaces_host(&self.vip)? {
+                self.kernel.remove(&self.vip)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Only the kernel's answer counts. A failure to ask, as without free descriptors, moves no address.
+fn has_link(vip: &Vip) -> bool {
+    Link::find(&vip.interface)
+        .map_or_else(|error| Errno::from_io_error(&error) != Some(Errno::NODEV), |link| link.is_running())
 }
 
 pub(crate) fn check_ttl(ttl: Duration, per_mille: u32) -> Result<()> {
@@ -351,8 +455,11 @@ pub(crate) fn check_ttl(ttl: Duration, per_mille: u32) -> Result<()> {
 }
 
 /// The whole seconds that the kernel may be told, for an address that has to be gone at `until`.
+///
+/// The kernel's timers get coarser with their delay. At every tick rate, one fires up to an eighth of
+/// its delay late (see the tables in `kernel/time/timer.c`). So a ninth of the time stays in reserve.
 fn lifetime(until: Instant) -> u32 {
-    let seconds = (until - KERNEL_LATENESS).saturating_since(clock::now()).as_secs();
+    let seconds = ((until - KERNEL_LATENESS).saturating_since(clock::now()) / 9 * 8).as_secs();
     // The largest number would mean "for ever".
     u32::try_from(seconds).unwrap_or(u32::MAX).min(u32::MAX - 1)
 }
@@ -377,5 +484,25 @@ mod tests {
         assert!(lifetime(clock::now() + Duration::from_millis(9_050)) <= 7);
         assert_eq!(lifetime(clock::now() + Duration::from_millis(2_000)), 0);
         assert!(lifetime(clock::now() + Duration::from_secs(3_600)) > 3_000);
+    }
+
+    /// The latest removal after `lifetime`, in seconds, by a kernel with `hertz` ticks a second.
+    fn latest_removal(lifetime: f64, hertz: f64) -> f64 {
+        // The kernel rounds up by a quarter of a second, and looks at least every two minutes.
+        let delay = (lifetime + 0.25).min(121.0);
+        let mut steps = (0..).map(|level| 8_f64.powi(level) / hertz);
+        let step = steps.find(|step| delay < 63.0 * step).unwrap();
+        lifetime + (0.25 + step).max(1.08)
+    }
+
+    #[test]
+    fn the_address_is_gone_in_time_at_every_ttl_and_tick_rate() {
+        for validity in (2_500..400_000).step_by(100).map(Duration::from_millis) {
+            let lifetime = lifetime(clock::now() + validity);
+            for hertz in [100.0, 250.0, 300.0, 1_000.0] {
+                let gone = latest_removal(lifetime.into(), hertz);
+                assert!(gone <= validity.as_secs_f64(), "{gone} s of {validity:?} at {hertz} Hz");
+            }
+        }
     }
 }

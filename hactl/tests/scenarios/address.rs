@@ -3,12 +3,13 @@
 use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, TcpListener, TcpStream};
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, OwnedFd};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
 use ha_conformance::servers::Program;
+use rustix::net::{AddressFamily, RecvFlags, SocketFlags, SocketType};
 use rustix::process::Signal;
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
@@ -19,6 +20,13 @@ crate::scenarios! {
     an_address_that_was_removed_by_hand_is_put_back on FILE needs ["root", "ip"],
     an_address_that_2ca5d23_recorded_is_waited_for on FILE needs ["root", "ip"],
     what_would_harm_an_address_is_refused on FILE needs ["root", "ip", "setpriv"],
+    a_host_whose_link_is_dead_gives_way_and_does_not_stand on FILE needs ["root", "ip"],
+    a_link_that_returns_is_announced_again on FILE needs ["root", "ip"],
+    the_host_keeps_its_own_address_also_if_that_comes_second on FILE needs ["root", "ip"],
+    the_host_keeps_its_own_route_to_an_ipv6_network on FILE needs ["root", "ip"],
+    a_length_leads_to_a_network_in_which_the_host_has_no_address on FILE needs ["root", "ip"],
+    an_interface_is_announced_under_each_of_its_names on FILE needs ["root", "ip"],
+    only_a_router_is_announced_as_one on FILE needs ["root", "ip"],
 }
 
 const V4: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 100);
@@ -46,8 +54,33 @@ impl Host {
         format!("nsenter --net={} {line}", self.file("ns/net"))
     }
 
-    fn ip(&self, site: &Site, arguments: &str) {
-        site.ok(&self.line(&format!("{} {arguments}", Program::find("ip").unwrap())));
+    fn ip(&self, site: &Site, arguments: &str) -> String {
+        site.ok(&self.line(&format!("{} {arguments}", Program::find("ip").unwrap())))
+    }
+
+    /// Runs `steps` as arguments of `ip`.
+    fn set_up(&self, site: &Site, steps: &[&str]) {
+        site.write("steps", &(steps.join("\n") + "\n"));
+        self.ip(site, "-batch steps");
+    }
+
+    /// A host whose `eth0` has a cable to its own `port0`.
+    fn alone(site: &Site) -> Self {
+        let host = Self::new(site, "a");
+        host.set_up(
+            site,
+            &["link add eth0 type veth peer name port0", "link set eth0 up", "link set port0 up"],
+        );
+        host
+    }
+
+    /// Starts a candidate of the election `e`.
+    fn stand(&self, site: &Site, node: &str, flags: &str) -> Running {
+        site.start(node, &self.line(&format!("hactl --require processes --ttl 10s run --lead e {flags}")))
+    }
+
+    fn set(&self, setting: &str, value: &str) {
+        self.inside(|| fs::write(format!("/proc/sys/net/{setting}"), value).unwrap());
     }
 
     fn has(&self, ip: IpAddr) -> bool {
@@ -79,6 +112,39 @@ impl Host {
             stream.set_read_timeout(Some(timeout)).and_then(|()| stream.read_to_string(&mut name)).ok();
         }
         name
+    }
+}
+
+/// Hears the frames that the interfaces of a host send from now on.
+struct Listener(OwnedFd);
+
+impl Listener {
+    fn new(host: &Host) -> Self {
+        let (flags, all) = (SocketFlags::CLOEXEC | SocketFlags::NONBLOCK, Some(rustix::net::eth::ALL));
+        Self(
+            host.inside(|| rustix::net::socket_with(AddressFamily::PACKET, SocketType::RAW, flags, all))
+                .unwrap(),
+        )
+    }
+
+    /// The next frame that announces `ip`.
+    fn announcement(&self, site: &Site, ip: IpAddr) -> [u8; 128] {
+        let announces = |frame: &[u8]| match ip {
+            IpAddr::V4(ip) => frame[12..14] == [8, 6] && frame[28..32] == ip.octets(),
+            IpAddr::V6(ip) => {
+                frame[12..14] == [0x86, 0xdd] && frame[54] == 136 && frame[62..78] == ip.octets()
+            }
+        };
+        let mut frame = [0; 128];
+        site.wait("an announcement", || {
+            while rustix::net::recv(&self.0, &mut frame, RecvFlags::empty()).is_ok() {
+                if announces(&frame) {
+                    return true;
+                }
+            }
+            false
+        });
+        frame
     }
 }
 
@@ -187,7 +253,7 @@ fn fail_overs(site: &Site, network: &Network) {
         site.wait("a leader and a standby", || matches!(network.election(site), (Some(_), 1)));
         let old = network.election(site).0.unwrap();
         network.wait_for_client(site, old);
-        let cable = |state| network.switch.ip(site, &format!("link set to-{} {state}", HOSTS[old]));
+        let cable = |state| drop(network.switch.ip(site, &format!("link set to-{} {state}", HOSTS[old])));
         match blow {
             Blow::Kill => drop(nodes[old].0.kill()),
             Blow::Freeze => nodes[old].0.stop(),
@@ -257,5 +323,96 @@ fn what_would_harm_an_address_is_refused(site: &Site) {
     site.fails(&host.line(&format!("hactl --ttl 6s {hold}")), 123, "several machines");
     site.fails(&host.line(&format!("hactl --require processes {hold}")), 125, "--ttl of 5s");
     site.fails(&host.line("hactl run --lead e --vip 192.0.2.1@eth0"), 123, "permanently");
+    host.ip(site, "address add 192.0.2.7/24 dev eth0 valid_lft 3600 preferred_lft 3600");
+    site.fails(&host.line("hactl run --lead e --vip 192.0.2.7@eth0"), 123, "DHCP");
     assert!(!host.has(V4.into()) && host.has(Ipv4Addr::new(192, 0, 2, 1).into()));
+}
+
+fn a_host_whose_link_is_dead_gives_way_and_does_not_stand(site: &Site) {
+    let host = Host::alone(site);
+    host.set_up(site, &["link add eth1 type veth peer name port1", "link set eth1 up"]);
+    let is_on =
+        |interface: &str| host.ip(site, &format!("-4 address show {interface}")).contains("192.0.2.100");
+    let _b = host.stand(site, "b", &format!("--vip {V4}@eth1 --check-every 100ms --priority 9"));
+    site.wait_for_text("b.log", "has no link");
+    let _a = host.stand(site, "a", &format!("--vip {V4}@eth0 --check-every 100ms"));
+    site.wait("the address on the link that works", || is_on("eth0"));
+    assert!(!site.read("b.log").contains("granted"));
+    host.ip(site, "link set port1 up");
+    site.wait("the address on the link that has come", || is_on("eth1"));
+    host.ip(site, "link set port1 down");
+    site.wait("the address back", || is_on("eth0"));
+    assert!(!is_on("eth1"));
+}
+
+fn a_link_that_returns_is_announced_again(site: &Site) {
+    let host = Host::alone(site);
+    let _a = host.stand(site, "a", &format!("--vip {V4}@eth0 --check-every 1h"));
+    site.wait_for_text("a.log", "granted");
+    host.ip(site, "link set port0 down");
+    site.wait_for_text("a.log", "has no link");
+    let listener = Listener::new(&host);
+    host.ip(site, "link set port0 up");
+    site.wait_for_text("a.log", "is announced again");
+    listener.announcement(site, V4.into());
+    assert!(!site.read("a.log").contains("released"), "a short gap moves nothing");
+}
+
+fn the_host_keeps_its_own_address_also_if_that_comes_second(site: &Site) {
+    let host = Host::alone(site);
+    for interface in ["all", "eth0"] {
+        host.set(&format!("ipv4/conf/{interface}/promote_secondaries"), "0");
+    }
+    let mut hactl = host.stand(site, "a", &format!("--vip {V4}/24@eth0"));
+    site.wait("the address", || host.has(V4.into()));
+    host.set_up(site, &["address add 192.0.2.1/24 dev eth0", "route add default via 192.0.2.254"]);
+    site.wait("its own source", || host.ip(site, "route get 192.0.2.2").contains("src 192.0.2.1 "));
+    site.wait("the address", || host.has(V4.into()));
+    hactl.signal(Signal::TERM);
+    assert_eq!(hactl.code(site), 0);
+    assert!(host.ip(site, "route get 198.51.100.1").contains("via 192.0.2.254 dev eth0 src 192.0.2.1 "));
+}
+
+fn the_host_keeps_its_own_route_to_an_ipv6_network(site: &Site) {
+    let host = Host::alone(site);
+    // As from a router advertisement or DHCPv6.
+    host.ip(site, "address add 2001:db8::1/64 dev eth0 nodad valid_lft 3600 preferred_lft 3600");
+    let mut hactl = host.stand(site, "a", &format!("--vip {V6}/64@eth0"));
+    site.wait_for_text("a.log", "granted");
+    hactl.signal(Signal::TERM);
+    assert_eq!(hactl.code(site), 0);
+    let route = host.ip(site, "-json -6 route show 2001:db8::/64 metric 256");
+    let expires = serde_json::from_str::<serde_json::Value>(&route).unwrap()[0]["expires"].as_i64();
+    assert!(expires > Some(3_000), "{route}");
+}
+
+fn a_length_leads_to_a_network_in_which_the_host_has_no_address(site: &Site) {
+    let host = Host::alone(site);
+    let _a = host.stand(site, "a", &format!("--vip {V4}/24@eth0 --vip {V6}/64@eth0"));
+    site.wait_for_text("a.log", "granted");
+    assert!(host.ip(site, "route get 192.0.2.2").contains("dev eth0"));
+    let route = host.ip(site, "-6 route show 2001:db8::/64");
+    assert!(route.contains("dev eth0") && route.contains("expires"), "{route}");
+}
+
+fn an_interface_is_announced_under_each_of_its_names(site: &Site) {
+    let host = Host::alone(site);
+    host.ip(site, "link property add dev eth0 altname enp0s3");
+    let listeners = [Listener::new(&host), Listener::new(&host)];
+    let _a = host.stand(site, "a", &format!("--vip {V4}@eth0:1 --vip {V6}@enp0s3"));
+    for (listener, ip) in listeners.iter().zip(BOTH_FAMILIES) {
+        listener.announcement(site, ip);
+    }
+}
+
+fn only_a_router_is_announced_as_one(site: &Site) {
+    let host = Host::alone(site);
+    for (forwards, flags) in [("0", 0x20), ("1", 0xa0)] {
+        host.set("ipv6/conf/eth0/forwarding", forwards);
+        let listener = Listener::new(&host);
+        let mut hactl = host.stand(site, "a", &format!("--vip {V6}@eth0"));
+        assert_eq!(listener.announcement(site, V6.into())[58], flags);
+        hactl.signal(Signal::TERM);
+        hactl.code(site);
+    }
 }
