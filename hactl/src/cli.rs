@@ -3,16 +3,14 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, Parser, Subcommand};
-use tracing::Level;
-use tracing_subscriber::filter::{Targets, filter_fn};
-use tracing_subscriber::layer::SubscriberExt;
-use tracing_subscriber::util::SubscriberInitExt;
+use rustix::process::Signal;
 
-use crate::daemon::Exit;
+use crate::daemon::{Exit, beside};
 use crate::failure::{Cause, Failure, Result};
 use crate::settings::{Flags, LogForm, Settings};
-use crate::{operate, output, render, run, serve};
+use crate::{guard, log, operate, output, render, run, serve, signals};
 
 /// High availability for programs that cannot link a library
 #[derive(Debug, Parser)]
@@ -48,32 +46,56 @@ enum Command {
 }
 
 pub(crate) fn run() -> ExitCode {
+    signals::reset();
     let has_child = has_child();
     let code =
         |cause: Cause| ExitCode::from(if has_child { cause.code_beside_child() } else { cause.code() });
     let Cli { command, flags } = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => {
+            let error = suggest_double_dash(error);
             error.print().ok();
             return if error.use_stderr() { code(Cause::Usage) } else { ExitCode::SUCCESS };
         }
     };
-    // A command may have the terminal, and a line of the log must not stop this process then.
-    nix::sys::signal::SigSet::from(nix::sys::signal::SIGTTOU).thread_block().ok();
     let form = flags.log;
-    start_log(&flags, command.is_talkative());
+    log::start(&flags, command.is_talkative());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(Failure::own("start the runtime"));
-    match runtime.and_then(|runtime| runtime.block_on(Box::pin(command.run(flags)))) {
-        Ok(exit) => exit.take(),
-        Err(failure) => {
-            match form {
-                LogForm::Json => tracing::error!("{failure}"),
-                LogForm::Text => eprintln!("hactl: {failure}"),
-            }
-            code(failure.cause)
-        }
+    let work = beside(Box::pin(command.run(flags)), guard::reap_orphans());
+    let exit = match runtime.and_then(|runtime| runtime.block_on(work)) {
+        Err(failure) if failure.cause == Cause::BrokenPipe => Ok(Exit::Signal(Signal::PIPE.as_raw())),
+        exit => exit,
+    };
+    if let (Err(failure), LogForm::Json) = (&exit, form) {
+        tracing::error!("{failure}");
     }
+    log::finish();
+    if let (Err(failure), LogForm::Text) = (&exit, form) {
+        output::complain(format_args!("hactl: {failure}"));
+    }
+    exit.map_or_else(|failure| code(failure.cause), Exit::take)
+}
+
+/// Adds a tip for `hactl run --lock x echo hi`, which is how `flock` takes a command.
+fn suggest_double_dash(mut error: clap::Error) -> clap::Error {
+    let word = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
+    if error.kind() == ErrorKind::UnknownArgument && !word.starts_with('-') && lacks_command() {
+        let tip = format!("write '--' before the command, as in '-- {word}'");
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+    }
+    error
+}
+
+/// Whether the subcommand takes a command behind `--`, and the arguments have no `--`.
+fn lacks_command() -> bool {
+    let cli = Cli::command();
+    let Ok(matches) = cli.clone().ignore_errors(true).try_get_matches() else { return false };
+    let names = std::iter::successors(matches.subcommand(), |(_, matches)| matches.subcommand());
+    let subcommand =
+        names.map(|(name, _)| name).try_fold(&cli, |command, name| command.find_subcommand(name));
+    subcommand.is_some_and(|command| command.get_positionals().any(clap::Arg::is_last_set))
+        && std::env::args_os().all(|argument| argument != "--")
 }
 
 /// Whether the exit codes belong to a child. It has to be known for faulty arguments too.
@@ -113,29 +135,6 @@ impl Command {
             Self::Serve(_) | Self::Operate(operate::Command::Doctor(_)) => true,
             _ => false,
         }
-    }
-}
-
-fn start_log(flags: &Flags, is_talkative: bool) {
-    let (own, library) = if flags.verbose {
-        (Level::DEBUG, Level::INFO)
-    } else if flags.quiet {
-        (Level::ERROR, Level::ERROR)
-    } else {
-        (if is_talkative { Level::INFO } else { Level::WARN }, Level::WARN)
-    };
-    let levels = Targets::new().with_default(library).with_target("hactl", own);
-    // A backend warns of an old server at each connection. Services and `doctor` are the place for that.
-    let tells_of_versions = is_talkative || flags.verbose;
-    let levels = filter_fn(move |event| {
-        levels.would_enable(event.target(), event.level())
-            && (tells_of_versions || event.fields().field("version").is_none())
-    });
-    let log =
-        tracing_subscriber::fmt().with_writer(std::io::stderr).with_max_level(own).log_internal_errors(false);
-    match flags.log {
-        LogForm::Text => log.with_target(false).finish().with(levels).init(),
-        LogForm::Json => log.json().flatten_event(true).finish().with(levels).init(),
     }
 }
 

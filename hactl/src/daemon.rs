@@ -15,7 +15,7 @@ use tokio::sync::{broadcast, watch};
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::{Ended, Guard, Reason, Status};
 use crate::settings::{self, Role, Settings};
-use crate::systemd;
+use crate::{signals, systemd};
 
 /// SIGTERM and SIGINT ask for a stop. The others go to the command.
 const CAUGHT: [Signal; 9] = [
@@ -67,7 +67,10 @@ impl Exit {
         };
         // No second core dump over that of the command.
         rustix::process::setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) }).ok();
-        signal_hook::low_level::emulate_default_handler(signal).ok();
+        // Process 1 cannot kill itself, and the library would then call `abort`, which crashes.
+        if !signals::is_process_1() {
+            signal_hook::low_level::emulate_default_handler(signal).ok();
+        }
         ExitCode::from(u8::try_from(128 + signal).unwrap_or(u8::MAX))
     }
 }
@@ -94,6 +97,7 @@ pub(crate) struct Control {
 struct Wish {
     stop: Option<Signal>,
     kill: bool,
+    was_refreshed: bool,
 }
 
 impl Control {
@@ -121,7 +125,13 @@ impl Control {
 
     /// Asks for a new look at templates.
     pub(crate) fn refresh(&self) {
+        self.wish.send_modify(|wish| wish.was_refreshed = true);
         self.refreshes.send_replace(());
+    }
+
+    /// Whether a SIGHUP has come at any time, also before there was a listener.
+    pub(crate) fn was_refreshed(&self) -> bool {
+        self.wish.borrow().was_refreshed
     }
 
     pub(crate) fn refreshes(&self) -> watch::Receiver<()> {
@@ -163,7 +173,7 @@ impl Control {
     ///
     /// With `ends_on_hang_up`, a SIGHUP that no command gets is a stop, unless under `nohup`.
     pub(crate) fn of_process(ends_on_hang_up: bool) -> Result<Self> {
-        let (control, ends_on_hang_up) = (Self::new(), ends_on_hang_up && !ignores_hang_up());
+        let (control, ends_on_hang_up) = (Self::new(), ends_on_hang_up && !signals::ignores_hang_up());
         for caught in CAUGHT {
             let mut arrivals =
                 signal(SignalKind::from_raw(caught.as_raw())).map_err(Failure::own("catch signals"))?;
@@ -174,6 +184,7 @@ impl Control {
                 }
             });
         }
+        signals::stops_are_caught();
         Ok(control)
     }
 
@@ -193,14 +204,7 @@ impl Control {
     }
 }
 
-fn ignores_hang_up() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask =
-        status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
-    mask.is_some_and(|mask| mask & 1 == 1)
-}
-
-/// Ends the process if this future is not polled for about two ttls, as when the log is a full pipe.
+/// Ends the process if this future is not polled for about two ttls, as on a dead network disk.
 ///
 /// Renewals have a thread of their own. They would keep a grant for good whose command the keeper has
 /// long killed. The thread counts its own turns and no time, so a freeze of the process does not count.
@@ -279,6 +283,9 @@ impl Daemon {
         let session = async {
             let connect = async {
                 if startup.is_patient {
+                    // The wait has no end, and a boot must not depend on it.
+                    systemd::ready();
+                    systemd::status("connecting to the store");
                     settings.connect_patiently(&role).await
                 } else {
                     Ok(settings.connect(&role).await?)
@@ -289,6 +296,7 @@ impl Daemon {
             };
             // A standby is ready too. Otherwise its unit would never finish starting.
             systemd::ready();
+            systemd::status("connected to the store");
             let daemon = Self { settings: settings.clone(), node, guard: guard.clone() };
             let ttl = daemon.node.granted_ttl().unwrap_or(Duration::MAX);
             let exit = beside(Box::pin(work(&daemon, &control)), exit_when_hung(ttl)).await;
@@ -299,7 +307,7 @@ impl Daemon {
             guard.gone().await;
             control.kill();
         };
-        let chores = async { tokio::join!(mourn, guard.reap_orphans(), systemd::feed_watchdog()) };
+        let chores = async { tokio::join!(mourn, systemd::feed_watchdog()) };
         let exit = beside(Box::pin(session), chores).await;
         let has_died = guard.is_gone();
         guard.dismiss().await;

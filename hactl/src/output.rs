@@ -1,15 +1,18 @@
 //! Standard output: tables for people, JSON for machines.
 
 use std::fmt::{self, Display};
-use std::io::Write;
+use std::io;
+use std::os::fd::{AsFd, BorrowedFd};
 use std::time::Duration;
 
 use ha::election::Predecessor;
 use ha::spi::Visible;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::Errno;
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::failure::{Failure, Result};
+use crate::failure::{Cause, Failure, Result};
 
 /// The version of every JSON document. Fields may be added without a new one.
 const FORMAT: u32 = 1;
@@ -21,8 +24,55 @@ const TIMES: [&str; 6] = ["time", "since", "due", "began", "finished", "ended"];
 pub(crate) const NONE: &str = "-";
 
 pub(crate) fn bytes(bytes: &[u8]) -> Result<()> {
-    let mut output = std::io::stdout().lock();
-    output.write_all(bytes).and_then(|()| output.flush()).map_err(Failure::own("write to standard output"))
+    write(io::stdout().as_fd(), bytes).map_err(|error| match error.kind() {
+        io::ErrorKind::BrokenPipe => broken_pipe(),
+        _ => Failure::own("write to standard output")(error),
+    })
+}
+
+/// Writes all `bytes`, also if another process has made the shared `stream` non-blocking.
+pub(crate) fn write(stream: BorrowedFd<'_>, mut bytes: &[u8]) -> io::Result<()> {
+    while !bytes.is_empty() {
+        match rustix::io::write(stream, bytes) {
+            Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
+            Ok(written) => bytes = &bytes[written..],
+            Err(Errno::AGAIN | Errno::INTR) => wait(stream, PollFlags::OUT)?,
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(())
+}
+
+/// Prints a line on standard error. `eprintln!` would panic if its reader has gone.
+pub(crate) fn complain(text: impl Display) {
+    write(io::stderr().as_fd(), format!("{text}\n").as_bytes()).ok();
+}
+
+/// Waits until the reader of standard output has gone, and returns the failure of the next write.
+pub(crate) async fn closed() -> Failure {
+    let (tell, told) = tokio::sync::oneshot::channel();
+    // The runtime cannot watch a file, nor a stream that blocks.
+    let watch = move || wait(io::stdout().as_fd(), PollFlags::empty()).map(|()| tell.send(()));
+    if std::thread::Builder::new().spawn(watch).is_err() || told.await.is_err() {
+        std::future::pending::<()>().await;
+    }
+    broken_pipe()
+}
+
+/// Fails as a write would if the reader of standard output has gone.
+pub(crate) fn check_reader() -> Result<()> {
+    let ready = poll(&mut [PollFd::new(&io::stdout(), PollFlags::empty())], Some(&Timespec::default()));
+    if ready == Ok(1) { Err(broken_pipe()) } else { Ok(()) }
+}
+
+/// Waits for `events`, for an error or for a hang-up.
+fn wait(stream: BorrowedFd<'_>, events: PollFlags) -> io::Result<()> {
+    rustix::io::retry_on_intr(|| poll(&mut [PollFd::from_borrowed_fd(stream, events)], None))?;
+    Ok(())
+}
+
+fn broken_pipe() -> Failure {
+    Failure::new(Cause::BrokenPipe, "the reader of standard output has gone")
 }
 
 pub(crate) fn line(text: impl Display) -> Result<()> {

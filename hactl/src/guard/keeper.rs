@@ -19,15 +19,19 @@ use crate::clock;
 /// How often a keeper looks at what no signal tells: the terminal, and the rest of a process group.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
+/// How long the rest of the process group may outlive the command. A logger in it, such as `tee`,
+/// has yet to write the last lines.
+const LOGGER_GRACE: Duration = Duration::from_secs(1);
+
 struct Keeper {
     /// The id of the command, and of its process group.
     command: Pid,
     deadlines: Deadlines,
-    /// When a stop that `hactl` has ordered ends in a kill.
+    /// When a stop that `hactl` has ordered, or the grace for a logger, ends in a kill.
     dead_by: Nanos,
-    /// Set once a stop has begun.
+    /// Set once a stop has begun, or the command has ended.
     reason: Option<Reason>,
-    /// Whether the rest of the group may finish its stop after the command.
+    /// Whether the rest of the group may finish after the command.
     waits_for_group: bool,
     status: Option<Status>,
     terminal: Option<Terminal>,
@@ -63,6 +67,7 @@ impl Keeper {
             keeper: getpid().as_raw_pid(),
             latest: deadlines.kill,
             enters_cgroup: has_cgroup,
+            stop_signal: deadlines.signal,
             takes_terminal: terminal.as_ref().is_some_and(Terminal::is_lent),
         };
         let mut shim = super::myself(super::SHIM);
@@ -90,6 +95,9 @@ impl Keeper {
             }
             ignore(children.read_signal());
             let left = tree::reap_some(|child, status| self.changed(child, status));
+            if self.status.is_some() && !self.waits_for_group {
+                self.begin_grace(hactl);
+            }
             let group_stops = self.waits_for_group && test_kill_process_group(self.command).is_ok();
             if self.status.is_some() && !group_stops {
                 return Ok(self.reason.unwrap_or(Reason::Itself));
@@ -108,6 +116,20 @@ impl Keeper {
                     super::process::wait(&[hactl, children, timer], at_most);
                 }
             }
+        }
+    }
+
+    /// The deadlines still hold during the grace, so it ends before the grant does.
+    fn begin_grace(&mut self, hactl: &Socket) {
+        // What gets no time to stop, such as a check, gets none here.
+        if self.deadlines.signal == Signal::KILL.as_raw() {
+            return;
+        }
+        self.waits_for_group = true;
+        self.dead_by = self.dead_by.min((clock::now() + LOGGER_GRACE).into());
+        if self.reason.is_none() {
+            self.reason = Some(Reason::Itself);
+            ignore(hactl.send(&Report::Finished, &[]));
         }
     }
 
@@ -138,7 +160,7 @@ impl Keeper {
     fn stop(&mut self, signal: i32, reason: Reason) {
         if self.reason.is_none() {
             self.reason = Some(reason);
-            // The background jobs of a shell script ignore SIGINT.
+            // The background jobs of a shell script ignore SIGINT, so they get only the grace.
             self.waits_for_group = signal != Signal::INT.as_raw();
             self.signal(signal);
             // A stopped command could not react.

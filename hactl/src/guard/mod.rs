@@ -7,7 +7,7 @@
 //!
 //! All three are this program, started under another name, and each adopts the orphans below it.
 //!
-//! * A *keeper* has one command and its deadlines. It kills the whole tree at the deadline, when the
+//! * A *keeper* has one command and its deadlines. It kills the whole tree at the deadline, after the
 //!   command ends, and when `hactl` is gone.
 //! * The *guard* outlives all keepers, and ends what a dead keeper has left. The session is held on
 //!   its behalf: only when its process id is free may a grant be freed before its ttl (rule R13).
@@ -31,6 +31,7 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitCode, Stdio};
 use std::rc::Rc;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
@@ -44,6 +45,7 @@ use crate::clock::{self, Instant};
 use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
 use crate::settings::Settings;
+use crate::{output, signals};
 use protocol::{Launch, Nanos, Order, Received, Report, Request, Socket};
 
 const GUARD: &str = "ha-guard";
@@ -69,6 +71,12 @@ const TOLD: [&str; 12] = [
 /// How long a keeper may take to report a kill before the guard takes over.
 const KEEPER_PATIENCE: Duration = Duration::from_millis(100);
 
+/// How long a kill by the guard may take before `hactl` reports it, and reports it again.
+const GUARD_PATIENCE: Duration = Duration::from_secs(5);
+
+/// The one guard of this process. Only [`Guard::dismiss`] may reap it.
+static GUARD_PID: OnceLock<Pid> = OnceLock::new();
+
 /// Runs this process as guard, keeper or shim if it was started under that name.
 pub(crate) fn play_role() -> Option<ExitCode> {
     let name = std::env::args_os().next()?;
@@ -80,7 +88,7 @@ pub(crate) fn play_role() -> Option<ExitCode> {
     };
     Some(played.map_or_else(
         |error| {
-            eprintln!("{}: {error}", name.display());
+            output::complain(format_args!("{}: {error}", name.display()));
             ExitCode::from(125)
         },
         |()| ExitCode::SUCCESS,
@@ -93,6 +101,27 @@ fn myself(name: &str) -> Command {
     let mut command = Command::new("/proc/self/exe");
     command.arg0(name).process_group(0);
     command
+}
+
+/// Starts a command that has no keeper, such as a reload, with no signal blocked.
+pub(crate) fn spawn_unguarded(command: &mut tokio::process::Command) -> io::Result<tokio::process::Child> {
+    signals::unblocked(|| command.spawn())
+        .map_err(|error| shim::explain(command.as_std().get_program(), error))
+}
+
+/// Reaps the orphans that come to `hactl`, such as a daemon that a reload has started. They come to
+/// the parent of a guard, and to process 1.
+pub(crate) async fn reap_orphans() {
+    let Ok(mut ended) = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::child()) else {
+        return;
+    };
+    while ended.recv().await.is_some() {
+        let mut dead = tree::children();
+        dead.retain(|child| Some(child) != GUARD_PID.get() && tree::is_zombie(*child));
+        // A child that a task waits for is reaped by that task meanwhile.
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        dead.into_iter().for_each(tree::reap);
+    }
 }
 
 /// The guard process, as `hactl` sees it.
@@ -132,9 +161,10 @@ impl<'a> Start<'a> {
         Ok(Self { line, environment: Vec::new(), streams, interactive: false })
     }
 
-    /// A command whose output is dropped.
-    pub(crate) fn silent(line: &'a CommandLine) -> Result<Self> {
-        Ok(Self { streams: [nothing()?, nothing()?, nothing()?], ..Self::background(line)? })
+    /// A command without input, which writes both of its outputs to `output`.
+    pub(crate) fn captured(line: &'a CommandLine, output: OwnedFd) -> Result<Self> {
+        let streams = [nothing()?, copy(&output)?, output];
+        Ok(Self { line, environment: Vec::new(), streams, interactive: false })
     }
 }
 
@@ -153,8 +183,8 @@ pub(crate) fn input(bytes: &[u8]) -> Result<OwnedFd> {
 }
 
 impl Guard {
-    /// Starts the guard. Call it before signals are caught, so that commands ignore what `hactl` was
-    /// told to ignore.
+    /// Starts the guard. Call it before signals are caught, so that commands ignore SIGHUP under
+    /// `nohup`.
     pub(crate) fn start(settings: &Settings, pass_password: bool) -> Result<Self> {
         let start = || -> io::Result<Self> {
             tree::adopt_orphans()?;
@@ -166,6 +196,7 @@ impl Guard {
                 guard.env_remove(variable);
             }
             let pid = Pid::from_child(&guard.spawn()?);
+            GUARD_PID.get_or_init(|| pid);
             let (tell, gone) = watch::channel(false);
             std::thread::Builder::new().name("guard".into()).spawn(move || {
                 outlive(pid);
@@ -196,20 +227,6 @@ impl Guard {
         tree::reap(self.0.pid);
     }
 
-    /// Reaps the orphans that came to `hactl`, such as a daemon that a reload has started.
-    pub(crate) async fn reap_orphans(&self) {
-        let Ok(mut ended) = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::child()) else {
-            return;
-        };
-        while ended.recv().await.is_some() {
-            let mut dead = tree::children();
-            dead.retain(|child| *child != self.0.pid && tree::is_zombie(*child));
-            // A child that a task waits for is reaped by that task meanwhile.
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            dead.into_iter().for_each(tree::reap);
-        }
-    }
-
     /// Starts a command, unless its deadline has passed.
     pub(crate) fn spawn(&self, start: Start<'_>, deadlines: Deadlines) -> Result<Child> {
         let id = self.0.commands.replace(self.0.commands.get() + 1);
@@ -223,7 +240,8 @@ impl Guard {
                     .into_iter()
                     .map(|(name, value)| (name.into(), value))
                     .collect(),
-                terminal_of: start.interactive.then(|| rustix::process::getpgrp().as_raw_pid()),
+                // In a PID namespace the group can be 0, which rustix has no value for.
+                terminal_of: start.interactive.then(|| nix::unistd::getpgrp().as_raw()),
             };
             let launch = protocol::memory_file(&serde_json::to_vec(&launch)?)?;
             let [input, output, errors] = &start.streams;
@@ -240,7 +258,7 @@ impl Guard {
                 readiness,
                 deadlines,
                 dead_by: clock::never(),
-                warnings: 0,
+                abandoned: None,
             })
         };
         spawn().map_err(Failure::own(format!("start {:?}", line.program)))
@@ -276,7 +294,17 @@ pub(crate) struct Child {
     deadlines: Deadlines,
     /// When it has to be dead because it was told to stop.
     dead_by: Instant,
-    warnings: u32,
+    /// When the guard was last asked to kill it in the place of its keeper.
+    abandoned: Option<Instant>,
+}
+
+/// What has become of a [`Child`].
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Progress {
+    /// The command has ended by itself. Its descendants may still run.
+    Finished,
+    /// Neither the command nor any descendant runs.
+    Ended(Ended),
 }
 
 impl Child {
@@ -309,22 +337,33 @@ impl Child {
     /// be dropped and called again.
     pub(crate) async fn wait(&mut self) -> Ended {
         loop {
+            if let Progress::Ended(ended) = self.progress().await {
+                return ended;
+            }
+        }
+    }
+
+    /// As [`wait`](Self::wait), but also returns when the command alone has ended.
+    pub(crate) async fn progress(&mut self) -> Progress {
+        loop {
+            // After a freeze the deadline is long past, so the guard's time counts from the request.
             let due = self.dead_by.min(self.deadlines.kill.into());
-            let overdue = due + KEEPER_PATIENCE + Duration::from_secs(5) * self.warnings;
+            let overdue = self.abandoned.map_or(due + KEEPER_PATIENCE, |asked| asked + GUARD_PATIENCE);
             tokio::select! {
                 biased;
                 report = self.next_report() => return match report {
-                    Report::Ended(ended) => ended,
-                    Report::Empty => self.without_report(),
+                    Report::Finished => Progress::Finished,
+                    Report::Ended(ended) => Progress::Ended(ended),
+                    Report::Empty => Progress::Ended(self.without_report()),
                 },
-                () = self.guard.gone() => return self.without_report(),
+                () = self.guard.gone() => return Progress::Ended(self.without_report()),
                 () = clock::sleep_until(overdue) => self.abandon(),
             }
         }
     }
 
     fn without_report(&self) -> Ended {
-        if self.warnings == 0 {
+        if self.abandoned.is_none() {
             return Ended { status: None, reason: Reason::Abandoned };
         }
         // The keeper was too slow, so the guard has done the kill that was due.
@@ -348,13 +387,12 @@ impl Child {
 
     fn abandon(&mut self) {
         tree::ignore(self.guard.0.socket.send(&Request::Abandon(self.id), &[]));
-        if self.warnings > 0 {
+        if self.abandoned.replace(clock::now()).is_some() {
             tracing::error!(
                 "a process of the command cannot be killed, so nothing is released; \
                  it belongs to another user or hangs in the kernel"
             );
         }
-        self.warnings += 1;
     }
 
     /// An order that is lost only lets the command die earlier, or by the hand of the guard.
@@ -366,5 +404,27 @@ impl Child {
 impl Drop for Child {
     fn drop(&mut self) {
         self.socket.close();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn after_a_long_freeze_the_guard_gets_its_time_before_any_alarm() {
+        let ((socket, guards_end), (_alive, gone)) = (Socket::pair().unwrap(), watch::channel(false));
+        let guard = Guard(Rc::new(Shared { pid: Pid::INIT, socket, commands: Cell::new(0), gone }));
+        let (line, long_ago) = ("true".parse().unwrap(), clock::now() - Duration::from_secs(26));
+        let mut child = guard.spawn(Start::background(&line).unwrap(), Deadlines::kill_at(long_ago)).unwrap();
+        assert!(child.wait().now_or_never().is_none());
+        let requests = std::iter::from_fn(|| match guards_end.receive::<Request>() {
+            Received::Message(request, _) => Some(request),
+            _ => None,
+        });
+        // Each request after the first comes with an alarm.
+        assert_eq!(requests.filter(|request| matches!(request, Request::Abandon(_))).count(), 1);
     }
 }

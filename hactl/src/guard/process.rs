@@ -11,7 +11,7 @@ use rustix::process::{Pid, Signal, WaitStatus, kill_process};
 use super::cgroup::Cgroup;
 use super::protocol::{Received, Report, Request, Socket};
 use super::tree::{self, Left, ignore};
-use crate::clock;
+use crate::{clock, output};
 
 /// When `hactl` is gone, keepers get this long to end their commands and restore the terminal.
 const LAST_WORDS: Duration = Duration::from_millis(50);
@@ -69,7 +69,7 @@ impl Keepers {
                 self.running.push(Keeper { id, pid: Pid::from_child(&keeper), socket: socket.into() })
             }
             Err(error) => {
-                eprintln!("ha-guard: cannot start a keeper: {error}");
+                output::complain(format_args!("ha-guard: cannot start a keeper: {error}"));
                 self.orphaned.push(socket.into());
             }
         }

@@ -46,9 +46,11 @@ pub(super) enum Order {
     Stop { signal: i32, kill: Nanos },
 }
 
-/// To `hactl`. Both say that no process of the command is left.
+/// To `hactl`. The last two say that no process of the command is left.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Report {
+    /// From the keeper: the command has ended by itself, and the rest of its group has a moment.
+    Finished,
     /// From the keeper.
     Ended(Ended),
     /// From the guard, once the keeper is gone.

@@ -2,11 +2,14 @@
 //!
 //! `pre_exec` is unsafe. Starting this program once more, and then calling `exec`, is not.
 
-use std::io::ErrorKind;
+use std::ffi::OsStr;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Command, ExitCode};
 
-use nix::sys::signal::SigSet;
+use nix::sys::signal::{SIGPIPE, SigSet};
 use rustix::process::{Signal, getppid, set_parent_process_death_signal};
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +17,7 @@ use super::cgroup::Cgroup;
 use super::protocol::Nanos;
 use super::terminal;
 use super::tree::ignore;
-use crate::clock;
+use crate::{clock, output, signals};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Steps {
@@ -22,6 +25,7 @@ pub(super) struct Steps {
     /// From then on the command must not begin.
     pub(super) latest: Nanos,
     pub(super) enters_cgroup: bool,
+    pub(super) stop_signal: i32,
     pub(super) takes_terminal: bool,
 }
 
@@ -40,13 +44,42 @@ pub(super) fn run() -> ExitCode {
     if steps.takes_terminal {
         terminal::take();
     }
+    // Under `nohup` a command ignores SIGHUP, but it must not miss its stop signal.
+    if steps.stop_signal == Signal::HUP.as_raw() {
+        signals::restore_on_exec(steps.stop_signal);
+    }
     // The keeper blocks all signals, and a mask is inherited.
     ignore(SigSet::all().thread_unblock());
     // This process may have been frozen since the keeper looked.
     if clock::now() >= steps.latest.into() {
         return ExitCode::from(125);
     }
-    let error = Command::new(&program).args(words).exec();
-    eprintln!("hactl: cannot run {program:?}: {error}");
+    let error = explain(&program, Command::new(&program).args(words).exec());
+    // The attempt has restored SIGPIPE, and a closed log must not change the exit code.
+    ignore(SigSet::from(SIGPIPE).thread_block());
+    output::complain(format_args!("hactl: cannot run {program:?}: {error}"));
     ExitCode::from(if error.kind() == ErrorKind::NotFound { 127 } else { 126 })
+}
+
+/// Names the cause where the kernel says "no such file" of a script that exists.
+pub(super) fn explain(program: &OsStr, error: io::Error) -> io::Error {
+    let line = first_line(Path::new(program)).filter(|_| error.kind() == ErrorKind::NotFound);
+    let cause = match line.as_ref().and_then(|line| line.strip_prefix("#!")) {
+        Some(line) if line.ends_with("\r\n") => "its lines end in CRLF; convert it with `dos2unix`".into(),
+        Some(line) => format!("its first line names {:?}, which is not there", line.trim()),
+        None => return error,
+    };
+    io::Error::new(error.kind(), cause)
+}
+
+fn first_line(program: &Path) -> Option<String> {
+    let file = if program.components().count() > 1 {
+        program.to_owned()
+    } else {
+        let path = std::env::var_os("PATH")?;
+        std::env::split_paths(&path).map(|folder| folder.join(program)).find(|file| file.is_file())?
+    };
+    let mut line = String::new();
+    BufReader::new(File::open(file).ok()?.take(256)).read_line(&mut line).ok()?;
+    Some(line)
 }

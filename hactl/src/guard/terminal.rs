@@ -7,6 +7,7 @@ use rustix::process::{Pid, Signal, getpid, kill_process_group};
 use rustix::termios::{OptionalActions, Termios, isatty, tcgetattr, tcsetattr, tcsetpgrp};
 
 use super::tree::ignore;
+use crate::output;
 
 #[derive(Debug)]
 pub(super) struct Terminal {
@@ -36,7 +37,7 @@ impl Terminal {
 
     pub(super) fn stopped(&mut self, command: Pid, signal: i32) {
         if signal == Signal::TSTP.as_raw() {
-            eprintln!("\r\nhactl: a suspended command would keep others waiting, so it goes on");
+            output::complain("\r\nhactl: a suspended command would keep others waiting, so it goes on");
             ignore(kill_process_group(command, Signal::CONT));
         }
         self.is_wanted |= signal == Signal::TTIN.as_raw() || signal == Signal::TTOU.as_raw();

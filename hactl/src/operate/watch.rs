@@ -1,10 +1,13 @@
 //! `hactl watch`: prints a state whenever it changes, or gives it to a command.
 
 use std::ffi::OsString;
+use std::io::IsTerminal;
+use std::os::unix::process::ExitStatusExt;
 use std::process::Stdio;
 use std::time::Duration;
 
 use ha::spi::Visible;
+use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use crate::command_line::CommandLine;
@@ -42,6 +45,16 @@ enum Kind {
 }
 
 pub(super) async fn run(settings: Settings, options: Options) -> Result<()> {
+    // A command may print nothing, so it needs no reader.
+    let prints = options.command.is_empty();
+    tokio::select! {
+        biased;
+        failure = output::closed(), if prints => Err(failure),
+        ended = Box::pin(follow(settings, options)) => ended,
+    }
+}
+
+async fn follow(settings: Settings, options: Options) -> Result<()> {
     let command = CommandLine::of(&options.command);
     command.iter().try_for_each(CommandLine::check)?;
     let source = source(options.kind, options.name);
@@ -62,7 +75,7 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<()> {
             }
         } else if shown.as_ref() != Some(&state) {
             let text = state.as_ref().map_or_else(|| "unknown".into(), |value| describe(&source, value));
-            output::show(settings.flags.json, object(&state), Visible(text))?;
+            show(&settings, object(&state), &text)?;
         }
         let pause = if state.is_some() { every } else { every.min(Duration::from_secs(1)) };
         shown = Some(state);
@@ -85,6 +98,14 @@ fn source(kind: Kind, name: String) -> Source {
 
 fn object(state: &Option<Value>) -> Value {
     output::versioned(json!({ "known": state.is_some(), "value": state }))
+}
+
+/// Text for a pipe or a file has no time, because scripts compare whole lines.
+fn show(settings: &Settings, mut object: Value, text: &str) -> Result<()> {
+    let now = jiff::Timestamp::now();
+    object["time"] = format!("{now:.3}").into();
+    let time = if std::io::stdout().is_terminal() { format!("{now:.3} ") } else { String::new() };
+    output::show(settings.flags.json, object, format_args!("{time}{}", Visible(text)))
 }
 
 fn describe(source: &Source, value: &Value) -> String {
@@ -114,7 +135,11 @@ async fn execute(settings: &Settings, line: &CommandLine, state: &Value) -> Resu
     let mut command = tokio::process::Command::new(&line.program);
     command.args(&line.arguments).stdin(Stdio::from(input));
     settings.pass_on(command.as_std_mut(), false);
-    let status = command.status().await.map_err(Failure::own(format!("run {:?}", line.program)))?;
+    let status = async { guard::spawn_unguarded(&mut command)?.wait().await };
+    let status = status.await.map_err(Failure::own(format!("run {:?}", line.program)))?;
+    if status.signal() == Some(Signal::PIPE.as_raw()) || status.code() == Some(141) {
+        output::check_reader()?;
+    }
     if !status.success() {
         tracing::warn!("`{}` has failed ({status})", Visible(line));
     }

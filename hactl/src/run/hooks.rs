@@ -13,7 +13,7 @@ use super::tenure::Tenure;
 use crate::command_line::CommandLine;
 use crate::daemon::until;
 use crate::guard::{Reason, Start};
-use crate::{output, systemd};
+use crate::{log, output, systemd};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Event {
@@ -124,8 +124,8 @@ impl<'a> Hooks<'a> {
         if self.unit.options.command.is_empty() {
             let object =
                 json!({ "event": event.to_string(), "name": name, "token": token, "reason": reason });
-            // A reader that has gone away is no reason to give up a grant.
-            drop(output::show(self.unit.daemon.settings.flags.json, object, line));
+            let as_json = self.unit.daemon.settings.flags.json;
+            log::event(if as_json { output::versioned(object).to_string() } else { line });
         } else if matches!(event, Event::Suspect | Event::Lost) {
             tracing::warn!("{line}");
         } else {

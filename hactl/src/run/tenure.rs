@@ -7,6 +7,7 @@
 //! ```
 
 use std::ffi::OsString;
+use std::fmt;
 use std::time::Duration;
 
 use ha::{Coordinator, Fence, Grant, LossReason};
@@ -16,7 +17,7 @@ use super::options::Stopping;
 use crate::clock::{self, Instant};
 use crate::daemon::{Control, first};
 use crate::failure::{Failure, Result};
-use crate::guard::{Child, Deadlines, Ended, Guard, Reason, Start};
+use crate::guard::{Child, Deadlines, Ended, Guard, Progress, Reason, Start};
 
 /// When a command is ended, counted back from the end of validity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +53,16 @@ impl Timing {
     /// How often a holder looks whether a renewal has moved the end of validity.
     pub(crate) fn tick(&self) -> Duration {
         (self.proven / 50).min(Duration::from_millis(100))
+    }
+}
+
+impl fmt::Display for Timing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [stop, kill] = [self.stop_before, self.kill_before].map(|it| self.proven.saturating_sub(it));
+        write!(
+            f,
+            "if the store is silent, the command is stopped after {stop:.1?} and killed after {kill:.1?}"
+        )
     }
 }
 
@@ -144,7 +155,11 @@ impl Tenure {
             child.extend(deadlines);
             tokio::select! {
                 biased;
-                ended = child.wait() => return ended,
+                progress = child.progress() => match progress {
+                    Progress::Ended(ended) => return ended,
+                    // The command has ended in time, so there is nothing left to stop.
+                    Progress::Finished => is_stopping = true,
+                },
                 () = control.killed() => break,
                 _ = self.lost(), if !is_lost => is_lost = true,
                 () = &mut stop, if !is_stopping => {
@@ -178,6 +193,11 @@ mod tests {
         assert_eq!(millis(timing(10, None).unwrap()), (2_000, 500));
         assert_eq!(millis(timing(2, None).unwrap()), (400, 100));
         assert_eq!(millis(timing(10, Some(0)).unwrap()), (500, 500));
+    }
+
+    #[test]
+    fn the_log_counts_the_deadlines_from_the_last_renewal() {
+        assert!(timing(10, None).unwrap().to_string().ends_with("stopped after 8.0s and killed after 9.5s"));
     }
 
     #[test]

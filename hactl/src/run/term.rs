@@ -27,7 +27,7 @@ pub(super) enum End {
     /// `hactl` was asked to stop.
     Stopped,
     Lost(LossReason),
-    /// A check, a probe or a hook has failed.
+    /// A check, a probe, a link or a hook has failed.
     Unfit(String),
     Failed(Failure),
 }
@@ -108,7 +108,7 @@ impl Term<'_> {
             _ = self.unit.control.stopped() => End::Stopped,
             () = self.tenure.late() => End::Lost(LossReason::Expired),
             () = until(&self.unit.is_healthy, |healthy| !healthy), if options.holds_something() => {
-                End::Unfit("the check fails".into())
+                End::Unfit(health::complaint(self.unit).into())
             }
         });
     }

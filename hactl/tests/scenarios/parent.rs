@@ -23,7 +23,12 @@ crate::scenarios! {
     a_failing_command_restarts_under_the_same_grant on FILE,
     a_node_serves_only_while_it_is_healthy on BOTH,
     a_crash_loop_that_passes_no_probe_gives_way on FILE,
-    a_hactl_that_hangs_on_its_log_does_not_lead_for_good on FILE,
+    a_hactl_that_hangs_does_not_lead_for_good on FILE,
+    a_logger_gets_its_last_line_out on FILE,
+    what_a_command_leaves_behind_dies_and_does_not_count_as_its_time on FILE,
+    a_failing_check_or_probe_says_why on FILE,
+    a_forgotten_double_dash_is_named on FILE,
+    a_script_with_windows_line_ends_is_named on FILE,
     a_hang_up_ends_a_waiter_but_no_standby on FILE,
     a_store_that_gives_no_answer_is_not_busy on FILE,
     hooks_run_in_order_and_before_the_next_holder on FILE,
@@ -267,14 +272,53 @@ fn a_crash_loop_that_passes_no_probe_gives_way(site: &Site) {
     assert_eq!(site.wait_for_start(0).predecessor, "released a/e");
 }
 
-fn a_hactl_that_hangs_on_its_log_does_not_lead_for_good(site: &Site) {
-    site.write("filler", "echo >began; while echo; do :; done >&2 & sleep 2\n");
-    site.write("stalled", "mkfifo log; exec hactl run --lead e -- sh filler 2<>log\n");
-    let mut hung = site.start("a", "sh stalled");
-    site.wait_for_text("began", "\n");
-    let _b = site.candidate("b", "");
+fn a_hactl_that_hangs_does_not_lead_for_good(site: &Site) {
+    site.write("a.toml", "[[run]]\nlead = 'e'\ncommand = 'sh service a'\n");
+    let mut hung = site.start("a", "hactl serve -c a.toml");
     site.wait_for_start(0);
-    assert!([0, 125].contains(&hung.code(site)));
+    // Opening a pipe that has no writer never ends, as on a dead network disk.
+    site.ok("sh -c 'rm a.toml; mkfifo a.toml'");
+    hung.signal(Signal::HUP);
+    let _b = site.candidate("b", "");
+    assert_eq!(site.wait_for_start(1).node, "b");
+    assert_eq!(hung.code(site), 125);
+}
+
+fn a_logger_gets_its_last_line_out(site: &Site) {
+    site.write("script", "mkfifo pipe\n(sleep 0.05; cat) <pipe >log &\necho failed >pipe\nexit 3\n");
+    site.fails("hactl run --lock l -- sh script", 3, "");
+    assert_eq!(site.read("log"), "failed\n");
+}
+
+fn what_a_command_leaves_behind_dies_and_does_not_count_as_its_time(site: &Site) {
+    site.ok("hactl work-set add w item");
+    let flags = "--until-drained --max-failures 1 --timeout 900ms";
+    site.ok(&format!("hactl work-set run w {flags} -- sh -c 'sleep 3600 & echo $! >left'"));
+    assert!(!is_running(site.read("left").trim().parse().unwrap()));
+    site.ok("hactl work-set wait w");
+}
+
+fn a_failing_check_or_probe_says_why(site: &Site) {
+    site.write("check", "seq 100000; printf 'disk \\033full\\n\\n' >&2; exit 1\n");
+    let _a = site.start("a", "hactl run --lead e --check 'sh check'");
+    let _b = site.start("b", "hactl run --lead f --probe 'sh check' --probe-start 2s -- sleep 3600");
+    for log in ["a.log", "b.log"] {
+        site.wait_for_text(log, r"exit code 1: disk \u{1b}full");
+    }
+}
+
+fn a_forgotten_double_dash_is_named(site: &Site) {
+    site.fails("hactl run --lock l echo hi", 125, "-- echo");
+    site.fails("hactl work-set run w echo hi", 2, "-- echo");
+    assert!(!site.fails("hactl undrain a echo", 2, "echo").contains("-- echo"));
+}
+
+fn a_script_with_windows_line_ends_is_named(site: &Site) {
+    site.write("script", "#!/bin/sh\r\ntrue\r\n");
+    site.write("t", "text");
+    site.ok("chmod +x script");
+    site.fails("hactl run --lock l -- ./script", 127, "CRLF");
+    site.fails("hactl render --once t:out --reload ./script", 7, "CRLF");
 }
 
 fn a_hang_up_ends_a_waiter_but_no_standby(site: &Site) {

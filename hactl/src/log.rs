@@ -1,0 +1,164 @@
+//! The log, and the events of a holder without a command. A stalled reader of them stops nothing.
+//!
+//! A thread writes the lines, because the thread of the runtime has to extend deadlines. The caller
+//! waits a moment for its line, so lines normally keep their order with the output of commands.
+
+use std::collections::VecDeque;
+use std::io::{self, Write};
+use std::os::fd::AsFd;
+use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+
+use tracing::Level;
+use tracing_subscriber::filter::{Targets, filter_fn};
+use tracing_subscriber::layer::SubscriberExt;
+use tracing_subscriber::util::SubscriberInitExt;
+
+use crate::output;
+use crate::settings::{Flags, LogForm};
+
+/// How long the caller waits for its line. It does not wait behind an earlier line.
+const PATIENCE: Duration = Duration::from_millis(50);
+
+/// How long the exit waits for a reader.
+const LAST_WORDS: Duration = Duration::from_secs(5);
+
+/// So many lines wait for a reader. Beyond that the oldest are dropped.
+const BACKLOG: usize = 1_000;
+
+static ERRORS: Queue = Queue::new(|line| output::write(io::stderr().as_fd(), line));
+static EVENTS: Queue = Queue::new(|line| output::write(io::stdout().as_fd(), line));
+
+pub(crate) fn start(flags: &Flags, is_talkative: bool) {
+    let (own, library) = if flags.verbose {
+        (Level::DEBUG, Level::INFO)
+    } else if flags.quiet {
+        (Level::ERROR, Level::ERROR)
+    } else {
+        (if is_talkative { Level::INFO } else { Level::WARN }, Level::WARN)
+    };
+    let levels = Targets::new().with_default(library).with_target("hactl", own);
+    // A backend warns of an old server at each connection. Services and `doctor` are the place for that.
+    let tells_of_versions = is_talkative || flags.verbose;
+    let levels = filter_fn(move |event| {
+        levels.would_enable(event.target(), event.level())
+            && (tells_of_versions || event.fields().field("version").is_none())
+    });
+    let log =
+        tracing_subscriber::fmt().with_writer(|| &ERRORS).with_max_level(own).log_internal_errors(false);
+    match flags.log {
+        LogForm::Text => log.with_target(false).finish().with(levels).init(),
+        LogForm::Json => log.json().flatten_event(true).finish().with(levels).init(),
+    }
+}
+
+/// Prints a line on standard output.
+pub(crate) fn event(line: impl std::fmt::Display) {
+    EVENTS.push(format!("{line}\n").into_bytes());
+}
+
+/// Waits until all lines are written, but not for ever.
+pub(crate) fn finish() {
+    for queue in [&EVENTS, &ERRORS] {
+        queue.wait(queue.lock(), LAST_WORDS);
+    }
+}
+
+struct Queue {
+    write: fn(&[u8]) -> io::Result<()>,
+    state: Mutex<State>,
+    changed: Condvar,
+    has_thread: OnceLock<bool>,
+}
+
+struct State {
+    lines: VecDeque<Vec<u8>>,
+    is_writing: bool,
+}
+
+impl State {
+    fn is_busy(&self) -> bool {
+        self.is_writing || !self.lines.is_empty()
+    }
+}
+
+impl Queue {
+    const fn new(write: fn(&[u8]) -> io::Result<()>) -> Self {
+        let state = Mutex::new(State { lines: VecDeque::new(), is_writing: false });
+        Self { write, state, changed: Condvar::new(), has_thread: OnceLock::new() }
+    }
+
+    fn push(&'static self, line: Vec<u8>) {
+        let start = || std::thread::Builder::new().name("log".into()).spawn(|| self.drain()).is_ok();
+        if !self.has_thread.get_or_init(start) {
+            return drop((self.write)(&line));
+        }
+        let mut state = self.lock();
+        let was_busy = state.is_busy();
+        if state.lines.len() == BACKLOG {
+            state.lines.pop_front();
+        }
+        state.lines.push_back(line);
+        self.changed.notify_all();
+        if !was_busy {
+            self.wait(state, PATIENCE);
+        }
+    }
+
+    fn drain(&self) {
+        let mut state = self.lock();
+        loop {
+            let Some(line) = state.lines.pop_front() else {
+                state.is_writing = false;
+                self.changed.notify_all();
+                state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
+                continue;
+            };
+            state.is_writing = true;
+            drop(state);
+            // A full disk, or a reader that has gone, is no reason to give up a grant.
+            (self.write)(&line).ok();
+            state = self.lock();
+        }
+    }
+
+    fn wait(&self, state: MutexGuard<'_, State>, at_most: Duration) {
+        drop(self.changed.wait_timeout_while(state, at_most, |state| state.is_busy()));
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// `tracing` writes each line with one call.
+impl Write for &'static Queue {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        self.push(line.to_vec());
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stalled_reader_gets_the_latest_lines_in_their_order() {
+        static READ: Mutex<Vec<usize>> = Mutex::new(Vec::new());
+        static QUEUE: Queue = Queue::new(|line| {
+            READ.lock().unwrap().push(line.len());
+            Ok(())
+        });
+        let stalled = READ.lock().unwrap();
+        (0..2 * BACKLOG).for_each(|length| QUEUE.push(vec![0; length]));
+        drop(stalled);
+        QUEUE.wait(QUEUE.lock(), Duration::from_secs(60));
+        let read = READ.lock().unwrap();
+        assert!(read.len() <= BACKLOG + 1 && read.ends_with(&Vec::from_iter(BACKLOG..2 * BACKLOG)));
+    }
+}

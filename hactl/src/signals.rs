@@ -1,0 +1,77 @@
+//! The state of signals that `hactl` inherits, and the one that it passes on.
+//!
+//! Blocked and ignored signals survive `exec`. With SIGCHLD ignored, no end of a command is seen.
+//! With SIGINT ignored, as after `&` in a script, a command misses that stop signal.
+//!
+//! Safe Rust cannot restore the default action. But `exec` restores it for each signal that has a
+//! handler. So an ignored signal gets a handler that does nothing.
+
+use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
+
+use nix::sys::signal::{SIGTTIN, SIGTTOU, SigSet, SigmaskHow};
+use signal_hook::consts::{SIGBUS, SIGFPE, SIGHUP, SIGILL, SIGINT, SIGPIPE, SIGQUIT, SIGSEGV, SIGTERM};
+
+/// These stay ignored. `nohup` protects the command too, Rust restores SIGPIPE in each child, and
+/// the kernel delivers a fault although it is ignored.
+const LEFT_ALONE: [i32; 6] = [SIGHUP, SIGPIPE, SIGBUS, SIGFPE, SIGILL, SIGSEGV];
+
+/// Whether process 1 exits on a signal that would end any other process.
+static EXITS_AT_ONCE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(AtomicBool::new(true)));
+
+/// Undoes what the parent has blocked or ignored. Call it before the first thread starts.
+pub(crate) fn reset() {
+    let ignored = ignored();
+    for signal in ignored.iter().filter(|signal| !LEFT_ALONE.contains(signal)) {
+        restore_on_exec(*signal);
+    }
+    if is_process_1() {
+        let ends = |signal: &i32| *signal == SIGTERM || !ignored.contains(signal);
+        for signal in [SIGHUP, SIGINT, SIGQUIT, SIGTERM].into_iter().filter(ends) {
+            signal_hook::flag::register_conditional_shutdown(signal, 128 + signal, EXITS_AT_ONCE.clone())
+                .ok();
+        }
+    }
+    // A command may have the terminal, and a line of the log must not stop this process then.
+    let mut blocked = SigSet::from(SIGTTOU);
+    // With a handler, a read in the background would be repeated without end.
+    if ignored.contains(&(SIGTTIN as i32)) {
+        blocked.add(SIGTTIN);
+    }
+    blocked.thread_set_mask().ok();
+}
+
+/// Gives `signal` its default action in the programs that this process starts or becomes.
+pub(crate) fn restore_on_exec(signal: i32) {
+    signal_hook::flag::register(signal, Arc::new(AtomicBool::new(false))).ok();
+}
+
+/// Notes that the signals for a stop have handlers, which end the process in good order.
+pub(crate) fn stops_are_caught() {
+    EXITS_AT_ONCE.store(false, Ordering::SeqCst);
+}
+
+/// The first process of a container. The kernel drops each signal that it has no handler for.
+pub(crate) fn is_process_1() -> bool {
+    rustix::process::getpid().is_init()
+}
+
+pub(crate) fn ignores_hang_up() -> bool {
+    ignored().contains(&SIGHUP)
+}
+
+/// Calls `spawn` with no signal blocked, because a child inherits the mask.
+pub(crate) fn unblocked<T>(spawn: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    let blocked = SigSet::empty().thread_swap_mask(SigmaskHow::SIG_SETMASK)?;
+    let child = spawn();
+    blocked.thread_set_mask().ok();
+    child
+}
+
+fn ignored() -> Vec<i32> {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask =
+        status.lines().find_map(|line| u128::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
+    (1..=128).filter(|signal| mask.is_some_and(|mask| mask >> (signal - 1) & 1 == 1)).collect()
+}
