@@ -60,7 +60,7 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
         control,
         timing,
         addresses: addresses.collect::<Result<_>>()?,
-        is_healthy: watch::Sender::new(options.check.is_none()),
+        is_healthy: watch::Sender::new(options.check.is_none() && !options.has_address()),
         is_serving: watch::Sender::new(false),
     };
     let Some(memberships) = control.unless_stopped(unit.join()).await.transpose()? else {
@@ -69,7 +69,7 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
     let background = async {
         tokio::join!(
             unit.report_readiness(&memberships),
-            join_all(options.check.iter().map(|check| health::follow(&unit, check, &unit.is_healthy))),
+            health::follow(&unit),
             join_all(unit.addresses.iter().map(Address::observe)),
         )
     };
@@ -84,7 +84,7 @@ struct Unit<'a> {
     control: &'a Control,
     timing: Timing,
     addresses: Vec<Address>,
-    /// What the check says.
+    /// What the check and the links of the addresses say.
     is_healthy: watch::Sender<bool>,
     /// Whether a term is under way, and its command has passed the probe.
     is_serving: watch::Sender<bool>,
@@ -237,14 +237,8 @@ impl Unit<'_> {
 
     fn explain(&self) {
         if self.options.holds_something() {
-            let Timing { proven, stop_before, kill_before, .. } = self.timing;
-            tracing::info!("{:?} waits for {:?}", self.daemon.node.node(), self.name());
-            tracing::info!(
-                "if the store is away, a command is told to stop about {:.1?} after the last renewal, \
-                 and is killed after {:.1?}",
-                proven.saturating_sub(stop_before),
-                proven.saturating_sub(kill_before),
-            );
+            let timing = self.options.line().map(|_| format!("; {}", self.timing)).unwrap_or_default();
+            tracing::info!("{:?} waits for {:?}{timing}", self.daemon.node.node(), self.name());
         }
     }
 
