@@ -191,7 +191,7 @@ impl Service<'_> {
         command.args(&line.arguments).stdin(Stdio::null()).process_group(0);
         self.settings.pass_on(command.as_std_mut(), self.options.pass_password);
         let log = std::io::stderr().as_fd().try_clone_to_owned();
-        let child = log.and_then(|log| command.stdout(log).spawn());
+        let child = log.and_then(|log| crate::guard::spawn_unguarded(command.stdout(log)));
         let mut child = Unfinished(child.map_err(Failure::own(format!("run {:?}", line.program)))?);
         let how = match tokio::time::timeout(self.options.timeout, child.0.wait()).await {
             Ok(Ok(status)) if status.success() => return Ok(()),
