@@ -80,6 +80,13 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
     let mut running: Vec<(Table, Control)> = Vec::new();
     let mut tasks = FuturesUnordered::new();
     let mut signals = process.signals();
+    // A reload may have come during the wait for the store.
+    if process.was_refreshed() {
+        let again = read_again(daemon, file);
+        wanted = again
+            .inspect_err(|failure| tracing::error!("all goes on as it was: {failure}"))
+            .unwrap_or(wanted);
+    }
     loop {
         let is_wanted = |table: &Table| wanted.iter().any(|task| task.table == *table);
         running
