@@ -61,6 +61,7 @@ pub mod group;
 pub mod guide;
 pub mod inspect;
 pub mod job;
+mod json;
 pub mod lock;
 pub mod memory;
 #[cfg(feature = "metrics")]

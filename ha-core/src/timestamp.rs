@@ -1,12 +1,13 @@
 //! Times of the wall clock, as records and reports have them.
 
+use std::fmt;
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
 /// A time on the wall clock of the node that wrote it down. It decides no ownership.
 ///
-/// Serialized as milliseconds since 1970.
+/// Serialized as milliseconds since 1970, and displayed in UTC: `2026-05-04T10:00:00Z`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Timestamp(u64);
@@ -36,8 +37,52 @@ impl Timestamp {
     }
 }
 
+impl fmt::Display for Timestamp {
+    /// As RFC 3339, with milliseconds unless they are zero.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (seconds, millis) = (self.0 / 1_000, self.0 % 1_000);
+        let (year, month, day) = date(seconds / 86_400);
+        let (hour, minute, second) = (seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60);
+        let fraction = if millis == 0 { String::new() } else { format!(".{millis:03}") };
+        f.pad(&format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}{fraction}Z"))
+    }
+}
+
+/// The year, month and day so many days after the start of 1970. `jiff` comes only with a feature.
+fn date(days: u64) -> (u64, u64, u64) {
+    /// The calendar repeats after 400 years.
+    const CYCLE_DAYS: u64 = 146_097;
+    let (mut year, mut day) = (1970 + days / CYCLE_DAYS * 400, days % CYCLE_DAYS);
+    loop {
+        let is_leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
+        for (month, length) in
+            (1..).zip([31, 28 + u64::from(is_leap), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31])
+        {
+            if day < length {
+                return (year, month, day + 1);
+            }
+            day -= length;
+        }
+        year += 1;
+    }
+}
+
 impl From<Timestamp> for SystemTime {
     fn from(time: Timestamp) -> Self {
         Self::UNIX_EPOCH + Duration::from_millis(time.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Timestamp;
+
+    #[test]
+    fn a_time_is_displayed_as_a_date() {
+        let shown = |millis| Timestamp::from_millis(millis).to_string();
+        assert_eq!(shown(0), "1970-01-01T00:00:00Z");
+        assert_eq!(shown(951_868_799_005), "2000-02-29T23:59:59.005Z");
+        assert_eq!(shown(4_107_542_400_000), "2100-03-01T00:00:00Z");
+        assert_eq!(shown(253_402_300_799_000), "9999-12-31T23:59:59Z");
     }
 }

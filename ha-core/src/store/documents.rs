@@ -3,7 +3,7 @@
 use std::fmt;
 use std::marker::PhantomData;
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -91,13 +91,14 @@ impl<T: Serialize> Documents<T> {
     /// A value as it is stored, for a transaction.
     ///
     /// # Errors
-    /// `InvalidInput` for a value that has no JSON form, such as a map whose keys are no text.
+    /// `InvalidInput` for a value that has no JSON form, such as NaN, or a map whose keys are no text.
     pub fn encode(&self, value: &T) -> Result<Bytes, Error> {
-        match serde_json::to_vec(value) {
-            Ok(json) => Ok(json.into()),
+        let mut json = BytesMut::new();
+        match crate::json::write(&mut json, value) {
+            Ok(()) => Ok(json.freeze()),
             Err(error) => Err(Error::new(ErrorKind::InvalidInput, "write document")
                 .on(self.entries.collection())
-                .because("the value cannot be written as JSON")
+                .because(format_args!("the value cannot be written as JSON: {error}"))
                 .with_source(error)),
         }
     }
