@@ -39,6 +39,10 @@ pub(crate) fn add_to(call: &mut Call, take: &Take) {
         call.add(limit.to_string());
     }
     call.add(wanted.now.to_string());
+    call.add(wanted.items_max.max(Wanted::LATER_LISTS).to_string());
+    for flag in [wanted.is_sorted, wanted.takes_suspect] {
+        call.add(u8::from(flag).to_string());
+    }
 }
 
 /// What a take did.

@@ -117,6 +117,8 @@ pub enum Bug {
     ForgottenClaimsKept,
     /// No list says of an item that is put off when it comes.
     PutOffUnlisted,
+    /// A delayed item that is due stands behind all that is ready, however young that is.
+    DueItemsLast,
     // Slots.
     /// A slot that was forgotten or deleted is held on to.
     ForgottenSlotsKept,
@@ -220,6 +222,7 @@ impl Bug {
         Self::StaleIsApplied,
         Self::ForgottenClaimsKept,
         Self::PutOffUnlisted,
+        Self::DueItemsLast,
         Self::ForgottenSlotsKept,
         Self::DroppedSlotKept,
         Self::ForgottenGrantsKept,

@@ -39,33 +39,57 @@ local function listed(entry)
     return bytes, start, count
 end
 
--- Adds the lists of a collection that may have what is wanted, in their order.
-local function add_lists(found, collection, place, now, items_max, lists_max)
-    local is_later = collection == LATER
-    local most, count, after = #found + lists_max, 0, '[N' .. place
-    while count < items_max and #found < most do
+-- Adds a list, with its place in the order: its priority and its time, as its name has them.
+local function add_list(found, collection, key, name, entry, rank, time)
+    local bytes, start, items = listed(entry)
+    found[#found + 1] = {
+        collection = collection, key = key, name = name, entry = entry, at = #found,
+        rank = tonumber(rank) or 999, time = tonumber(time, 16) or 0,
+        bytes = bytes, start = start, count = items, offers = items,
+    }
+    return found[#found]
+end
+
+-- Adds the first lists of what is ready, until they have what is wanted.
+local function add_ready(found, place, items_max, lists_max, takes_suspect)
+    local count, after = 0, '[N' .. place
+    while true do
         local keys = call('ZRANGEBYLEX', INDEX, after, '(N' .. place .. '\255', 'LIMIT', 0, LISTS)
         if not keys[1] then return end
         after = '(' .. keys[#keys]
         for at, member in ipairs(keys) do keys[at] = sub(member, 2) end
         for at, entry in ipairs(call('HMGET', STATE, unpack(keys))) do
-            -- What was put off is in the order of its time, and not of its priority: a page of it is looked at whole.
-            if count >= items_max and not is_later then return end
-            local name, due, rank = sub(keys[at], #place + 1), 0
-            if is_later then
-                due, rank = tonumber(sub(name, 1, 12), 16) or math.huge, sub(name, 14, 16)
-            else
-                rank = sub(name, 1, 3)
+            local name = sub(keys[at], #place + 1)
+            local has_suspects = sub(name, -2) == '-s'
+            if takes_suspect or not has_suspects then
+                local list = add_list(found, READY, keys[at], name, entry, sub(name, 1, 3), sub(name, 5, 16))
+                if has_suspects then list.offers, takes_suspect = math.min(list.count, 1), false end
+                count = count + list.offers
+                if count >= items_max or #found >= lists_max then return end
             end
-            if due > now then return end
-            local bytes, start, items = listed(entry)
-            count = count + items
-            found[#found + 1] = {
-                collection = collection, key = keys[at], name = name, entry = entry, rank = tonumber(rank) or 999, at = #found,
-                bytes = bytes, start = start, count = items,
-            }
         end
     end
+end
+
+-- Adds the first lists of what was put off and is due. False if the worker has to sort them first.
+local function add_due(found, place, now, lists_max, is_sorted)
+    local behind = '(N' .. place .. string.format('%06x%06x.', floor(now / 0x1000000), now % 0x1000000)
+    local keys = call('ZRANGEBYLEX', INDEX, '[N' .. place, behind, 'LIMIT', 0, lists_max + 1)
+    if not keys[1] then return true end
+    if #keys > lists_max and not is_sorted then return false end
+    for at, member in ipairs(keys) do keys[at] = sub(member, 2) end
+    for at, entry in ipairs(call('HMGET', STATE, unpack(keys))) do
+        local name = sub(keys[at], #place + 1)
+        add_list(found, LATER, keys[at], name, entry, sub(name, 14, 16), sub(name, 1, 12))
+    end
+    return true
+end
+
+-- The most urgent first, then the oldest.
+local function is_before(a, b)
+    if a.rank ~= b.rank then return a.rank < b.rank end
+    if a.time ~= b.time then return a.time < b.time end
+    return a.at < b.at
 end
 
 -- What is to be done, and how long the places of the collections are. `nil` if nothing is.
@@ -73,16 +97,14 @@ end
 -- The caller is told the items as they are, in the order of the record. Then for each operation its collection, its key, the entry before (`false` if there is none), and the new value (`false`
 -- for a deletion).
 local function choose()
-    local ready, later, items, record, record_place, entry, entry_place, announcement, tally, tally_place, counts, items_max, operations_max, bytes_max, now =
-        unpack(ARGV, #ARGV - 14)
+    local ready, later, items, record, record_place, entry, entry_place, announcement, tally, tally_place, counts, items_max, operations_max, bytes_max, now,
+        later_max, is_sorted, takes_suspect = unpack(ARGV, #ARGV - 17)
     items_max, operations_max, bytes_max, now = tonumber(items_max), tonumber(operations_max), tonumber(bytes_max), tonumber(now)
-    local found, lists_max = {}, floor(operations_max / 2)
-    add_lists(found, READY, ready, now, items_max, lists_max)
+    local found = {}
+    add_ready(found, ready, items_max, floor(operations_max / 2), takes_suspect == '1')
     local count = #found
-    add_lists(found, LATER, later, now, items_max, lists_max)
-    if #found > count then
-        table.sort(found, function(a, b) return a.rank < b.rank or a.rank == b.rank and a.at < b.at end)
-    end
+    if not add_due(found, later, now, tonumber(later_max), is_sorted == '1') then return end
+    if #found > count then table.sort(found, is_before) end
 
     local told = {{}}
     local function add(collection, key, before, value)
@@ -94,7 +116,7 @@ local function choose()
         size = size + one.bytes
         if taken >= items_max or position > 1 and size > bytes_max then break end
         local stored, at, rest = one.entry, one.start, false
-        local wanted = math.min(one.count, items_max - taken)
+        local wanted = math.min(one.offers, items_max - taken)
         for index = taken + 1, taken + wanted do
             local length = byte(stored, at) or 128
             if length < 128 then at = at + 1 else length, at = number(stored, at) end

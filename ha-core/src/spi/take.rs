@@ -49,8 +49,15 @@ pub(crate) trait Choice: fmt::Debug + Send + Sync + 'static {
 /// What is wanted, for a store that says the same as [`Take::plan`] in a language of its own, such as a script.
 ///
 /// # What is done
-/// Lists are looked at in the order of their names, those of `ready` first and then those of `later` whose time has come, of each until they name as many items as are wanted. What was found is gone
-/// through by priority: of each list the first ids are taken, `items_max` at most in all. They leave the list; a list that names nothing any more is deleted. With at least one item the entry at
+/// Lists are looked at in the order of their names: those of `ready` until they name as many items
+/// as are wanted, and those of `later` whose time has come, one more than `items_max` or
+/// [`LATER_LISTS`](Self::LATER_LISTS), whichever is larger. If `later` has that many and `is_sorted`
+/// is false, nothing is done.
+///
+/// A list whose name ends in `-s` names suspects. The first of them gives one item if
+/// `takes_suspect` is true. All others are passed over.
+///
+/// What was found is gone through by priority, then by the time in its name, then `ready` first: of each list the first ids are taken, `items_max` at most in all. They leave the list; a list that names nothing any more is deleted. With at least one item the entry at
 /// [`Take::record`] is created, which says what was taken of which list, and `tally` is written, and `entry` if there is an `announcement`. The items stay as they are.
 ///
 /// # What the values say
@@ -62,7 +69,9 @@ pub(crate) trait Choice: fmt::Debug + Send + Sync + 'static {
 /// | record | for each list that something was taken of a text, its name, a number, how many items that are, and texts, their ids |
 /// | tally | numbers: how many are ready, claimed, done and dead, each with its sign in the lowest bit |
 ///
-/// The name of a list begins with its priority, as 127 less that in three decimal digits, and `-`. In `later` 12 hexadecimal digits and `-` stand before that: when it is due, in milliseconds since 1970.
+/// The name of a list in `ready` begins with its priority, `-`, its time and `-`. In `later` the time
+/// comes first. A priority is written as 127 less it, in three decimal digits. The time says from when
+/// on the items can be claimed: milliseconds since 1970, in 12 hexadecimal digits.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Wanted {
@@ -74,6 +83,10 @@ pub struct Wanted {
     pub items: Collection,
     /// How many items are wanted.
     pub items_max: usize,
+    /// Whether one of them may be a suspect: an item that may be what its workers die of.
+    pub takes_suspect: bool,
+    /// Whether the worker has seen to it that the most urgent lists of `later` that are due come first.
+    pub is_sorted: bool,
     /// The most operations on items and lists.
     pub operations_max: usize,
     /// How long the payloads may be together that lists tell of, if there is more than one list.
@@ -90,6 +103,11 @@ pub struct Wanted {
     pub tally_stamp: Option<Stamp>,
     /// What they are now: ready, claimed, done, dead.
     pub counts: [i64; 4],
+}
+
+impl Wanted {
+    /// So many lists of `later` can be due, at least, before a worker has to sort them.
+    pub const LATER_LISTS: usize = 16;
 }
 
 impl Take {

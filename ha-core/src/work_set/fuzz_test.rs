@@ -31,7 +31,10 @@ fn an_item_is_read_back_also_after_a_mutation() {
     fuzz::run(|random| {
         let (stage, list) = match random.below(3) {
             0 => (Stage::Open { due: random.number() }, Some(name(random))),
-            1 => (Stage::Done { at: random.number(), token: random.number() }, None),
+            1 => {
+                let until = random.flag().then(|| random.number());
+                (Stage::Done { at: random.number(), token: random.number(), until }, None)
+            }
             _ => (Stage::Dead { at: random.number() }, None),
         };
         let record = Record {

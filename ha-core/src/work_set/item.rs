@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use super::claim::Recorded;
 use super::records::{Record, Stage};
 use crate::error::{Error, ErrorKind};
+use crate::timestamp::Timestamp;
 
 /// When an item can be claimed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -129,6 +130,15 @@ impl<T> Seen<T> {
         self.record.priority
     }
 
+    /// From when on it can be claimed, if it waits for a start time or a retry.
+    #[must_use]
+    pub fn due(&self) -> Option<Timestamp> {
+        match self.record.stage {
+            Stage::Open { due } if due > 0 => Some(Timestamp::from_millis(due)),
+            _ => None,
+        }
+    }
+
     /// How often it was claimed.
     #[must_use]
     pub fn attempts(&self) -> u32 {
@@ -182,7 +192,8 @@ impl<T> fmt::Debug for Seen<T> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 #[non_exhaustive]
 pub struct Stats {
-    /// Can be claimed, now or from some time on.
+    /// Can be claimed, now or from some time on. So this is no measure of a backlog where items are
+    /// delayed: [`Inspector::items`](crate::inspect::Inspector::items) tells the two apart.
     pub ready: u64,
     /// Are claimed.
     pub claimed: u64,

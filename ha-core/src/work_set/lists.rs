@@ -1,10 +1,16 @@
 //! Lists of items: where they are to be claimed, who has claimed them, when they were done. And how lists are called, so that they are in the order in which they are looked at.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 
-use super::records::FORMAT;
+use super::options::Retention;
+use super::records::{FORMAT, Record};
 use crate::names::Name;
 use crate::partition::codec::{Reader, Writer};
+
+/// Ends the name of a list of suspects: items that several workers have died with.
+const SUSPECTS: &str = "-s";
 
 /// A list of items, and how many bytes their payloads have together: so that a reader knows beforehand.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -138,9 +144,21 @@ pub(super) fn behind(worker: &Name) -> Name {
     Name::internal(format!("{worker}/"))
 }
 
-/// The list of what `worker` claims together.
-pub(super) fn claims_name(worker: &Name, number: u64) -> Name {
-    Name::internal(format!("{worker}.{number:08x}"))
+/// The list of what `worker` claims together. If the worker dies, the name tells how often it lets
+/// that happen to an item.
+pub(super) fn claims_name(worker: &Name, number: u64, max_abandons: u32) -> Name {
+    Name::internal(format!("{worker}.{number:08x}-{max_abandons:x}"))
+}
+
+/// The `max_abandons` in the name of a list of claims. Earlier releases write none.
+pub(super) fn max_abandons_of(name: &Name) -> Option<u32> {
+    options_of(name).next()?.try_into().ok()
+}
+
+/// The numbers behind the worker and the number of a list. Earlier releases ignore them.
+fn options_of(name: &Name) -> impl Iterator<Item = u64> {
+    let tail = name.as_str().rsplit_once('.').map_or("", |(_, tail)| tail);
+    tail.split('-').skip(1).map_while(|field| u64::from_str_radix(field, 16).ok())
 }
 
 /// The order in which items are taken: the most urgent first, then the oldest.
@@ -153,9 +171,37 @@ pub(super) fn due_name(due: u64, priority: i8, worker: &Name, number: u64) -> Na
     Name::internal(format!("{due:012x}-{:03}-{worker}.{number:08x}", 127 - i16::from(priority)))
 }
 
-/// The order in which items were done.
-pub(super) fn done_name(at: u64, worker: &Name, number: u64) -> Name {
-    Name::internal(format!("{at:012x}-{worker}.{number:08x}"))
+/// The name of a list in `ready`, marked as one of suspects.
+pub(super) fn suspects_name(list: &Name) -> Name {
+    Name::internal(format!("{list}{SUSPECTS}"))
+}
+
+/// Whether a list names suspects.
+pub(super) fn has_suspects(list: &Name) -> bool {
+    list.as_str().ends_with(SUSPECTS)
+}
+
+/// The order in which items were done, and how long they are to be remembered.
+pub(super) fn done_name(at: u64, retention: Retention, worker: &Name, number: u64) -> Name {
+    let (time, count) = (retention.end(0), retention.count);
+    Name::internal(format!("{at:012x}-{worker}.{number:08x}-{time:x}-{count:x}"))
+}
+
+/// The retention in the name of a list of what is done. Earlier releases write none.
+pub(super) fn retention_of(name: &Name) -> Option<Retention> {
+    let mut options = options_of(name);
+    Some(Retention { time: Duration::from_millis(options.next()?), count: options.next()? })
+}
+
+/// The name behind all lists whose names begin with `time` or an earlier one.
+pub(super) fn behind_time(time: u64) -> Name {
+    // What follows the time is '-', and '.' is the character after it.
+    Name::internal(format!("{:012x}.", time.min(Record::DUE_MAX)))
+}
+
+/// Since when the items of a list in `ready` can be claimed.
+pub(super) fn ready_since(name: &Name) -> Option<u64> {
+    u64::from_str_radix(name.as_str().split('-').nth(1)?, 16).ok()
 }
 
 /// The time that the name of a list begins with.

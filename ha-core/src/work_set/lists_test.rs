@@ -1,4 +1,9 @@
-use super::{Bundle, List, Part, behind, due_name, priority_of, ready_name, time_of, worker_of};
+use std::time::Duration;
+
+use super::{
+    Bundle, List, Part, Retention, behind, behind_time, claims_name, done_name, due_name, has_suspects,
+    max_abandons_of, priority_of, ready_name, ready_since, retention_of, suspects_name, time_of, worker_of,
+};
 use crate::names::Name;
 
 fn name(text: &str) -> Name {
@@ -72,4 +77,21 @@ fn what_belongs_to_a_worker_is_adjacent() {
     names.retain(|name| *name > behind(&one));
     assert_eq!(names, [name("s-10.00000001"), name("s-2.00000001")]);
     assert_eq!(worker_of(&name("s")), None);
+}
+
+#[test]
+fn names_carry_options_behind_all_that_earlier_releases_read() {
+    let worker = name("a.b-s");
+    let claims = claims_name(&worker, 7, 10);
+    assert_eq!((worker_of(&claims), max_abandons_of(&claims)), (Some(worker.clone()), Some(10)));
+    let retention = Retention { time: Duration::from_secs(1), count: 9 };
+    let done = done_name(500, retention, &worker, 7);
+    assert_eq!((time_of(&done), retention_of(&done)), (Some(500), Some(retention)));
+    assert!(behind_time(499) < done && done < behind_time(500));
+    let plain = ready_name(5, 31, &worker, 7);
+    let suspects = suspects_name(&plain);
+    assert!(has_suspects(&suspects) && !has_suspects(&plain));
+    assert_eq!((priority_of(&suspects, false), ready_since(&suspects)), (Some(5), Some(31)));
+    let earlier = name("00000000001f-a.b-1.00000007");
+    assert_eq!((max_abandons_of(&earlier), retention_of(&earlier)), (None, None));
 }

@@ -26,7 +26,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::{Bytes, BytesMut};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -38,6 +38,7 @@ pub use stream::{Claims, InFlight};
 
 use crate::coordinator::{Engine, Hub, closed};
 use crate::error::{Effect, Error, ErrorKind};
+use crate::json;
 use crate::names::Name;
 use crate::visible::Visible;
 use claim::{Ticket, shorten};
@@ -50,9 +51,8 @@ use state::{Answer, Request, State, Verdict, Want};
 /// Completes each job once, by the worker that claims it first, with retries and dead letters.
 ///
 /// Cheap to clone; the options belong to the handle. Get one from
-/// [`Coordinator::work_set`](crate::Coordinator::work_set). Use the same options on all workers. If the
-/// handles of a process differ, the one used last decides how long completed items are remembered, and how
-/// often workers may die of an item.
+/// [`Coordinator::work_set`](crate::Coordinator::work_set). For each item, the options of the handle
+/// that claims it count. A handle that only adds needs none.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -82,6 +82,8 @@ use state::{Answer, Request, State, Verdict, Want};
 ///   earlier one say so, and change nothing.
 /// * The claims of a worker that dies can be claimed again within the granted ttl and the backend's expiry
 ///   slack.
+/// * Items that are due are claimed by priority, then by how long they have been due: new, delayed and
+///   retried ones alike.
 /// * Every item that is added ends: done, or as a dead letter with its reason.
 ///
 /// # Not promised
@@ -115,8 +117,11 @@ impl<T> WorkSet<T> {
         self
     }
 
-    /// How long it is remembered that an item is done. Default: [`Retention::default`]. Forgetting is left to those who add and complete: it happens about a minute late, and not
-    /// while nothing happens.
+    /// How long it is remembered that an item is done. Default: [`Retention::default`].
+    ///
+    /// It is stored with each item that this handle claims and completes, so no other handle shortens
+    /// it. Processes that add and complete do the forgetting: about a minute late, and not while
+    /// nothing happens.
     #[must_use]
     pub fn retention(mut self, retention: Retention) -> Self {
         self.policy.retention = retention;
@@ -259,7 +264,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// # Guarantees
     /// Those of [`next`](Self::next). Empty if nothing was ready that others had not just taken. Fewer than `limit`, though more are ready, where the rest does not fit into the request, or
-    /// would be taken out of what another worker is about to take: ask again.
+    /// would be taken out of what another worker is about to take: ask again. Of [suspects](crate::guide::work_sets#items-that-kill-their-worker)
+    /// it takes one at a time.
     ///
     /// # Errors
     /// `Unavailable`, `Recovering` while the store holds back grants: nothing was claimed. `Unsupported` on an observer. `Closed` after a shutdown.
@@ -285,7 +291,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
         self.claims(limit, true).await
     }
 
-    /// A stream of claims of which at most `max_in_flight`, and at least 1, are held at once: the next one comes when an earlier one is dropped. The [deadline](Self::deadline) of
+    /// A stream of claims of which at most `max_in_flight`, and at least 1, are held at once: the next one comes when an earlier one is dropped or lost. The [deadline](Self::deadline) of
     /// a claim begins when it is handed out.
     pub fn stream(&self, max_in_flight: usize) -> Claims<T> {
         Claims::new(self.clone(), max_in_flight)
@@ -340,12 +346,12 @@ fn encode_in<V: Serialize + ?Sized>(
     id: &str,
     value: &V,
 ) -> Result<Bytes, Error> {
-    let written = serde_json::to_writer(buffer.writer(), value);
+    let written = json::write(buffer, value);
     let json = buffer.split().freeze();
     written.map(|()| json).map_err(|error| {
         Error::new(ErrorKind::InvalidInput, operation)
             .on(format_args!("{id:?}"))
-            .because("the value cannot be written as JSON")
+            .because(format_args!("the value cannot be written as JSON: {error}"))
             .with_source(error)
     })
 }

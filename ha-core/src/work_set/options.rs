@@ -2,13 +2,19 @@
 
 use std::time::Duration;
 
+use super::records::Record;
+
 /// How often an item is tried, and when again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Retry {
     /// After so many failures an item is a dead letter. At least 1.
     pub max_failures: u32,
-    /// After so many claims that were never settled, because a worker died or took too long, an item is a dead letter: it may be what they die of. At least 1.
+    /// After so many claims that were never settled, because a worker died or took too long, an item
+    /// is a dead letter: it may be what they die of. At least 1.
+    ///
+    /// From half as many on, items of dead workers run [one at a time](crate::guide::work_sets#items-that-kill-their-worker)
+    /// in each process, so that only the guilty one ends as a dead letter.
     pub max_abandons: u32,
     /// How long an item waits after its first failure. Doubles with each failure, and varies by a quarter from item to item, so that what failed together does not come back together.
     pub backoff: Duration,
@@ -97,6 +103,16 @@ impl Retention {
     pub fn count(mut self, count: u64) -> Self {
         self.count = count;
         self
+    }
+
+    /// Until when an item is remembered that was done at `at`, both in milliseconds since 1970.
+    pub(super) fn end(self, at: u64) -> u64 {
+        at.saturating_add(u64::try_from(self.time.as_millis()).unwrap_or(u64::MAX)).min(Record::DUE_MAX)
+    }
+
+    /// What remembers all that either of the two does.
+    pub(super) fn or_longer(self, other: Self) -> Self {
+        Self { time: self.time.max(other.time), count: self.count.max(other.count) }
     }
 }
 

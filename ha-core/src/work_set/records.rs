@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 
+use super::lists::has_suspects;
 use crate::names::{Collection, Name};
 use crate::partition::codec::{Reader, Writer};
 use crate::spi::Entry;
@@ -60,8 +61,9 @@ impl Keys {
 pub(super) enum Stage {
     /// It is to be done: it can be claimed once `due`, in milliseconds since 1970, has passed, or is claimed.
     Open { due: u64 },
-    /// It was completed at `at` under the claim that the commit of revision `token` made.
-    Done { at: u64, token: u64 },
+    /// It was completed at `at` under the claim that the commit of revision `token` made. Its worker
+    /// wants it remembered `until` then; earlier releases do not say.
+    Done { at: u64, token: u64, until: Option<u64> },
     /// It is a dead letter since `at`.
     Dead { at: u64 },
 }
@@ -161,7 +163,7 @@ impl<'a> Record<&'a [u8]> {
         let reason = std::str::from_utf8(reader.bytes()?).ok()?.into();
         let (stage, list) = match tag {
             0 => (Stage::Open { due: one }, Some(name(text)?)),
-            1 => (Stage::Done { at: one, token: two }, None),
+            1 => (Stage::Done { at: one, token: two, until: u64::from_str_radix(text, 16).ok() }, None),
             2 => (Stage::Dead { at: one }, None),
             _ => return None,
         };
@@ -196,10 +198,15 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
     pub(super) fn encode(&self, list: Option<&Name>) -> Bytes {
         let (tag, one, two) = match self.stage {
             Stage::Open { due } => (0, due, 0),
-            Stage::Done { at, token } => (1, at, token),
+            Stage::Done { at, token, .. } => (1, at, token),
             Stage::Dead { at } => (2, at, 0),
         };
-        let text = list.map_or("", Name::as_str);
+        // In the place of the list, which earlier releases skip once an item is done.
+        let until = match self.stage {
+            Stage::Done { until: Some(until), .. } => format!("{until:x}"),
+            _ => String::new(),
+        };
+        let text = list.map_or(until.as_str(), Name::as_str);
         let [claims, failures, abandons] = [self.claims, self.failures, self.abandons].map(u64::from);
         let priority = u64::from(self.priority.cast_unsigned());
         let numbers = [u64::from(FORMAT), tag, priority, claims, failures, abandons, one, two];
@@ -229,6 +236,11 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
             false => (Stage::Open { due: 0 }, self.reason),
         };
         Self { stage, reason, abandons, ..self }
+    }
+
+    /// Whether it was filed as an item that may be what its workers die of.
+    pub(super) fn is_suspect(&self) -> bool {
+        self.list.as_ref().is_some_and(has_suspects)
     }
 
     /// Whether it is to be done, and was to be claimed from `list`.

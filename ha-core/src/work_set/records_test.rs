@@ -12,7 +12,8 @@ fn records() -> Vec<Record> {
     let stages = [
         Stage::Open { due: 0 },
         Stage::Open { due: 1 << 40 },
-        Stage::Done { at: 77, token: u64::MAX },
+        Stage::Done { at: 77, token: u64::MAX, until: None },
+        Stage::Done { at: 77, token: 1, until: Some(1 << 41) },
         Stage::Dead { at: 9 },
     ];
     let record = |stage| Record {
@@ -79,7 +80,7 @@ fn an_item_is_claimed_from_the_list_that_it_names_and_from_no_other() {
     let open = entry(&record);
     assert_eq!(Record::of_list(&list, &open).unwrap().payload, record.payload);
     assert_eq!(Record::of_list(&other, &open), None);
-    let done = Record { stage: Stage::Done { at: 1, token: 1 }, ..record };
+    let done = Record { stage: Stage::Done { at: 1, token: 1, until: None }, ..record };
     assert_eq!(Record::of_list(&list, &entry(&done)), None);
 }
 

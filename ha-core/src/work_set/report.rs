@@ -207,7 +207,7 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
             ItemInfo { state: ItemState::Delayed, due: time(due), ..open }
         }
         Stage::Open { due } => ItemInfo { due: time(due), ..open },
-        Stage::Done { at, token } => {
+        Stage::Done { at, token, .. } => {
             ItemInfo { state: ItemState::Done, token: Some(reading.token(token)), ended: time(at), ..open }
         }
         Stage::Dead { at } => ItemInfo { state: ItemState::Dead, ended: time(at), ..open },

@@ -3,15 +3,18 @@
 use std::collections::VecDeque;
 use std::fmt;
 use std::ops::Deref;
-use std::sync::Arc;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, Stream, StreamExt};
 use serde::de::DeserializeOwned;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::oneshot;
 
-use super::{Claim, WorkSet};
-use crate::coordinator::closed;
+use super::{Claim, Settled, WorkSet};
+use crate::coordinator::{Grant, LossReason};
 use crate::error::Error;
+use crate::runtime::BoxFuture;
 
 /// Claims, one after the other: see [`WorkSet::stream`].
 #[must_use = "items are claimed by `next`"]
@@ -19,18 +22,22 @@ pub struct Claims<T> {
     work: WorkSet<T>,
     /// It begins when a claim is handed out, not while it waits here.
     deadline: Option<Duration>,
-    free: Arc<Semaphore>,
+    max_in_flight: usize,
+    /// A future for each place that is taken, which ends when the place is free again. In a mutex, so
+    /// that the stream can be shared; it is never locked.
+    places: Mutex<FuturesUnordered<BoxFuture<'static, ()>>>,
     ready: VecDeque<InFlight<T>>,
 }
 
 impl<T: DeserializeOwned> Claims<T> {
     pub(super) fn new(mut work: WorkSet<T>, max_in_flight: usize) -> Self {
-        let most = max_in_flight.clamp(1, Semaphore::MAX_PERMITS);
+        let max_in_flight = max_in_flight.max(1);
         let deadline = work.policy.deadline.take();
-        Self { work, deadline, free: Arc::new(Semaphore::new(most)), ready: VecDeque::new() }
+        Self { work, deadline, max_in_flight, places: Mutex::default(), ready: VecDeque::new() }
     }
 
-    /// The next item. Waits while as many are held as may be, and while there is none.
+    /// The next item. Waits while as many are held as may be, and while there is none. A claim that
+    /// is lost does not count, so a handler that hangs beyond its deadline keeps no item out.
     ///
     /// # Errors
     /// As [`WorkSet::next`].
@@ -46,24 +53,37 @@ impl<T: DeserializeOwned> Claims<T> {
                     return Ok(claim);
                 }
             }
-            let gone = || closed("claim items", self.work.name());
-            let mut permits = Arc::clone(&self.free).acquire_owned().await.map_err(|_closed| gone())?;
-            if let Ok(more) = Arc::clone(&self.free).try_acquire_many_owned(rest(&self.free)) {
-                permits.merge(more);
+            let places = self.places.get_mut().unwrap_or_else(PoisonError::into_inner);
+            if places.len() >= self.max_in_flight {
+                places.next().await;
             }
-            let claims = self.work.next(permits.num_permits()).await?;
-            for claim in claims {
-                if let Some(permit) = permits.split(1) {
-                    self.ready.push_back(InFlight { claim, permit });
-                }
+            while let Some(Some(())) = places.next().now_or_never() {}
+            for claim in self.work.next(self.max_in_flight - places.len()).await? {
+                let (place, left) = oneshot::channel();
+                places.push(Box::pin(until_free(claim.grant(), left)));
+                self.ready.push_back(InFlight { claim, place });
             }
         }
     }
+
+    /// The same as a [`Stream`], for `try_for_each_concurrent` and its like. It ends after an error.
+    pub fn into_stream(self) -> impl Stream<Item = Result<InFlight<T>, Error>> {
+        futures_util::stream::try_unfold(self, async |mut claims| Ok(Some((claims.next().await?, claims))))
+    }
 }
 
-/// All permits that are free, but one at least.
-fn rest(free: &Semaphore) -> u32 {
-    u32::try_from(free.available_permits()).unwrap_or(u32::MAX).max(1)
+/// Waits until a claim has left its place, or is lost. A completed one keeps it until it is dropped.
+async fn until_free(grant: Grant, left: oneshot::Receiver<()>) {
+    let lost = async {
+        if grant.lost().await == LossReason::Released {
+            std::future::pending::<()>().await;
+        }
+    };
+    tokio::select! {
+        biased;
+        _ = left => {}
+        () = lost => {}
+    }
 }
 
 impl<T> fmt::Debug for Claims<T> {
@@ -77,14 +97,47 @@ impl<T> fmt::Debug for Claims<T> {
 #[must_use = "dropping a claim gives the item back; complete it, or take the claim out"]
 pub struct InFlight<T> {
     claim: Claim<T>,
-    permit: OwnedSemaphorePermit,
+    place: oneshot::Sender<()>,
 }
 
 impl<T> InFlight<T> {
-    /// The claim, which makes room for the next one at once: to fail or release it.
+    /// The claim, which makes room for the next one at once.
     pub fn into_claim(self) -> Claim<T> {
-        drop(self.permit);
+        drop(self.place);
         self.claim
+    }
+
+    /// Ends it by [`Claim::fail`].
+    ///
+    /// # Errors
+    /// As [`Claim::fail`].
+    ///
+    /// # Cancel safety
+    /// It goes on in the background.
+    pub async fn fail(self, reason: impl fmt::Display) -> Result<Settled, Error> {
+        self.into_claim().fail(reason).await
+    }
+
+    /// Ends it by [`Claim::bury`].
+    ///
+    /// # Errors
+    /// As [`Claim::fail`].
+    ///
+    /// # Cancel safety
+    /// It goes on in the background.
+    pub async fn bury(self, reason: impl fmt::Display) -> Result<Settled, Error> {
+        self.into_claim().bury(reason).await
+    }
+
+    /// Ends it by [`Claim::release`].
+    ///
+    /// # Errors
+    /// As [`Claim::fail`].
+    ///
+    /// # Cancel safety
+    /// It goes on in the background.
+    pub async fn release(self) -> Result<Settled, Error> {
+        self.into_claim().release().await
     }
 }
 

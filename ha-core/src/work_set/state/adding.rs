@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::draft::{Draft, Sent, millis};
+use super::draft::{Draft, Sent, Standing, millis};
+use super::sweeping::retention_in;
 use super::{Answer, Asked, Outputs, State, answered, pop_if};
 use crate::coordinator::Context;
 use crate::error::{Effect, Error};
 use crate::names::Name;
 use crate::spi::{Committed, Page, Stamp, Txn};
+use crate::work_set::options::Retention;
 use crate::work_set::records::{Counted, Record, Stage};
 use crate::zoo::{Bug, planted};
 
@@ -16,6 +18,8 @@ use crate::zoo::{Bug, planted};
 pub(super) struct Add {
     pub(super) caller: u64,
     items: Vec<(Name, Record)>,
+    /// What the handle remembers items for. It counts only where no worker has said.
+    retention: Retention,
     /// Of each item: `None` while it is to be added.
     known: Vec<Option<Known>>,
     /// Some of them were added, or may have been: an answer was void.
@@ -34,9 +38,9 @@ enum Known {
 }
 
 impl Add {
-    pub(super) fn new(caller: u64, items: Vec<(Name, Record)>) -> Self {
+    pub(super) fn new(caller: u64, items: Vec<(Name, Record)>, retention: Retention) -> Self {
         let known = vec![None; items.len()];
-        let mut add = Self { caller, items, known, may_be_applied: false };
+        let mut add = Self { caller, items, retention, known, may_be_applied: false };
         add.find_duplicates();
         add
     }
@@ -101,7 +105,7 @@ impl State {
         let open = self.adds.iter().take(together).flat_map(|add| add.open().map(move |at| (add, at)));
         for (add, at) in open {
             let (id, record) = &add.items[at];
-            if places.len() >= self.limits.reads || !draft.fits(record, 0) {
+            if places.len() >= self.limits.reads || !draft.fits(record, Standing::Last, 0) {
                 break;
             }
             // Two callers may add the same id: the second one looks after the first.
@@ -109,7 +113,9 @@ impl State {
                 continue;
             }
             match &add.known[at] {
-                Some(Known::Forgotten(stamp)) => draft.update(stamp.clone(), Counted::Done, record),
+                Some(Known::Forgotten(stamp)) => {
+                    draft.update(stamp.clone(), Counted::Done, record, Standing::Last)
+                }
                 _ => draft.create(id, record),
             }
             places.push((add.caller, at));
@@ -165,25 +171,28 @@ impl State {
     }
 
     /// Looks which ids of the first caller are there.
-    pub(super) fn read_ids(&mut self, out: &mut Outputs) -> bool {
+    pub(super) fn read_ids(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
         if !std::mem::take(&mut self.look_at_ids) {
             return false;
         }
         let Some(add) = self.adds.front() else { return false };
         let txn = self.read_items(add.open().take(self.limits.reads).map(|at| &add.items[at].0));
-        self.ask(Asked::AddRead, txn, out);
+        self.ask(Asked::AddRead, self.reading_retention(txn, context), out);
         true
     }
 
-    pub(super) fn add_read(&mut self, committed: Committed, context: &Context<'_>, out: &mut Outputs) {
-        let found = found(committed);
-        let expired = millis(context).saturating_sub(millis_of(self.policy.retention.time));
+    pub(super) fn add_read(&mut self, mut committed: Committed, context: &Context<'_>, out: &mut Outputs) {
+        let of_workers = committed.reads.pop().as_ref().and_then(retention_in);
+        let (found, now) = (found(committed), millis(context));
         let Some(add) = self.adds.front_mut() else { return };
+        let retention = of_workers.map_or(add.retention, |it| it.or_longer(add.retention));
         let open: Vec<_> = add.open().collect();
         for at in open {
             let Some((stamp, record)) = found.get(&add.items[at].0) else { continue };
             add.known[at] = Some(match record.stage {
-                Stage::Done { at, .. } if at < expired || planted(Bug::DoneBegunAnew) => {
+                Stage::Done { at, until, .. }
+                    if until.unwrap_or(retention.end(at)) < now || planted(Bug::DoneBegunAnew) =>
+                {
                     Known::Forgotten(stamp.clone())
                 }
                 _ => Known::There(record.clone()),

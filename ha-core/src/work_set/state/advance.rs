@@ -19,6 +19,7 @@ use crate::runtime::Instant;
 use crate::spi::{Change, Naming, SessionId, Txn, WatchEvent, WatchTarget};
 use crate::steer::Orders;
 use crate::work_set::lists::worker_of;
+use crate::work_set::options::Retention;
 use crate::work_set::records::Worker;
 use crate::zoo::{Bug, planted};
 
@@ -29,9 +30,9 @@ const JOBS: [fn(&mut State, &Context<'_>, &mut Outputs) -> bool; 8] = [
     State::stand_by,
     |state, _, out| state.check(out),
     State::rescue,
-    |state, context, out| state.read_ids(out) || state.add(context, out),
+    |state, context, out| state.read_ids(context, out) || state.add(context, out),
     |state, _, out| state.edit(out),
-    |state, _, out| state.sweep(out),
+    State::sweep,
 ];
 
 impl Machine for State {
@@ -69,7 +70,11 @@ impl Machine for State {
     fn next_wake(&self) -> Option<Instant> {
         let waiting = if self.wants.is_empty() { None } else { self.hunt.next_wake() };
         let standby = self.standby.next_wake();
-        [self.retry_at, self.hold_until, waiting, standby, self.first_deadline].into_iter().flatten().min()
+        let trial = self.trial.map(|trial| trial.until);
+        [self.retry_at, self.hold_until, waiting, standby, trial, self.first_deadline]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     fn is_idle(&self) -> bool {
@@ -91,6 +96,7 @@ impl State {
         self.retry_at = self.retry_at.filter(|at| now < *at);
         self.hold_until = self.hold_until.filter(|until| now < *until);
         self.hunt.tick(now);
+        self.keep_trial(now);
         self.overdue(now, out);
         if self.session.is_none() {
             let reason = "there is no session now; one is being opened, try again later";
@@ -211,13 +217,16 @@ impl State {
     fn request(&mut self, request: Request, context: &Context<'_>, out: &mut Outputs) {
         match request {
             Request::Add { caller, items, policy } => {
-                self.policy.retention = policy.retention;
-                self.adds.push_back(Add::new(caller, items));
+                if policy.retention != Retention::default() {
+                    self.policy.retention = policy.retention;
+                }
+                self.adds.push_back(Add::new(caller, items, policy.retention));
             }
             Request::Claim(want) => {
                 self.policy = want.policy;
                 self.wants.push_back(want);
-                self.hunt.stir();
+                let has_company = self.claimers().nth(1).is_some();
+                self.hunt.begin(has_company, context.now);
             }
             Request::Cancel { caller } => self.wants.retain(|want| want.caller != caller),
             Request::Undelivered { want, claims } => {

@@ -37,6 +37,7 @@ impl State {
             Asked::Look => self.looked(&committed, context, out),
             Asked::Choose => self.chosen(committed, context, out),
             Asked::Take(taking) => self.took(taking, committed, context, out),
+            Asked::Sort(step, _) => self.sorted(step, committed, context, out),
             Asked::Settle(sending) => self.settle_done(sending, &committed, context, out),
             Asked::Autopsy(settles) => self.autopsied(settles, committed, out),
             Asked::Check(extend) => self.extended(&extend, context.now, out),
@@ -72,6 +73,7 @@ impl State {
             Asked::Add(_) => self.add_conflicted(),
             Asked::Take(taking) => self.take_conflicted(taking.chosen, conflict, out),
             Asked::Choose => self.take_conflicted(Vec::new(), conflict, out),
+            Asked::Sort(_, since) => self.sort_failed(since),
             Asked::Settle(sending) => self.settle_conflicted(sending, conflict, out),
             Asked::Check(extend) => self.check_failed(extend, conflict, out),
             Asked::Reconcile(Step::Claims { claims, .. }) => self.items_lost(&claims, conflict, out),
@@ -102,6 +104,10 @@ impl State {
                 self.hunt.forget();
                 self.refuse_impatient(error, out);
             }
+            Asked::Sort(_, since) => {
+                self.sort_failed(since);
+                self.refuse_impatient(error, out);
+            }
             Asked::Enlist { .. } => {
                 self.fail_adds(error, |_| true, out);
                 self.refuse_impatient(error, out);
@@ -111,7 +117,9 @@ impl State {
             // Whoever does not wait is kept until it is known whether the dead left something.
             Asked::Rescue(_) => {
                 self.rescue.begin();
-                self.refuse_impatient(error, out);
+                if !self.hunt.has_candidates() {
+                    self.refuse_impatient(error, out);
+                }
             }
             Asked::Sweep(_) => self.sweep.again(context.now),
             Asked::Standby(step) => self.standby_failed(&step, context.now),

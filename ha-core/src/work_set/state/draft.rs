@@ -9,7 +9,8 @@ use super::{Limits, Me};
 use crate::coordinator::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Key, Naming, Operation, Stamp, Txn};
-use crate::work_set::lists::{Bundle, List, claims_name, done_name, due_name, ready_name};
+use crate::work_set::lists::{Bundle, List, claims_name, done_name, due_name, ready_name, suspects_name};
+use crate::work_set::options::Retention;
 use crate::work_set::records::{Counted, Keys, Record, Stage, Tally, Worker};
 use crate::zoo::{Bug, planted};
 
@@ -54,6 +55,27 @@ impl Me {
     }
 }
 
+/// Open items that go into one list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Group {
+    /// From when on they can be claimed; 0 for at once.
+    due: u64,
+    priority: i8,
+    standing: Standing,
+}
+
+/// Where an item that can be claimed at once stands among those of its priority.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Standing {
+    /// Behind all others.
+    #[default]
+    Last,
+    /// Behind all others, in a list of suspects.
+    Suspect,
+    /// As old as if it had been added at this time.
+    Since(u64),
+}
+
 pub(super) struct Draft<'a> {
     keys: &'a Keys,
     me: &'a Me,
@@ -64,9 +86,11 @@ pub(super) struct Draft<'a> {
     bytes: usize,
     change: Tally,
     worker: Worker,
-    /// Items that can be claimed, from some time on if it is not 0, and how their lists are called.
-    lists: BTreeMap<(u64, i8), (Name, List)>,
+    /// The new lists of open items, and how they are called.
+    lists: BTreeMap<Group, (Name, List)>,
     done: List,
+    /// What the workers of `done` have asked for.
+    retention: Option<Retention>,
 }
 
 impl<'a> Draft<'a> {
@@ -74,7 +98,20 @@ impl<'a> Draft<'a> {
         let (lists, done) = (BTreeMap::new(), List::default());
         let (txn, change, worker) = (Txn::new(), Tally::default(), me.record);
         let moment = moment.into();
-        Self { keys, me, limits, moment, txn, steps: 0, bytes: 0, change, worker, lists, done }
+        Self {
+            keys,
+            me,
+            limits,
+            moment,
+            txn,
+            steps: 0,
+            bytes: 0,
+            change,
+            worker,
+            lists,
+            done,
+            retention: None,
+        }
     }
 
     /// Makes room for so many items.
@@ -93,17 +130,15 @@ impl<'a> Draft<'a> {
     }
 
     /// Whether an item fits in that becomes this record, beside `more` steps.
-    pub(super) fn fits(&self, record: &Record<impl AsRef<[u8]>>, more: usize) -> bool {
+    pub(super) fn fits(&self, record: &Record<impl AsRef<[u8]>>, standing: Standing, more: usize) -> bool {
+        let listed = Group::of(record, standing).and_then(|group| self.lists.get(&group));
         let list = match &record.stage {
-            Stage::Open { due } => {
-                let known = self.lists.get(&(*due, record.priority));
-                usize::from(known.is_none_or(|(_, list)| list.ids.len() >= self.limits.reads))
-            }
+            Stage::Open { .. } => usize::from(listed.is_none()),
             Stage::Done { .. } => usize::from(self.done.ids.is_empty()),
             Stage::Dead { .. } => 1,
         };
-        let has_room =
-            self.done.ids.len() < self.limits.reads && list_has_room(&self.lists, record, self.limits);
+        let has_room = self.done.ids.len() < self.limits.reads
+            && listed.is_none_or(|(_, list)| list.ids.len() < self.limits.reads);
         let steps = self.steps + 1 + list + more;
         let bytes = self.bytes + record.payload.as_ref().len() + record.reason.len();
         self.is_empty() || (has_room && steps <= self.limits.steps && bytes <= self.limits.bytes)
@@ -111,15 +146,26 @@ impl<'a> Draft<'a> {
 
     /// Creates an item.
     pub(super) fn create(&mut self, id: &Name, record: &Record) {
-        let list = self.file(id, record, None);
+        let list = self.file(id, record, Standing::Last, None);
         let (key, value) = (self.keys.items.key(id.clone()), record.encode(list.as_ref()));
         self.txn.push(Operation::Create { key, value, owned: false, naming: Naming::Reusable });
     }
 
     /// Changes an item that is in the very state of `stamp`, and counts as `from`.
-    pub(super) fn update(&mut self, stamp: Stamp, from: Counted, record: &Record<impl AsRef<[u8]> + Clone>) {
-        let list = self.file(stamp.key().name(), record, Some(from));
+    pub(super) fn update(
+        &mut self,
+        stamp: Stamp,
+        from: Counted,
+        record: &Record<impl AsRef<[u8]> + Clone>,
+        standing: Standing,
+    ) {
+        let list = self.file(stamp.key().name(), record, standing, Some(from));
         self.txn.push(Operation::Update { stamp, value: record.encode(list.as_ref()) });
+    }
+
+    /// Keeps the list of what is done for `retention` at least.
+    pub(super) fn retain(&mut self, retention: Retention) {
+        self.retention = Some(self.retention.map_or(retention, |other| other.or_longer(retention)));
     }
 
     /// Deletes an item that is in the very state of `stamp`, and counts as `from`.
@@ -155,8 +201,8 @@ impl<'a> Draft<'a> {
     }
 
     /// Lists what this process claims. Returns the name of the list, and which operation it is.
-    pub(super) fn claim(&mut self, bundle: &Bundle) -> (Name, usize) {
-        let name = claims_name(&self.me.name, self.number());
+    pub(super) fn claim(&mut self, bundle: &Bundle, max_abandons: u32) -> (Name, usize) {
+        let name = claims_name(&self.me.name, self.number(), max_abandons);
         let key = self.keys.claims.key(name.clone());
         self.edit(|txn| {
             txn.held(self.me.stamp.clone()).granting().create_persistent(key, bundle.encode(), Naming::Unique)
@@ -185,7 +231,7 @@ impl<'a> Draft<'a> {
 
     /// The transaction.
     pub(super) fn finish(mut self) -> (Txn, Sent) {
-        for ((due, _), (name, list)) in std::mem::take(&mut self.lists) {
+        for (Group { due, .. }, (name, list)) in std::mem::take(&mut self.lists) {
             self.announce(due);
             if due != 0 && planted(Bug::PutOffUnlisted) {
                 continue;
@@ -194,7 +240,8 @@ impl<'a> Draft<'a> {
             self.edit(|txn| txn.create_persistent(key, list.encode(), Naming::Unique));
         }
         if !self.done.ids.is_empty() {
-            let name = done_name(self.moment.now, &self.me.name, self.number());
+            let name =
+                done_name(self.moment.now, self.retention.unwrap_or_default(), &self.me.name, self.number());
             let (key, value) = (self.keys.done.key(name), self.done.encode());
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
@@ -226,14 +273,20 @@ impl<'a> Draft<'a> {
     }
 
     /// Counts an item, and puts it into the list of its new state. Returns how that is called if the item is open.
-    fn file(&mut self, id: &Name, record: &Record<impl AsRef<[u8]>>, from: Option<Counted>) -> Option<Name> {
+    fn file(
+        &mut self,
+        id: &Name,
+        record: &Record<impl AsRef<[u8]>>,
+        standing: Standing,
+        from: Option<Counted>,
+    ) -> Option<Name> {
         let length = record.payload.as_ref().len();
         self.steps += 1;
         self.bytes += length + record.reason.len();
         self.change.step(1, from, Some(record.stage.counted()));
         match &record.stage {
-            Stage::Open { due } => {
-                let group = (*due, record.priority);
+            Stage::Open { .. } => {
+                let group = Group::of(record, standing)?;
                 if !self.lists.contains_key(&group) {
                     self.steps += 1;
                     self.lists.insert(group, (self.list_name(group), List::default()));
@@ -259,12 +312,15 @@ impl<'a> Draft<'a> {
         None
     }
 
-    /// How a new list is called of what is due then and of this priority.
-    fn list_name(&self, (due, priority): (u64, i8)) -> Name {
-        let (number, me) = (self.number(), &self.me.name);
-        match due {
-            0 => ready_name(priority, self.moment.now, me, number),
-            due => due_name(due, priority, me, number),
+    /// How the new list of a group is called. The time in the name is the age of its items.
+    fn list_name(&self, Group { due, priority, standing }: Group) -> Name {
+        let (number, me, now) = (self.number(), &self.me.name, self.moment.now);
+        match (due, standing) {
+            (0, Standing::Last) => ready_name(priority, now, me, number),
+            (0, Standing::Suspect) => suspects_name(&ready_name(priority, now, me, number)),
+            (0, Standing::Since(since)) => ready_name(priority, since, me, number),
+            // A start in the past gives no lead over what was added before.
+            (due, _) => due_name(due.max(now), priority, me, number),
         }
     }
 
@@ -277,12 +333,10 @@ impl<'a> Draft<'a> {
     }
 }
 
-/// Whether the list that the item would be in takes one more.
-fn list_has_room<P>(lists: &BTreeMap<(u64, i8), (Name, List)>, record: &Record<P>, limits: Limits) -> bool {
-    match record.stage {
-        Stage::Open { due } => {
-            lists.get(&(due, record.priority)).is_none_or(|(_, list)| list.ids.len() < limits.reads)
-        }
-        _ => true,
+impl Group {
+    /// `None` unless the item is open.
+    fn of<P>(record: &Record<P>, standing: Standing) -> Option<Self> {
+        let Stage::Open { due } = record.stage else { return None };
+        Some(Self { due, priority: record.priority, standing })
     }
 }

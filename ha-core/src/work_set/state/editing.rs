@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::adding::found;
-use super::draft::{Draft, Sent};
+use super::draft::{Draft, Sent, Standing};
 use super::{Answer, Asked, Delivery, Outputs, State, answered, pop_if};
 use crate::coordinator::{Context, Output};
 use crate::error::{Effect, Error, ErrorKind};
@@ -148,7 +148,7 @@ impl State {
                         claims: record.claims,
                         ..Record::ready(record.priority, 0, record.payload.clone())
                     };
-                    draft.update(stamp.clone(), Counted::Dead, &again);
+                    draft.update(stamp.clone(), Counted::Dead, &again, Standing::Last);
                 }
                 _ => {
                     changed.push(false);

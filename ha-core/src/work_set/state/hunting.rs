@@ -8,28 +8,40 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::draft::{Draft, Sent, millis};
-use super::picking::{Candidate, Choosing, Picked, choose, pick};
+use super::picking::{Candidate, Choosing, Demand, Picked, admits, choose, pick};
+use super::sorting::{Backlog, is_backlog};
 use super::{Asked, Attempts, Delivery, Held, Outputs, State, Taken, Want, answered};
 use crate::coordinator::{Context, Output};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
-use crate::spi::{Change, Committed, Conflict, Entry, Key, Listing, Operation, Page, Take, Txn, WatchEvent};
+use crate::spi::{
+    Change, Committed, Conflict, Entry, Key, Listing, Operation, Page, Take, Txn, Wanted, WatchEvent,
+};
 use crate::steer::Restraint;
 use crate::view::View;
 use crate::work_set::lists::{Bundle, time_of};
 use crate::work_set::options::Policy;
 use crate::work_set::records::{Record, Tally, Worker};
 use crate::work_set::state::settling::OwnList;
-use crate::work_set::state::shares::Shares;
+use crate::work_set::state::shares::{Shares, Sightings};
 
 /// How many items the lists have that are looked at together, at most, about: they are read again and again while others take them.
 const WINDOW_ITEMS: usize = 12_800;
+/// Beside other workers, a new claim goes on with what a look has shown for so long. That saves
+/// busy workers a request. The trade-off: an urgent item can be overtaken for so long.
+const LOOK_LASTS: Duration = Duration::from_millis(50);
 
 /// What this process knows of what is ready.
 #[derive(Debug)]
 pub(super) struct Hunt {
     candidates: VecDeque<Candidate>,
+    /// When the look was answered that showed them.
+    looked_at: Option<Instant>,
+    sightings: Sightings,
+    /// How many lists of suspects the last look passed over: the next one reads so many more.
+    skipped: usize,
+    pub(super) backlog: Option<Backlog>,
     /// How many items a list has, about.
     density: usize,
     /// There was nothing when it looked last, and nothing has changed since.
@@ -49,6 +61,10 @@ impl Default for Hunt {
     fn default() -> Self {
         Self {
             candidates: VecDeque::new(),
+            looked_at: None,
+            sightings: Sightings::default(),
+            skipped: 0,
+            backlog: None,
             density: 1,
             idle: false,
             stirred: false,
@@ -66,6 +82,20 @@ impl Hunt {
     pub(super) fn stir(&mut self) {
         self.idle = false;
         self.stirred = true;
+    }
+
+    /// A caller wants items.
+    pub(super) fn begin(&mut self, has_company: bool, now: Instant) {
+        if has_company && self.looked_at.is_some_and(|at| now < at + LOOK_LASTS) {
+            self.stir();
+        } else {
+            self.forget();
+        }
+    }
+
+    /// Whether a look has shown lists that are still to be tried.
+    pub(super) fn has_candidates(&self) -> bool {
+        !self.candidates.is_empty()
     }
 
     pub(super) fn forget(&mut self) {
@@ -137,25 +167,29 @@ impl State {
         if self.me.is_none() || self.restraint != Restraint::Free || self.is_asleep() {
             return false;
         }
-        let wanted = self.wanted();
-        let chosen = choose(&mut self.hunt.candidates, wanted, self.limits);
+        let demand = self.demand();
+        self.hunt.candidates.retain(|list| demand.takes_suspect || !list.has_suspects());
+        let chosen = choose(&mut self.hunt.candidates, demand.items, self.limits);
         // By the next time somebody has taken what is in the share of others.
         self.hunt.candidates.retain(|candidate| candidate.mine);
-        let Some(me) = &self.me else { return false };
         if chosen.is_empty() {
+            if self.sort(context, out) {
+                return true;
+            }
             self.hunt.stirred = false;
             self.hunt.asked_for = self.wants.iter().map(|want| want.caller).max().unwrap_or(0);
             if self.takes {
                 return self.leave_it_to_the_store(context, out);
             }
             let txn = Txn::new()
-                .read_back(self.keys.ready.clone(), Page::by_name(self.window()))
-                .read_back(self.keys.later.clone(), Page::by_name(self.window()));
+                .read_back(self.keys.ready.clone(), Page::by_name(self.window() + self.hunt.skipped))
+                .read_back(self.keys.later.clone(), Page::by_name(self.window().max(Wanted::LATER_LISTS)));
             self.ask(Asked::Look, txn, out);
             return true;
         }
+        let Some(me) = &self.me else { return false };
         let draft = Draft::new(&self.keys, me, self.limits, context);
-        let Picked { txn, sent, bundle, list } = pick(draft, &chosen, wanted);
+        let Picked { txn, sent, bundle, list } = pick(draft, &chosen, demand);
         let txn = self.reading_items(txn, bundle.items().map(|(_, id)| id));
         self.ask(Asked::Take(Taking { sent, bundle, list, chosen }), txn, out);
         true
@@ -165,7 +199,8 @@ impl State {
     fn leave_it_to_the_store(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
         let Some(me) = &self.me else { return false };
         let (now, number) = (millis(context), context.numbers.fetch_add(1, Ordering::Relaxed));
-        let choosing = Choosing::new(&self.keys, me, self.limits, self.wanted(), (now, number));
+        let is_sorted = self.hunt.backlog.is_some();
+        let choosing = Choosing::new(&self.keys, me, self.limits, self.demand(), is_sorted, (now, number));
         let txn = Txn::new()
             .held(me.stamp.clone())
             .take(Take::new(choosing))
@@ -177,8 +212,16 @@ impl State {
 
     /// How many items are taken at once, at most.
     pub(super) fn wanted(&self) -> usize {
-        let limits = self.wants.iter().map(|want| want.limit);
-        limits.fold(0_usize, usize::saturating_add).min(self.limits.reads)
+        self.demand().items
+    }
+
+    /// What the first callers want. They share a claim if they agree on what its list says.
+    fn demand(&self) -> Demand {
+        let most = |want: &Want| want.policy.retry.max_abandons;
+        let max_abandons = self.wants.front().map_or(0, most);
+        let limits = self.wants.iter().take_while(|want| most(want) == max_abandons).map(|want| want.limit);
+        let items = limits.fold(0_usize, usize::saturating_add).min(self.limits.reads);
+        Demand { items, max_abandons, takes_suspect: self.trial.is_none() }
     }
 
     /// How many lists are looked at: enough for each worker to find its share.
@@ -194,22 +237,51 @@ impl State {
     pub(super) fn looked(&mut self, committed: &Committed, context: &Context<'_>, out: &mut Outputs) {
         let [ready, later] = committed.reads.as_slice() else { return };
         let now = millis(context);
-        let shares = Shares::of(self);
-        let mut candidates: Vec<_> = shares.candidates(ready, false).collect();
-        let ids: usize = candidates.iter().map(|candidate| candidate.items).sum();
-        if !candidates.is_empty() {
-            self.hunt.density = (ids / candidates.len()).max(1);
+        if self.meets_backlog(later, now) {
+            return;
         }
-        candidates.extend(shares.candidates(later, true).filter(|candidate| candidate.is_due(now)));
         let due = later.entries().iter().filter_map(|entry| time_of(entry.key().name()));
         if let Some(due) = due.filter(|due| *due > now).min() {
             self.hunt.wake_by(context.now + Duration::from_millis(due - now));
         }
+        let (shares, skipped_before) = (Shares::of(self), self.hunt.skipped);
+        let mut candidates = self.candidates(&shares, ready, later, now);
+        self.hunt.sightings.adopt(&mut candidates);
         self.hunt.candidates = shares.chosen(candidates, self.wanted()).into();
-        if self.hunt.candidates.is_empty() {
+        self.hunt.looked_at = Some(context.now);
+        let is_hidden = !self.takes && ready.has_more() && self.hunt.skipped > skipped_before;
+        if self.hunt.candidates.is_empty() && !is_hidden {
             self.hunt.idle = !self.hunt.stirred;
             self.give_nothing(out);
         }
+    }
+
+    /// Whether the look has shown a backlog in `later` that has to be sorted first.
+    fn meets_backlog(&mut self, later: &Listing, now: u64) -> bool {
+        if let Some(backlog) = &mut self.hunt.backlog {
+            backlog.passed();
+            return false;
+        }
+        self.hunt.backlog = is_backlog(later, now).then(|| Backlog::new(now));
+        self.hunt.backlog.is_some()
+    }
+
+    /// The lists of a look that this process may take, in their order.
+    fn candidates(&mut self, shares: &Shares, ready: &Listing, later: &Listing, now: u64) -> Vec<Candidate> {
+        let mut lists: Vec<_> = shares.candidates(ready, false).collect();
+        let due: Vec<_> = shares.candidates(later, true).filter(|list| list.is_due(now)).collect();
+        // Behind a page there may be lists that come before the rest of the other page.
+        let ends = [lists.last().filter(|_| ready.has_more()), due.last().filter(|_| is_backlog(later, now))];
+        let end = ends.into_iter().flatten().map(Candidate::rank).min();
+        let (seen, mut takes_suspect) = (lists.len(), self.trial.is_none());
+        lists.retain(|list| admits(list, &mut takes_suspect));
+        self.hunt.skipped = (2 * (seen - lists.len())).min(Page::MAX_LIMIT);
+        if !lists.is_empty() {
+            self.hunt.density = (lists.iter().map(Candidate::offers).sum::<usize>() / lists.len()).max(1);
+        }
+        lists.extend(due);
+        lists.retain(|list| end.is_none_or(|end| list.rank() <= end));
+        lists
     }
 
     /// Answers those who do not wait, unless they came after it was looked, or there may be claims of the dead to take back first.
@@ -228,6 +300,7 @@ impl State {
         if committed.taken.is_empty() {
             return self.looked(&committed, context, out);
         }
+        self.hunt.backlog.iter_mut().for_each(Backlog::passed);
         // Behind the two that were asked for comes what was taken.
         committed.reads.drain(..committed.reads.len().min(2));
         let mut taking = Taking::default();
@@ -292,6 +365,7 @@ impl State {
             let token = stamp.created().as_u64();
             let held = Held { id, stamp: item, record, list: list.clone(), token, deadline, policy };
             self.held.insert(claim, Box::new(held));
+            self.begin_trial(claim, context.now);
         }
         if self.hold_until.is_some_and(|until| context.now < until) || self.restraint == Restraint::Stopped {
             // In a hold, the worker that had them before may not know yet. Or an operator was faster.

@@ -15,7 +15,9 @@ mod reconcile;
 mod rescue;
 mod settling;
 mod shares;
+mod sorting;
 mod standby;
+mod suspects;
 mod sweeping;
 mod verdict;
 
@@ -178,6 +180,8 @@ enum Asked {
     /// The store chooses, and takes.
     Choose,
     Take(hunting::Taking),
+    /// With the time of the first list that is being moved.
+    Sort(sorting::Step, Option<u64>),
     Settle(settling::Sending),
     Autopsy(Vec<Settle>),
     Check(extending::Extend),
@@ -245,6 +249,7 @@ pub(super) struct State {
     wants: VecDeque<Want>,
     hunt: Hunt,
     standby: Standby,
+    trial: Option<suspects::Trial>,
     /// Boxed, because a map moves its values when others come and go.
     held: BTreeMap<u64, Box<Held>>,
     /// No deadline of a claim is earlier; one that is over may have had this one.
@@ -286,6 +291,7 @@ impl State {
             wants: VecDeque::new(),
             hunt: Hunt::default(),
             standby: Standby::default(),
+            trial: None,
             held: BTreeMap::new(),
             first_deadline: None,
             lists: BTreeMap::new(),

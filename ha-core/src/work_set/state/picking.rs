@@ -1,6 +1,7 @@
 //! Which lists are taken, and what is written then. It is the same whoever chooses: this process, of what it has looked at before, or the store, of what is there at the instant
 //! of the commit.
 
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::sync::atomic::AtomicU64;
 
@@ -10,7 +11,9 @@ use super::draft::{Draft, Moment, Sent};
 use super::{Limits, Me, pop_if};
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Choice, Entry, Operation, Order, Page, Reads, Stamp, Txn, Wanted};
-use crate::work_set::lists::{Bundle, List, Part, claims_name, priority_of, time_of};
+use crate::work_set::lists::{
+    Bundle, List, Part, claims_name, has_suspects, priority_of, ready_since, time_of,
+};
 use crate::work_set::records::{Keys, Tally, Worker};
 use crate::zoo::{Bug, planted};
 
@@ -21,6 +24,8 @@ pub(super) struct Candidate {
     pub(super) priority: i8,
     /// When what it names is due; 0 for at once.
     pub(super) due: u64,
+    /// Since when that can be claimed: its age.
+    pub(super) since: u64,
     /// It is in the share of this worker.
     pub(super) mine: bool,
     /// How long the payloads of what it names are together.
@@ -37,14 +42,48 @@ impl Candidate {
         // A list that cannot be read names nothing, and is removed by whoever takes it.
         let (bytes, items) = List::measure(entry.value()).unwrap_or_default();
         let due = if is_later { time_of(name).unwrap_or(u64::MAX) } else { 0 };
+        let since = match is_later {
+            true if planted(Bug::DueItemsLast) => u64::MAX,
+            true => due,
+            false => ready_since(name).unwrap_or(0),
+        };
         let (stamp, value) = (entry.stamp().clone(), entry.value().clone());
-        Self { stamp, priority, due, mine, bytes, items, value }
+        Self { stamp, priority, due, since, mine, bytes, items, value }
+    }
+
+    /// The order in which lists are taken: the most urgent first, then the oldest.
+    pub(super) fn rank(&self) -> (Reverse<i8>, u64) {
+        (Reverse(self.priority), self.since)
+    }
+
+    /// Whether it names suspects, of which a process holds one at a time.
+    pub(super) fn has_suspects(&self) -> bool {
+        has_suspects(self.stamp.key().name())
+    }
+
+    /// How many of its items one claim can take.
+    pub(super) fn offers(&self) -> usize {
+        if self.has_suspects() { self.items.min(1) } else { self.items }
     }
 
     /// Whether what it names can be claimed.
     pub(super) fn is_due(&self, now: u64) -> bool {
         self.due <= now || planted(Bug::ClaimedBeforeItsTime)
     }
+}
+
+/// What the callers of this process want of one claim.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Demand {
+    pub(super) items: usize,
+    pub(super) max_abandons: u32,
+    /// Whether one of the items may be a suspect.
+    pub(super) takes_suspect: bool,
+}
+
+/// Whether a claim may take of `list`. It takes of one list of suspects at most.
+pub(super) fn admits(list: &Candidate, takes_suspect: &mut bool) -> bool {
+    !list.has_suspects() || std::mem::take(takes_suspect)
 }
 
 /// The first of the lists, as many as have what is wanted. If little is missing, a long list is left whole: whoever takes some of it is in the way of those who want the rest.
@@ -54,15 +93,15 @@ pub(super) fn choose(candidates: &mut VecDeque<Candidate>, wanted: usize, limits
     while items < wanted {
         let fits = |candidate: &Candidate| {
             let missing = wanted - items;
-            let is_left = missing <= wanted / 4 && candidate.items > missing;
+            let is_left = missing <= wanted / 4 && candidate.offers() > missing;
             // Each list is changed, and each item is read.
-            let steps = chosen.len() + 1 + (items + candidate.items).min(wanted);
+            let steps = chosen.len() + 1 + (items + candidate.offers()).min(wanted);
             let has_room =
                 steps <= limits.steps && bytes.saturating_add(candidate.bytes) <= limits.bytes as u64;
             chosen.is_empty() || !is_left && has_room
         };
         let Some(candidate) = pop_if(candidates, fits) else { break };
-        items += candidate.items;
+        items += candidate.offers();
         bytes = bytes.saturating_add(candidate.bytes);
         chosen.push(candidate);
     }
@@ -79,11 +118,11 @@ pub(super) struct Picked {
 }
 
 /// Takes as many items as are wanted out of these lists. Who has claimed them is said by another list that names them from then on: nothing is written to the items.
-pub(super) fn pick(mut draft: Draft<'_>, chosen: &[Candidate], mut wanted: usize) -> Picked {
-    let mut bundle = Bundle::default();
-    for Candidate { stamp, value, .. } in chosen {
+pub(super) fn pick(mut draft: Draft<'_>, chosen: &[Candidate], demand: Demand) -> Picked {
+    let (mut bundle, mut wanted) = (Bundle::default(), demand.items);
+    for candidate @ Candidate { stamp, value, .. } in chosen {
         let List { bytes, ids } = List::decode(value).unwrap_or_default();
-        let (taken, rest) = ids.split_at(ids.len().min(wanted));
+        let (taken, rest) = ids.split_at(ids.len().min(candidate.offers()).min(wanted));
         wanted -= taken.len();
         // About as many for each of them.
         let bytes = bytes.saturating_mul(rest.len() as u64) / ids.len().max(1) as u64;
@@ -92,7 +131,7 @@ pub(super) fn pick(mut draft: Draft<'_>, chosen: &[Candidate], mut wanted: usize
             bundle.parts.push(Part { list: stamp.key().name().clone(), ids: taken.to_vec() });
         }
     }
-    let list = (!bundle.parts.is_empty()).then(|| draft.claim(&bundle));
+    let list = (!bundle.parts.is_empty()).then(|| draft.claim(&bundle, demand.max_abandons));
     let (txn, sent) = draft.finish();
     Picked { txn, sent, bundle, list }
 }
@@ -104,7 +143,9 @@ pub(super) struct Choosing {
     me: Me,
     limits: Limits,
     now: u64,
-    wanted: usize,
+    demand: Demand,
+    /// Whether this process has sorted `later`, so that a backlog there does not stop the claim.
+    is_sorted: bool,
     /// The number in the name of the list of what is taken.
     number: u64,
     record: Key,
@@ -116,39 +157,59 @@ impl Choosing {
         keys: &Keys,
         me: &Me,
         limits: Limits,
-        wanted: usize,
+        demand: Demand,
+        is_sorted: bool,
         (now, number): (u64, u64),
     ) -> Self {
-        let record = keys.claims.key(claims_name(&me.name, number));
+        let record = keys.claims.key(claims_name(&me.name, number, demand.max_abandons));
         let reads_from = [&keys.ready, &keys.later, &keys.items].map(Clone::clone);
-        Self { keys: keys.clone(), me: me.clone(), limits, now, wanted, number, record, reads_from }
+        Self {
+            keys: keys.clone(),
+            me: me.clone(),
+            limits,
+            now,
+            demand,
+            is_sorted,
+            number,
+            record,
+            reads_from,
+        }
     }
 
-    /// The lists of a collection that may have what is wanted, in its order.
-    fn lists(&self, reads: &dyn Reads, of: &Collection, is_later: bool) -> Vec<Candidate> {
+    /// The first lists of `ready` that have what is wanted.
+    fn ready(&self, reads: &dyn Reads) -> Vec<Candidate> {
         /// How many lists are looked at together: mostly the first one has all that is wanted.
         const PAGE: usize = 4;
         let (mut lists, mut ids, mut after) = (Vec::new(), 0, None);
-        while ids < self.wanted && lists.len() < self.limits.steps / 2 {
-            let page = reads.page(of, &Page::new(Order::Name { after }, PAGE));
-            for entry in page.entries() {
-                // What is ready is listed by priority. What was put off is listed by its time: a page of it is looked at whole.
-                if ids >= self.wanted && !is_later {
+        let mut takes_suspect = self.demand.takes_suspect;
+        loop {
+            let page = reads.page(&self.keys.ready, &Page::new(Order::Name { after }, PAGE));
+            let found = page.entries().iter().map(|entry| Candidate::of(entry, false, true));
+            for list in found.filter(|list| admits(list, &mut takes_suspect)) {
+                ids += list.offers();
+                lists.push(list);
+                if ids >= self.demand.items || lists.len() >= self.limits.steps / 2 {
                     return lists;
                 }
-                let candidate = Candidate::of(entry, is_later, true);
-                if !candidate.is_due(self.now) {
-                    return lists;
-                }
-                ids += candidate.items;
-                lists.push(candidate);
             }
             if !page.has_more() {
-                break;
+                return lists;
             }
             after = page.entries().last().map(|entry| entry.key().name().clone());
         }
-        lists
+    }
+
+    /// The first lists of `later` that are due; `None` if they have to be sorted first.
+    fn due(&self, reads: &dyn Reads) -> Option<Vec<Candidate>> {
+        let most = self.demand.items.max(Wanted::LATER_LISTS);
+        // Mostly nothing is due, and one list tells so.
+        let lists = |limit| {
+            let page = reads.page(&self.keys.later, &Page::by_name(limit));
+            let lists = page.entries().iter().map(|entry| Candidate::of(entry, true, true));
+            lists.take_while(|list| list.is_due(self.now)).collect::<Vec<_>>()
+        };
+        let due = if lists(1).is_empty() { Vec::new() } else { lists(most + 1) };
+        (self.is_sorted || due.len() <= most).then_some(due)
     }
 }
 
@@ -162,14 +223,15 @@ impl Choice for Choosing {
     }
 
     fn plan(&self, reads: &dyn Reads) -> Vec<Operation> {
-        let mut candidates = self.lists(reads, &self.keys.ready, false);
-        candidates.extend(self.lists(reads, &self.keys.later, true));
-        candidates.sort_by_key(|candidate| -i16::from(candidate.priority));
-        let chosen = choose(&mut candidates.into(), self.wanted, self.limits);
+        let Some(due) = self.due(reads) else { return Vec::new() };
+        let mut candidates = self.ready(reads);
+        candidates.extend(due);
+        candidates.sort_by_key(Candidate::rank);
+        let chosen = choose(&mut candidates.into(), self.demand.items, self.limits);
         let numbers = AtomicU64::new(self.number);
         let moment = Moment { now: self.now, numbers: &numbers };
         let draft = Draft::new(&self.keys, &self.me, self.limits, moment);
-        pick(draft, &chosen, self.wanted).txn.into_operations()
+        pick(draft, &chosen, self.demand).txn.into_operations()
     }
 
     fn wanted(&self) -> Wanted {
@@ -180,7 +242,9 @@ impl Choice for Choosing {
             ready: keys.ready.clone(),
             later: keys.later.clone(),
             items: keys.items.clone(),
-            items_max: self.wanted,
+            items_max: self.demand.items,
+            takes_suspect: self.demand.takes_suspect,
+            is_sorted: self.is_sorted,
             operations_max: limits.steps,
             bytes_max: limits.bytes,
             now: self.now,

@@ -31,6 +31,7 @@ impl State {
     /// Everything that was looked up may have been forgotten.
     pub(super) fn begin_reconcile(&mut self, out: &mut Outputs) {
         self.hunt.forget();
+        self.hunt.backlog = None;
         self.standby.doubt(out);
         if self.watching {
             self.workers.reset();

@@ -3,12 +3,13 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use super::adding::found;
-use super::draft::{Draft, Sent, millis};
+use super::draft::{Draft, Sent, Standing, millis};
+use super::suspects::standing_after_death;
 use super::{Asked, Outputs, State};
 use crate::coordinator::{Context, LossReason};
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Entry, Page, Stamp, Txn};
-use crate::work_set::lists::{Bundle, behind, worker_of};
+use crate::work_set::lists::{Bundle, behind, max_abandons_of, worker_of};
 use crate::work_set::options::hash;
 use crate::work_set::records::{Counted, Record, Stage, Tally};
 use crate::work_set::state::settling::OwnList;
@@ -253,6 +254,8 @@ impl State {
         let held: BTreeSet<&Name> =
             self.held.values().filter(|held| held.list == name).map(|held| &held.id).collect();
         let (read, now) = (found(committed), millis(context));
+        // The options of the worker that has died count, if it has left them.
+        let most = (!own).then(|| max_abandons_of(&name).unwrap_or(self.policy.retry.max_abandons));
         let mut draft = Draft::new(&self.keys, me, self.limits, context);
         let (mut rest, mut is_whole) = (Bundle::default(), true);
         for (at, (list, id)) in bundle.items().enumerate() {
@@ -262,16 +265,9 @@ impl State {
                 rest.add(list, id);
                 continue;
             }
-            let given_back = claimed.map(|(stamp, record)| {
-                let claimed = record.clone().claimed();
-                let after = match own {
-                    true => Record { stage: Stage::Open { due: 0 }, ..claimed },
-                    false => claimed.abandoned(self.policy.retry.max_abandons, now, DIED),
-                };
-                (stamp, after)
-            });
+            let given_back = claimed.map(|(stamp, record)| (stamp, given_back(record, most, now)));
             let has_room = match &given_back {
-                Some((_, after)) => draft.fits(after, 1),
+                Some((_, (after, standing))) => draft.fits(after, *standing, 1),
                 None => draft.steps_left() > 1,
             };
             match given_back {
@@ -279,7 +275,9 @@ impl State {
                     rest.add(list, id);
                     is_whole = false;
                 }
-                Some((stamp, after)) => draft.update(stamp.clone(), Counted::Claimed, &after),
+                Some((stamp, (after, standing))) => {
+                    draft.update(stamp.clone(), Counted::Claimed, &after, standing)
+                }
                 None => draft.dismiss(id, known.map(|(stamp, _)| stamp)),
             }
         }
@@ -350,4 +348,16 @@ impl State {
             _ => {}
         }
     }
+}
+
+/// What becomes of a claimed item that is taken back. `max_abandons` is `None` if its worker lives.
+fn given_back(record: &Record, max_abandons: Option<u32>, now: u64) -> (Record, Standing) {
+    let claimed = record.clone().claimed();
+    let Some(most) = max_abandons else {
+        let standing = if record.is_suspect() { Standing::Suspect } else { Standing::Last };
+        return (Record { stage: Stage::Open { due: 0 }, ..claimed }, standing);
+    };
+    let abandoned = claimed.abandoned(most, now, DIED);
+    let standing = standing_after_death(abandoned.abandons, most);
+    (abandoned, standing)
 }

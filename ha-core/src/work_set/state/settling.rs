@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::adding::found;
-use super::draft::{Draft, Sent, millis};
+use super::draft::{Draft, Sent, Standing, millis};
 use super::{Answer, Asked, Delivery, Held, Outcomes, Outputs, State, Verdict, answered};
 use crate::coordinator::{Context, LossReason, Output};
 use crate::error::{Effect, Error, ErrorKind};
@@ -127,18 +127,27 @@ impl State {
                 unknown.push_back(settle);
                 continue;
             };
+            // Another handle may end the claim, but the options are those of the one that made it.
+            settle.policy = held.policy;
             let record = settle.verdict.apply(&held.record, held.token, &settle, millis(context));
-            let is_full = settles.len() >= self.limits.reads || !draft.fits(&record, ending.len() + 1);
+            let is_suspect = settle.verdict.keeps_suspicion() && held.record.is_suspect();
+            let standing = if is_suspect { Standing::Suspect } else { Standing::Last };
+            let is_full =
+                settles.len() >= self.limits.reads || !draft.fits(&record, standing, ending.len() + 1);
             // A second verdict waits for the first.
             if is_full || !sent_claims.insert(settle.claim) {
                 rest.push_back(settle);
                 continue;
             }
             settle.token = Some(held.token);
-            if planted(Bug::ForgottenAtCompletion) && matches!(record.stage, Stage::Done { .. }) {
+            let is_done = matches!(record.stage, Stage::Done { .. });
+            if is_done {
+                draft.retain(settle.policy.retention);
+            }
+            if is_done && planted(Bug::ForgottenAtCompletion) {
                 draft.delete(&held.stamp, Counted::Claimed);
             } else {
-                draft.update(held.stamp.clone(), Counted::Claimed, &record);
+                draft.update(held.stamp.clone(), Counted::Claimed, &record, standing);
             }
             match ending.get_mut(&held.list) {
                 Some(ended) => *ended += 1,
@@ -151,17 +160,22 @@ impl State {
         if settles.is_empty() {
             return self.autopsy(out);
         }
+        self.end_lists(&mut draft, &ending);
+        let (txn, sent) = draft.finish();
+        self.ask(Asked::Settle(Sending { sent, settles }), txn, out);
+        true
+    }
+
+    /// Requires the lists of which so many claims end, and deletes those that end with them.
+    fn end_lists(&self, draft: &mut Draft<'_>, ending: &BTreeMap<Name, usize>) {
         for (name, ended) in ending {
-            let Some(list) = self.lists.get(&name) else { continue };
-            if list.left.is_some_and(|left| left <= ended) {
+            let Some(list) = self.lists.get(name) else { continue };
+            if list.left.is_some_and(|left| left <= *ended) {
                 draft.remove(&list.stamp);
             } else {
                 draft.held(&list.stamp);
             }
         }
-        let (txn, sent) = draft.finish();
-        self.ask(Asked::Settle(Sending { sent, settles }), txn, out);
-        true
     }
 
     /// Looks what has become of claims that this process does not have any more.
@@ -234,7 +248,8 @@ impl State {
         if let Some(me) = &mut self.me {
             me.sent(&sending.sent, committed);
         }
-        self.sweep.count(sending.settles.len(), self.policy.retention.count);
+        let kept = sending.settles.iter().map(|settle| settle.policy.retention.count).min();
+        self.sweep.count(sending.settles.len(), kept.unwrap_or(u64::MAX));
         for settle in sending.settles {
             self.let_go(settle.claim);
             self.settled(settle, Ok(Outcomes::Applied), out);

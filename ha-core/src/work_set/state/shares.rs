@@ -1,16 +1,41 @@
 //! Several workers at the same lists: who begins with which, and who is woken by which.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
 use super::picking::Candidate;
 use super::{Outputs, READY, State};
 use crate::coordinator::Output;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Listing, WatchEvent, WatchTarget};
+use crate::work_set::lists::has_suspects;
 use crate::work_set::options::hash;
 use crate::work_set::records::Worker;
 
 /// How long a worker that waits leaves to another what is in that one's share.
 const COURTESY: std::time::Duration = std::time::Duration::from_millis(5);
+
+/// A worker takes a list of another share as its own once it has seen it so many times in a row. The
+/// other worker may be busy for hours, or may never claim again.
+const SIGHTINGS: u8 = 6;
+
+/// How often in a row each list of another share was seen.
+#[derive(Debug, Default)]
+pub(super) struct Sightings(BTreeMap<Name, u8>);
+
+impl Sightings {
+    /// Counts the lists of one look, and adopts those that their worker has left for too long.
+    pub(super) fn adopt(&mut self, lists: &mut [Candidate]) {
+        let before = std::mem::take(&mut self.0);
+        for list in lists.iter_mut().filter(|list| !list.mine) {
+            let name = list.stamp.key().name();
+            let seen = before.get(name).map_or(1, |seen| seen.saturating_add(1));
+            self.0.insert(name.clone(), seen);
+            list.mine = seen >= SIGHTINGS;
+        }
+    }
+}
 
 /// Which lists this worker begins with.
 pub(super) struct Shares {
@@ -37,7 +62,7 @@ impl Shares {
     /// What to take, in this order: the most urgent first, and of what is as urgent as that what is in our share. What is in the share of others only where that is too little:
     /// each begins somewhere else there, so that not all want the same.
     pub(super) fn chosen(&self, mut candidates: Vec<Candidate>, wanted: usize) -> Vec<Candidate> {
-        candidates.sort_by_key(|candidate| (-i16::from(candidate.priority), !candidate.mine));
+        candidates.sort_by_key(|candidate| (Reverse(candidate.priority), !candidate.mine, candidate.since));
         let (mut chosen, mut items) = (Vec::with_capacity(candidates.len()), 0);
         for urgent in candidates.chunk_by_mut(|one, other| one.priority == other.priority) {
             let (mine, of_others) = urgent.split_at_mut(urgent.partition_point(|candidate| candidate.mine));
@@ -55,7 +80,7 @@ impl Shares {
 
 /// How many items lists have.
 fn count(lists: &[Candidate]) -> usize {
-    lists.iter().map(|candidate| candidate.items).sum()
+    lists.iter().map(Candidate::offers).sum()
 }
 
 impl State {
@@ -90,15 +115,21 @@ impl State {
 
     /// Sees to it that some worker takes the lists that the watch shows.
     pub(super) fn attend_to_ready(&mut self, now: Instant) {
-        if self.plan_turns(now) || self.hunt.seen.len() == 0 {
+        if self.plan_turns(now) || self.takeable().next().is_none() {
             return self.hunt.leave_until(None);
         }
         let shares = Shares::of(self);
-        if self.hunt.seen.entries().any(|entry| shares.has(entry.key().name())) {
+        if self.takeable().any(|list| shares.has(list)) {
             self.hunt.stir();
         } else {
             self.hunt.leave_until(Some(now + COURTESY));
         }
+    }
+
+    /// The lists in the watch that this process may take of now.
+    fn takeable(&self) -> impl Iterator<Item = &Name> {
+        let lists = self.hunt.seen.entries().map(|entry| entry.key().name());
+        lists.filter(|list| self.trial.is_none() || !has_suspects(list))
     }
 }
 
@@ -120,7 +151,7 @@ mod tests {
             Revision::new(1),
             Bytes::new(),
         );
-        Candidate { stamp, priority, due: 0, mine, bytes: 0, items, value: Bytes::new() }
+        Candidate { stamp, priority, due: 0, since: 0, mine, bytes: 0, items, value: Bytes::new() }
     }
 
     fn chosen(place: usize, of: usize, candidates: &[Candidate], wanted: usize) -> Vec<usize> {

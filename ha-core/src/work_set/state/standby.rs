@@ -182,6 +182,8 @@ impl State {
             && may_claim
             && self.me.as_ref().is_some_and(|me| !me.record.is_lookout)
             && !self.standby.doubts_sleep
+            // It would be woken again and again for suspects that it may not take.
+            && self.trial.is_none()
             && self.standby.refused.pending().is_none()
             && !self.wants.is_empty()
             && self.wants.iter().all(|want| want.waits)

@@ -1,15 +1,24 @@
 //! Forgetting what is done for long, in small steps, by those who add and complete: nobody does it while nothing happens.
+//!
+//! The worker that completes an item decides how long it is remembered, and writes that into the
+//! item and the name of its list. Earlier releases write it nowhere. For their items counts what
+//! later lists say, or else the retention of this process, unless it only adds.
+//!
+//! Lists are in the order of completion. If the first ones have a longer retention than this worker,
+//! as after an edit of the option, it reads on behind them.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::adding::{found, millis_of};
+use super::adding::found;
 use super::draft::{Draft, Sent, millis};
 use super::{Asked, Outputs, State};
 use crate::coordinator::Context;
+use crate::names::Name;
 use crate::runtime::Instant;
-use crate::spi::{Committed, Page, Stamp, Txn};
-use crate::work_set::lists::{List, time_of};
+use crate::spi::{Committed, Listing, Page, Stamp, Txn};
+use crate::work_set::lists::{List, behind_time, retention_of, time_of};
+use crate::work_set::options::Retention;
 use crate::work_set::records::{Stage, Tally};
 use crate::zoo::{Bug, planted};
 
@@ -21,6 +30,27 @@ const SELDOM: Duration = Duration::from_secs(60);
 /// After how many completions it is looked whether there are too many, at least and at most.
 const FEW: u64 = 16;
 const MANY: u64 = 10_000;
+/// How many lists with a longer retention are passed in one request.
+const PASSED_LISTS: usize = 128;
+/// After so long they are read again, because some may be old by then.
+const PASSED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The first lists, which have a longer retention than this worker.
+#[derive(Debug)]
+struct Passed {
+    last: Name,
+    items: u64,
+    since: Instant,
+}
+
+/// What is to become of a list.
+enum Fate {
+    Forget,
+    /// It stays, and so do all that follow.
+    Stop,
+    /// It stays, but lists behind it may be old by the retention of this worker.
+    Pass,
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Sweep {
@@ -29,6 +59,7 @@ pub(super) struct Sweep {
     /// How many items were completed since it was looked last.
     completed: u64,
     found: VecDeque<(Stamp, List)>,
+    passed: Option<Passed>,
 }
 
 impl Sweep {
@@ -45,7 +76,12 @@ impl Sweep {
 
     /// Looks again after a while.
     pub(super) fn again(&mut self, now: Instant) {
-        *self = Self { next: Some(now + OFTEN), ..Self::default() };
+        self.rest_until(now + OFTEN);
+    }
+
+    fn rest_until(&mut self, next: Instant) {
+        let passed = self.passed.take().filter(|passed| next < passed.since + PASSED_FOR);
+        *self = Self { next: Some(next), passed, ..Self::default() };
     }
 }
 
@@ -58,7 +94,7 @@ pub(super) enum Step {
 
 impl State {
     /// Does the next thing to forget what is done for long.
-    pub(super) fn sweep(&mut self, out: &mut Outputs) -> bool {
+    pub(super) fn sweep(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
         if !self.sweep.active || self.me.is_none() {
             return false;
         }
@@ -73,8 +109,25 @@ impl State {
         let txn = Txn::new()
             .read_back(self.keys.done.clone(), Page::by_name(LISTS))
             .read_back(self.keys.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
+        let mut txn = self.reading_retention(txn, context);
+        if let Some(passed) = &self.sweep.passed {
+            txn = txn.read_back(self.keys.done.clone(), Page::after(passed.last.clone(), PASSED_LISTS));
+        }
         self.ask(Asked::Sweep(Step::List), txn, out);
         true
+    }
+
+    /// Adds a read of some lists of the last day, which tell the retention of today's workers.
+    pub(super) fn reading_retention(&self, txn: Txn, context: &Context<'_>) -> Txn {
+        let day_ago = millis(context).saturating_sub(Retention::default().end(0));
+        txn.read_back(self.keys.done.clone(), Page::after(behind_time(day_ago), LISTS))
+    }
+
+    /// The retention of items whose worker has not said one; `None` if this process cannot know it.
+    fn assumed_retention(&self, recent: &Listing) -> Option<Retention> {
+        let own = self.policy.retention;
+        let has_own = own != Retention::default() || self.me.as_ref().is_some_and(|me| me.record.claims);
+        retention_in(recent).into_iter().chain(has_own.then_some(own)).reduce(Retention::or_longer)
     }
 
     pub(super) fn swept(
@@ -96,29 +149,74 @@ impl State {
     }
 
     fn find_old(&mut self, committed: &Committed, context: &Context<'_>) {
-        let [done, tallies] = committed.reads.as_slice() else { return };
-        let retention = self.policy.retention;
-        let oldest = millis(context).saturating_sub(millis_of(retention.time));
+        let [done, tallies, recent, behind @ ..] = committed.reads.as_slice() else { return };
+        let (now, assumed) = (millis(context), self.assumed_retention(recent));
         let mut count = Tally::default();
         tallies
             .entries()
             .iter()
             .filter_map(|entry| Tally::decode(entry.value()))
             .for_each(|tally| count.add(tally));
-        let mut excess = u64::try_from(count.done).unwrap_or(0).saturating_sub(retention.count);
-        for entry in done.entries() {
-            let list = List::decode(entry.value()).unwrap_or_default();
-            let is_old = time_of(entry.key().name()).is_none_or(|at| at < oldest);
-            let length = list.ids.len() as u64;
-            if !is_old && excess < length.max(1) {
-                break;
-            }
-            excess = excess.saturating_sub(length);
-            self.sweep.found.push_back((entry.stamp().clone(), list));
+        let kept = u64::try_from(count.done).unwrap_or(0);
+        let first = self.find_among(done, kept, assumed, now);
+        if !self.sweep.found.is_empty() {
+            return;
         }
-        if self.sweep.found.is_empty() {
-            let next = Some(context.now + (retention.time / 16).clamp(OFTEN, SELDOM));
-            self.sweep = Sweep { next, ..Sweep::default() };
+        let goes_on = match (first.last(), behind.first(), self.sweep.passed.take()) {
+            (None, ..) => false,
+            (Some(_), Some(behind), Some(mut passed)) => {
+                let further = self.find_among(behind, kept.saturating_sub(passed.items), assumed, now);
+                passed.items += further.iter().map(|(_, items)| items).sum::<u64>();
+                passed.last = further.last().map_or(passed.last, |(name, _)| name.clone());
+                self.sweep.passed = Some(passed);
+                !self.sweep.found.is_empty() || !further.is_empty()
+            }
+            (Some((last, _)), ..) => {
+                let items = first.iter().map(|(_, items)| items).sum();
+                self.sweep.passed = Some(Passed { last: last.clone(), items, since: context.now });
+                true
+            }
+        };
+        if !goes_on {
+            self.sweep.rest_until(context.now + (self.policy.retention.time / 16).clamp(OFTEN, SELDOM));
+        }
+    }
+
+    /// Notes the first lists that are to be forgotten, of `kept` items. Without any, returns the first
+    /// ones that can be passed, each with the number of its items.
+    fn find_among(
+        &mut self,
+        lists: &Listing,
+        mut kept: u64,
+        assumed: Option<Retention>,
+        now: u64,
+    ) -> Vec<(Name, u64)> {
+        let mut passed = Vec::new();
+        for entry in lists.entries() {
+            let (name, list) = (entry.key().name(), List::decode(entry.value()).unwrap_or_default());
+            let items = list.ids.len() as u64;
+            match self.fate(name, items, kept, assumed, now) {
+                Fate::Forget if passed.is_empty() => {
+                    self.sweep.found.push_back((entry.stamp().clone(), list))
+                }
+                Fate::Pass if self.sweep.found.is_empty() => passed.push((name.clone(), items)),
+                _ => break,
+            }
+            kept = kept.saturating_sub(items);
+        }
+        passed
+    }
+
+    fn fate(&self, list: &Name, items: u64, kept: u64, assumed: Option<Retention>, now: u64) -> Fate {
+        let Some(retention) = retention_of(list).or(assumed) else { return Fate::Stop };
+        let is_old = retention.end(time_of(list).unwrap_or(0)) < now;
+        let (own, is_worker) = (self.policy.retention, self.me.as_ref().is_some_and(|me| me.record.claims));
+        if is_old || kept.saturating_sub(retention.count) >= items.max(1) {
+            Fate::Forget
+        } else if is_worker && (retention.end(0) > own.end(0) || retention.count > own.count) {
+            Fate::Pass
+        } else {
+            Fate::Stop
         }
     }
 
@@ -153,4 +251,9 @@ impl State {
         let (txn, sent) = draft.finish();
         self.ask(Asked::Sweep(Step::Delete { sent }), txn, out);
     }
+}
+
+/// The longest retention that workers have written into the names of these lists.
+pub(super) fn retention_in(lists: &Listing) -> Option<Retention> {
+    lists.entries().iter().filter_map(|entry| retention_of(entry.key().name())).reduce(Retention::or_longer)
 }

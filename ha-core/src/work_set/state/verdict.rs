@@ -22,6 +22,11 @@ pub(in crate::work_set) enum Verdict {
 }
 
 impl Verdict {
+    /// Whether a suspect stays one. Any other end shows that its process has survived it.
+    pub(super) fn keeps_suspicion(&self) -> bool {
+        *self == Self::Release
+    }
+
     /// What the item is afterwards.
     pub(super) fn apply<'a>(
         &'a self,
@@ -34,7 +39,8 @@ impl Verdict {
         let before = before.borrowed();
         match self {
             Self::Complete(result) => {
-                Record { stage: Stage::Done { at: now, token }, payload: result, ..before }
+                let until = Some(settle.policy.retention.end(now));
+                Record { stage: Stage::Done { at: now, token, until }, payload: result, ..before }
             }
             Self::Fail(reason) => {
                 let failures = before.failures.saturating_add(1);
