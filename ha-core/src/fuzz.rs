@@ -90,7 +90,7 @@ const EXTREMES: &[&[u8]] = &[
 
 /// Random values that follow from a seed.
 #[derive(Debug)]
-pub struct Random(u64);
+pub struct Random(pub(crate) u64);
 
 impl Random {
     /// The generator SplitMix64.

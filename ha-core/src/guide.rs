@@ -8,6 +8,7 @@
 //! * [`members`]: names and restarts, groups, draining.
 //! * [`partitions`]: owning pieces of work, planners, restarts, and what happens when an owner does not let go.
 //! * [`work_sets`]: items that are done once each, retries, dead letters; one configuration for each process.
+//! * [`jobs`]: work at fixed times, cron expressions, changes of the clocks, missed times.
 //! * [`operating`]: configuration, probes, events, metrics, spans, and what to alert on.
 //! * [`steering`]: seeing who holds what; handing over, draining, pausing.
 //! * [`defaults`]: every default with its reason.
@@ -51,6 +52,10 @@ pub mod partitions {
 
 pub mod work_sets {
     #![doc = include_str!("guide/work_sets.md")]
+}
+
+pub mod jobs {
+    #![doc = include_str!("guide/jobs.md")]
 }
 
 pub mod defaults {

@@ -276,6 +276,14 @@ impl Grant {
     pub(crate) fn loss(&self) -> Option<LossReason> {
         self.reason().or_else(|| self.0.life.reason())
     }
+
+    /// A second grant of the same thing, which a shutdown ends only shortly before its deadline. The
+    /// recipe has to end both.
+    pub(crate) fn lasting(&self) -> Self {
+        let Inner { kind, name, token, fence, life, since, .. } = &*self.0;
+        let (name, fence, life) = (name.clone(), fence.clone(), Arc::clone(life.lasting()));
+        Self(Arc::new(Inner { kind, name, token: *token, fence, life, since: *since, end: Mutex::default() }))
+    }
 }
 
 impl fmt::Debug for Grant {

@@ -99,6 +99,8 @@ pub(crate) struct Lifetime {
     suspect: AtomicBool,
     standing_changed: Notify,
     over: CancellationToken,
+    /// The same session for grants that a shutdown lets go on: those of the runs of jobs.
+    lasting: Option<Arc<Self>>,
     reason: OnceLock<LossReason>,
     works: Mutex<BTreeMap<u64, String>>,
     throttle: Throttle,
@@ -112,10 +114,10 @@ impl Lifetime {
         format: Format,
         valid_until: Instant,
     ) -> Arc<Self> {
-        Arc::new(Self {
+        let life = |lasting| Self {
             home: ForkGuard::new(),
-            session,
-            runtime,
+            session: Arc::clone(&session),
+            runtime: Arc::clone(&runtime),
             epoch,
             token_base: format.token_base,
             generation: format.lineage.generation(),
@@ -125,10 +127,12 @@ impl Lifetime {
             suspect: AtomicBool::new(false),
             standing_changed: Notify::new(),
             over: CancellationToken::new(),
+            lasting,
             reason: OnceLock::new(),
             works: Mutex::default(),
             throttle: Throttle::new(),
-        })
+        };
+        Arc::new(life(Some(Arc::new(life(None)))))
     }
 
     pub(crate) fn session(&self) -> &Arc<dyn Session> {
@@ -178,6 +182,12 @@ impl Lifetime {
         &self.over
     }
 
+    /// The lifetime that is like this one, except that [`begin_shutdown`](Self::begin_shutdown) does
+    /// not end it. It carries grants and their work, and no requests.
+    pub(super) fn lasting(self: &Arc<Self>) -> &Arc<Self> {
+        self.lasting.as_ref().unwrap_or(self)
+    }
+
     /// Whether this process is a fork of the one that has the session.
     pub(crate) fn is_forked(&self) -> bool {
         self.home.is_forked()
@@ -212,6 +222,9 @@ impl Lifetime {
     /// Moves the deadline on. Refused once it has passed: what was lost for an instant stays lost (R1), because
     /// somebody may have looked in that instant.
     pub(crate) fn extend(&self, until: Instant) -> bool {
+        if let Some(lasting) = &self.lasting {
+            lasting.extend(until);
+        }
         let extended = self.valid_until.fetch_update(Ordering::AcqRel, Ordering::Acquire, |current| {
             let alive = self.runtime.now().nanos() < current && !self.over.is_cancelled();
             alive.then(|| current.max(until.nanos()))
@@ -221,11 +234,15 @@ impl Lifetime {
 
     /// Ends the grants of this session at `until`, unless they end before: the store grants it a shorter ttl.
     pub(crate) fn shorten(&self, until: Instant) {
+        self.lasting.iter().for_each(|lasting| lasting.shorten(until));
         self.valid_until.fetch_min(until.nanos(), Ordering::AcqRel);
     }
 
     /// Records whether a renewal is late; returns whether that is new. Wakes those who wait for it.
     pub(crate) fn set_suspect(&self, suspect: bool) -> bool {
+        if let Some(lasting) = &self.lasting {
+            lasting.set_suspect(suspect);
+        }
         let changed = self.suspect.swap(suspect, Ordering::AcqRel) != suspect;
         if changed {
             self.standing_changed.notify_waiters();
@@ -261,6 +278,16 @@ impl Lifetime {
 
     /// Ends every grant of this session. The first reason stays.
     pub(crate) fn end(&self, reason: LossReason) {
+        self.lasting.iter().for_each(|lasting| lasting.end(reason));
+        self.end_own(reason);
+    }
+
+    /// Ends every grant but the lasting ones.
+    pub(super) fn begin_shutdown(&self) {
+        self.end_own(LossReason::Shutdown);
+    }
+
+    fn end_own(&self, reason: LossReason) {
         if self.reason.set(reason).is_ok() {
             self.over.cancel();
             self.standing_changed.notify_waiters();
@@ -280,7 +307,8 @@ impl Lifetime {
 
     /// What guarded work runs now.
     pub(crate) fn works(&self) -> Vec<String> {
-        lock(&self.works).values().cloned().collect()
+        let lasting = self.lasting.as_ref().map(|lasting| lasting.works()).unwrap_or_default();
+        lock(&self.works).values().cloned().chain(lasting).collect()
     }
 }
 

@@ -326,6 +326,9 @@ impl Coordinator {
     /// Nothing new is granted from the call on: waiting callers get `Closed`, `run` ends its work and returns `Closed`. Holders of guards
     /// learn by `lost()`, with the reason `Shutdown`, and should drop them. At `deadline` the session is closed nevertheless.
     ///
+    /// Claimed items can still be completed. A [`Run`](crate::job::Run) of a job stays valid until a second
+    /// before `deadline`, or for half of the time if that is longer.
+    ///
     /// # Errors
     /// `Timeout` when something was still held at the deadline. The error names it.
     ///

@@ -23,6 +23,8 @@ use crate::zoo::{Bug, planted};
 /// The pause after the first failure to open a session; it doubles up to [`PAUSE_MAX`].
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_secs(2);
+/// So long before the deadline of a shutdown, at most, the runs of jobs are cut short.
+const LAST_CALL: Duration = Duration::from_secs(1);
 /// How long closing a session may take when no other bound is known.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -65,6 +67,8 @@ pub(super) struct Supervisor {
 
 struct Closing {
     deadline: Instant,
+    /// When runs of jobs are cut short, so that they are released before the deadline.
+    last_call: Instant,
     done: Vec<Done>,
     /// What was still held at the deadline.
     unreleased: Vec<String>,
@@ -217,7 +221,13 @@ impl Supervisor {
                     closing.unreleased = self.hub.unreleased();
                     return Ended::Drained { complete: false };
                 }
-                until = Some(until.map_or(closing.deadline, |until| until.min(closing.deadline)));
+                let next = if now < closing.last_call {
+                    closing.last_call
+                } else {
+                    keeper.life.end(LossReason::Shutdown);
+                    closing.deadline
+                };
+                until = Some(until.map_or(next, |until| until.min(next)));
             }
             let Some(control) = self.wait(until).await else { continue };
             if let Some(ended) = self.take(control, keeper) {
@@ -267,7 +277,7 @@ impl Supervisor {
             }
             Control::Health(false) => return Some(Ended::Lost(LossReason::Unhealthy)),
             Control::Shutdown { .. } => {
-                keeper.life.end(LossReason::Shutdown);
+                keeper.life.begin_shutdown();
                 self.hub.begin_closing();
             }
             Control::Renewed { .. }
@@ -298,12 +308,16 @@ impl Supervisor {
                 Some(Control::Health(healthy))
             }
             Control::Shutdown { deadline, done } => {
+                let left = deadline.saturating_since(self.now());
+                let last_call = self.now() + (left - (left / 2).min(LAST_CALL));
                 let closing = self.closing.get_or_insert(Closing {
                     deadline,
+                    last_call,
                     done: Vec::new(),
                     unreleased: Vec::new(),
                 });
                 closing.deadline = closing.deadline.min(deadline);
+                closing.last_call = closing.last_call.min(last_call);
                 closing.done.extend(done);
                 Some(Control::Shutdown { deadline, done: None })
             }

@@ -20,6 +20,13 @@ use crate::zoo::{Bug, planted};
 /// Callers of one kind, by number.
 type Callers<T> = Mutex<BTreeMap<u64, oneshot::Sender<T>>>;
 
+/// A leadership that has not ended.
+struct Held {
+    grant: Grant,
+    /// The grant under which the holder works, while a drain and a shutdown are to wait for it.
+    shelter: Option<Grant>,
+}
+
 /// Where callers of one election wait.
 pub(super) struct Ports {
     /// What its grants are called.
@@ -30,7 +37,7 @@ pub(super) struct Ports {
     resignations: Callers<()>,
     transfers: Callers<Result<(), Error>>,
     /// The grant that is held, to be ended when the state says so.
-    grants: Mutex<BTreeMap<u64, Grant>>,
+    grants: Mutex<BTreeMap<u64, Held>>,
     /// Fires when the engine is gone; ends the monitors of its heartbeats.
     pub(super) gone: CancellationToken,
 }
@@ -88,9 +95,20 @@ impl Ports {
 
     /// Ends the grant `leadership`, if it has not ended before.
     pub(super) fn end(&self, leadership: u64, reason: LossReason) -> Option<Grant> {
-        let grant = lock(&self.grants).remove(&leadership)?;
+        let mut grants = lock(&self.grants);
+        if reason == LossReason::Drained && grants.get(&leadership)?.shelter.is_some() {
+            return None;
+        }
+        let Held { grant, shelter } = grants.remove(&leadership)?;
+        drop(grants);
         grant.end(reason);
+        shelter.inspect(|shelter| shelter.end(reason));
         Some(grant)
+    }
+
+    /// Sets or removes the shelter of `leadership`. False if that has ended.
+    pub(super) fn shelter(&self, leadership: u64, shelter: Option<Grant>) -> bool {
+        lock(&self.grants).get_mut(&leadership).map(|held| held.shelter = shelter).is_some()
     }
 }
 
@@ -118,7 +136,7 @@ fn elect(engine: &Arc<Engine<State>>, life: Option<&Arc<Lifetime>>, elected: Ele
     if let (Some(since), true) = (vacant_since, predecessor != Predecessor::First) {
         hub.meters().took_over(ports.office, &grant, hub.runtime().now().saturating_since(since));
     }
-    lock(&ports.grants).insert(leadership, grant.clone());
+    lock(&ports.grants).insert(leadership, Held { grant: grant.clone(), shelter: None });
     let held = Leadership::new(Arc::clone(engine), leadership, grant, predecessor);
     answer(&ports.campaigns, caller, Ok(held));
 }
@@ -127,7 +145,7 @@ impl Driver for State {
     type Ports = Ports;
 
     fn grants(ports: &Ports) -> Vec<(u64, Grant)> {
-        lock(&ports.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
+        lock(&ports.grants).iter().map(|(id, held)| (*id, held.grant.clone())).collect()
     }
 
     fn give_up(engine: &Arc<Engine<Self>>, leadership: u64, successor: Option<Successor>) {

@@ -124,6 +124,21 @@ impl Leadership {
         }
     }
 
+    /// A grant of this leadership for work that a drain and a shutdown wait for. `None` if the
+    /// leadership is over, or the node is drained already.
+    pub(crate) fn shelter(&self) -> Option<Grant> {
+        let grant = self.grant.lasting();
+        let is_wanted = self.grant.is_valid() && !self.engine.hub().orders().is_drained;
+        (is_wanted && self.engine.ports.shelter(self.id, Some(grant.clone()))).then_some(grant)
+    }
+
+    /// Lets a drain end this leadership again, also one that has come meanwhile.
+    pub(crate) fn expose(&self) {
+        if !self.engine.hub().is_forked() && self.engine.ports.shelter(self.id, None) {
+            self.engine.request(Request::Exposed);
+        }
+    }
+
     fn let_go(&mut self, caller: Option<u64>) {
         self.resigned = true;
         if let Some(grant) = self.engine.ports.end(self.id, LossReason::Released) {

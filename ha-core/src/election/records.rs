@@ -40,6 +40,9 @@ impl Keys {
 pub(super) struct CandidateRecord {
     pub(super) node: String,
     pub(super) priority: i32,
+    /// Whether it would give way to a higher priority, if it led.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) preempt: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) since: Option<Timestamp>,
 }

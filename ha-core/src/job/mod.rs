@@ -2,13 +2,21 @@
 //!
 //! The nodes elect one of them. It waits for the next time, records the run under its fence, and
 //! only then begins. Recorded times only grow, so no fail-over and no wrong clock repeats one.
+//!
+//! The [guide](crate::guide::jobs) says what schedules mean, and which times are made up for.
 
+#[cfg(feature = "cron")]
+mod cron;
 pub(crate) mod record;
 mod schedule;
 
+use std::convert::Infallible;
+use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
+
+use futures_util::FutureExt;
 
 pub use record::LastRun;
 pub use schedule::Schedule;
@@ -24,10 +32,18 @@ use crate::store::Watch;
 use crate::store::desk::Desk;
 use crate::timestamp::Timestamp;
 use crate::view::View;
+use crate::visible::Visible;
 use crate::zoo::{Bug, planted};
+use record::{InForce, Record};
 
 /// A waiting node looks at the wall clock and the record this often, because both can be reset.
 const LOOK_EVERY: Duration = Duration::from_secs(30);
+/// A schedule counts from so long before a node has put it in force: the node may have been starting.
+const STARTING: Duration = Duration::from_secs(60);
+/// How long `begin_if_due` stands for the job only to record an edited schedule.
+const RECORDING: Duration = Duration::from_secs(2);
+/// How much of the reason of a failure is kept.
+const REASON_CHARS: usize = 500;
 
 /// Runs something once in the whole platform for each time of a [`Schedule`].
 ///
@@ -55,8 +71,10 @@ const LOOK_EVERY: Duration = Duration::from_secs(30);
 ///
 /// # Guarantees
 /// * Each time is begun at most once, and two valid runs never overlap.
-/// * Of the times that were missed, the latest one is run as soon as a node can. A cron job that
-///   has never run makes up for no time that is over a minute ago.
+/// * Of the times that were missed under the schedule in force, the latest one is run as soon as a
+///   node can. An edited schedule, and a cron job that has never run, make up for no time that is
+///   over a minute ago.
+/// * A drain and a shutdown wait for a run.
 /// * A run that was cut short is not repeated. The next one learns of it by [`Run::previous`].
 ///
 /// # Not promised
@@ -72,6 +90,15 @@ pub struct Job {
     lateness: Duration,
 }
 
+/// How a program asks for runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Caller {
+    /// It stays, and waits for the times.
+    Service,
+    /// It was started for this time.
+    Crontab,
+}
+
 /// What a node found when it tried to begin a run.
 enum Attempt {
     Begun(Box<Begun>),
@@ -82,12 +109,17 @@ enum Attempt {
 #[derive(Debug)]
 struct Begun {
     stamp: Stamp,
-    record: LastRun,
+    record: Record,
     previous: Option<LastRun>,
+    /// A drain and a shutdown do not end it.
+    grant: Grant,
 }
 
 impl Job {
     pub(crate) fn new(hub: &Arc<Hub>, name: Name, schedule: Schedule) -> Self {
+        if schedule.next_after(hub.timestamp()).is_none() {
+            tracing::warn!(job = %Visible(&name), %schedule, "all times of this schedule are over");
+        }
         let key = record::key(&name);
         let election = Election::of(Kind::Job.segment(), "job", hub, name);
         Self { hub: Arc::clone(hub), election, key, schedule, lateness: Duration::MAX }
@@ -96,7 +128,12 @@ impl Job {
     /// Leaves out a time that cannot be begun within `lateness`. Default: it is begun however late.
     ///
     /// The node decides before it records the run. A slow answer of the store adds to the lateness.
+    /// A node needs some milliseconds to begin, so with zero the job hardly ever runs.
     pub fn skip_if_late(self, lateness: Duration) -> Self {
+        if lateness < Duration::from_millis(10) {
+            let job = Visible(self.name());
+            tracing::warn!(%job, ?lateness, "hardly any run can begin so punctually; allow some seconds");
+        }
         Self { lateness, ..self }
     }
 
@@ -107,7 +144,20 @@ impl Job {
     }
 
     /// Calls `work` for each run that falls to this node, and drops it if the grant is lost.
-    /// Returns after a shutdown.
+    /// Returns after a shutdown, which lets the work go on until shortly before its deadline.
+    ///
+    /// The future cannot borrow the run, so take what it needs first:
+    ///
+    /// ```no_run
+    /// # async fn example(cleanup: ha_core::job::Job) -> Result<(), ha_core::Error> {
+    /// cleanup
+    ///     .run(|run| {
+    ///         let (due, token) = (run.due(), run.token());
+    ///         async move { println!("cleans up for {due} with token {token}") }
+    ///     })
+    ///     .await
+    /// # }
+    /// ```
     ///
     /// # Errors
     /// `Denied` or `Corrupt` from the backend.
@@ -119,14 +169,38 @@ impl Job {
         F: FnMut(&Run) -> Fut + Send,
         Fut: Future<Output = ()> + Send,
     {
+        self.try_run(|run| work(run).map(Ok::<(), Infallible>)).await
+    }
+
+    /// The same as [`run`](Self::run), for work that can fail. An error is [recorded](Run::fail), and
+    /// the job goes on with its next time.
+    ///
+    /// # Errors
+    /// As [`run`](Self::run).
+    ///
+    /// # Cancel safety
+    /// As [`run`](Self::run).
+    pub async fn try_run<F, Fut, E>(&self, mut work: F) -> Result<(), Error>
+    where
+        F: FnMut(&Run) -> Fut + Send,
+        Fut: Future<Output = Result<(), E>> + Send,
+        E: fmt::Display,
+    {
         loop {
             let run = match self.next().await {
                 Err(error) if error.kind() == ErrorKind::Closed && !self.hub.is_forked() => return Ok(()),
                 run => run?,
             };
-            if guarded(&run, work(&run)).await.is_some()
-                && let Err(error) = run.finish().await
-            {
+            let (job, due) = (Visible(self.name()), run.due());
+            let failure = work(&run).map(|outcome| outcome.err().map(reason_of));
+            let Some(failure) = guarded(&run, failure).await else {
+                tracing::warn!(%job, %due, "a run is cut short, and is not repeated");
+                continue;
+            };
+            if let Some(reason) = &failure {
+                tracing::warn!(%job, %due, reason = %Visible(reason), "a run has failed");
+            }
+            if let Err(error) = run.end(failure).await {
                 tracing::warn!(%error, "the end of a run is not recorded");
             }
         }
@@ -145,8 +219,12 @@ impl Job {
             while leadership.is_valid() {
                 // Read before the attempt: a time that comes during it must not be slept over.
                 let next = self.schedule.next_after(self.hub.timestamp());
-                if let Some(Attempt::Begun(begun)) = self.attempt(&leadership).await? {
-                    return Ok(Run { hub: Arc::clone(&self.hub), leadership, begun });
+                match self.attempt(&leadership, Caller::Service).await? {
+                    Some(Attempt::Begun(begun)) => {
+                        return Ok(Run { hub: Arc::clone(&self.hub), leadership, begun });
+                    }
+                    Some(Attempt::NotDue) => {}
+                    None => break,
                 }
                 let pause = next.map_or(LOOK_EVERY, |next| next.saturating_since(self.hub.timestamp()));
                 within(&**self.hub.runtime(), pause.min(LOOK_EVERY), leadership.lost()).await;
@@ -170,7 +248,7 @@ impl Job {
                 leadership = self.election.campaign() => leadership?,
                 true = self.becomes_needless() => return Ok(None),
             };
-            match self.attempt(&leadership).await? {
+            match self.attempt(&leadership, Caller::Crontab).await? {
                 Some(Attempt::Begun(begun)) => {
                     return Ok(Some(Run { hub: Arc::clone(&self.hub), leadership, begun }));
                 }
@@ -189,14 +267,20 @@ impl Job {
     /// # Cancel safety
     /// It may or may not be forgotten.
     pub async fn forget_last_run(&self) -> Result<(), Error> {
-        let Some(entry) = Reading::begin(&self.hub).one(&self.key).await? else { return Ok(()) };
-        Desk::of(&self.hub).commit(Txn::new().delete(entry.stamp().clone())).await.map(drop)
+        while let Some(entry) = Reading::begin(&self.hub).one(&self.key).await? {
+            if Desk::of(&self.hub).commit(Txn::new().delete(entry.stamp().clone())).await?.is_committed() {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Waits until nothing is due, or this node is drained. False if that cannot be known.
     async fn becomes_needless(&self) -> bool {
         let (mut watch, mut view) =
             (Watch::open(&self.hub, WatchTarget::Entry(self.key.clone())), View::default());
+        // The node that records an edit has to have the job, which a service may keep until its next run.
+        let records_edit_until = self.hub.runtime().now() + RECORDING;
         while !self.hub.orders().is_drained {
             // A drain, or a time that becomes too late, changes no record.
             match within(&**self.hub.runtime(), Duration::from_millis(250), watch.next()).await {
@@ -204,19 +288,26 @@ impl Job {
                 Some(None) => break,
                 None => {}
             }
-            let Ok(last) = view.get(&self.key).map(LastRun::decode).transpose() else { break };
-            if view.is_known() && self.due(last.as_ref()).is_none() {
+            let Ok(last) = view.get(&self.key).map(Record::decode).transpose() else { break };
+            let is_edited = self.hub.runtime().now() < records_edit_until
+                && last.as_ref().is_some_and(|last| self.edit(last).is_some());
+            if view.is_known() && !is_edited && self.due(last.as_ref(), Caller::Crontab).is_none() {
                 return true;
             }
         }
         self.hub.orders().is_drained
     }
 
-    /// Records a run if one is due. `None` if the grant was lost first.
-    async fn attempt(&self, grant: &Grant) -> Result<Option<Attempt>, Error> {
+    /// Records a run if one is due. `None` if the grant was lost first, or the node is drained.
+    async fn attempt(&self, leadership: &Leadership, caller: Caller) -> Result<Option<Attempt>, Error> {
         let mut backoff = Backoff::urgent();
-        while grant.is_valid() {
-            match self.attempt_once(grant).await {
+        // Before the run is recorded, so that no drain falls between the record and the work.
+        while let Some(grant) = leadership.shelter() {
+            let attempt = self.attempt_once(&grant, caller).await;
+            if !matches!(attempt, Ok(Some(Attempt::Begun(_)))) {
+                leadership.expose();
+            }
+            match attempt {
                 Ok(Some(attempt)) => return Ok(grant.is_valid().then_some(attempt)),
                 Err(error) if !error.is_transient() && error.kind() != ErrorKind::SessionLost => {
                     return Err(error);
@@ -228,41 +319,97 @@ impl Job {
     }
 
     /// `None` after a conflict.
-    async fn attempt_once(&self, grant: &Grant) -> Result<Option<Attempt>, Error> {
+    async fn attempt_once(&self, grant: &Grant, caller: Caller) -> Result<Option<Attempt>, Error> {
         let entry = Reading::begin(&self.hub).one(&self.key).await?;
-        let previous = entry.as_ref().map(LastRun::decode).transpose()?;
-        let Some(due) = self.due(previous.as_ref()) else { return Ok(Some(Attempt::NotDue)) };
-        let node = self.hub.identity().node.to_string();
-        let record = LastRun { due, node, token: grant.token(), began: self.hub.timestamp(), finished: None };
-        let txn = match entry {
-            Some(entry) => Txn::new().update(entry.stamp().clone(), record.encode()),
-            None => Txn::new().create(self.key.clone(), record.encode()),
+        let last = entry.as_ref().map(Record::decode).transpose()?;
+        let write = async |record: &Record| {
+            let txn = match &entry {
+                Some(entry) => Txn::new().update(entry.stamp().clone(), record.encode()),
+                None => Txn::new().create(self.key.clone(), record.encode()),
+            };
+            let committed = Desk::of(&self.hub).commit(grant.fence(txn)).await?.committed();
+            Ok::<_, Error>(committed.and_then(|mut committed| committed.stamps.pop().flatten()))
         };
-        let committed = Desk::of(&self.hub).commit(grant.fence(txn)).await?.committed();
-        let stamp = committed.and_then(|mut committed| committed.stamps.pop().flatten());
-        Ok(stamp.map(|stamp| Attempt::Begun(Box::new(Begun { stamp, record, previous }))))
+        let Some(due) = self.due(last.as_ref(), caller) else {
+            let edited = last.and_then(|last| Some(Record { schedule: Some(self.edit(&last)?), ..last }));
+            let Some(edited) = edited else { return Ok(Some(Attempt::NotDue)) };
+            return Ok(write(&edited).await?.map(|_| Attempt::NotDue));
+        };
+        let (node, began) = (self.hub.identity().node.to_string(), self.hub.timestamp());
+        let run = LastRun { due, node, token: grant.token(), began, finished: None, failure: None };
+        let record = Record { run, schedule: Some(self.in_force(last.as_ref())) };
+        let Some(stamp) = write(&record).await? else { return Ok(None) };
+        last.iter().for_each(|last| self.tell_skipped(last, due));
+        let previous = last.map(|last| last.run);
+        Ok(Some(Attempt::Begun(Box::new(Begun { stamp, record, previous, grant: grant.clone() }))))
     }
 
     /// The time for which a run is to begin now.
-    fn due(&self, last: Option<&LastRun>) -> Option<Timestamp> {
+    fn due(&self, last: Option<&Record>, caller: Caller) -> Option<Timestamp> {
         let now = self.hub.timestamp();
         let due = self.schedule.latest(now)?;
         let late = now.saturating_since(due);
-        let is_new = match last {
+        let is_new = match last.map(|last| &last.run) {
             Some(last) if last.due.saturating_since(now) > LOOK_EVERY => {
-                tracing::warn!(job = ?self.name(), ?last, "the last run is in the future; is a clock wrong?");
+                tracing::warn!(
+                    job = %Visible(self.name()),
+                    due = %last.due,
+                    node = %Visible(&last.node),
+                    "the last run is in the future, and no earlier time is begun; is a clock wrong? \
+                     Once it is right, use `hactl job forget` or `Job::forget_last_run`"
+                );
                 false
             }
             Some(last) if planted(Bug::SlowClockRepeatsRun) => due != last.due,
             Some(last) => due > last.due,
-            None => late <= self.schedule.first_lateness(),
+            None => late <= STARTING || self.schedule.is_interval(),
         };
-        (is_new && late <= self.lateness).then_some(due)
+        // An interval that a crontab asks for is in force whenever it is asked for.
+        let is_asked_for = caller == Caller::Crontab && self.schedule.is_interval();
+        let is_in_force = is_asked_for || self.in_force(last).since.saturating_since(due) <= STARTING;
+        (is_new && is_in_force && late <= self.lateness).then_some(due)
     }
+
+    /// The schedule of this node, and since when it counts.
+    fn in_force(&self, last: Option<&Record>) -> InForce {
+        let known = last.and_then(|last| self.edit(last).or_else(|| last.schedule.clone()));
+        known.unwrap_or_else(|| InForce { text: self.schedule.to_string(), since: Timestamp::default() })
+    }
+
+    /// What the record has to say from now on, if it was written under another schedule.
+    fn edit(&self, last: &Record) -> Option<InForce> {
+        let text = self.schedule.to_string();
+        let is_same = match &last.schedule {
+            // A wrong clock has written that, and it would keep all times out.
+            Some(recorded) if recorded.since.saturating_since(self.hub.timestamp()) > STARTING => false,
+            Some(recorded) => recorded.text.eq_ignore_ascii_case(&text),
+            // The record does not say, but its time is none of most other schedules.
+            None => self.schedule.latest(last.run.due) == Some(last.run.due),
+        };
+        (!is_same).then(|| InForce { text, since: self.hub.timestamp() })
+    }
+
+    /// Warns if times of this schedule lie between the last run and the one that begins.
+    fn tell_skipped(&self, last: &Record, due: Timestamp) {
+        let from = last.run.due.max(self.in_force(Some(last)).since);
+        if let Some(first) = self.schedule.next_after(from).filter(|first| *first < due) {
+            tracing::warn!(
+                job = %Visible(self.name()),
+                "the times from {first} until {due} are left out: a run took too long, or no node could begin"
+            );
+        }
+    }
+}
+
+/// What is kept of an error.
+fn reason_of(error: impl fmt::Display) -> String {
+    format!("{error:#}").chars().take(REASON_CHARS).collect()
 }
 
 /// One run of a [`Job`]. Derefs to [`Grant`]. Dropped without [`finish`](Self::finish), it counts as
 /// cut short.
+///
+/// Its grant stays valid during a drain, and in a shutdown until shortly before the deadline.
 #[derive(Debug)]
 #[must_use = "a run that is dropped counts as cut short"]
 pub struct Run {
@@ -275,7 +422,7 @@ impl Run {
     /// The time of the schedule that it is for.
     #[must_use]
     pub fn due(&self) -> Timestamp {
-        self.begun.record.due
+        self.begun.record.run.due
     }
 
     /// The run before, on any node.
@@ -287,7 +434,7 @@ impl Run {
     /// A clone of the grant, for work that is spawned.
     #[must_use]
     pub fn grant(&self) -> Grant {
-        self.leadership.grant()
+        self.begun.grant.clone()
     }
 
     /// Records that the run is finished, and leaves the next one to any node.
@@ -299,7 +446,23 @@ impl Run {
     /// # Cancel safety
     /// The end may or may not be recorded.
     pub async fn finish(self) -> Result<(), Error> {
-        let record = LastRun { finished: Some(self.hub.timestamp()), ..self.begun.record.clone() };
+        self.end(None).await
+    }
+
+    /// Records that the run has failed, with `reason` as `{:#}` shows it. It is not repeated.
+    ///
+    /// # Errors
+    /// As [`finish`](Self::finish).
+    ///
+    /// # Cancel safety
+    /// As [`finish`](Self::finish).
+    pub async fn fail(self, reason: impl fmt::Display) -> Result<(), Error> {
+        self.end(Some(reason_of(reason))).await
+    }
+
+    async fn end(self, failure: Option<String>) -> Result<(), Error> {
+        let mut record = self.begun.record.clone();
+        (record.run.finished, record.run.failure) = (Some(self.hub.timestamp()), failure);
         let txn = self.fence(Txn::new().update(self.begun.stamp.clone(), record.encode()));
         let mut backoff = Backoff::urgent();
         let outcome = loop {
@@ -321,6 +484,6 @@ impl Deref for Run {
     type Target = Grant;
 
     fn deref(&self) -> &Grant {
-        &self.leadership
+        &self.begun.grant
     }
 }

@@ -22,11 +22,32 @@ pub struct LastRun {
     pub token: Token,
     /// When it began.
     pub began: Timestamp,
-    /// When it was finished; `None` while it runs, and if it was cut short.
+    /// When it ended, well or not; `None` while it runs, and if it was cut short.
     pub finished: Option<Timestamp>,
+    /// Why it [failed](super::Run::fail), if it did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
 }
 
-impl LastRun {
+/// The value of `runs/last`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Record {
+    #[serde(flatten)]
+    pub(super) run: LastRun,
+    /// `None` if a release without it has written the record.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) schedule: Option<InForce>,
+}
+
+/// The schedule of the node that had the job last.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct InForce {
+    pub(super) text: String,
+    /// When it replaced another one; 1970 if it did not.
+    pub(super) since: Timestamp,
+}
+
+impl Record {
     pub(super) fn encode(&self) -> Vec<u8> {
         serde_json::to_vec(self).unwrap_or_default()
     }
@@ -35,7 +56,7 @@ impl LastRun {
         serde_json::from_slice(entry.value()).map_err(|error| {
             Error::new(ErrorKind::Corrupt, "read the last run of job")
                 .on(entry.key())
-                .because("it is not what a job stores there; call `forget_last_run`")
+                .because("it is not what a job stores there; call `forget_last_run`, or `hactl job forget`")
                 .with_source(error)
         })
     }
@@ -58,7 +79,7 @@ pub(super) fn key(name: &Name) -> Key {
 }
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<JobInfo>, Error> {
-    let last_run = reading.one(&key(name)).await?.as_ref().map(LastRun::decode).transpose()?;
+    let last_run = reading.one(&key(name)).await?.as_ref().map(Record::decode).transpose()?.map(|it| it.run);
     let election = election::report::read(reading, Kind::Job, name).await?;
     Ok(election.map(|it| JobInfo { last_run, holder: it.leader, candidates: it.candidates }))
 }

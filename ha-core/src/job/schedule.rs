@@ -1,11 +1,16 @@
 //! The times of a job.
 
+use std::fmt;
 use std::time::Duration;
 
+#[cfg(feature = "cron")]
+use super::cron::Cron;
 use crate::error::{Error, ErrorKind};
 use crate::timestamp::Timestamp;
 
 /// When a [`Job`](super::Job) is due. Use the same schedule on every node.
+///
+/// The [guide](crate::guide::jobs#schedules) has the syntax, and what happens when the clocks change.
 #[derive(Clone, Debug)]
 pub struct Schedule(Times);
 
@@ -15,11 +20,12 @@ enum Times {
         millis: u64,
     },
     #[cfg(feature = "cron")]
-    Cron(Box<croner::Cron>, jiff::tz::TimeZone),
+    Cron(Box<Cron>),
 }
 
 impl Schedule {
-    /// Once in each `interval`. Intervals count from 1970 in UTC, so an hour begins on the hour.
+    /// Once in each `interval`. Intervals count from 1970 in UTC, so an hour begins on the hour, and
+    /// seven days begin on a Thursday.
     ///
     /// # Errors
     /// `InvalidInput` for less than a millisecond.
@@ -36,32 +42,13 @@ impl Schedule {
     /// feature `cron`.
     ///
     /// It takes the five fields of a crontab (`30 2 * * mon-fri`), six with seconds in front, and
-    /// names such as `@daily`.
+    /// names such as `@daily`. They mean what they mean in Vixie cron.
     ///
     /// # Errors
     /// `InvalidInput` for a malformed expression, one that never fires, or an unknown zone.
     #[cfg(feature = "cron")]
     pub fn cron(expression: &str, zone: &str) -> Result<Self, Error> {
-        use crate::setting::trimmed;
-
-        let refuse = |why: String| {
-            Error::new(ErrorKind::InvalidInput, "read cron expression")
-                .on(format_args!("{expression:?}"))
-                .because(why)
-        };
-        // A space after a comma would shift all later fields.
-        let fields: Vec<&str> = trimmed(expression).split(',').map(str::trim).collect();
-        let cron = fields
-            .join(",")
-            .parse()
-            .map_err(|error| refuse(format!("{error}; write it like \"30 2 * * mon-fri\"")))?;
-        let zone = time_zone(jiff::tz::db(), trimmed(zone))
-            .map_err(|error| refuse(format!("{error}; name a zone like \"UTC\" or \"Europe/Berlin\"")))?;
-        let schedule = Self(Times::Cron(Box::new(cron), zone));
-        match schedule.next_after(Timestamp::default()) {
-            Some(_) => Ok(schedule),
-            None => Err(refuse("it never fires; does that day exist in that month?".into())),
-        }
+        Ok(Self(Times::Cron(Box::new(Cron::parse(expression, zone)?))))
     }
 
     /// The first time after `time`; `None` if there is no further one.
@@ -72,9 +59,7 @@ impl Schedule {
                 self.latest(time)?.as_millis().checked_add(*millis).map(Timestamp::from_millis)
             }
             #[cfg(feature = "cron")]
-            Times::Cron(cron, zone) => {
-                in_zone(time, zone, |time| cron.find_next_occurrence(time, false).ok())
-            }
+            Times::Cron(cron) => cron.next_after(time),
         }
     }
 
@@ -83,104 +68,38 @@ impl Schedule {
         match &self.0 {
             Times::Every { millis } => Some(Timestamp::from_millis(time.as_millis() / millis * millis)),
             #[cfg(feature = "cron")]
-            Times::Cron(cron, zone) => {
-                // A backward search can miss a time that a change of the clocks has moved.
-                let before = in_zone(time, zone, |time| cron.find_previous_occurrence(time, true).ok())?;
-                let from = Timestamp::from_millis(before.min(time).as_millis().saturating_sub(1));
-                std::iter::successors(self.next_after(from), |at| {
-                    self.next_after(*at).filter(|next| next > at)
-                })
-                .take_while(|at| *at <= time)
-                .last()
-            }
+            Times::Cron(cron) => cron.latest(time),
         }
     }
 
-    /// How late the very first run may begin.
-    pub(super) fn first_lateness(&self) -> Duration {
-        match self.0 {
-            Times::Every { .. } => Duration::MAX,
-            // A nightly job must not run at noon because it was deployed then.
+    /// Whether any moment of an interval will do. A time of day must not be run at another one.
+    pub(super) fn is_interval(&self) -> bool {
+        matches!(self.0, Times::Every { .. })
+    }
+}
+
+impl fmt::Display for Schedule {
+    /// Such as `every 3600s` or `30 2 * * * in Europe/Berlin`. Jobs store this text, and compare it.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            Times::Every { millis } if millis.is_multiple_of(1_000) => write!(f, "every {}s", millis / 1_000),
+            Times::Every { millis } => write!(f, "every {millis}ms"),
             #[cfg(feature = "cron")]
-            Times::Cron(..) => Duration::from_secs(60),
+            Times::Cron(cron) => cron.fmt(f),
         }
     }
-}
-
-/// Searches from the whole second of `time`.
-#[cfg(feature = "cron")]
-fn in_zone(
-    time: Timestamp,
-    zone: &jiff::tz::TimeZone,
-    search: impl FnOnce(&jiff::ZonedDateTime) -> Option<jiff::ZonedDateTime>,
-) -> Option<Timestamp> {
-    let second = jiff::Timestamp::from_second((time.as_millis() / 1_000).try_into().ok()?).ok()?;
-    let found = search(&second.to_zoned_datetime(zone.clone()))?;
-    found.timestamp().as_millisecond().try_into().ok().map(Timestamp::from_millis)
-}
-
-/// Small images have no zone files, and UTC needs none.
-#[cfg(feature = "cron")]
-fn time_zone(zones: &jiff::tz::TimeZoneDatabase, name: &str) -> Result<jiff::tz::TimeZone, jiff::Error> {
-    if name.eq_ignore_ascii_case("UTC") { Ok(jiff::tz::TimeZone::UTC) } else { zones.get(name) }
 }
 
 #[cfg(test)]
-#[cfg(feature = "cron")]
 mod tests {
     use super::*;
 
-    fn at(text: &str) -> Timestamp {
-        Timestamp::from_millis(text.parse::<jiff::Timestamp>().unwrap().as_millisecond().try_into().unwrap())
-    }
-
     #[test]
     fn an_hour_begins_on_the_hour() {
-        let hourly = Schedule::every(Duration::from_secs(3_600)).unwrap();
-        assert_eq!(hourly.latest(at("2026-05-04T10:59:59Z")), Some(at("2026-05-04T10:00Z")));
-        assert_eq!(hourly.next_after(at("2026-05-04T10:00Z")), Some(at("2026-05-04T11:00Z")));
+        let (hourly, at) = (Schedule::every(Duration::from_secs(3_600)).unwrap(), Timestamp::from_millis);
+        assert_eq!(hourly.latest(at(7_199_999)), Some(at(3_600_000)));
+        assert_eq!(hourly.next_after(at(3_600_000)), Some(at(7_200_000)));
+        assert_eq!(hourly.to_string(), "every 3600s");
         assert!(Schedule::every(Duration::ZERO).is_err());
-    }
-
-    #[test]
-    fn expressions_are_read_as_people_write_them() {
-        for text in ["0 0 * * *", "@daily", "\u{feff}0  0 * * *\r\n", "0 0 * * Mon, TUE", "0 0 0 * * *"] {
-            let schedule = Schedule::cron(text, "utc\n").unwrap();
-            assert_eq!(
-                schedule.latest(at("2026-05-04T00:00:00.5Z")),
-                Some(at("2026-05-04T00:00Z")),
-                "{text}"
-            );
-            assert_eq!(schedule.next_after(at("2026-05-04T00:00Z")), Some(at("2026-05-05T00:00Z")), "{text}");
-        }
-    }
-
-    #[test]
-    fn utc_needs_no_zone_files() {
-        let none = jiff::tz::TimeZoneDatabase::none();
-        assert_eq!(time_zone(&none, "utc").unwrap(), jiff::tz::TimeZone::UTC);
-        assert!(time_zone(&none, "Europe/Berlin").is_err());
-    }
-
-    #[test]
-    fn a_refusal_names_its_cause() {
-        let refusal = |text, zone| Schedule::cron(text, zone).unwrap_err().to_string();
-        assert!(refusal("0 0 30 2 *", "UTC").contains("never fires"));
-        assert!(refusal("61 * * * *", "UTC").contains("write it like"));
-        assert!(refusal("* * * * *", "Mars/Base").contains("name a zone"));
-    }
-
-    #[test]
-    fn a_nightly_time_comes_once_in_the_nights_in_which_the_clocks_change() {
-        let zone = jiff::tz::TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
-        let nightly = Schedule(Times::Cron(Box::new("30 2 * * *".parse().unwrap()), zone));
-        for evening in [at("2026-03-28T20:00Z"), at("2026-10-24T20:00Z")] {
-            let minutes =
-                (0..600).map(|minute| Timestamp::from_millis(evening.as_millis() + minute * 60_000));
-            let mut due: Vec<_> =
-                minutes.filter_map(|now| nightly.latest(now)).filter(|due| *due > evening).collect();
-            due.dedup();
-            assert_eq!(due, [nightly.next_after(evening).unwrap()]);
-        }
     }
 }

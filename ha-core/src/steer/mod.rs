@@ -116,6 +116,7 @@ impl Steering {
     ///
     /// Refused if no such candidate stands. Priorities still apply: a leader that may be
     /// [preempted](crate::election::Election::preempt) soon hands back to a better candidate.
+    /// [`outranking`](crate::inspect::ElectionInfo::outranking) tells that beforehand.
     ///
     /// # Errors
     /// As [all wishes](Self#errors).
@@ -137,8 +138,8 @@ impl Steering {
 
     /// Takes a node out for maintenance, together with all nodes named `<node>/…`.
     ///
-    /// It gives up leaderships, jobs, slots and partitions, finishes the items that it has claimed,
-    /// and gets none of these any more. Groups show it as drained. Done once all that has happened.
+    /// It gives up leaderships, jobs, slots and partitions, finishes its claimed items and the runs
+    /// that it has begun, and gets none of these any more. Groups show it as drained. Done once all that has happened.
     /// Locks are not affected, because the work that is to end may need them.
     ///
     /// # Errors

@@ -214,6 +214,7 @@ impl State {
         let record = CandidateRecord {
             node: self.node.as_str().into(),
             priority: candidacy.priority,
+            preempt: Some(candidacy.preempt),
             since: Some(Timestamp::of(context.wall)),
         };
         let mut txn = Txn::new().create_owned(key.clone(), encode(&record), Naming::Unique);

@@ -66,6 +66,8 @@ pub(super) enum Request {
     StepDown { leadership: u64, successor: Option<Successor> },
     /// The grant `leadership` could not be used: its session had run out meanwhile. `caller` goes on standing.
     Undelivered { leadership: u64, caller: u64, candidacy: Candidacy },
+    /// The holder has left its shelter, so a drain can end its grant.
+    Exposed,
     /// The service stopped feeding its heartbeat, or feeds it again.
     Health(bool),
 }
@@ -309,6 +311,7 @@ impl State {
                     self.close(out);
                 }
             }
+            Request::Exposed => {}
             Request::Health(healthy) => {
                 self.healthy = healthy;
                 if let (false, Lead::Leading { id, .. }) = (healthy, &self.lead) {
