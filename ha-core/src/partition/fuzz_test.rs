@@ -64,6 +64,8 @@ fn an_acknowledgement_is_read_back_also_after_a_mutation() {
             returns_ms: random.number(),
             count: random.number() as u32,
             replaces: random.text(),
+            grown: random.number() as u32,
+            shrinks: random.flag(),
         };
         let mutated = Ack::decode(&entry(random.mutate(&ack.encode())));
         for ack in [ack].into_iter().chain(mutated) {
@@ -75,8 +77,12 @@ fn an_acknowledgement_is_read_back_also_after_a_mutation() {
 #[test]
 fn a_plan_is_read_back_and_a_mutated_one_is_refused_or_has_a_larger_next_token() {
     fuzz::run(|random| {
-        let plan =
-            PlanRecord { seq: random.number() >> 1, count: random.below(10) as u32, moves: random.number() };
+        let plan = PlanRecord {
+            seq: random.number() >> 1,
+            count: random.below(10) as u32,
+            grown: random.flag().then_some(0),
+            moves: random.number(),
+        };
         let bytes = encode_plan(&plan);
         assert_eq!(decode_plan(&entry(bytes.clone())).unwrap(), plan);
         if let Ok(table) = Table::load(Some(&entry(random.mutate(&bytes))), &[], Revision::new(1)) {

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use tokio::sync::Notify;
 
-use super::records::{Assigned, Budget, Keys, PlanRecord, decode_plan};
+use super::records::{Assigned, Budget, Keys, decode_plan};
 use crate::coordinator::{Context, Driver, Engine, Hub, Input, Lifetime, Machine, Output};
 use crate::group::MemberRecord;
 use crate::names::Name;
@@ -152,7 +152,7 @@ impl Atlas {
                 Some((mid.clone(), share))
             })
             .collect();
-        let plan = plan.unwrap_or(PlanRecord { seq: 0, count: 0, moves: 0 });
+        let plan = plan.unwrap_or_default();
         if self.shares.values().any(|share| plan.seq < share.record.seq) {
             // Written in the same step, and shown by another watch, which is late.
             return;

@@ -40,7 +40,7 @@ fn atlas(keys: &Keys) -> Atlas {
 }
 
 fn plan(seq: u64, moves: u64) -> Bytes {
-    encode_plan(&PlanRecord { seq, count: 2, moves })
+    encode_plan(&PlanRecord { seq, count: 2, grown: None, moves })
 }
 
 fn assigned(seq: u64, set: &[u32]) -> Bytes {

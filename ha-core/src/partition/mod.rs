@@ -78,6 +78,8 @@ use records::{Keys, MAX_PARTITIONS};
 ///   holds no valid grant any more.
 /// * Owners go on while no member assigns. Nothing is written while nothing changes.
 /// * A partition whose owner dies has another one within the granted ttl and the backend's expiry slack.
+/// * A member gets only partitions below its count, or below what a member has [grown](Ownership::grow)
+///   them to.
 /// * A partition that cannot be placed is reported, and keeps no other from being placed.
 ///
 /// # Not promised
@@ -93,6 +95,7 @@ pub struct Partitions {
     profile: Profile,
     replaces: String,
     fenced: bool,
+    shrinks: bool,
     policy: Policy,
     group: Group,
     engine: Arc<Engine<owner::Owner>>,
@@ -128,6 +131,7 @@ impl Partitions {
             profile,
             replaces,
             fenced: false,
+            shrinks: false,
             policy,
             group,
             engine,
@@ -156,6 +160,14 @@ impl Partitions {
     /// Declares that the resources which the partitions write to refuse smaller tokens than they have seen: see [`FencingGate`](crate::FencingGate). [`Force`](DrainPolicy::Force) needs it.
     pub fn fenced(mut self) -> Self {
         self.fenced = true;
+        self
+    }
+
+    /// Lets this member join with fewer partitions than there are, to
+    /// [take a count back](crate::guide::partitions#changing-the-count). The others end once no member is
+    /// left that knows them.
+    pub fn shrinking(mut self) -> Self {
+        self.shrinks = true;
         self
     }
 

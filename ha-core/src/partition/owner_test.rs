@@ -52,7 +52,7 @@ impl Bench {
             now: 1,
         };
         bench.feed(Input::SessionUp { session: SessionId::parse("s1").unwrap(), hold_until: None });
-        bench.feed(Input::Request(Request::Begin { count: 4, replaces: String::new() }));
+        bench.feed(Input::Request(Request::Begin { count: 4, shrinks: false, replaces: String::new() }));
         bench.feed(Input::Request(Request::Entered(bench.entered())));
         bench.commit();
         bench
@@ -367,4 +367,13 @@ fn a_life_that_is_taken_up_once_more_starts_nothing_by_a_view_from_before_its_ev
     assert_eq!(bench.told(), ["start 0 by 20", "end 0: Removed"]);
     bench.see(20, &[(20, &[0])], &[]);
     assert!(bench.told().is_empty(), "it is over");
+}
+
+#[test]
+fn a_join_that_ends_after_the_shutdown_has_begun_holds_nothing_up() {
+    let mut bench = Bench::member();
+    bench.feed(Input::Closing);
+    bench.commit();
+    bench.feed(Input::Request(Request::Begin { count: 4, shrinks: false, replaces: String::new() }));
+    assert!(bench.owner.is_idle());
 }

@@ -11,14 +11,15 @@ use tokio_util::sync::CancellationToken;
 
 use super::owned::OwnedPartition;
 use super::owner::{Owner, Request};
-use super::records::{Keys, decode_plan};
+use super::records::{Budget, Keys, decode_plan};
 use super::{Partitions, check_count, preside};
 use crate::coordinator::{Engine, closed};
 use crate::error::{Error, ErrorKind};
 use crate::group::{Membership, Presence};
+use crate::inspect::Reading;
 use crate::names::Name;
 use crate::runtime::BoxFuture;
-use crate::spi::Page;
+use crate::visible::Visible;
 
 impl Partitions {
     /// Joins the members, and takes partitions from the returned stream until it is left or dropped: in new sessions as well.
@@ -26,7 +27,7 @@ impl Partitions {
     /// [`run`](Self::run) and [`each`](Self::each) do that for most services. The same process joins once.
     ///
     /// # Errors
-    /// `Unsupported` on an observer; `InvalidInput` for options that contradict each other, for fewer partitions than there are, or when this coordinator has joined already;
+    /// `Unsupported` on an observer; `InvalidInput` for options that contradict each other, for fewer partitions than all members know (see [`shrinking`](Self::shrinking)), or when this coordinator has joined already;
     /// `DuplicateNode` when another process is a member as the same node; `TooLarge` for the profile; `Closed` after a shutdown; `Denied` from the backend.
     ///
     /// # Cancel safety
@@ -47,7 +48,7 @@ impl Partitions {
         });
         let membership = self.group.join(self.profile.clone()).await?;
         let (count, replaces) = (self.count, self.replaces.clone());
-        self.engine.request(Request::Begin { count, replaces });
+        self.engine.request(Request::Begin { count, shrinks: self.shrinks, replaces });
         let stop = CancellationToken::new();
         preside::start(&self.hub, &self.name, self.policy.clone(), stop.clone());
         let (engine, name) = (Arc::clone(&self.engine), self.name.clone());
@@ -69,27 +70,28 @@ impl Partitions {
         announce(&self.engine, &self.name, within).await
     }
 
-    /// Fewer partitions than there are would leave some that no member knows of. Where the store cannot be asked now, the larger number stands all the same.
+    /// Refuses a count below that of all members, which is more likely a slip than a wish. Where the
+    /// store cannot be asked now, the member joins.
     async fn refuse_to_shrink(&self) -> Result<(), Error> {
-        let Some(life) = self.hub.life() else { return Ok(()) };
-        let plan = Keys::new(&self.name).plan;
-        let (sender, answer) = tokio::sync::oneshot::channel();
-        let task = async move {
-            let listing = life.session().list(plan.collection(), Page::only(plan.name().clone())).await;
-            drop(sender.send(listing.ok().and_then(|listing| listing.into_entries().into_iter().next())));
-        };
-        self.hub.runtime().spawn("count of partitions", Box::pin(task));
-        let Ok(Some(entry)) = answer.await else { return Ok(()) };
-        let there = decode_plan(&entry)?.count;
-        if there > self.count {
-            return Err(Error::new(ErrorKind::InvalidInput, "join partitions")
-                .on(format_args!("\"{}\"", self.name))
-                .because(format_args!(
-                    "there are {there} partitions, and {} are asked for; their number only grows",
-                    self.count
-                )));
+        let (keys, reading) = (Keys::new(&self.name), Reading::begin(&self.hub));
+        let Ok(Some(entry)) = reading.one(&keys.plan).await else { return Ok(()) };
+        let plan = decode_plan(&entry)?;
+        if self.shrinks || plan.count <= self.count {
+            return Ok(());
         }
-        Ok(())
+        let (acks, mut budget) = (reading.all(&keys.acks).await.unwrap_or_default(), Budget::default());
+        let fewest = acks.iter().filter_map(|entry| budget.ack(entry)).map(|ack| ack.count).min();
+        if self.count >= plan.known_to_all().max(fewest.unwrap_or(0)) {
+            let (partitions, there, asked) = (Visible(&self.name), plan.count, self.count);
+            tracing::warn!(%partitions, there, asked, "this member runs fewer partitions than there are");
+            return Ok(());
+        }
+        Err(Error::new(ErrorKind::InvalidInput, "join partitions")
+            .on(format_args!("\"{}\"", self.name))
+            .because(format_args!(
+                "there are {} partitions, and {} are asked for; if fewer are meant, join with `shrinking()`",
+                plan.count, self.count
+            )))
     }
 }
 
@@ -138,7 +140,8 @@ impl Ownership {
         announce(&self.engine, &self.name, within).await
     }
 
-    /// Asks for more partitions. They are there once the assignor has heard of it.
+    /// Asks for more partitions, and says for all members that they can run them. They are there once the
+    /// assignor has heard of it.
     ///
     /// # Errors
     /// `InvalidInput` beyond [`Partitions::MAX_COUNT`], or for none.

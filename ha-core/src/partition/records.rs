@@ -42,15 +42,26 @@ impl Keys {
 }
 
 /// The value of the plan's entry.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PlanRecord {
     /// Larger with every step, also after a store forgot some: the token of what the step grants.
     pub(super) seq: u64,
     /// How many partitions there are.
     pub(super) count: u32,
+    /// How many of them all members know, because one of them has called `grow`. Earlier releases do
+    /// not write it, and give any number to any member.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) grown: Option<u32>,
     /// How many grants there were to another node than before.
     #[serde(default)]
     pub(super) moves: u64,
+}
+
+impl PlanRecord {
+    /// How many partitions each member knows, unless it shrinks their number.
+    pub(super) fn known_to_all(&self) -> u32 {
+        self.grown.unwrap_or(self.count)
+    }
 }
 
 /// Partitions that were granted in one step.
@@ -160,6 +171,11 @@ pub(super) struct Ack {
     pub(super) count: u32,
     /// The node whose place it takes.
     pub(super) replaces: String,
+    /// How many partitions it has asked all members to know. This and what follows is written last:
+    /// earlier releases read no further.
+    pub(super) grown: u32,
+    /// It knows no more than `count`, whatever others have asked for.
+    pub(super) shrinks: bool,
 }
 
 impl Ack {
@@ -171,6 +187,8 @@ impl Ack {
         out.set(&self.except);
         out.set(&self.void);
         out.bytes(self.replaces.as_bytes());
+        out.number(u64::from(self.grown));
+        out.number(u64::from(self.shrinks));
         out.finish().into()
     }
 
@@ -183,7 +201,13 @@ impl Ack {
         let mut set = || from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize));
         let (except, void) = (set()?, set()?);
         let replaces = String::from_utf8(from.bytes()?.to_vec()).ok()?;
-        Some(Self { seq, except, void, returns_ms, count, replaces })
+        let (grown, shrinks) = (from.small().unwrap_or(count), from.number() == Some(1));
+        Some(Self { seq, except, void, returns_ms, count, replaces, grown, shrinks })
+    }
+
+    /// How many partitions the member can run: those with a lower number.
+    pub(super) fn knows(&self, plan: &PlanRecord) -> u32 {
+        if self.shrinks { self.count } else { self.count.max(plan.known_to_all()) }
     }
 
     /// Whether the member asks for another grant in place of this one, which it has seen.
@@ -282,9 +306,20 @@ mod tests {
         for end in 0..bytes.len() {
             assert!(Assigned::decode(&entry(bytes.slice(..end))).is_err());
         }
-        let ack =
-            Ack { seq: 5, except: vec![1], void: vec![2], returns_ms: 3, count: 4, replaces: "ä".into() };
-        assert_eq!(Ack::decode(&entry(ack.encode())), Some(ack));
+        let ack = Ack {
+            seq: 5,
+            except: vec![1],
+            void: vec![2],
+            returns_ms: 3,
+            count: 4,
+            replaces: "ä".into(),
+            grown: 2,
+            shrinks: true,
+        };
+        let bytes = ack.encode();
+        assert_eq!(Ack::decode(&entry(bytes.clone())), Some(ack.clone()));
+        let of_an_earlier_release = Ack::decode(&entry(bytes.slice(..bytes.len() - 2)));
+        assert_eq!(of_an_earlier_release, Some(Ack { grown: 4, shrinks: false, ..ack }));
     }
 
     #[test]

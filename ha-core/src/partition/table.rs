@@ -59,7 +59,7 @@ pub(super) struct Table {
 impl Table {
     /// What these entries say, read at `reached` or later.
     pub(super) fn load(plan: Option<&Entry>, entries: &[Entry], reached: Revision) -> Result<Self, Error> {
-        let record = plan.map(decode_plan).transpose()?.unwrap_or(PlanRecord { seq: 0, count: 0, moves: 0 });
+        let record = plan.map(decode_plan).transpose()?.unwrap_or_default();
         let mut table = Self {
             plan: plan.map(|entry| entry.stamp().clone()),
             slots: vec![None; record.count.min(MAX_PARTITIONS) as usize],
@@ -75,7 +75,7 @@ impl Table {
             let record = budget.assigned(entry)?;
             if plan.is_none() {
                 // An administrator deleted it: there are as many partitions as somebody has.
-                table.grow(record.count());
+                table.resize(record.count().max(table.record.count));
             }
             let holder = table.holder(entry.key().name());
             table.holders[holder].take(&record, entry.stamp().clone());
@@ -155,13 +155,21 @@ impl Table {
         self.resized || !self.touched.is_empty()
     }
 
-    pub(super) fn grow(&mut self, count: u32) {
-        let count = count.min(MAX_PARTITIONS);
-        if count > self.record.count {
+    /// Makes it `count` partitions, or as few as it takes for those that some holder still has.
+    pub(super) fn resize(&mut self, count: u32) {
+        let held = self.holders.iter().filter_map(|holder| holder.parts.last()).max();
+        let count = count.min(MAX_PARTITIONS).max(held.map_or(0, |last| last + 1));
+        if count != self.record.count {
             self.record.count = count;
             self.slots.resize(count as usize, None);
             self.resized = true;
         }
+    }
+
+    /// All members know so many partitions.
+    pub(super) fn share(&mut self, grown: u32) {
+        self.resized |= grown != self.record.known_to_all();
+        self.record.grown = Some(grown);
     }
 
     /// The partition goes to `holder`, by a new grant.
@@ -325,7 +333,7 @@ mod tests {
     }
 
     fn plan(seq: u64, count: u32) -> Entry {
-        let record = PlanRecord { seq, count, moves: 0 };
+        let record = PlanRecord { seq, count, ..PlanRecord::default() };
         Entry::new(stamp(keys().plan, 9), encode_plan(&record), None)
     }
 

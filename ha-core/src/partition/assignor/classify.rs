@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Aim, Assignor, Goal};
 use crate::group::MemberRecord;
 use crate::names::Name;
-use crate::partition::planner::{Problem, Seat};
+use crate::partition::planner::{Problem, Seat, plan_within_counts};
 use crate::partition::records::Ack;
 use crate::partition::table::{Holder, Table};
 use crate::runtime::Instant;
@@ -59,7 +59,7 @@ impl Assignor {
     }
 
     /// The members that may get something, in the order of their nodes.
-    fn seated(&self) -> Vec<Seated> {
+    fn seated(&self, table: &Table) -> Vec<Seated> {
         let drained = |node: &str| {
             let key = self.status.entries().find(|entry| entry.key().name().as_str() == node);
             key.is_some_and(crate::group::is_drained)
@@ -75,7 +75,7 @@ impl Assignor {
                 usable.then(|| Seated {
                     goal: Goal::Member(mid.clone()),
                     profile: entry.value().to_vec(),
-                    seat: record.seat(),
+                    seat: record.seat().partitions(ack.knows(&table.record)),
                     replaces: ack.replaces,
                 })
             })
@@ -87,7 +87,7 @@ impl Assignor {
 
     /// The same, and those who are away and expected back.
     fn inputs(&self, table: &Table, now: Instant) -> Vec<Seated> {
-        let mut seated = self.seated();
+        let mut seated = self.seated(table);
         for holder in table.holders.iter().filter(|holder| !holder.parts.is_empty()) {
             let kept = self.kept_until(holder).is_some_and(|until| now < until);
             let Some(seat) = seat_of(&holder.profile).filter(|_| kept) else { continue };
@@ -113,7 +113,7 @@ impl Assignor {
         let (seats, owners) =
             (inputs.iter().map(|seated| seated.seat.clone()).collect(), owners(table, &inputs));
         let problem = Problem::new(seats, owners).with_standbys(standbys(table, &inputs));
-        let plan = policy.planner.plan(&problem).checked(problem.partitions(), inputs.len());
+        let plan = plan_within_counts(&*policy.planner, &problem);
         if let Some(first) = plan.unplaced().first() {
             let (count, reason) = (plan.unplaced().len(), first.reason);
             tracing::warn!(count, partition = first.partition, reason, "partitions without a place");

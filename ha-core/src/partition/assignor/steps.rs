@@ -8,7 +8,7 @@ use super::{Asked, Assignor, Delivery, Goal, Outputs};
 use crate::coordinator::Output;
 use crate::names::Name;
 use crate::partition::options::DrainPolicy;
-use crate::partition::records::{Ack, Budget, Keys};
+use crate::partition::records::{Ack, Budget, Keys, MAX_PARTITIONS};
 use crate::partition::table::{Slot, Table};
 use crate::runtime::Instant;
 use crate::spi::{Stamp, Txn};
@@ -115,11 +115,14 @@ impl Assignor {
         }
     }
 
-    /// There are as many partitions as the member wants who wants most.
+    /// There are as many partitions as the member knows that knows most.
     fn resize(&self, table: &mut Table) {
         let mut budget = Budget::default();
-        let wanted = self.acks.entries().filter_map(|entry| budget.ack(entry)).map(|ack| ack.count).max();
-        wanted.into_iter().for_each(|count| table.grow(count));
+        let acks: Vec<Ack> = self.acks.entries().filter_map(|entry| budget.ack(entry)).collect();
+        let Some(wanted) = acks.iter().map(|ack| ack.knows(&table.record)).max() else { return };
+        let grown = acks.iter().map(|ack| ack.grown).fold(table.record.known_to_all(), u32::max);
+        table.share(grown.min(wanted).min(MAX_PARTITIONS));
+        table.resize(wanted);
     }
 
     fn act_on_partitions(&mut self, table: &mut Table, known: &Known, batch: &mut Batch, now: Instant) {

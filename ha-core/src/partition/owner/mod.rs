@@ -30,7 +30,7 @@ const ACK: u8 = 1;
 #[derive(Debug)]
 pub(super) enum Request {
     /// Whoever consumes partitions is there, and wants so much.
-    Begin { count: u32, replaces: String },
+    Begin { count: u32, shrinks: bool, replaces: String },
     /// The process is a member from now on, by this entry.
     Entered(Stamp),
     /// The entry of the member is gone.
@@ -180,10 +180,11 @@ impl Owner {
 
     fn on_request(&mut self, request: Request, out: &mut Outputs) {
         match request {
-            Request::Begin { count, replaces } => {
-                self.begun = true;
+            Request::Begin { count, shrinks, replaces } => {
+                // A join can end after the shutdown has begun, which must not wait for it.
+                self.begun = !self.closing;
                 self.leaving = false;
-                self.says = Ack { count: count.max(self.says.count), replaces, ..Ack::default() };
+                self.says = Ack { count, shrinks, replaces, ..Ack::default() };
             }
             Request::Entered(stamp) => self.entered = Some((stamp, false)),
             Request::Gone(stamp) => {
@@ -220,7 +221,10 @@ impl Owner {
                     out.push(Output::Deliver(Delivery::Announced { caller: before }));
                 }
             }
-            Request::Grow { count } => self.says.count = self.says.count.max(count),
+            Request::Grow { count } => {
+                self.says.count = self.says.count.max(count);
+                self.says.grown = self.says.grown.max(count);
+            }
         }
     }
 

@@ -10,6 +10,7 @@
 //! | [`StaticMap`], [`HashRanges`] | maps made by hand: they leave the partitions of a missing node without an owner |
 //! | a closure | your own: `Fn(&Problem) -> Plan` |
 
+mod counts;
 mod fixed;
 mod level;
 mod load;
@@ -19,6 +20,7 @@ mod requirement;
 mod standby;
 mod sticky;
 
+pub(crate) use counts::plan_within_counts;
 pub use fixed::{HashRanges, StaticMap};
 pub use load::{ByLoad, Loads};
 pub use problem::{Plan, Problem, Seat, Unplaced};
@@ -42,6 +44,7 @@ pub use sticky::Sticky;
 /// ```
 pub trait Planner: Send + Sync + 'static {
     /// Plans. What a plan says of seats that do not exist counts as unplaced; a partition that it does not mention as well.
+    /// If it gives a partition to a seat that does not [know](Seat::knows) it, it is asked again without such seats.
     fn plan(&self, problem: &Problem) -> Plan;
 }
 

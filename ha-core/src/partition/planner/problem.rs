@@ -10,12 +10,20 @@ pub struct Seat {
     pub(super) zone: Option<String>,
     pub(super) roles: BTreeSet<String>,
     pub(super) labels: BTreeMap<String, String>,
+    pub(super) partitions: u32,
 }
 
 impl Seat {
     /// The seat of this node: of weight 1, without zone, roles or labels.
     pub fn new(node: impl Into<String>) -> Self {
-        Self { node: node.into(), weight: 1, zone: None, roles: BTreeSet::new(), labels: BTreeMap::new() }
+        Self {
+            node: node.into(),
+            weight: 1,
+            zone: None,
+            roles: BTreeSet::new(),
+            labels: BTreeMap::new(),
+            partitions: u32::MAX,
+        }
     }
 
     /// How much it should get, relative to the others: a whole number, so that none is negative, infinite or not a number. With 0 it gets nothing, and what it has moves.
@@ -40,6 +48,19 @@ impl Seat {
     pub fn label(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
         self.labels.insert(name.into(), value.into());
         self
+    }
+
+    /// How many partitions its member was made for. Default: all.
+    #[must_use]
+    pub fn partitions(mut self, count: u32) -> Self {
+        self.partitions = count;
+        self
+    }
+
+    /// Whether its member can run this partition. Members differ in that while their count is changed.
+    #[must_use]
+    pub fn knows(&self, partition: u32) -> bool {
+        partition < self.partitions
     }
 
     /// The node.

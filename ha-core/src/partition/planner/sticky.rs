@@ -1,10 +1,11 @@
 //! The default: even, and nothing moves that need not.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::level::{Share, quotas};
-use super::problem::{NOBODY, Plan, Problem};
+use super::problem::{NOBODY, Plan, Problem, Seat};
 use super::requirement::Requirement;
 use super::{Planner, standby};
 
@@ -42,37 +43,53 @@ impl Sticky {
         self
     }
 
-    /// Groups the partitions by the rules that they fall under.
-    fn classes(&self, partitions: usize) -> BTreeMap<u64, Vec<u32>> {
-        let mut classes: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
-        for partition in 0..u32::try_from(partitions).unwrap_or(u32::MAX) {
+    /// Groups the partitions by the rules that they fall under, and by the seats that know them.
+    fn classes(&self, problem: &Problem) -> BTreeMap<Class, Vec<u32>> {
+        let counts: BTreeSet<u32> = problem.seats().iter().map(|seat| seat.partitions).collect();
+        let mut classes: BTreeMap<Class, Vec<u32>> = BTreeMap::new();
+        for partition in 0..u32::try_from(problem.partitions()).unwrap_or(u32::MAX) {
             let under = |(range, _): &(Range<u32>, Requirement)| range.contains(&partition);
             let rules = self.rules.iter().enumerate().filter(|(_, rule)| under(rule));
-            classes.entry(rules.fold(0, |class, (at, _)| class | 1 << at)).or_default().push(partition);
+            let rules = rules.fold(0, |class, (at, _)| class | 1 << at);
+            let beyond = counts.range(..=partition).next_back().copied().unwrap_or(0);
+            classes.entry(Class { rules, beyond }).or_default().push(partition);
         }
         classes
     }
 
     /// The seats that may run the partitions of a class.
-    fn eligible(&self, class: u64, problem: &Problem) -> Vec<usize> {
-        let rules: Vec<_> = (0..self.rules.len()).filter(|at| class & 1 << at != 0).collect();
-        let meets = |seat: usize| rules.iter().all(|at| self.rules[*at].1.is_met_by(&problem.seats()[seat]));
-        (0..problem.seats().len()).filter(|seat| meets(*seat)).collect()
+    fn eligible(&self, class: Class, problem: &Problem) -> Vec<usize> {
+        let rules: Vec<_> = (0..self.rules.len()).filter(|at| class.rules & 1 << at != 0).collect();
+        let meets = |seat: &Seat| {
+            seat.knows(class.beyond) && rules.iter().all(|at| self.rules[*at].1.is_met_by(seat))
+        };
+        (0..problem.seats().len()).filter(|seat| meets(&problem.seats()[*seat])).collect()
     }
+}
+
+/// Partitions that the same seats may run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Class {
+    /// A bit for each rule that they fall under.
+    rules: u64,
+    /// The largest count of a seat that does not reach them.
+    beyond: u32,
 }
 
 impl Planner for Sticky {
     fn plan(&self, problem: &Problem) -> Plan {
         let mut filling = Filling::new(problem);
-        if self.rules.is_empty() {
+        if self.rules.is_empty()
+            && problem.seats().iter().all(|seat| seat.partitions as usize >= problem.partitions())
+        {
             let all: Vec<u32> = (0..u32::try_from(problem.partitions()).unwrap_or(u32::MAX)).collect();
             filling.place(&all, &(0..problem.seats().len()).collect::<Vec<_>>());
         } else {
-            let classes = self.classes(problem.partitions());
+            let classes = self.classes(problem);
             let mut classes: Vec<_> =
                 classes.iter().map(|(class, of)| (self.eligible(*class, problem), *class, of)).collect();
             // Whoever has the least choice chooses first.
-            classes.sort_by_key(|(seats, class, _)| (seats.len(), u64::MAX - class));
+            classes.sort_by_key(|(seats, class, _)| (seats.len(), Reverse(*class)));
             classes.iter().for_each(|(seats, _, partitions)| filling.place(partitions, seats));
         }
         let mut plan = Plan { owners: filling.owners, ..Plan::default() }.complete(NOBODY);
