@@ -142,7 +142,7 @@ impl Builder {
             .settings
             .into_iter()
             .fold(Coordinator::builder(backend), |builder, setting| setting(builder));
-        builder.connect().await
+        builder.connect().await.map_err(|error| with_hint_at_blanks(error, url))
     }
 
     fn set(
@@ -157,5 +157,30 @@ impl Builder {
 impl fmt::Debug for Builder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Builder").field("settings", &self.settings.len()).finish()
+    }
+}
+
+/// Blanks around a password are a part of it, and cannot be seen in its file.
+fn with_hint_at_blanks(error: Error, url: &StoreUrl) -> Error {
+    let has_blanks = url.password().is_some_and(|password| password.expose().trim() != password.expose());
+    if error.kind() != ha_core::ErrorKind::Denied || !has_blanks {
+        return error;
+    }
+    let reason = format!("{}; the password begins or ends with a blank or an empty line", error.reason());
+    error.because(reason)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_password_with_blanks_around_it_gets_a_hint() {
+        let said = |password: &str| {
+            let url = StoreUrl::parse(&format!("redis://user:{password}@localhost")).unwrap();
+            with_hint_at_blanks(Error::new(ha_core::ErrorKind::Denied, "log in"), &url).to_string()
+        };
+        assert!(said("s3cret%20").contains("a blank") && !said("s3cret%20").contains("s3cret"));
+        assert!(!said("s3%20cret").contains("a blank"));
     }
 }

@@ -9,6 +9,9 @@ use crate::names::Name;
 use crate::runtime::{Backoff, within};
 use crate::visible::first_few;
 
+/// How long the store has for its first answer, however short the timeout is.
+const FIRST_ANSWER: Duration = Duration::from_secs(1);
+
 /// Waits until all live members of a group have a version of something, or a later one.
 ///
 /// Get one from [`Group::barrier`]. Observers can wait too.
@@ -108,7 +111,8 @@ impl Barrier {
         self.pass(version, &mut Progress::default()).await
     }
 
-    /// Waits at most for `timeout`.
+    /// Waits at most for `timeout`. The store has a second for its first answer in any case, so
+    /// `Duration::ZERO` asks whether the barrier is open.
     ///
     /// # Errors
     /// `Timeout`, which names the members that are behind. Otherwise as [`wait`](Self::wait).
@@ -117,7 +121,11 @@ impl Barrier {
     /// Reads only.
     pub async fn wait_timeout(&self, version: u64, timeout: Duration) -> Result<View, Error> {
         let (runtime, mut progress) = (self.group.engine.hub().runtime(), Progress::default());
-        let passed = within(&**runtime, timeout, self.pass(version, &mut progress)).await;
+        let mut passed = within(&**runtime, timeout, self.pass(version, &mut progress)).await;
+        if passed.is_none() && progress.missing.is_none() && timeout < FIRST_ANSWER {
+            let read = within(&**runtime, FIRST_ANSWER - timeout, self.begin(&mut progress)).await;
+            passed = read.transpose()?.filter(|view| self.is_open(view, version, &mut progress)).map(Ok);
+        }
         passed.unwrap_or_else(|| {
             Err(Error::new(ErrorKind::Timeout, "wait for group")
                 .on(format_args!("{:?} to have {} {version}", self.group.name(), self.label))
@@ -125,9 +133,14 @@ impl Barrier {
         })
     }
 
-    async fn pass(&self, version: u64, progress: &mut Progress) -> Result<View, Error> {
-        let mut view = self.read().await?;
+    async fn begin(&self, progress: &mut Progress) -> Result<View, Error> {
+        let view = self.read().await?;
         progress.first = view.members().map(|member| member.node.clone()).collect();
+        Ok(view)
+    }
+
+    async fn pass(&self, version: u64, progress: &mut Progress) -> Result<View, Error> {
+        let mut view = self.begin(progress).await?;
         let mut backoff = Backoff::urgent();
         while !self.is_open(&view, version, progress) {
             // The watch can be behind the read. Without a pause the two would take turns at full speed.
