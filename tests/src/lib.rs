@@ -109,6 +109,7 @@ pub mod mutants;
 mod nodes;
 mod pace;
 mod patience;
+mod random;
 #[cfg(feature = "servers")]
 pub mod released;
 mod selection;
@@ -120,6 +121,7 @@ mod suite;
 mod untaking;
 pub mod verbs;
 mod verdict;
+mod wall_clock;
 mod ways;
 
 pub use case::{Case, CaseFuture, Need};

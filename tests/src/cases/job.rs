@@ -3,16 +3,26 @@
 use std::time::Duration;
 
 use ha_core::Coordinator;
-use ha_core::job::{Job, Schedule};
+use ha_core::job::{Job, LastRun, Schedule};
+use ha_core::spi::{Collection, Naming, Txn};
+use ha_core::steer::Answer;
 use tokio::sync::mpsc;
 
-use crate::context::Context;
+use crate::context::{Context, name};
+use crate::verbs::Verbs;
+use crate::wall_clock::{DAY, HOUR, WallClock};
 
 crate::case::cases! {
     "job";
     each_time_is_run_once_by_one_of_the_nodes { guarantee: "G240" }
     of_programs_that_start_at_once_one_runs { guarantee: "G240" }
     a_run_that_dies_is_not_repeated_and_the_next_one_knows { guarantee: "G240" }
+    an_edited_schedule_makes_up_only_for_its_own_times { guarantee: "G243" }
+    a_record_of_an_earlier_release_tells_its_schedule_by_its_time { guarantee: "G243" }
+    a_drain_waits_for_a_run { guarantee: "G244" }
+    a_shutdown_waits_for_a_run { guarantee: "G244" }
+    a_shutdown_cuts_a_run_short_before_its_deadline { guarantee: "G244" }
+    a_failure_is_recorded_and_the_job_goes_on { guarantee: "G245" }
 }
 
 /// An interval that does not end during a case.
@@ -69,4 +79,122 @@ async fn a_run_that_dies_is_not_repeated_and_the_next_one_knows(cx: Context) {
     assert!(!dying.is_valid() && next.due() > dying.due());
     let previous = next.previous().unwrap();
     assert_eq!((previous.node.as_str(), previous.due, previous.finished), ("a", dying.due(), None));
+}
+
+async fn last_run(node: &Coordinator) -> LastRun {
+    node.inspect().job("j").await.unwrap().found.unwrap().last_run.unwrap()
+}
+
+/// Lets the node have the job for a while, in which it must begin no run.
+async fn waits(cx: &Context, node: &Coordinator, interval: Duration) {
+    let has_looked = async {
+        let holder = async || node.inspect().job("j").await.unwrap().found.and_then(|job| job.holder);
+        cx.until("it has the job", 20, async || holder().await.is_some()).await;
+        tokio::time::sleep(cx.ttl() / 2).await;
+    };
+    let job = job(node, interval);
+    tokio::select! {
+        run = job.next() => panic!("a run for {}", run.unwrap().due()),
+        () = has_looked => {}
+    }
+}
+
+async fn an_edited_schedule_makes_up_only_for_its_own_times(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let (node, midnight) = (clock.node(&cx, "node").await, clock.millis());
+    job(&node, DAY).next().await.unwrap().finish().await.unwrap();
+    clock.advance(HOUR * 15);
+    waits(&cx, &node, HOUR * 12).await;
+    // Midnight passes while no node waits, and now the new schedule is in force.
+    clock.advance(HOUR * 12);
+    let run = cx.within("it is made up for", 20, job(&node, HOUR * 12).next()).await.unwrap();
+    assert_eq!(run.due().as_millis(), midnight + DAY.as_secs() * 1_000);
+}
+
+async fn a_record_of_an_earlier_release_tells_its_schedule_by_its_time(cx: Context) {
+    let (clock, hand) = (WallClock::new(&cx).await, cx.session().await);
+    let node = clock.node(&cx, "node").await;
+    let one_o_clock = clock.millis() + HOUR.as_secs() * 1_000;
+    for job in ["j", "hourly"] {
+        let key = Collection::parse(&["job", job, "runs"]).unwrap().key(name("last"));
+        let record = format!(r#"{{"due":{one_o_clock},"node":"old","token":1,"began":1,"finished":2}}"#);
+        hand.apply(Txn::new().create_persistent(key, record, Naming::Reusable)).await;
+    }
+    clock.advance(HOUR * 15 + HOUR / 2);
+    waits(&cx, &node, HOUR * 12).await;
+    let hourly = node.job("hourly", Schedule::every(HOUR).unwrap()).unwrap();
+    assert_eq!(
+        cx.within("it is made up for", 20, hourly.next()).await.unwrap().previous().unwrap().node,
+        "old"
+    );
+}
+
+async fn a_drain_waits_for_a_run(cx: Context) {
+    let (node, operator) = (cx.node("node").await, cx.node("operator").await);
+    let run = job(&node, AGES).next().await.unwrap();
+    let answer = operator.steer().timeout(cx.ttl()).drain("node").await.unwrap();
+    assert!(matches!(answer, Answer::Unknown(_)), "{answer}");
+    cx.until("it knows", 20, async || node.health().drained).await;
+    assert!(run.is_valid());
+    run.finish().await.unwrap();
+    assert_eq!(operator.steer().drain("node").await.unwrap(), Answer::Done);
+    assert!(last_run(&operator).await.finished.is_some());
+}
+
+async fn a_shutdown_waits_for_a_run(cx: Context) {
+    let (node, other) = (cx.mortal_node("node").await, cx.node("other").await);
+    let (job, (begun, mut has_begun)) = (job(&node, AGES), mpsc::unbounded_channel());
+    let running = job.run(|run| {
+        begun.send(()).unwrap();
+        let (grant, node) = (run.grant(), node.clone());
+        let beyond_the_ttl = cx.ttl() * 3 / 2;
+        async move {
+            while !node.health().closing {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+            tokio::time::sleep(beyond_the_ttl).await;
+            assert!(grant.is_valid());
+        }
+    });
+    let stopping = async {
+        has_begun.recv().await;
+        node.shutdown(cx.ttl() * 20).await
+    };
+    tokio::try_join!(running, stopping).unwrap();
+    assert!(last_run(&other).await.finished.is_some());
+}
+
+async fn a_shutdown_cuts_a_run_short_before_its_deadline(cx: Context) {
+    let (node, other) = (cx.node("node").await, cx.node("other").await);
+    let (job, (begun, mut has_begun)) = (job(&node, AGES), mpsc::unbounded_channel());
+    let running = job.run(|run| {
+        begun.send(()).unwrap();
+        // Work that stops because its grant is lost has not finished.
+        let grant = run.grant();
+        async move { grant.cancellation().cancelled().await }
+    });
+    let stopping = async {
+        has_begun.recv().await;
+        node.shutdown(Duration::from_secs(2)).await
+    };
+    tokio::try_join!(running, stopping).unwrap();
+    assert_eq!(last_run(&other).await.finished, None);
+}
+
+async fn a_failure_is_recorded_and_the_job_goes_on(cx: Context) {
+    let node = cx.node("node").await;
+    let (job, (sender, mut before)) = (job(&node, Duration::from_millis(100)), mpsc::unbounded_channel());
+    let failing = job.try_run(|run| {
+        sender.send(run.previous().cloned()).unwrap();
+        async { Err("the disk is full") }
+    });
+    let second = async {
+        assert_eq!(before.recv().await.unwrap(), None);
+        before.recv().await.unwrap().unwrap()
+    };
+    let first = tokio::select! {
+        ended = failing => panic!("{ended:?}"),
+        first = second => first,
+    };
+    assert_eq!((first.failure.as_deref(), first.finished.is_some()), (Some("the disk is full"), true));
 }

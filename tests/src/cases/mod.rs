@@ -24,6 +24,7 @@ mod membership;
 mod mutex;
 mod names;
 mod partitions;
+mod partitions_counts;
 mod partitions_in_trouble;
 mod partitions_moving;
 mod probe;
@@ -47,6 +48,9 @@ mod work_set;
 mod work_set_forgetting;
 mod work_set_in_trouble;
 mod work_set_input;
+mod work_set_model;
+mod work_set_options;
+mod work_set_order;
 mod work_set_settling;
 mod work_set_takes;
 mod work_set_waiting;
@@ -85,6 +89,7 @@ const REGISTRY: &[&[Case]] = &[
     partitions::CASES,
     partitions_moving::CASES,
     partitions_in_trouble::CASES,
+    partitions_counts::CASES,
     cancellation::CASES,
     crashes::CASES,
     forgetting::CASES,
@@ -101,6 +106,9 @@ const REGISTRY: &[&[Case]] = &[
     work_set_input::CASES,
     work_set_forgetting::CASES,
     work_set_takes::CASES,
+    work_set_order::CASES,
+    work_set_model::CASES,
+    work_set_options::CASES,
     inspect::CASES,
     steer::CASES,
     job::CASES,

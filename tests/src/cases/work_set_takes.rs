@@ -74,9 +74,7 @@ async fn what_has_become_due_takes_its_place_by_its_priority(cx: Context) {
     next.extend(work.claim(1).await.unwrap());
     next.extend(work.claim(1).await.unwrap());
     let order = ids(&next);
-    assert_eq!(order[0], "urgent");
-    // Whoever looks before it takes goes on with what it has seen.
-    assert!(!node.capabilities().takes || order == ["urgent", "plain", "idle"], "{order:?}");
+    assert_eq!(order, ["urgent", "plain", "idle"]);
 }
 
 async fn a_claim_takes_of_many_lists_what_it_wants(cx: Context) {

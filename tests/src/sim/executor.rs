@@ -17,7 +17,7 @@ use std::time::Duration;
 use ha_core::runtime::BoxFuture;
 
 use super::node::{Clock, SimRuntime, Standstill};
-use super::random::Random;
+use crate::random::Random;
 
 /// Which node a task belongs to. Each incarnation of a node is one of its own.
 pub type NodeId = usize;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::cluster::Cluster;
 use super::counters::Counter;
-use super::random::Random;
+use crate::random::Random;
 
 /// How often a future is polled at most before it is dropped.
 const POLLS: u64 = 6;

@@ -146,8 +146,9 @@ impl Handler {
     async fn end(&self, claim: impl Work, number: u64) {
         let cluster = &self.cluster;
         let (how, fate) = cluster.world.draw(|random| (random.below(20), self.fate(random)));
+        let completes_below = if self.manner.has_backlog && !cluster.is_healed() { 2 } else { 13 };
         match how {
-            0..=12 => self.complete(&claim, number, fate).await,
+            _ if how < completes_below => self.complete(&claim, number, fate).await,
             13 | 14 => {
                 self.let_go(number);
                 let failing = async { [claim.take().fail("not now").await] };
@@ -158,7 +159,7 @@ impl Handler {
                 let burying = async { [claim.take().bury("never").await] };
                 self.settle([number], Verdict::Bury, fate, burying).await;
             }
-            16 | 17 => {
+            0..=12 | 16 | 17 => {
                 self.let_go(number);
                 let releasing = async { [claim.take().release().await] };
                 self.settle([number], Verdict::Release, fate, releasing).await;
@@ -198,7 +199,7 @@ impl Handler {
         self.cluster.recorder.ended(number, EndReason::Released);
     }
 
-    fn fate(&self, random: &mut super::random::Random) -> Fate {
+    fn fate(&self, random: &mut crate::random::Random) -> Fate {
         Fate::draw(random, self.cluster.plan.drop_calls, Duration::from_millis(50))
     }
 

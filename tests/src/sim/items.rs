@@ -2,7 +2,7 @@
 //!
 //! An item says which list was created with it. It is claimed while a list of claims says that it was taken from there.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
@@ -10,6 +10,7 @@ use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
 use super::cluster::{Cluster, NAMESPACE, nanos};
 use super::counters::Counter;
 use super::node::EPOCH;
+use super::overtaking::Overtaking;
 use super::server::Witness;
 use crate::history::Stage;
 
@@ -33,6 +34,7 @@ pub(super) struct Items {
     idle: Option<Collection>,
     /// The latest state of each that is there.
     known: Mutex<BTreeMap<String, Known>>,
+    overtaking: Mutex<Overtaking>,
 }
 
 /// What an item is since some revision.
@@ -53,6 +55,7 @@ impl Default for Items {
             claims: of(CLAIMS),
             idle: of(IDLE),
             known: Mutex::default(),
+            overtaking: Mutex::default(),
         }
     }
 }
@@ -127,6 +130,23 @@ impl Cluster {
             if known.is_some_and(|known| known.list == *list && matches!(known.stage, Stage::Ready { .. })) {
                 self.filed(id, Some(session), Stage::Claimed, list.clone(), revision);
             }
+        }
+        self.check_order(session, items);
+    }
+
+    /// A claim of these items must not let another one starve, unless the store has lost its list.
+    fn check_order(&self, session: &SessionId, claimed: &[(String, String)]) {
+        if self.counters.get(Counter::Lost) > 0 {
+            return;
+        }
+        let known = self.items.known().clone();
+        let ready = known.values().filter(|known| matches!(known.stage, Stage::Ready { .. }));
+        let waiting: BTreeSet<&str> = ready.map(|known| known.list.as_str()).collect();
+        let taken = claimed.iter().map(|(list, _)| list.as_str());
+        let mut overtaking = self.items.overtaking.lock().unwrap_or_else(PoisonError::into_inner);
+        let (by_store, now) = (self.plan.takes(), self.world.now());
+        if let Some(list) = overtaking.count(session.as_str(), by_store, now, taken, waiting.into_iter()) {
+            self.recorder.mistake(format!("starved: {session} keeps claiming items that come after {list}"));
         }
     }
 

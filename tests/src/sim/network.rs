@@ -8,7 +8,7 @@ use ha_core::memory::Copy;
 
 use super::counters::{Counter, Counters};
 use super::executor::World;
-use super::random::Random;
+use crate::random::Random;
 
 /// How badly the network of a run behaves; drawn per seed.
 #[derive(Clone, Copy, Debug)]

@@ -7,7 +7,7 @@ use std::time::Duration;
 use ha_core::runtime::{BoxFuture, Instant, Runtime};
 
 use super::executor::{NodeId, World};
-use super::random::Random;
+use crate::random::Random;
 
 /// What wall clocks show when the world begins.
 pub(super) const EPOCH: Duration = Duration::from_secs(1_700_000_000);

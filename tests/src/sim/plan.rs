@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::network::Weather;
-use super::random::Random;
 use super::steps::LastAct;
+use crate::random::Random;
 
 /// The options of one run.
 #[derive(Clone, Debug)]

@@ -9,10 +9,10 @@ use ha_core::spi::Collection;
 use super::cluster::{Cluster, NAMESPACE};
 use super::counters::{Counter, Counters};
 use super::plan::{FaultKind, Plan};
-use super::random::Random;
 use super::zoo::{Defect, Planted};
 use super::{desks, election, group, items, mutex, partitions, shared, steering, steps, storage, work};
 use crate::history::{History, Key};
+use crate::random::Random;
 
 /// What the nodes of a run do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

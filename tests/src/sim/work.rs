@@ -12,8 +12,8 @@ use super::fate::{Fate, suffer};
 use super::handler::Handler;
 use super::items::SET;
 use super::plan::Plan;
-use super::random::Random;
 use crate::history::{Addition, Event, Recipe};
+use crate::random::Random;
 
 /// The items, as the history calls them: few, so that they are added again and again.
 const THINGS: [&str; 8] = ["jobs/0", "jobs/1", "jobs/2", "jobs/3", "jobs/4", "jobs/5", "jobs/6", "jobs/7"];
@@ -26,18 +26,21 @@ pub(super) struct Manner {
     pub(super) deadline: Option<Duration>,
     /// How many items are claimed at once.
     batch: usize,
+    /// Whether the queue is kept from running empty: few callers, which give most items back.
+    pub(super) has_backlog: bool,
 }
 
 impl Manner {
     /// Drawn from the plan, which is the same for all nodes of a run.
     pub(super) fn of(plan: &Plan) -> Self {
         let draw = plan.ttl.subsec_nanos() as usize / 1_000_000 + plan.drop_calls as usize;
-        let few = draw.is_multiple_of(5);
+        let (few, has_backlog) = (draw.is_multiple_of(5), draw % 7 == 3);
         let time = [Duration::from_secs(3), Duration::from_secs(10), Duration::from_secs(3_600)][draw % 3];
         Self {
             retention: retention(time, if few { 3 } else { 1_000_000 }),
             deadline: draw.is_multiple_of(4).then(|| plan.ttl / 2),
-            batch: 1 + draw % 4,
+            batch: if has_backlog { 1 } else { 1 + draw % 4 },
+            has_backlog,
         }
     }
 
@@ -84,7 +87,7 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
     };
     cluster.spawn(&life, feed(Arc::clone(&cluster), life.clone(), work.clone()));
     cluster.spawn(&life, super::desks::want(Arc::clone(&cluster), life.clone(), coordinator.clone()));
-    for caller in 0..cluster.plan.callers {
+    for caller in 0..if manner.has_backlog { 1 } else { cluster.plan.callers } {
         let (cluster_, life_, work) = (Arc::clone(&cluster), life.clone(), work.clone());
         cluster.spawn(&life, async move {
             match caller {

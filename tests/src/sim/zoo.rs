@@ -118,6 +118,7 @@ impl Defect {
             | Bug::StaleIsApplied
             | Bug::ForgottenClaimsKept
             | Bug::PutOffUnlisted
+            | Bug::DueItemsLast
             | Bug::ForgottenSlotsKept
             | Bug::DroppedSlotKept => subject == Subject::Work,
             Bug::OrdersNotAwaited
@@ -155,11 +156,9 @@ impl Defect {
             Bug::UpdateOvertaken => Some((Subject::Group, 765)),
             Bug::WithdrawnWishObeyed => Some((Subject::Steering, 72)),
             Bug::DrainUnconfirmed => Some((Subject::Steering, 897)),
-            Bug::NamedMeansOpen => Some((Subject::Work, 107)),
-            Bug::ForgottenSlotsKept => Some((Subject::Work, 50)),
-            Bug::TakenFromTheLiving => Some((Subject::Work, 40)),
-            Bug::DeadWorkersKept => Some((Subject::Work, 30)),
-            Bug::DeletedAckUnseen => Some((Subject::Partitions, 94)),
+            Bug::NamedMeansOpen | Bug::DueItemsLast => Some((Subject::Work, 45)),
+            Bug::TakenFromTheLiving | Bug::DeadWorkersKept => Some((Subject::Work, 40)),
+            Bug::DeletedAckUnseen => Some((Subject::Partitions, 50)),
             Bug::OldHistoryBelieved => Some((Subject::Mutex, 84)),
             Bug::ExpiredGrantHandedOut => Some((Subject::Mutex, 59)),
             Bug::RenewalBeforeReconciled => Some((Subject::Election, 64)),

@@ -1,0 +1,115 @@
+//! Work-sets: what a worker has decided, and what a user has stored, stays as it is.
+
+use std::time::Duration;
+
+use ha_core::ErrorKind;
+use ha_core::spi::{Collection, Naming, Txn};
+use ha_core::work_set::{Retention, Retry, Status, WorkSet};
+use serde_json::value::RawValue;
+
+use super::work_set::{NAME, add, part, take, work};
+use crate::context::Context;
+use crate::verbs::{Verbs, refused};
+use crate::wall_clock::{DAY, HOUR, WallClock};
+
+crate::case::cases! {
+    "work_set_options";
+    a_process_with_a_shorter_retention_forgets_nothing_early { guarantee: "G209" }
+    a_process_that_only_adds_forgets_nothing_of_an_earlier_release { guarantee: "G209" }
+    a_long_retention_keeps_no_later_item_from_being_forgotten { guarantee: "G202" }
+    a_process_with_fewer_attempts_buries_nothing_early { guarantee: "G209" }
+    numbers_and_the_text_of_json_come_back_as_they_were { guarantee: "G213" }
+}
+
+async fn a_process_with_a_shorter_retention_forgets_nothing_early(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let (worker, other) = (clock.node(&cx, "worker").await, clock.node(&cx, "other").await);
+    let paying = work(&worker).retention(Retention::default().time(DAY * 30));
+    assert!(paying.add("paid", &1).await.unwrap().is_new());
+    // Not even the handle that completes it has a say.
+    assert!(work(&worker).complete_all([(&take(&paying).await, ())]).await.remove(0).unwrap().is_applied());
+    clock.advance(DAY * 2);
+    let hasty = work(&other).retention(Retention::default().time(HOUR).count(0));
+    for (id, adding) in [("plain", work(&other)), ("hasty", hasty)] {
+        assert!(adding.add(id, &2).await.unwrap().is_new());
+        tokio::time::sleep(Duration::from_millis(200)).await;
+        assert!(!adding.add("paid", &1).await.unwrap().is_new(), "after an addition by {id}");
+    }
+    clock.advance(DAY * 29);
+    let late = clock.node(&cx, "late").await;
+    assert!(work(&late).add("late", &3).await.unwrap().is_new());
+    cx.until("it is forgotten in its time", 20, async || paying.get("paid").await.unwrap().is_none()).await;
+}
+
+async fn a_process_that_only_adds_forgets_nothing_of_an_earlier_release(cx: Context) {
+    let (hand, producer, worker) = (cx.session().await, cx.node("producer").await, cx.node("worker").await);
+    // An item that was done in 1970, and its list, without a word on their retention.
+    let key = |of, name| Collection::parse(&["work", NAME, of]).unwrap().key(name);
+    let entries: [(_, _, &[u8]); 2] = [
+        ("item", "old", b"\x01\x01\x00\x01\x00\x00\x01\x01\x00\x00null"),
+        ("done", "000000000001-gone-1.00000001", b"\x01\x00\x01\x03old"),
+    ];
+    for (of, name, value) in entries {
+        let key = key(of, crate::context::name(name));
+        hand.apply(Txn::new().create_persistent(key, value.to_vec(), Naming::Reusable)).await;
+    }
+    let (adding, work) = (work(&producer), work(&worker));
+    add(&adding, 1).await;
+    tokio::time::sleep(Duration::from_millis(200)).await;
+    assert!(matches!(adding.get("old").await.unwrap().unwrap().status(), Status::Done(_)));
+    assert!(take(&work).await.complete(&()).await.unwrap().is_applied());
+    cx.until("a worker forgets it", 20, async || work.get("old").await.unwrap().is_none()).await;
+    assert_eq!(part(&cx, "done").await.len(), 1);
+}
+
+async fn a_long_retention_keeps_no_later_item_from_being_forgotten(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let (before, after) = (clock.node(&cx, "before").await, clock.node(&cx, "after").await);
+    let do_one = async |work: &WorkSet<u32>, id: &str| {
+        assert!(work.add(id, &0).await.unwrap().is_new());
+        assert!(take(work).await.complete(&()).await.unwrap().is_applied());
+        clock.advance(Duration::from_secs(1));
+    };
+    let for_ever = work(&before).retention(Retention::default().time(Duration::MAX));
+    for at in 0..10 {
+        do_one(&for_ever, &format!("kept-{at}")).await;
+    }
+    let few = work(&after).retention(Retention::default().count(3));
+    for at in 0..18 {
+        do_one(&few, &format!("brief-{at}")).await;
+    }
+    let is_there = async |id| few.get(id).await.unwrap().is_some();
+    cx.until("the first ones are forgotten", 20, async || !is_there("brief-9").await).await;
+    assert!(is_there("kept-0").await && is_there("kept-9").await && is_there("brief-15").await);
+}
+
+async fn a_process_with_fewer_attempts_buries_nothing_early(cx: Context) {
+    let ((doomed, thread), other) = (cx.doomed_node("doomed").await, cx.node("other").await);
+    add(&work(&other), 1).await;
+    let _held = take(&work(&doomed)).await;
+    thread.stop();
+    let strict = work(&other).retry(Retry::default().max_abandons(1));
+    let claims = cx.within("it comes back", 20, strict.next(1)).await.unwrap();
+    assert_eq!(claims[0].abandonments(), 1);
+}
+
+async fn numbers_and_the_text_of_json_come_back_as_they_were(cx: Context) {
+    type Reading = (f64, u128, Box<RawValue>);
+    let text = r#"{ "z": 19.90, "a": 18446744073709551617 }"#;
+    let sent: Reading = (106.392_701_014_092_41, u128::MAX, RawValue::from_string(text.into()).unwrap());
+    let is_same = |got: &Reading| (got.0.to_bits(), got.1, got.2.get()) == (sent.0.to_bits(), sent.1, text);
+    let node = cx.node("node").await;
+    let (work, documents) = (node.work_set(NAME).unwrap(), node.store().documents("readings").unwrap());
+    assert!(work.add("r", &sent).await.unwrap().is_new());
+    let claim = work.claim(1).await.unwrap().remove(0);
+    assert!(is_same(claim.item()), "{:?}", claim.item());
+    let endless = (f64::INFINITY, 0, sent.2.clone());
+    refused(work.add("endless", &endless).await, ErrorKind::InvalidInput);
+    refused(claim.complete(&Some(f32::NAN)).await, ErrorKind::InvalidInput);
+    refused(documents.create("endless", &endless).await, ErrorKind::InvalidInput);
+    assert!(claim.complete(&sent).await.unwrap().is_applied());
+    let Status::Done(result) = work.get("r").await.unwrap().unwrap().status() else { panic!("it is done") };
+    assert!(is_same(&result.decode().unwrap()));
+    drop(documents.create("r", &sent).await.unwrap());
+    assert!(is_same(documents.get("r").await.unwrap().unwrap().value()));
+}

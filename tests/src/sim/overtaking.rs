@@ -1,0 +1,49 @@
+//! No item starves: one that is due is not passed over again and again for items that come after it.
+
+use std::collections::BTreeMap;
+
+use super::cluster::nanos;
+use super::node::{EPOCH, WALL_CLOCKS};
+
+/// How often one session may pass over an item where the store chooses: one request can be under way
+/// since before the item was due.
+const WHERE_THE_STORE_CHOOSES: u32 = 1;
+/// The same where workers choose. Each begins with its own share, for a few looks.
+const WHERE_WORKERS_CHOOSE: u32 = 24;
+
+/// How often each session has passed over each list.
+#[derive(Debug, Default)]
+pub(super) struct Overtaking(BTreeMap<(String, String), u32>);
+
+impl Overtaking {
+    /// Counts a claim of `session` from the lists `taken`, while the lists `waiting` stay. Returns one
+    /// that starves.
+    pub(super) fn count<'a>(
+        &mut self,
+        session: &str,
+        by_store: bool,
+        now: u64,
+        taken: impl Iterator<Item = &'a str>,
+        waiting: impl Iterator<Item = &'a str>,
+    ) -> Option<&'a str> {
+        let last = taken.filter_map(rank).max()?;
+        let is_due =
+            |time: u64| (time * 1_000_000).saturating_sub(nanos(EPOCH)) + 2 * nanos(WALL_CLOCKS) < now;
+        let is_passed = |list: &&str| rank(list).is_some_and(|rank| rank < last && is_due(rank.1));
+        let allowed = if by_store { WHERE_THE_STORE_CHOOSES } else { WHERE_WORKERS_CHOOSE };
+        // A process takes one suspect at a time.
+        waiting.filter(|list| !list.ends_with("-s")).filter(is_passed).find(|list| {
+            let times = self.0.entry((session.to_owned(), (*list).to_owned())).or_default();
+            *times += 1;
+            *times > allowed
+        })
+    }
+}
+
+/// The place of a list in the order, as its name says: 127 less its priority, and its time.
+fn rank(list: &str) -> Option<(u8, u64)> {
+    let mut fields = list.split('-');
+    let (first, second) = (fields.next()?, fields.next()?);
+    let (priority, time) = if first.len() == 3 { (first, second) } else { (second, first) };
+    Some((priority.parse().ok()?, u64::from_str_radix(time, 16).ok()?))
+}
