@@ -54,7 +54,8 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
     let tasks = read(&file, settings.ttl(), 1_000)?;
     if options.check {
         let (count, json) = (tasks.len(), settings.flags.json);
-        let text = format!("{} is fine; tasks: {count}", file.display());
+        let head = format!("{} is fine; tasks: {count}", file.display());
+        let text = tasks.iter().filter_map(Task::next_run).fold(head, |text, job| format!("{text}\n{job}"));
         return output::show(json, serde_json::json!({ "tasks": count }), text).map(|()| Exit::SUCCESS);
     }
     if tasks.iter().any(Task::has_address) {
@@ -84,6 +85,7 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
     if process.was_refreshed() {
         let again = read_again(daemon, file);
         wanted = again
+            .await
             .inspect_err(|failure| tracing::error!("all goes on as it was: {failure}"))
             .unwrap_or(wanted);
     }
@@ -152,6 +154,13 @@ async fn read_again(daemon: &Daemon, file: &Path) -> Result<Vec<Task>> {
 impl Task {
     fn has_address(&self) -> bool {
         matches!(&self.work, Work::Run(options) if options.has_address())
+    }
+
+    fn next_run(&self) -> Option<String> {
+        match &self.work {
+            Work::Run(options) => options.next_run(),
+            Work::Render(_) => None,
+        }
     }
 
     fn render(&self) -> Option<&render::Options> {
@@ -270,6 +279,9 @@ fn parse<T: clap::Args + clap::FromArgMatches>(table: &Table) -> Result<T> {
     parsed.map_err(|error| {
         let field = |kind| Some(error.get(kind)?.to_string().trim_start_matches('-').replace('-', "_"));
         match (error.kind(), field(ContextKind::InvalidArg)) {
+            (ErrorKind::UnknownArgument, Some(unknown)) if unknown == "timeout" => Failure::usage(
+                "unknown field `timeout`; to limit a run, begin its command with `timeout`, as in `timeout 1h backup`",
+            ),
             (ErrorKind::UnknownArgument, Some(unknown)) => {
                 let similar = field(ContextKind::SuggestedArg).map(|it| format!("did you mean `{it}`?"));
                 let advice = similar.unwrap_or_else(|| "the fields are the flags that --help lists".into());

@@ -2,6 +2,7 @@
 
 mod bench;
 mod doctor;
+mod job;
 mod json_text;
 mod status;
 mod steer;
@@ -29,6 +30,9 @@ pub(crate) enum Command {
     /// Adds, shows and works on the items of a work-set
     #[command(subcommand)]
     WorkSet(work_set::Command),
+    /// Mends a job after a wrong clock
+    #[command(subcommand)]
+    Job(job::Command),
     /// Reads and writes small values
     #[command(subcommand)]
     Store(store::Command),
@@ -52,6 +56,7 @@ impl Command {
             Self::Watch(options) => watch::run(settings, options).await,
             Self::Steer(command) => Operator::look(settings, async |it| command.run(it).await).await,
             Self::WorkSet(command) => return command.run(settings).await,
+            Self::Job(command) => Operator::write(settings, async |it| command.run(it).await).await,
             Self::Store(command) => command.run(settings).await,
             Self::Doctor(options) => doctor::run(settings, options).await,
             Self::Bench(options) => {

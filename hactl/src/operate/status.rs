@@ -289,18 +289,20 @@ impl Rows for SlotsInfo {
 impl Rows for JobInfo {
     const KIND: Kind = Kind::Job;
     const KEY: &'static str = "jobs";
-    const HEADINGS: &'static [&'static str] = &["JOB", "LAST RUN", "ON", "STATE", "NEXT ON"];
+    const HEADINGS: &'static [&'static str] = &["JOB", "LAST RUN", "DUE", "ON", "STATE", "HELD BY"];
 
     fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
         let (last, holder) = (self.last_run.as_ref(), self.holder.as_ref());
-        let state = last.map(|run| match run.finished {
-            Some(_) => "finished",
-            None if holder.is_some_and(|holder| holder.token == run.token) => "runs",
-            None => "cut short",
+        let state = last.map(|run| match (&run.failure, run.finished) {
+            (Some(reason), _) => format!("failed ({reason})"),
+            (None, Some(_)) => "finished".to_owned(),
+            (None, None) if holder.is_some_and(|holder| holder.token == run.token) => "runs".to_owned(),
+            (None, None) => "cut short".to_owned(),
         });
         let (due, node) = (last.map(|run| output::time(run.due.as_millis())), last.map(|run| &run.node));
         table.row(&[
             &name,
+            &or_none(last.map(|run| output::time(run.began.as_millis() / 1_000 * 1_000))),
             &or_none(due),
             &or_none(node),
             &or_none(state),

@@ -14,6 +14,7 @@ use crate::{clock, output};
 /// How long a transfer looks whether it lasts. A leader yields to a higher priority after half a
 /// second, and its command needs a moment to end.
 const SETTLING: Duration = Duration::from_secs(3);
+const FOR_GOOD: &str = "to move it for good, use `hactl drain MACHINE`, or run all nodes with --no-preempt";
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -109,6 +110,9 @@ async fn transfer(
 ) -> Result<Answer> {
     let before = operator.settings.read(operator.node.inspect().election(election)).await?.found;
     let to = to.map(|machine| before.as_ref().and_then(|it| node_of(it, &machine)).unwrap_or(machine));
+    if let Some(refusal) = before.as_ref().and_then(|before| doomed(before, to.as_deref())) {
+        return Ok(Answer::Refused(refusal));
+    }
     let answer = operator.node.steer().timeout(within).hand_over(election, to.as_deref()).await?;
     match before {
         Some(before) if answer == Answer::Done => {
@@ -125,15 +129,30 @@ fn node_of(election: &ElectionInfo, machine: &str) -> Option<String> {
     nodes().find(|node| *node == machine).or_else(|| nodes().find(|node| is_of(node, machine))).cloned()
 }
 
-/// Looks whether a higher priority undoes a transfer that was done.
-///
-/// That cannot be known before: a report has neither the priority of the leader, nor whether a
-/// candidate has `--no-preempt`. The priority of the old leader shows once it stands again.
+fn successor<'a>(election: &'a ElectionInfo, to: Option<&str>) -> Option<&'a Candidate> {
+    election.candidates.iter().find(|it| to.is_none_or(|to| to == it.node))
+}
+
+/// Why the transfer would only stop the service twice, if it is known to.
+fn doomed(election: &ElectionInfo, to: Option<&str>) -> Option<String> {
+    let successor = successor(election, to)?;
+    let (rival, priority) = election.outranking(successor)?;
+    Some(format!(
+        "{rival:?} has priority {priority} and {:?} only {}, so it would take over again at once; {FOR_GOOD}",
+        successor.node, successor.priority
+    ))
+}
+
+/// Looks whether a higher priority undoes a transfer that was done. A node of an earlier release does
+/// not say beforehand whether it has `--no-preempt`.
 async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to: Option<&str>) -> Answer {
-    let successor = before.candidates.iter().find(|it| to.is_none_or(|to| to == it.node));
-    let Some((old, successor)) = before.leader.as_ref().zip(successor) else { return Answer::Done };
+    let Some((old, successor)) = before.leader.as_ref().zip(successor(before, to)) else {
+        return Answer::Done;
+    };
+    if successor.gives_way == Some(false) {
+        return Answer::Done;
+    }
     let (deadline, mut rival) = (clock::now() + SETTLING, None);
-    let advice = "to move it for good, use `hactl drain MACHINE`, or run all nodes with --no-preempt";
     while clock::now() < deadline {
         let look = tokio::time::timeout(SETTLING, operator.node.inspect().election(election)).await;
         let Some(now) = look.ok().and_then(|report| report.ok()?.found) else { break };
@@ -141,7 +160,7 @@ async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to:
             let is_rival = |it: &Candidate| it.node == leader.node && it.priority > successor.priority;
             if leader.node == old.node || before.candidates.iter().chain(&rival).any(is_rival) {
                 return Answer::Unknown(format!(
-                    "{:?} has led, but {:?} has taken over at once, as a higher priority does; {advice}",
+                    "{:?} has led, but {:?} has taken over at once, as a higher priority does; {FOR_GOOD}",
                     successor.node, leader.node
                 ));
             }
@@ -157,7 +176,7 @@ async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to:
     }
     if let Some(rival) = rival {
         tracing::warn!(
-            "{:?} has priority {} and {:?} only {}, so it takes over unless the new leader has --no-preempt; {advice}",
+            "{:?} has priority {} and {:?} only {}, so it takes over unless the new leader has --no-preempt; {FOR_GOOD}",
             rival.node,
             rival.priority,
             successor.node,

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::io::{BufRead, Read};
 use std::time::Duration;
 
-use ha::Coordinator;
 use ha::inspect::{ItemInfo, ItemState, WorkSetInfo};
-use ha::spi::Name;
 use ha::work_set::{Item, Status, WorkSet};
+use ha::{Coordinator, Timestamp};
 use serde::Deserialize;
 use serde_json::json;
 use wildmatch::WildMatch;
@@ -228,8 +227,9 @@ impl Set {
             return Err(Failure::new(Cause::No, format_args!("{id:?} is not in {:?}", self.set)));
         };
         let (status, payload) = (seen.status(), seen.payload()?);
-        let listed = if status == Status::Ready { self.listed(operator, id).await? } else { None };
-        let due = listed.filter(|item| item.state == ItemState::Delayed).and_then(|item| item.due);
+        let is_ahead =
+            |due: &Timestamp| Duration::from_millis(due.as_millis()) > operator.node.runtime().wall_clock();
+        let due = seen.due().filter(|due| status == Status::Ready && is_ahead(due));
         let (state, result) = match status {
             Status::Ready if due.is_some() => ("delayed", None),
             Status::Ready => ("ready", None),
@@ -263,20 +263,6 @@ impl Set {
         output::line(table)
     }
 
-    /// The item as `list` shows it. Only a listing says when an item is due.
-    async fn listed(&self, operator: &Operator, id: &str) -> Result<Option<ItemInfo>> {
-        let (inspect, mut after) = (operator.node.inspect(), just_before(id));
-        loop {
-            let page =
-                operator.settings.read(inspect.items(&self.set, None, after.as_deref(), 16)).await?.found;
-            let reached = page.items.into_iter().find(|item| item.id.as_str() >= id);
-            if reached.is_some() || page.next.is_none() {
-                return Ok(reached.filter(|item| item.id == id));
-            }
-            after = page.next;
-        }
-    }
-
     async fn wait(&self, operator: &Operator, timeout: Option<Duration>) -> Result<()> {
         self.find(operator).await?;
         let (work, timeout) = (self.open(operator)?, timeout.unwrap_or(Duration::MAX));
@@ -306,18 +292,6 @@ pub(super) async fn warn_if_absent(settings: &Settings, node: &Coordinator, set:
     if settings.read(node.inspect().work_set(set)).await.is_ok_and(|report| report.found.is_none()) {
         tracing::warn!("{}", not_there(node, set));
     }
-}
-
-/// A name that sorts before `id`, with hardly any id between them; `None` for the very beginning.
-fn just_before(id: &str) -> Option<String> {
-    let mut before = id.to_owned();
-    if let Some(lower) = ('\0'..before.pop()?).next_back() {
-        before.extend([lower, char::MAX]);
-    }
-    while before.len() > Name::MAX_BYTES {
-        before.pop();
-    }
-    Some(before).filter(|before| !before.is_empty())
 }
 
 impl Add {
@@ -418,20 +392,5 @@ impl Choice {
             ));
         }
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_listing_can_begin_just_before_any_id() {
-        for id in ["a", "order-2", "a\0", "ä", "\u{e000}", &"x".repeat(Name::MAX_BYTES)] {
-            let before = just_before(id).unwrap();
-            assert!(before.as_str() < id && Name::parse(&before).is_ok(), "{id:?}");
-        }
-        assert!(just_before("order-2").unwrap().as_str() > "order-1999");
-        assert_eq!(just_before("\0"), None);
     }
 }

@@ -228,7 +228,9 @@ async fn tail(mut pipe: pipe::Receiver, most: usize, is_logged: bool) -> Vec<u8>
     let (mut kept, mut buffer) = (Vec::new(), vec![0; 8 * 1024]);
     while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
         if is_logged {
-            std::io::stderr().write_all(&buffer[..length]).ok();
+            // A stalled log holds up this command, but not the thread that extends all deadlines.
+            let text = buffer[..length].to_vec();
+            drop(tokio::task::spawn_blocking(move || std::io::stderr().write_all(&text)).await);
         }
         kept.extend(&buffer[..length]);
         kept.drain(..kept.len().saturating_sub(most));

@@ -1,5 +1,7 @@
 //! Getting what the options name, and giving it back.
 
+use std::time::Duration;
+
 use ha::election::{Election, Leadership, Observation, Predecessor};
 use ha::job::Run;
 use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
@@ -8,11 +10,14 @@ use ha::{Coordinator, Error, Grant};
 
 use super::options::Options;
 use super::tenure::{Tenure, Timing};
-use crate::failure::Result;
+use crate::failure::{Cause, Failure, Result};
+use crate::guard::Ended;
 use crate::output;
 
 /// The most that the store keeps of a note, less room for user and host.
 const NOTE_BYTES: usize = 700;
+/// A run that is recorded further ahead than this shows a wrong clock.
+const CLOCKS_DIFFER: Duration = Duration::from_secs(30);
 
 /// Dropping it releases, so it has to outlive the command.
 #[derive(Debug)]
@@ -49,6 +54,7 @@ impl Held {
         let (job, mut run) = (job.transpose()?, None);
         // A service must not keep the lock while it waits for its time.
         if let Some(job) = job.as_ref().filter(|_| options.is_recurring()) {
+            options.next_run().into_iter().for_each(|next| tracing::info!("{next}"));
             run = Some(job.next().await?);
         }
         let thing = match Thing::acquire(node, options).await? {
@@ -60,7 +66,7 @@ impl Held {
         if let Some(job) = job.filter(|_| !options.is_recurring()) {
             run = job.begin_if_due().await?;
             if run.is_none() {
-                return Ok(Answer::Done);
+                return refuse_future_run(node, job.name()).await.map(|()| Answer::Done);
             }
         }
         Ok(Answer::Granted(Box::new(Self { run, thing })))
@@ -89,18 +95,35 @@ impl Held {
         tenure
     }
 
-    /// The run of a job counts as cut short unless it `is_finished`.
-    pub(super) async fn release(self, is_finished: bool) {
+    /// The run of a job counts as cut short unless its command has `finished`.
+    pub(super) async fn release(self, finished: Option<Ended>) {
         let mut released = Ok(());
         if let Some(thing) = self.thing {
             released = thing.release().await;
         }
-        if let Some(run) = self.run.filter(|_| is_finished) {
-            released = released.and(run.finish().await);
+        if let Some((run, ended)) = self.run.zip(finished) {
+            released =
+                released.and(if ended.is_success() { run.finish().await } else { run.fail(ended).await });
         }
         if let Err(error) = released {
             tracing::warn!("{error}");
         }
+    }
+}
+
+/// A crontab would take the silence for a run on another node, until the future is here.
+async fn refuse_future_run(node: &Coordinator, job: &str) -> Result<()> {
+    let last = node.inspect().job(job).await.ok().and_then(|report| report.found?.last_run);
+    let latest = node.runtime().wall_clock() + CLOCKS_DIFFER;
+    match last.filter(|last| Duration::from_millis(last.due.as_millis()) > latest) {
+        None => Ok(()),
+        Some(last) => Err(Failure::new(
+            Cause::Conflict,
+            format_args!(
+                "job {job:?} does not run: {:?} has recorded a run for {}; set the clocks right, then use `hactl job forget`",
+                last.node, last.due
+            ),
+        )),
     }
 }
 

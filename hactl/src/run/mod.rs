@@ -103,9 +103,7 @@ impl Unit<'_> {
             };
             let began = clock::now();
             let (end, ended) = term::serve(self, &held.tenure(self.timing)).await;
-            let is_finished =
-                matches!(end, End::Finished) && ended.is_some_and(|ended| ended.status.is_some());
-            held.release(is_finished).await;
+            held.release(ended.filter(|ended| matches!(end, End::Finished) && ended.status.is_some())).await;
             if let Some(exit) = self.exit(&end, ended)? {
                 return Ok(exit);
             }
@@ -128,7 +126,7 @@ impl Unit<'_> {
             End::Stopped => Ok(Some(self.stopped(ended))),
             End::Finished if options.is_recurring() => {
                 if let Some(ended) = ended.filter(|ended| !ended.is_success()) {
-                    tracing::warn!("the run has failed: {ended}");
+                    tracing::warn!("the run of {:?} has failed: {ended}", self.name());
                 }
                 Ok(ended.and_then(|ended| Exit::like(ended).ok()).filter(|exit| *exit == Exit::Interrupt))
             }

@@ -6,6 +6,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::ArgGroup;
+use ha::Timestamp;
 use ha::job::Schedule;
 use rustix::process::Signal;
 
@@ -248,6 +249,16 @@ impl Options {
     pub(super) fn schedule(&self) -> Result<Option<Schedule>> {
         let cron = self.cron.as_ref().map(|expression| Schedule::cron(expression, &self.time_zone));
         Ok(self.once_per.or(self.every).map(Schedule::every).or(cron).transpose()?)
+    }
+
+    /// When a job that keeps running is due next, as a sentence. It shows a wrong zone before the night.
+    pub(crate) fn next_run(&self) -> Option<String> {
+        let (schedule, job) = self.schedule().ok()?.zip(self.job_name()).filter(|_| self.is_recurring())?;
+        let now = Timestamp::from_millis(jiff::Timestamp::now().as_millisecond().try_into().ok()?);
+        Some(match schedule.next_after(now) {
+            Some(next) => format!("job {job:?} ({schedule}) is due next at {next}"),
+            None => format!("job {job:?} ({schedule}) is never due again"),
+        })
     }
 
     pub(super) fn is_recurring(&self) -> bool {

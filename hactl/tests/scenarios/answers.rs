@@ -3,7 +3,7 @@
 use crate::site::{Site, text};
 
 crate::scenarios! {
-    a_transfer_that_a_priority_undoes_says_so on FILE,
+    a_transfer_that_a_priority_would_undo_is_refused on FILE,
     a_transfer_to_a_node_that_keeps_the_lead_is_done on FILE,
     payloads_and_results_keep_their_text on FILE,
     output_that_is_no_utf_8_is_not_replaced_in_silence on FILE,
@@ -22,14 +22,13 @@ pub(crate) fn warning(site: &Site, line: &str) -> String {
     site.fails(line, 0, "WARN")
 }
 
-fn a_transfer_that_a_priority_undoes_says_so(site: &Site) {
+fn a_transfer_that_a_priority_would_undo_is_refused(site: &Site) {
     let _a = site.candidate("a", "--priority 10");
     site.wait_for_start(0);
     let _b = site.candidate("b", "");
     site.wait_until_standing("b");
-    // On a busy machine the lead can come back only after the answer. Then that is a warning.
-    let said = text(&site.run("hactl transfer e --to b").stderr);
-    assert!(said.contains("priority") && said.contains("hactl drain"), "{said}");
+    let said = site.fails("hactl transfer e --to b", 1, "priority 10");
+    assert!(said.contains("hactl drain") && site.starts().len() == 1, "{said}");
 }
 
 fn a_transfer_to_a_node_that_keeps_the_lead_is_done(site: &Site) {

@@ -10,6 +10,7 @@ mod answers;
 mod failover;
 mod inherited;
 mod input;
+mod jobs;
 mod operator;
 mod parent;
 mod released;
@@ -68,6 +69,7 @@ fn main() -> ExitCode {
         ("failover", failover::SCENARIOS),
         ("inherited", inherited::SCENARIOS),
         ("input", input::SCENARIOS),
+        ("jobs", jobs::SCENARIOS),
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
         ("released", released::SCENARIOS),

@@ -1,0 +1,58 @@
+//! Jobs as they are lived with: runs fail, schedules are edited, clocks go wrong, nodes are drained.
+
+use rustix::process::Signal;
+
+use crate::site::Site;
+
+crate::scenarios! {
+    status_tells_a_failed_run_from_a_finished_one on FILE,
+    an_edited_schedule_waits_and_says_until_when on FILE,
+    a_run_in_the_future_fails_loudly_until_it_is_forgotten on FILE,
+    a_drain_lets_a_run_finish on FILE,
+}
+
+fn status_tells_a_failed_run_from_a_finished_one(site: &Site) {
+    site.ok("hactl run --job good --once-per 3650d -- true");
+    assert_eq!(site.run("hactl run --job poor --once-per 3650d -- sh -c 'exit 3'").status.code(), Some(3));
+    assert!(site.ok("hactl status jobs good").contains("finished"));
+    assert!(site.ok("hactl status jobs poor").contains("failed (exit code 3)"));
+    assert_eq!(site.json("status jobs poor")["jobs"][0]["last_run"]["failure"], "exit code 3");
+}
+
+fn an_edited_schedule_waits_and_says_until_when(site: &Site) {
+    site.ok("hactl run --job mail --once-per 36500d -- true");
+    let mut service = site.start("a", "hactl run --job mail --cron '0 0 29 2 *' -- touch ran");
+    site.wait_for_text("a.log", "-02-29T00:00:00Z");
+    site.wait("that it has the job", || site.json("status jobs")["jobs"][0]["holder"].is_object());
+    std::thread::sleep(std::time::Duration::from_millis(500));
+    service.signal(Signal::TERM);
+    service.status(site);
+    assert!(!site.path("ran").exists());
+    site.write("f.toml", "[[run]]\njob = 'mail'\ncron = '0 0 29 2 *'\ncommand = 'true'\n");
+    assert!(site.ok("hactl -c f.toml serve --check").contains("(0 0 29 2 * in UTC) is due next at"));
+}
+
+fn a_run_in_the_future_fails_loudly_until_it_is_forgotten(site: &Site) {
+    let job = "hactl run --job backup --once-per 3650d -- echo ran";
+    site.ok(job);
+    // As a node records it whose clock is a century ahead.
+    let store = rusqlite::Connection::open(site.path("store.db")).unwrap();
+    let ahead = r#"{"due":4900000000000,"node":"wrong","token":1,"began":1,"finished":2}"#;
+    let update = r#"UPDATE entries SET value = ?1 WHERE CAST(value AS TEXT) LIKE '{"due":%'"#;
+    assert_eq!(store.execute(update, [ahead.as_bytes()]).unwrap(), 1);
+    drop(store);
+    site.fails(job, 125, "hactl job forget");
+    site.fails("hactl job forget bakcup", 1, "is not there");
+    site.ok("hactl job forget backup");
+    assert_eq!(site.ok(job), "ran\n");
+}
+
+fn a_drain_lets_a_run_finish(site: &Site) {
+    site.write("work", "touch begun; until [ -e go ]; do sleep 0.05; done");
+    let _service = site.start("a", "hactl run --job backup --every 3650d -- sh work");
+    site.wait("the run", || site.path("begun").exists());
+    site.fails("hactl drain a --wait 1s", 6, "backup");
+    site.write("go", "");
+    site.ok("hactl drain a");
+    assert!(site.ok("hactl status jobs").contains("finished"));
+}
