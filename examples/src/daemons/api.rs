@@ -199,7 +199,7 @@ async fn webhook(
     headers: HeaderMap,
     Json(payload): Json<Value>,
 ) -> Answer {
-    let key = headers.get("idempotency-key").map(|key| String::from_utf8_lossy(key.as_bytes()).into_owned());
+    let key = headers.get("idempotency-key").map(|key| super::http::text(key.as_bytes()));
     let key = key.unwrap_or_else(|| random_id(&service));
     check_part("the name", &name, ':')?;
     check("the Idempotency-Key", &key)?;

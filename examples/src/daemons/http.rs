@@ -58,5 +58,18 @@ impl Client {
 }
 
 pub(super) fn json_or_text(bytes: &[u8]) -> Json {
-    serde_json::from_slice(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into())
+    serde_json::from_slice(bytes).unwrap_or_else(|_| text(bytes).into())
+}
+
+/// Bytes that are no UTF-8 are written as `\xe9`, so that different ones stay different.
+pub(super) fn text(bytes: &[u8]) -> String {
+    bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn bytes_that_are_no_utf_8_are_not_replaced() {
+        assert_eq!(super::json_or_text(b"caf\xe9 \xc3\xa9"), r"caf\xe9 é");
+    }
 }
