@@ -1,7 +1,8 @@
 //! Tells systemd how a service is, for units with `Type=notify`.
 //!
 //! Say `READY=1` once the node is connected, not once it leads. Otherwise a standby never counts as
-//! started.
+//! started. A service that waits for its store without end says it before it connects, or the boot
+//! waits too.
 //!
 //! ```
 //! # fn main() -> Result<(), ha::Error> {
