@@ -67,13 +67,12 @@ pub(crate) fn run() -> ExitCode {
         Err(failure) if failure.cause == Cause::BrokenPipe => Ok(Exit::Signal(Signal::PIPE.as_raw())),
         exit => exit,
     };
-    if let (Err(failure), LogForm::Json) = (&exit, form) {
-        tracing::error!("{failure}");
+    match (&exit, form) {
+        (Err(failure), LogForm::Json) => tracing::error!("{failure}"),
+        (Err(failure), LogForm::Text) => log::pass_on(format!("hactl: {failure}\n").into_bytes()),
+        (Ok(_), _) => {}
     }
     log::finish();
-    if let (Err(failure), LogForm::Text) = (&exit, form) {
-        output::complain(format_args!("hactl: {failure}"));
-    }
     exit.map_or_else(|failure| code(failure.cause), Exit::take)
 }
 

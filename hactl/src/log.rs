@@ -9,6 +9,7 @@ use std::os::fd::AsFd;
 use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
+use tokio::sync::Notify;
 use tracing::Level;
 use tracing_subscriber::filter::{Targets, filter_fn};
 use tracing_subscriber::layer::SubscriberExt;
@@ -20,7 +21,7 @@ use crate::settings::{Flags, LogForm};
 /// How long the caller waits for its line. It does not wait behind an earlier line.
 const PATIENCE: Duration = Duration::from_millis(50);
 
-/// How long the exit waits for a reader.
+/// How long the exit waits for a reader. A reader that takes nothing for so long has stalled.
 const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// So many lines wait for a reader. Beyond that the oldest are dropped.
@@ -57,6 +58,16 @@ pub(crate) fn event(line: impl std::fmt::Display) {
     EVENTS.push(format!("{line}\n").into_bytes());
 }
 
+/// Prints `bytes` on standard error as they are, behind the lines of the log.
+pub(crate) fn pass_on(bytes: Vec<u8>) {
+    drop(ERRORS.enqueue(bytes));
+}
+
+/// Waits until standard error has taken all that is queued now, or until its reader has stalled.
+pub(crate) async fn caught_up() {
+    ERRORS.caught_up().await;
+}
+
 /// Waits until all lines are written, but not for ever.
 pub(crate) fn finish() {
     for queue in [&EVENTS, &ERRORS] {
@@ -68,40 +79,76 @@ struct Queue {
     write: fn(&[u8]) -> io::Result<()>,
     state: Mutex<State>,
     changed: Condvar,
+    line_is_written: Notify,
     has_thread: OnceLock<bool>,
 }
 
 struct State {
     lines: VecDeque<Vec<u8>>,
     is_writing: bool,
+    /// How many lines were ever queued.
+    queued: u64,
+    /// Whether a task has waited in vain for the line that is being written.
+    is_stalled: bool,
 }
 
 impl State {
     fn is_busy(&self) -> bool {
-        self.is_writing || !self.lines.is_empty()
+        self.unwritten() > 0
+    }
+
+    fn unwritten(&self) -> u64 {
+        self.lines.len() as u64 + u64::from(self.is_writing)
     }
 }
 
 impl Queue {
     const fn new(write: fn(&[u8]) -> io::Result<()>) -> Self {
-        let state = Mutex::new(State { lines: VecDeque::new(), is_writing: false });
-        Self { write, state, changed: Condvar::new(), has_thread: OnceLock::new() }
+        let state =
+            Mutex::new(State { lines: VecDeque::new(), is_writing: false, queued: 0, is_stalled: false });
+        Self {
+            write,
+            state,
+            changed: Condvar::new(),
+            line_is_written: Notify::const_new(),
+            has_thread: OnceLock::new(),
+        }
     }
 
     fn push(&'static self, line: Vec<u8>) {
+        if let Some(state) = self.enqueue(line).filter(|state| state.unwritten() == 1) {
+            self.wait(state, PATIENCE);
+        }
+    }
+
+    /// `None` if there is no thread, so that the caller has written the line itself.
+    fn enqueue(&'static self, line: Vec<u8>) -> Option<MutexGuard<'static, State>> {
         let start = || std::thread::Builder::new().name("log".into()).spawn(|| self.drain()).is_ok();
         if !self.has_thread.get_or_init(start) {
-            return drop((self.write)(&line));
+            (self.write)(&line).ok();
+            return None;
         }
         let mut state = self.lock();
-        let was_busy = state.is_busy();
         if state.lines.len() == BACKLOG {
             state.lines.pop_front();
         }
         state.lines.push_back(line);
+        state.queued += 1;
         self.changed.notify_all();
-        if !was_busy {
-            self.wait(state, PATIENCE);
+        Some(state)
+    }
+
+    async fn caught_up(&self) {
+        let goal = self.lock().queued;
+        let is_over = |state: &State| state.is_stalled || state.queued - state.unwritten() >= goal;
+        loop {
+            let written = self.line_is_written.notified();
+            if is_over(&self.lock()) {
+                return;
+            }
+            if tokio::time::timeout(LAST_WORDS, written).await.is_err() {
+                self.lock().is_stalled = true;
+            }
         }
     }
 
@@ -109,7 +156,6 @@ impl Queue {
         let mut state = self.lock();
         loop {
             let Some(line) = state.lines.pop_front() else {
-                state.is_writing = false;
                 self.changed.notify_all();
                 state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
                 continue;
@@ -119,6 +165,8 @@ impl Queue {
             // A full disk, or a reader that has gone, is no reason to give up a grant.
             (self.write)(&line).ok();
             state = self.lock();
+            (state.is_writing, state.is_stalled) = (false, false);
+            self.line_is_written.notify_waiters();
         }
     }
 

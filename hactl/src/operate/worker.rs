@@ -2,7 +2,6 @@
 
 use std::cell::Cell;
 use std::ffi::OsString;
-use std::io::Write;
 use std::num::NonZeroU16;
 use std::os::fd::OwnedFd;
 use std::time::Duration;
@@ -12,13 +11,15 @@ use ha::work_set::{Claim, Retry, WorkSet};
 use rustix::process::Signal;
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
+use tokio::sync::watch;
 
 use super::json_text::{self, JsonText};
 use super::work_set;
 use crate::command_line::CommandLine;
-use crate::daemon::{Control, Daemon, Exit, Startup, beside};
+use crate::daemon::{Control, Daemon, Exit, Startup, beside, until};
 use crate::failure::{Failure, Result};
 use crate::guard::{self, Ended, Reason, Start, Status};
+use crate::log;
 use crate::run::{Stopping, Tenure, Timing};
 use crate::settings::{Settings, duration, name};
 
@@ -111,6 +112,11 @@ impl Worker<'_> {
                     tracing::warn!("{error}");
                 }
             }
+            // A slow reader holds up the next item and the exit, so that it misses no output.
+            tokio::select! {
+                () = self.control.killed() => {}
+                () = log::caught_up() => {}
+            }
         }
         Ok(())
     }
@@ -132,11 +138,16 @@ impl Worker<'_> {
                 () = tokio::time::sleep(self.options.timeout.unwrap_or(Duration::MAX)) => is_overdue.set(true),
             }
         };
-        let command = tenure.run(&self.daemon.guard, start, self.control, stop);
+        let has_ended = watch::Sender::new(false);
+        let command = async {
+            let ended = tenure.run(&self.daemon.guard, start, self.control, stop).await;
+            has_ended.send_replace(true);
+            ended
+        };
         let (ended, output, errors) = tokio::join!(
             command,
-            tail(output, json_text::MOST_BYTES + 1, false),
-            tail(errors, REASON_BYTES, true)
+            tail(output, json_text::MOST_BYTES + 1, async |_| {}),
+            tail(errors, REASON_BYTES, async |text| pass_on(text, &has_ended).await)
         );
         let ended = ended?;
         if is_overdue.get() {
@@ -223,15 +234,20 @@ fn open_pipe() -> Result<(pipe::Receiver, OwnedFd)> {
     open().map_err(Failure::own("open a pipe"))
 }
 
-/// Reads to the end, and keeps the last `most` bytes.
-async fn tail(mut pipe: pipe::Receiver, most: usize, is_logged: bool) -> Vec<u8> {
-    let (mut kept, mut buffer) = (Vec::new(), vec![0; 8 * 1024]);
+/// Copies `text` to the log. A slow reader holds up the command, but not the verdict on its item.
+async fn pass_on(text: &[u8], has_ended: &watch::Sender<bool>) {
+    log::pass_on(text.to_vec());
+    tokio::select! {
+        () = until(has_ended, |has_ended| *has_ended) => {}
+        () = log::caught_up() => {}
+    }
+}
+
+/// Reads to the end, shows each piece to `visit`, and keeps the last `most` bytes.
+async fn tail(mut pipe: pipe::Receiver, most: usize, visit: impl AsyncFn(&[u8])) -> Vec<u8> {
+    let (mut kept, mut buffer) = (Vec::new(), vec![0; 4 * 1024]);
     while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
-        if is_logged {
-            // A stalled log holds up this command, but not the thread that extends all deadlines.
-            let text = buffer[..length].to_vec();
-            drop(tokio::task::spawn_blocking(move || std::io::stderr().write_all(&text)).await);
-        }
+        visit(&buffer[..length]).await;
         kept.extend(&buffer[..length]);
         kept.drain(..kept.len().saturating_sub(most));
     }

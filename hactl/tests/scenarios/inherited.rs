@@ -28,6 +28,8 @@ crate::scenarios! {
     a_boot_does_not_wait_for_the_store on FILE,
     a_reload_while_the_store_is_away_is_not_lost on ETCD,
     a_single_run_gives_cron_nothing_to_mail on ALL,
+    a_full_log_keeps_no_item_and_its_late_reader_gets_all on FILE,
+    a_full_log_does_not_hold_up_a_failure on FILE,
 }
 
 const AS_PROCESS_1: &str = "unshare --pid --fork --kill-child --mount-proc";
@@ -181,11 +183,17 @@ fn an_output_that_does_not_block_gets_all(site: &Site) {
     assert!(script.trim_start() == site.ok("hactl completions bash"));
 }
 
-fn a_full_log_keeps_no_command_from_running(site: &Site) {
+/// Makes the full pipe `log`, and returns the end that reads it.
+fn full_log(site: &Site) -> File {
     site.ok("mkfifo log");
     let flags = OFlags::RDWR | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let mut log = File::from(rustix::fs::open(site.path("log"), flags, rustix::fs::Mode::empty()).unwrap());
     while log.write(b" ").is_ok() {}
+    log
+}
+
+fn a_full_log_keeps_no_command_from_running(site: &Site) {
+    let mut log = full_log(site);
     let line = "sh -c 'exec hactl run --lead e --on \"granted=touch $0\" >log 2>&1'";
     let mut hactl = site.start("a", &format!("{line} began"));
     site.wait("the hook", || site.path("began").exists() || !hactl.0.is_running());
@@ -232,4 +240,24 @@ fn a_reload_while_the_store_is_away_is_not_lost(site: &Site) {
 fn a_single_run_gives_cron_nothing_to_mail(site: &Site) {
     let output = site.run("hactl --ttl 30s run --job j --once-per 1d -- true");
     assert_eq!((output.status.code(), text(&output.stderr)), (Some(0), String::new()));
+}
+
+fn a_full_log_keeps_no_item_and_its_late_reader_gets_all(site: &Site) {
+    let mut log = full_log(site);
+    site.ok("hactl work-set add w item");
+    site.write("work", "head -c 30000 /dev/zero >&2");
+    let mut worker = site.start("a", "sh -c 'exec hactl work-set run w -- sh work 2>log'");
+    site.wait("the item", || site.json("work-set stats w")["done"] == 1);
+    worker.signal(Signal::TERM);
+    let mut read = Vec::new();
+    site.wait("the output", || {
+        log.read_to_end(&mut read).is_err() && text(&read).matches('\0').count() == 30_000
+    });
+    assert_eq!(worker.code(site), 0);
+}
+
+fn a_full_log_does_not_hold_up_a_failure(site: &Site) {
+    let _log = full_log(site);
+    let line = "sh -c 'exec hactl run --lock l --probe false --probe-start 100ms -- sleep 3600 2>log'";
+    assert_eq!(site.start("a", line).code(site), 120);
 }
