@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, Parser, Subcommand};
@@ -11,6 +12,9 @@ use crate::daemon::{Exit, beside};
 use crate::failure::{Cause, Failure, Result};
 use crate::settings::{Flags, LogForm, Settings};
 use crate::{guard, log, operate, output, render, run, serve, signals};
+
+/// How long the exit waits for file work that a stop has abandoned. On a dead disk it never ends.
+const ABANDONED_WORK: Duration = Duration::from_secs(1);
 
 /// High availability for programs that cannot link a library
 #[derive(Debug, Parser)]
@@ -63,7 +67,12 @@ pub(crate) fn run() -> ExitCode {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(Failure::own("start the runtime"));
     let work = beside(Box::pin(command.run(flags)), guard::reap_orphans());
-    let exit = match runtime.and_then(|runtime| runtime.block_on(work)) {
+    let exit = runtime.and_then(|runtime| {
+        let exit = runtime.block_on(work);
+        runtime.shutdown_timeout(ABANDONED_WORK);
+        exit
+    });
+    let exit = match exit {
         Err(failure) if failure.cause == Cause::BrokenPipe => Ok(Exit::Signal(Signal::PIPE.as_raw())),
         exit => exit,
     };

@@ -12,6 +12,7 @@ mod cli;
 mod clock;
 mod command_line;
 mod daemon;
+mod disk;
 mod failure;
 mod guard;
 mod log;

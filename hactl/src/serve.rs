@@ -14,6 +14,7 @@ use toml::{Table, Value};
 
 use crate::clock::{self, Backoff};
 use crate::daemon::{Control, Daemon, Exit, Startup};
+use crate::disk::Disk;
 use crate::failure::{Failure, Result};
 use crate::settings::{self, File, Settings};
 use crate::{output, render, run, systemd};
@@ -83,7 +84,7 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
     let mut signals = process.signals();
     // A reload may have come during the wait for the store.
     if process.was_refreshed() {
-        let again = read_again(daemon, file);
+        let again = read_again(daemon, process, file);
         wanted = again
             .await
             .inspect_err(|failure| tracing::error!("all goes on as it was: {failure}"))
@@ -112,7 +113,7 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
             Ok(signal) = signals.recv() => match signal {
                 // The tasks go on while the disk is slow, because they extend the deadlines of
                 // commands.
-                Signal::HUP => match crate::daemon::beside(read_again(daemon, file), async {
+                Signal::HUP => match crate::daemon::beside(read_again(daemon, process, file), async {
                     while let Some(ended) = tasks.next().await {
                         running.retain(|(table, _)| *table != ended);
                     }
@@ -138,10 +139,12 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
     crate::daemon::beside(tasks.count(), hurry).await;
 }
 
-async fn read_again(daemon: &Daemon, file: &Path) -> Result<Vec<Task>> {
+async fn read_again(daemon: &Daemon, process: &Control, file: &Path) -> Result<Vec<Task>> {
     let ttl = daemon.node.granted_ttl().unwrap_or_default();
     let (path, per_mille) = (file.to_owned(), daemon.node.capabilities().validity_per_mille);
-    let tasks = render::blocking(move || read(&path, ttl, per_mille)).await?;
+    // No signal is heeded meanwhile.
+    let disk = Disk::new(&daemon.node, process).urgent(true);
+    let tasks = disk.work(move || read(&path, ttl, per_mille)).await?;
     let is_unchecked =
         daemon.settings.config.require.is_none() && daemon.node.capabilities().scope != Scope::Hosts;
     if is_unchecked && tasks.iter().any(Task::has_address) {

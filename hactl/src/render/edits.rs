@@ -6,8 +6,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::blocking;
 use super::options::Options;
+use crate::disk::blocking;
 use crate::failure::Result;
 use crate::systemd;
 

@@ -20,6 +20,7 @@ pub(crate) use options::Options;
 
 use crate::clock::{self, Backoff, Instant};
 use crate::daemon::{Control, Daemon, Exit, Startup, beside, first, until};
+use crate::disk::Disk;
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::Start;
 use crate::run::{Tenure, Timing};
@@ -52,7 +53,9 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let control = Control::of_process(!options.keeps_running())?;
     if !options.keeps_running() {
         if let Some(node) = control.unless_stopped(settings.connect(&role)).await.transpose()? {
-            let services = all.iter().map(|options| Service { settings: &settings, node: &node, options });
+            let disk = Disk::new(&node, &control);
+            let services =
+                all.iter().map(|options| Service { settings: &settings, node: &node, options, disk });
             let done = Box::pin(once(services, &control, options.dry_run)).await;
             settings::leave(&node).await;
             done?;
@@ -65,7 +68,8 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
             return Ok(Exit::SUCCESS);
         };
         let keep = async |options| {
-            let service = Service { settings: &settings, node: &node, options };
+            let service =
+                Service { settings: &settings, node: &node, options, disk: Disk::new(&node, &control) };
             Renderer::new(service, &control).await.keep(&watch::Sender::new(false)).await;
         };
         join_all(all.iter().map(keep)).await;
@@ -109,8 +113,9 @@ async fn once(services: impl Iterator<Item = Service<'_>>, control: &Control, is
 
 /// Renders in the session of `daemon`, and runs the command once all files are there.
 pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) -> Result<Exit> {
-    let service = Service { settings: &daemon.settings, node: &daemon.node, options };
     let (rendering, is_written) = (Control::new(), watch::Sender::new(false));
+    let disk = Disk::new(&daemon.node, &rendering);
+    let service = Service { settings: &daemon.settings, node: &daemon.node, options, disk };
     let command = async {
         let Some(line) = options.line() else {
             control.stopped().await;
@@ -130,12 +135,15 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
         rendering.stop(Signal::TERM);
         exit
     };
-    let renderer = Renderer {
-        command: options.line().map(|_| control),
-        refreshes: control.refreshes(),
-        ..Renderer::new(service, &rendering).await
+    let render = async {
+        let (command, refreshes) = (options.line().map(|_| control), control.refreshes());
+        Renderer { command, refreshes, ..Renderer::new(service, &rendering).await }.keep(&is_written).await;
     };
-    tokio::join!(command, Box::pin(renderer.keep(&is_written))).0
+    let hurry = async {
+        control.killed().await;
+        rendering.kill();
+    };
+    beside(async { tokio::join!(command, Box::pin(render)).0 }, hurry).await
 }
 
 #[derive(Debug)]
@@ -154,7 +162,7 @@ struct Renderer<'a> {
 impl<'a> Renderer<'a> {
     async fn new(service: Service<'a>, control: &'a Control) -> Self {
         let options = service.options.clone();
-        let owes_reload = blocking(move || Ok(options.recover())).await.unwrap_or(true);
+        let owes_reload = service.disk.work(move || Ok(options.recover())).await.unwrap_or(true);
         Self {
             service,
             control,
@@ -207,6 +215,7 @@ impl<'a> Renderer<'a> {
             }
             None => return plan,
         };
+        self.service.disk = self.service.disk.urgent(turn.is_some());
         if has_to_wait {
             plan = self.service.plan().await;
             self.service.adjust(&mut plan).await;
@@ -214,6 +223,7 @@ impl<'a> Renderer<'a> {
         if let Err(failure) = self.apply(&mut plan, turn.as_ref()).await {
             plan.failures.push(failure);
         }
+        self.service.disk = self.service.disk.urgent(false);
         plan
     }
 
@@ -227,7 +237,7 @@ impl<'a> Renderer<'a> {
     async fn apply(&mut self, plan: &mut Plan, turn: Option<&SemaphoreGuard>) -> Result<()> {
         let (options, mut replaced) = (self.service.options, Vec::new());
         if let Err(failure) = self.service.replace(plan, &mut replaced).await {
-            return take_back(replaced, failure).await;
+            return self.take_back(replaced, failure).await;
         }
         if replaced.is_empty() && !self.owes_reload {
             return Ok(());
@@ -249,17 +259,27 @@ impl<'a> Renderer<'a> {
         self.next_reload = clock::now() + options.reload_every;
         self.owes_reload = reloaded.is_err() && (keeps || self.owes_reload);
         match reloaded {
-            Err(failure) if !keeps => take_back(replaced, failure).await,
+            Err(failure) if !keeps => self.take_back(replaced, failure).await,
             reloaded => {
                 let options = options.clone();
-                blocking(move || {
-                    replaced.into_iter().try_for_each(Replacement::keep)?;
-                    reloaded.map_err(|failure| failure.at("the new files are kept"))?;
-                    options.destinations().try_for_each(|destination| destination.settle())
-                })
-                .await
+                self.service
+                    .disk
+                    .work(move || {
+                        replaced.into_iter().try_for_each(Replacement::keep)?;
+                        reloaded.map_err(|failure| failure.at("the new files are kept"))?;
+                        options.destinations().try_for_each(|destination| destination.settle())
+                    })
+                    .await
             }
         }
+    }
+
+    async fn take_back(&self, replaced: Vec<Replacement>, failure: Failure) -> Result<()> {
+        let mut taken_back = Ok(());
+        for replacement in replaced {
+            taken_back = taken_back.and(self.service.disk.work(move || replacement.take_back()).await);
+        }
+        taken_back.and(Err(failure.at("the new files are taken back")))
     }
 
     /// Waits while the unit of `--unit` is starting.
@@ -318,18 +338,4 @@ impl<'a> Renderer<'a> {
     async fn alarm(&mut self) {
         first(self.alarms.values_mut().map(Alarm::rings)).await;
     }
-}
-
-async fn take_back(replaced: Vec<Replacement>, failure: Failure) -> Result<()> {
-    blocking(move || replaced.into_iter().map(Replacement::take_back).fold(Ok(()), Result::and)).await?;
-    Err(failure.at("the new files are taken back"))
-}
-
-/// Does work that waits for the disk or computes for long.
-///
-/// The runtime has one thread, which also feeds the watchdog and extends deadlines and addresses.
-pub(crate) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T> + Send + 'static,
-) -> Result<T> {
-    tokio::task::spawn_blocking(work).await.map_err(Failure::own("work on files"))?
 }

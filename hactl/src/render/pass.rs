@@ -10,12 +10,12 @@ use ha::spi::Visible;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::json;
 
-use super::blocking;
 use super::edits::Seen;
 use super::file::{Destination, Replacement, Staged};
 use super::options::{Options, Pair};
 use super::template::{Step, Template, Values};
 use crate::command_line::CommandLine;
+use crate::disk::Disk;
 use crate::failure::{Cause, Failure, Result};
 use crate::output;
 use crate::settings::Settings;
@@ -33,6 +33,7 @@ pub(super) struct Service<'a> {
     pub(super) settings: &'a Settings,
     pub(super) node: &'a Coordinator,
     pub(super) options: &'a Options,
+    pub(super) disk: Disk<'a>,
 }
 
 /// What a pass would do.
@@ -81,14 +82,15 @@ impl Service<'_> {
 
     async fn change(&self, pair: &Pair, values: &mut Arc<Values>, plan: &mut Plan) -> Result<Change> {
         let (path, machine) = (pair.template.clone(), self.settings.machine());
-        let template = Arc::new(blocking(move || Template::load(&path, &machine)).await?);
+        let template = Arc::new(self.disk.work(move || Template::load(&path, &machine)).await?);
         let new = self.render(&template, values, &mut plan.sources).await;
         let (file, options, templates) = (pair.file.clone(), self.options.clone(), template.files());
         plan.templates.extend(templates.iter().cloned());
-        blocking(move || {
-            Change::new(Destination::new(&file, &options), new?, &templates, options.allow_empty)
-        })
-        .await
+        self.disk
+            .work(move || {
+                Change::new(Destination::new(&file, &options), new?, &templates, options.allow_empty)
+            })
+            .await
     }
 
     async fn render(
@@ -100,7 +102,7 @@ impl Service<'_> {
         loop {
             let (template, known, minimums) =
                 (Arc::clone(template), Arc::clone(values), self.options.min.clone());
-            match blocking(move || template.run(known, minimums)).await? {
+            match self.disk.work(move || template.run(known, minimums)).await? {
                 Step::Text(text) => return Ok(text),
                 Step::Needs(source) => {
                     read.insert(source.clone());
@@ -117,7 +119,7 @@ impl Service<'_> {
         for change in plan.changes.drain(..).chain(plan.adjustments.drain(..)) {
             if self.verifies_each().is_some() && change.has_new_text() {
                 match self.stage(&change).await {
-                    Ok(staged) => discard(staged).await,
+                    Ok(staged) => self.discard(staged).await,
                     Err(failure) => plan.failures.push(failure),
                 }
             }
@@ -131,7 +133,7 @@ impl Service<'_> {
     /// Gives the files whose text is current their owner and mode. That takes no reload.
     pub(super) async fn adjust(&self, plan: &mut Plan) {
         for change in std::mem::take(&mut plan.adjustments) {
-            plan.failures.extend(blocking(move || change.destination.give_rights()).await.err());
+            plan.failures.extend(self.disk.work(move || change.destination.give_rights()).await.err());
         }
     }
 
@@ -146,24 +148,36 @@ impl Service<'_> {
                 Err(failure) => plan.failures.push(failure),
             }
         }
-        let install_all = move || {
-            let mut begun = Vec::new();
-            let installed = verified.into_iter().try_for_each(|(change, staged)| {
-                let replacement = change.destination.begin(change.old, change.new)?;
-                let installed = replacement.install(&staged);
-                begun.push(replacement);
-                installed
-            });
-            Ok((begun, installed))
-        };
-        let (begun, installed) = blocking(install_all).await?;
-        replaced.extend(begun);
-        installed?;
+        let mut verified = verified.into_iter();
+        while let Some((change, staged)) = verified.next() {
+            if let Err(failure) = self.install(change, staged, replaced).await {
+                self.discard(verified).await;
+                return Err(failure);
+            }
+        }
         match self.options.verify.as_ref().filter(|_| self.verifies_each().is_none() && !replaced.is_empty())
         {
             Some(verify) => self.execute(verify).await,
             None => Ok(()),
         }
+    }
+
+    async fn install(&self, change: Change, staged: Staged, replaced: &mut Vec<Replacement>) -> Result<()> {
+        let begin = move || Ok((change.destination.begin(change.old, change.new)?, staged));
+        let (replacement, staged) = self.disk.work(begin).await?;
+        let install = move || Ok((replacement.install(&staged), replacement));
+        let (installed, replacement) = self.disk.work(install).await?;
+        replaced.push(replacement);
+        installed
+    }
+
+    /// Drops staged files, which waits for the disk.
+    async fn discard(&self, staged: impl Send + 'static) {
+        let remove = move || {
+            drop(staged);
+            Ok(())
+        };
+        self.disk.work(remove).await.ok();
     }
 
     fn verifies_each(&self) -> Option<&CommandLine> {
@@ -173,13 +187,13 @@ impl Service<'_> {
     async fn stage(&self, change: &Change) -> Result<Staged> {
         let with_extension = self.verifies_each().is_some_and(|verify| verify.mentions(FILE_WITH_EXTENSION));
         let (destination, new) = (change.destination.clone(), change.new.clone());
-        let staged = blocking(move || destination.stage(new.as_bytes(), with_extension)).await?;
+        let staged = self.disk.work(move || destination.stage(new.as_bytes(), with_extension)).await?;
         let Some(verify) = self.verifies_each() else { return Ok(staged) };
         let path = staged.0.as_os_str();
         if let Err(failure) =
             self.execute(&verify.replacing(FILE_WITH_EXTENSION, path).replacing(FILE, path)).await
         {
-            discard(staged).await;
+            self.discard(staged).await;
             return Err(failure.at(format_args!("{} stays as it is", change.destination.path.display())));
         }
         Ok(staged)
@@ -248,10 +262,6 @@ fn harmless(text: &str) -> String {
         if is_layout { c.to_string() } else { Visible(c).to_string() }
     };
     text.char_indices().map(show).collect()
-}
-
-async fn discard(staged: Staged) {
-    tokio::task::spawn_blocking(move || drop(staged)).await.ok();
 }
 
 /// A child whose process group is killed unless it has ended by itself.

@@ -36,6 +36,8 @@ crate::scenarios! {
     a_reload_waits_for_a_unit_that_is_starting on FILE,
     an_edited_template_and_an_edited_file_are_reported on FILE,
     a_disk_that_hangs_does_not_starve_the_watchdog on FILE needs ["cc"],
+    a_dead_disk_does_not_keep_the_turn on FILE needs ["cc"],
+    a_dead_disk_does_not_outlast_a_second_stop on FILE needs ["cc"],
 }
 
 const QUICK: &str = "--settle 50ms --reload-every 0s";
@@ -467,4 +469,29 @@ fn a_disk_that_hangs_does_not_starve_the_watchdog(site: &Site) {
         writer.is_some()
     });
     lives();
+}
+
+/// Starts `serve` with a table that has `fields`, and waits until its disk hangs.
+fn serve_on_a_dead_disk(site: &Site, ttl: &str, fields: &str) -> Running {
+    site.write("disk.c", SLOW_DISK);
+    site.ok("sh -c 'cc -shared -fPIC -o disk.so disk.c && mkdir slow'");
+    site.write("t", "new");
+    site.write("a.toml", &format!("[[render]]\nsource = 't'\ndestination = 'slow/out'\n{fields}"));
+    let hactl = site.start("a", &format!("LD_PRELOAD=./disk.so hactl --ttl {ttl} serve -c a.toml"));
+    site.wait("the disk", || site.path("hangs").exists());
+    hactl
+}
+
+fn a_dead_disk_does_not_keep_the_turn(site: &Site) {
+    let mut hung = serve_on_a_dead_disk(site, "2s", "reload = 'true'\none_at_a_time = 'turn'");
+    assert_eq!(hung.code(site), 125);
+    let mut next = site.start("b", "hactl render --once t:out --reload true --one-at-a-time turn");
+    assert_eq!((next.code(site), site.read("out")), (0, "new".into()));
+}
+
+fn a_dead_disk_does_not_outlast_a_second_stop(site: &Site) {
+    let mut hung = serve_on_a_dead_disk(site, "60s", "");
+    hung.signal(Signal::TERM);
+    hung.signal(Signal::INT);
+    assert_eq!(hung.code(site), 125);
 }
