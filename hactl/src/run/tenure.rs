@@ -128,9 +128,22 @@ impl Tenure {
     pub(crate) async fn run(
         &self,
         guard: &Guard,
+        start: Start<'_>,
+        control: &Control,
+        stop: impl Future<Output = ()>,
+    ) -> Result<Ended> {
+        self.run_and_tell(guard, start, control, stop, || {}).await
+    }
+
+    /// As [`run`](Self::run). Calls `finished` as soon as the command has ended by itself, while the
+    /// rest of its process group may still run.
+    pub(super) async fn run_and_tell(
+        &self,
+        guard: &Guard,
         mut start: Start<'_>,
         control: &Control,
         stop: impl Future<Output = ()>,
+        finished: impl Fn(),
     ) -> Result<Ended> {
         let Some(deadlines) = self.deadlines() else {
             return Ok(Ended { status: None, reason: Reason::Deadline });
@@ -138,7 +151,7 @@ impl Tenure {
         start.environment.extend(self.environment.iter().cloned());
         let signals = start.interactive.then(|| control.signals());
         let child = guard.spawn(start, deadlines)?;
-        Ok(self.supervise(child, control, signals, stop).await)
+        Ok(self.supervise(child, control, signals, stop, finished).await)
     }
 
     async fn supervise(
@@ -147,6 +160,7 @@ impl Tenure {
         control: &Control,
         mut signals: Option<tokio::sync::broadcast::Receiver<Signal>>,
         stop: impl Future<Output = ()>,
+        finished: impl Fn(),
     ) -> Ended {
         let mut stop = std::pin::pin!(stop);
         let (mut is_lost, mut is_stopping) = (false, false);
@@ -158,7 +172,10 @@ impl Tenure {
                 progress = child.progress() => match progress {
                     Progress::Ended(ended) => return ended,
                     // The command has ended in time, so there is nothing left to stop.
-                    Progress::Finished => is_stopping = true,
+                    Progress::Finished => {
+                        is_stopping = true;
+                        finished();
+                    }
                 },
                 () = control.killed() => break,
                 _ = self.lost(), if !is_lost => is_lost = true,

@@ -159,9 +159,25 @@ impl Term<'_> {
             };
             self.end(End::Unfit(health::probe(self.unit, probe, by, passed).await));
         };
-        let command =
-            self.tenure.run(&self.unit.daemon.guard, Start::main(line)?, self.unit.control, self.ended());
-        beside(command, probe).await
+        // What happens during the grace for a logger does not change how the command has ended.
+        let has_finished = watch::Sender::new(false);
+        let finished = || {
+            has_finished.send_replace(true);
+            self.unit.is_serving.send_replace(false);
+            if !self.unit.options.restart {
+                self.end(End::Finished);
+            }
+        };
+        let probe = async {
+            tokio::select! {
+                biased;
+                () = until(&has_finished, |has_finished| *has_finished) => {}
+                () = probe => {}
+            }
+        };
+        let (guard, control) = (&self.unit.daemon.guard, self.unit.control);
+        beside(self.tenure.run_and_tell(guard, Start::main(line)?, control, self.ended(), finished), probe)
+            .await
     }
 
     fn start_serving(&self) {

@@ -34,6 +34,8 @@ crate::scenarios! {
     hooks_run_in_order_and_before_the_next_holder on FILE,
     systemd_hears_of_a_standby_and_the_command_does_not on FILE,
     a_descendant_that_became_root_dies_with_its_cgroup on FILE needs ["root", "setpriv"],
+    a_probe_does_not_fail_a_command_that_has_ended on FILE,
+    a_stop_does_not_cut_short_a_run_that_has_ended on FILE,
 }
 
 fn codes_and_deaths_by_signal_come_through(site: &Site) {
@@ -285,14 +287,17 @@ fn a_hactl_that_hangs_does_not_lead_for_good(site: &Site) {
 }
 
 fn a_logger_gets_its_last_line_out(site: &Site) {
-    site.write("script", "mkfifo pipe\n(sleep 0.05; cat) <pipe >log &\necho failed >pipe\nexit 3\n");
+    // The logger starts no program after the command has ended, so a busy machine hardly delays it.
+    let logger = "sleep 0.2 | { read line <pipe; read nothing; echo $line; } >log &";
+    site.write("script", &format!("mkfifo pipe\n{logger}\necho failed >pipe\nexit 3\n"));
     site.fails("hactl run --lock l -- sh script", 3, "");
     assert_eq!(site.read("log"), "failed\n");
 }
 
 fn what_a_command_leaves_behind_dies_and_does_not_count_as_its_time(site: &Site) {
     site.ok("hactl work-set add w item");
-    let flags = "--until-drained --max-failures 1 --timeout 900ms";
+    // If the grace counted, each attempt would fail. A busy machine fails only some.
+    let flags = "--until-drained --max-failures 8 --backoff 10ms --timeout 900ms";
     site.ok(&format!("hactl work-set run w {flags} -- sh -c 'sleep 3600 & echo $! >left'"));
     assert!(!is_running(site.read("left").trim().parse().unwrap()));
     site.ok("hactl work-set wait w");
@@ -348,4 +353,17 @@ fn a_store_that_gives_no_answer_is_not_busy(site: &Site) {
     other_program.execute_batch("BEGIN EXCLUSIVE").unwrap();
     site.write("go", "");
     assert_eq!(hactl.code(site), 122);
+}
+
+fn a_probe_does_not_fail_a_command_that_has_ended(site: &Site) {
+    site.write("work", "sleep 3600 &\nuntil [ -e probed ]; do sleep 0.05; done\necho $$ >pid\n");
+    // It fails only once the command is gone.
+    site.write("probe", "touch probed\n[ ! -s pid ] || kill -0 $(cat pid)\n");
+    site.ok("hactl run --lock l --probe 'sh probe' --check-every 100ms -- sh work");
+}
+
+fn a_stop_does_not_cut_short_a_run_that_has_ended(site: &Site) {
+    site.write("work", "(while kill -0 $$; do sleep 0.05; done; sleep 0.3; kill $1; sleep 3600) &\n");
+    site.ok("sh -c 'exec hactl run --job j --once-per 3650d -- sh work $$'");
+    assert!(site.ok("hactl status jobs").contains("finished"));
 }
