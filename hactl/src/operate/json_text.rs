@@ -20,6 +20,11 @@ pub(super) fn of(value: &serde_json::Value) -> JsonText {
     serde_json::value::to_raw_value(value).unwrap_or_else(|_| null())
 }
 
+/// Fails for JSON that a worker cannot read as a value, such as `1E400` or half a surrogate pair.
+pub(super) fn check(json: &RawValue) -> serde_json::Result<()> {
+    serde_json::from_str::<serde_json::Value>(json.get()).map(drop)
+}
+
 /// Drops the white space between tokens, so that a script gets all of it by reading one line.
 pub(super) fn one_line(json: &RawValue) -> JsonText {
     rewrite(json, str::to_owned)

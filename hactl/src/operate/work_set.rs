@@ -120,6 +120,14 @@ struct Line {
     payload: JsonText,
 }
 
+impl Line {
+    fn parse(text: &str) -> std::result::Result<Self, String> {
+        let line: Self = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        json_text::check(&line.payload).map_err(|error| format!("{error} of the payload"))?;
+        Ok(line)
+    }
+}
+
 impl Command {
     pub(super) async fn run(self, settings: Settings) -> Result<Exit> {
         let done = match self {
@@ -332,7 +340,8 @@ impl Add {
         if self.text {
             return Ok(json_text::of(&text.into()));
         }
-        serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
+        let json = serde_json::from_str::<JsonText>(text.trim_start_matches('\u{feff}'));
+        json.and_then(|json| json_text::check(&json).map(|()| json)).map_err(|error| {
             Failure::usage(format_args!("the payload is no JSON ({error}); add --text for a text"))
         })
     }
@@ -348,7 +357,7 @@ fn input_lines() -> impl Iterator<Item = Result<Line>> {
             Ok(LINE_BYTES) => Err(format!("it is longer than {LINE_BYTES} bytes")),
             Ok(_) => match line.trim_start_matches('\u{feff}').trim() {
                 "" => Ok(None),
-                text => serde_json::from_str(text).map(Some).map_err(|error| error.to_string()),
+                text => Line::parse(text).map(Some),
             },
             Err(error) => Err(error.to_string()),
         };

@@ -188,6 +188,10 @@ fn result(id: &str, output: &[u8]) -> Option<JsonText> {
         tracing::warn!("item {id:?} is done without its result: {error}; let the command print UTF-8");
         return None;
     }
+    if let Err(error) = json_text::check(&json) {
+        tracing::warn!("item {id:?} is done without its result: {error}");
+        return None;
+    }
     Some(json_text::one_line(&json))
 }
 

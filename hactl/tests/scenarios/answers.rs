@@ -14,6 +14,7 @@ crate::scenarios! {
     a_refusal_names_a_failing_check_instead_of_a_holder on FILE,
     doctor_tells_one_reader_of_a_failure_once on FILE,
     the_first_wait_of_redis_is_explained_and_doctor_does_not_lengthen_it on REDIS,
+    json_that_a_worker_cannot_read_is_not_stored on FILE,
 }
 
 /// What `line` says on standard error; it has to succeed.
@@ -126,4 +127,16 @@ fn the_first_wait_of_redis_is_explained_and_doctor_does_not_lengthen_it(site: &S
     let held_back = "holds back all grants";
     assert!(warning(site, &format!("hactl {store} status")).contains(held_back));
     site.fails(&format!("hactl {store} run --job j --once-per 1h --wait 200ms -- true"), 121, held_back);
+}
+
+fn json_that_a_worker_cannot_read_is_not_stored(site: &Site) {
+    for json in [r#""\ud800""#, "1E400", &("[".repeat(200) + &"]".repeat(200))] {
+        site.fails(&format!("hactl work-set add w a '{json}'"), 2, "no JSON");
+        site.write("lines", &format!(r#"{{"id":"a","payload":{json}}}"#));
+        site.fails("sh -c 'hactl work-set add w <lines'", 2, "line 1");
+    }
+    site.ok("hactl work-set add w a");
+    assert!(
+        warning(site, "hactl work-set run w --until-drained -- echo 1E400").contains("without its result")
+    );
 }
