@@ -9,6 +9,8 @@ crate::scenarios! {
     bytes_that_are_no_utf8_are_refused_or_encoded on FILE,
     stored_text_cannot_steer_the_terminal on FILE,
     a_template_runs_whatever_the_limit_of_the_stack_is on FILE,
+    what_is_not_finite_is_no_number on FILE,
+    a_stored_null_is_missing_except_in_json on FILE,
 }
 
 fn the_reference_deployment_leaves_out_a_member_without_a_good_address(site: &Site) {
@@ -65,4 +67,28 @@ fn a_template_runs_whatever_the_limit_of_the_stack_is(site: &Site) {
     site.write("t", &format!("{{% if false %}}{}{{% endif %}}text", "{% elif false %}".repeat(10_000)));
     site.ok("sh -c 'ulimit -s 2048 && hactl render t:out --once'");
     assert_eq!(site.read("out"), "text");
+}
+
+fn what_is_not_finite_is_no_number(site: &Site) {
+    let nines = format!("'{}' | int", "9".repeat(44));
+    for expression in ["'nan' | int", "'-inf' | int", &nines, "'NaN' | float", "'1e999' | float"] {
+        site.write("t", &format!("{{{{ {expression} }}}}"));
+        site.fails("hactl render t:out --once", 2, "is no number");
+    }
+    site.write("t", "{{ 'inf' | int(1) }} {{ 'nan' | float(default=2.5) }} {{ 'nan' | int(base=36) }}");
+    site.ok("hactl render t:out --once");
+    assert_eq!(site.read("out"), "1 2.5 30191");
+}
+
+fn a_stored_null_is_missing_except_in_json(site: &Site) {
+    site.ok(r#"hactl store put c j '{"a": null, "b": [1, null]}'"#);
+    let write = |text: &str| site.write("t", &format!("{{% set j = get('c', 'j') | from_json %}}{text}"));
+    for text in ["{{ j.a }}", "{{ j }}", "{{ j.b | join }}", "{{ 'a' ~ j.b[1] }}", "{{ 'null' | from_json }}"]
+    {
+        write(text);
+        site.fails("hactl render t:out --once", 2, "undefined value");
+    }
+    write("{{ j.a | default(1) }} {{ j.a is none }} {{ none }} {{ none | tojson }} {{ j | tojson }}");
+    site.ok("hactl render t:out --once");
+    assert_eq!(site.read("out"), r#"1 True None null {"a": null, "b": [1, null]}"#);
 }

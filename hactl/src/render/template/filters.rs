@@ -5,13 +5,16 @@ use std::net::Ipv6Addr;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use minijinja::value::{Kwargs, Rest, Serde, Value, ValueKind, ValueOrKwargs, from_args};
+use minijinja::value::{Kwargs, Rest, Value, ValueKind, ValueOrKwargs, from_args};
 use minijinja::{Environment, Error, ErrorKind, State};
 use regex_lite::{Captures, Regex, RegexBuilder};
 
-use super::missing;
+use super::{json, missing};
 
 type Result<T> = std::result::Result<T, Error>;
+
+/// A text for which `int` and `float` give their default, or fail.
+const NO_NUMBER: &str = "?";
 
 /// Names that Ansible or Python knows and a template does not, each with what to write instead.
 const SPELLINGS: &[(&[&str], &str)] = &[
@@ -55,13 +58,8 @@ pub(super) fn add(environment: &mut Environment<'static>) {
     environment.add_filter("bool", boolean);
     environment.add_filter("default", default);
     environment.add_filter("d", default);
-    environment.add_filter("int", |state: &State<'_, '_>, value: &Value, default, base, named| {
-        minijinja::filters::int(state, &trimmed(state, value)?, default, base, named)
-            .map_err(no_number(value))
-    });
-    environment.add_filter("float", |state: &State<'_, '_>, value: &Value, default, named| {
-        minijinja::filters::float(state, &trimmed(state, value)?, default, named).map_err(no_number(value))
-    });
+    environment.add_filter("int", int);
+    environment.add_filter("float", float);
     environment.add_filter("b64encode", |state: &State<'_, '_>, value: &Value| match value.as_bytes() {
         Some(bytes) => Ok(BASE64_STANDARD.encode(bytes)),
         None => missing::check(state, value).map(|()| BASE64_STANDARD.encode(value.to_string())),
@@ -105,7 +103,9 @@ pub(super) fn add_consumers(environment: &mut Environment<'static>) {
         });
     }
     environment.add_filter("from_json", |text: &str| {
-        serde_json::from_str(text).map(of_json).map_err(|error| invalid(format!("it is no JSON: {error}")))
+        serde_json::from_str(text)
+            .map(json::to_value)
+            .map_err(|error| invalid(format!("it is no JSON: {error}")))
     });
     environment.add_filter("b64decode", |text: &str| {
         let decoded = BASE64_STANDARD.decode(text.split_ascii_whitespace().collect::<String>());
@@ -182,6 +182,36 @@ fn default(state: &State<'_, '_>, value: &Value, arguments: Rest<ValueOrKwargs>)
     minijinja::filters::default(state, value, Rest(positional))
 }
 
+/// The engine's `int`, which by itself makes 0 of `nan` and its largest number of all beyond that.
+fn int(
+    state: &State<'_, '_>,
+    value: &Value,
+    default: Option<Value>,
+    base: Option<u32>,
+    named: Kwargs,
+) -> Result<Value> {
+    let convert = |it: &Value| {
+        minijinja::filters::int(state, it, default.clone(), base, named.clone()).map_err(no_number(value))
+    };
+    let given = trimmed(state, value)?;
+    let (number, text) = (convert(&given)?, given.to_string());
+    let is_made_up = |float: f64| {
+        (float.is_nan() || float.abs() >= 2_f64.powi(127)) && number == Value::from(float as i128)
+    };
+    let is_exact = given.is_integer() || text.parse::<i128>().is_ok();
+    if !is_exact && text.parse().is_ok_and(is_made_up) { convert(&NO_NUMBER.into()) } else { Ok(number) }
+}
+
+/// The engine's `float`, which by itself takes `nan` and `inf` for numbers.
+fn float(state: &State<'_, '_>, value: &Value, default: Option<Value>, named: Kwargs) -> Result<Value> {
+    let convert = |it: &Value| {
+        minijinja::filters::float(state, it, default.clone(), named.clone()).map_err(no_number(value))
+    };
+    let number = convert(&trimmed(state, value)?)?;
+    let is_endless = f64::try_from(number.clone()).is_ok_and(|float| !float.is_finite());
+    if is_endless { convert(&NO_NUMBER.into()) } else { Ok(number) }
+}
+
 /// `echo 7 | hactl store put …` stores a line break too.
 fn trimmed(state: &State<'_, '_>, value: &Value) -> Result<Value> {
     missing::check(state, value)?;
@@ -190,25 +220,10 @@ fn trimmed(state: &State<'_, '_>, value: &Value) -> Result<Value> {
 
 fn no_number(value: &Value) -> impl FnOnce(Error) -> Error {
     move |error| match (error.kind(), value.kind()) {
-        (ErrorKind::InvalidOperation, ValueKind::String) => {
+        (ErrorKind::InvalidOperation, ValueKind::String | ValueKind::Number) => {
             invalid(format!("{value:?} is no number; give the filter a default, as in `| int(0)`"))
         }
         _ => error,
-    }
-}
-
-/// A number that the parser has rounded becomes an error, which shows only if the template uses it.
-fn of_json(json: serde_json::Value) -> Value {
-    match json {
-        serde_json::Value::Array(items) => items.into_iter().map(of_json).collect::<Vec<_>>().into(),
-        serde_json::Value::Object(fields) => {
-            let fields = fields.into_iter().map(|(name, field)| (name, of_json(field)));
-            fields.collect::<std::collections::BTreeMap<_, _>>().into()
-        }
-        _ if json.is_f64() && json.as_f64().is_some_and(|number| number.abs() >= 2_f64.powi(53)) => {
-            invalid("a number of the JSON is too large to stay exact; store it in quotes").into()
-        }
-        other => Serde(other).into(),
     }
 }
 

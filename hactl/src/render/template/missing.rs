@@ -12,7 +12,7 @@ use minijinja::value::{Kwargs, Rest, Value, ValueKind, ValueOrKwargs, from_args}
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehavior};
 
 use super::code::{OPERAND, SLICED};
-use super::{FUEL, filters};
+use super::{FUEL, filters, json};
 
 /// The filters that make text or a number of all that they get.
 #[rustfmt::skip]
@@ -112,6 +112,10 @@ fn check_defined(state: &State<'_, '_>, value: &Value) -> Result<(), Error> {
 
 fn consume(state: &State<'_, '_>, filter: &str, arguments: &[Value]) -> Result<Value, Error> {
     let mut used = arguments.to_vec();
+    if matches!(filter, "tojson" | "to_json" | "to_nice_json") {
+        used = arguments.iter().map(json::with_nulls).collect();
+        return used.iter().try_for_each(|it| check(state, it)).and_then(|()| apply(state, filter, &used));
+    }
     if let Some(attribute) = attribute(filter, arguments)? {
         let attribute = Kwargs::from_iter([("attribute", attribute)]);
         used[0] = apply(state, "map", &[arguments[0].clone(), attribute.into()])?;

@@ -5,6 +5,7 @@
 //! | `code` | reads a file, and limits its size and depth |
 //! | `functions` | gives a template the values of the store |
 //! | `filters` | adds the filters for addresses and shells, and those of Ansible |
+//! | `json` | turns stored JSON into values |
 //! | `missing` | keeps missing values and bytes out of the text |
 //!
 //! Loading and running block, so neither belongs on the thread of the runtime.
@@ -12,6 +13,7 @@
 mod code;
 mod filters;
 mod functions;
+mod json;
 mod missing;
 
 use std::collections::{BTreeMap, BTreeSet};
