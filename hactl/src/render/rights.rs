@@ -54,9 +54,17 @@ impl Rights {
 
     /// Changes only what differs, so that a user who does not own the file can call it too.
     pub(super) fn give(self, file: &File) -> io::Result<()> {
-        // A change of the owner clears the set-user-ID bit, which the mode then brings back.
-        let rights = self.or(Self::of(file)?);
-        rights.give_owner(file).and_then(|()| rights.give_mode(file))
+        let present = Self::of(file)?;
+        let rights = self.or(present);
+        if (rights.user, rights.group) != (present.user, present.group) {
+            // A change of the owner clears capabilities and the set-user-ID bit.
+            let attributes = Attributes::of(file);
+            rights.give_owner(file)?;
+            if let Err(error) = attributes.and_then(|attributes| attributes.give(file)) {
+                tracing::warn!("a file may have lost a right with its change of owner: {error}");
+            }
+        }
+        rights.give_mode(file)
     }
 
     pub(super) fn give_owner(self, file: &File) -> io::Result<()> {

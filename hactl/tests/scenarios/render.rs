@@ -38,6 +38,7 @@ crate::scenarios! {
     a_disk_that_hangs_does_not_starve_the_watchdog on FILE needs ["cc"],
     a_dead_disk_does_not_keep_the_turn on FILE needs ["cc"],
     a_dead_disk_does_not_outlast_a_second_stop on FILE needs ["cc"],
+    a_new_owner_leaves_a_file_its_capabilities on FILE needs ["root"],
 }
 
 const QUICK: &str = "--settle 50ms --reload-every 0s";
@@ -494,4 +495,18 @@ fn a_dead_disk_does_not_outlast_a_second_stop(site: &Site) {
     hung.signal(Signal::TERM);
     hung.signal(Signal::INT);
     assert_eq!(hung.code(site), 125);
+}
+
+fn a_new_owner_leaves_a_file_its_capabilities(site: &Site) {
+    // Revision 2, with CAP_NET_BIND_SERVICE permitted.
+    let (name, capability) =
+        ("security.capability", [0x0200_0000_u32, 1 << 10, 0, 0, 0].map(u32::to_le_bytes));
+    site.write("t", "new");
+    for (file, text, flags) in [("current", "new", ""), ("outdated", "old", "--in-place")] {
+        site.write(file, text);
+        setxattr(site.path(file), name, capability.as_flattened(), XattrFlags::empty()).unwrap();
+        site.ok(&format!("hactl render --once t:{file} --owner 1:1 {flags}"));
+        assert_eq!(fs::metadata(site.path(file)).unwrap().uid(), 1);
+        assert_eq!(getxattr(site.path(file), name, &mut [0; 64][..]), Ok(20), "{file}");
+    }
 }
