@@ -43,7 +43,6 @@ enum Passed {
 }
 
 pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> {
-    let can_be_set = |vip: &Vip| vip.check().map(|()| Passed::Fine(format!("{vip} can be set")));
     let mut findings: Findings = options.vip.iter().map(|vip| ("address", can_be_set(vip))).collect();
     let as_json = settings.flags.json;
     let wanted = settings.ttl();
@@ -60,6 +59,15 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
         Err(error) => findings.push(("store", Err(advise(error)))),
     }
     report(findings, as_json)
+}
+
+fn can_be_set(vip: &Vip) -> Result<Passed> {
+    vip.check()?;
+    Ok(if vip::has_link(vip) {
+        Passed::Fine(format!("{vip} can be set"))
+    } else {
+        Passed::Warning(format!("{vip} has no link, so this node would not stand; see `ip link`"))
+    })
 }
 
 /// Redis remembers the longest ttl of any session, and holds back grants for so long after each restart.

@@ -147,7 +147,9 @@ impl Unit<'_> {
 
     fn busy(&self) -> Result<Exit> {
         let health = self.daemon.node.health();
-        let advice = if !*self.is_healthy.borrow() {
+        let advice = if !self.addresses.iter().all(Address::has_link) && !*self.is_healthy.borrow() {
+            health::complaint(self)
+        } else if !*self.is_healthy.borrow() {
             "its check has not succeeded on this node"
         } else if health.recovering {
             HELD_BACK

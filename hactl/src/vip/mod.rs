@@ -440,7 +440,7 @@ impl Address {
 }
 
 /// Only the kernel's answer counts. A failure to ask, as without free descriptors, moves no address.
-fn has_link(vip: &Vip) -> bool {
+pub(crate) fn has_link(vip: &Vip) -> bool {
     Link::find(&vip.interface)
         .map_or_else(|error| Errno::from_io_error(&error) != Some(Errno::NODEV), |link| link.is_running())
 }

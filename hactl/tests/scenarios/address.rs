@@ -27,6 +27,7 @@ crate::scenarios! {
     a_length_leads_to_a_network_in_which_the_host_has_no_address on FILE needs ["root", "ip"],
     an_interface_is_announced_under_each_of_its_names on FILE needs ["root", "ip"],
     only_a_router_is_announced_as_one on FILE needs ["root", "ip"],
+    a_refusal_and_doctor_name_a_dead_link on FILE needs ["root", "ip"],
 }
 
 const V4: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 100);
@@ -415,4 +416,14 @@ fn only_a_router_is_announced_as_one(site: &Site) {
         hactl.signal(Signal::TERM);
         hactl.code(site);
     }
+}
+
+fn a_refusal_and_doctor_name_a_dead_link(site: &Site) {
+    let host = Host::new(site, "a");
+    host.set_up(site, &["link add eth0 type veth peer name port0", "link set eth0 up"]);
+    let hactl = host.line("hactl --require processes --ttl 30s");
+    let run = format!("{hactl} run --lock k --vip {V4}@eth0 --wait 200ms -- true");
+    site.fails(&run, 121, "not granted; an address has no link");
+    let rows = site.ok(&format!("{hactl} doctor --vip {V4}@eth0"));
+    assert!(rows.lines().any(|row| row.contains("warning") && row.contains("has no link")), "{rows}");
 }
