@@ -143,7 +143,7 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
         control.killed().await;
         rendering.kill();
     };
-    beside(async { tokio::join!(command, Box::pin(render)).0 }, hurry).await
+    Box::pin(beside(async { tokio::join!(command, render).0 }, hurry)).await
 }
 
 #[derive(Debug)]
