@@ -4,6 +4,8 @@
 mod impatient;
 #[path = "state_test/rules.rs"]
 mod rules;
+#[path = "state_test/sorting.rs"]
+mod sorting;
 #[path = "state_test/standby.rs"]
 mod standby;
 
