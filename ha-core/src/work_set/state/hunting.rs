@@ -258,8 +258,8 @@ impl State {
 
     /// Whether the look has shown a backlog in `later` that has to be sorted first.
     fn meets_backlog(&mut self, later: &Listing, now: u64) -> bool {
-        if let Some(backlog) = &mut self.hunt.backlog {
-            backlog.passed();
+        if let Some(backlog) = self.hunt.backlog.take() {
+            self.hunt.backlog = backlog.passed();
             return false;
         }
         self.hunt.backlog = is_backlog(later, now).then(|| Backlog::new(now));
@@ -300,7 +300,7 @@ impl State {
         if committed.taken.is_empty() {
             return self.looked(&committed, context, out);
         }
-        self.hunt.backlog.iter_mut().for_each(Backlog::passed);
+        self.hunt.backlog = self.hunt.backlog.take().and_then(Backlog::passed);
         // Behind the two that were asked for comes what was taken.
         committed.reads.drain(..committed.reads.len().min(2));
         let mut taking = Taking::default();

@@ -42,6 +42,9 @@ pub(super) struct Backlog {
     requests: u32,
     /// Whether a claim is next, sorted or not.
     yields: bool,
+    /// Whether a claim sees all that is due. The backlog ends after that claim, so that a store which
+    /// reads an odd name in another way cannot send the worker back and forth.
+    is_over: bool,
     /// When the cursor went back last.
     reread_at: u64,
 }
@@ -63,20 +66,22 @@ impl Backlog {
             is_read: false,
             requests: 0,
             yields: false,
+            is_over: false,
             reread_at: now,
         }
     }
 
     fn is_sorted(&self) -> bool {
-        self.is_read && self.misplaced.is_empty()
+        self.is_over || self.is_read && self.misplaced.is_empty()
     }
 
-    /// A claim has looked. More may be due before the next one.
-    pub(super) fn passed(&mut self) {
+    /// What is left after a claim has looked. More may be due before the next one.
+    pub(super) fn passed(mut self) -> Option<Self> {
         if self.is_sorted() {
             (self.requests, self.page) = (0, FIRST_PAGE);
         }
         (self.is_read, self.yields) = (false, false);
+        (!self.is_over).then_some(self)
     }
 
     /// The last list that needs no further look.
@@ -166,8 +171,7 @@ impl State {
             return;
         }
         if committed.reads.is_empty() || !is_backlog(&committed.reads.remove(0), now) {
-            // A claim sees all that is due.
-            self.hunt.backlog = None;
+            self.hunt.backlog.iter_mut().for_each(|backlog| backlog.is_over = true);
             return;
         }
         match (step, &mut self.hunt.backlog) {
