@@ -85,7 +85,7 @@ fn split<'a>(fields: &'a [&'a str]) -> (&'a [&'a str], &'a [&'a str]) {
     fields.split_at(if fields.len() > 5 { 3 } else { fields.len().min(2) })
 }
 
-/// Vixie cron decides two things by whether a field begins with `*`, whatever follows. croner looks at
+/// Vixie cron decides two things by whether the first character of a field is `*`. croner looks at
 /// all of the field, so it is told both.
 fn parser(fields: &[&str]) -> CronParser {
     let (time, date) = split(fields);

@@ -27,7 +27,9 @@ impl Partitions {
     /// [`run`](Self::run) and [`each`](Self::each) do that for most services. The same process joins once.
     ///
     /// # Errors
-    /// `Unsupported` on an observer; `InvalidInput` for options that contradict each other, for fewer partitions than all members know (see [`shrinking`](Self::shrinking)), or when this coordinator has joined already;
+    /// `Unsupported` on an observer; `InvalidInput` for options that contradict each other, for
+    /// fewer partitions than all members know (see [`shrinking`](Self::shrinking)), or when this
+    /// coordinator has joined already;
     /// `DuplicateNode` when another process is a member as the same node; `TooLarge` for the profile; `Closed` after a shutdown; `Denied` from the backend.
     ///
     /// # Cancel safety

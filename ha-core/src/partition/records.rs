@@ -174,7 +174,7 @@ pub(super) struct Ack {
     /// How many partitions it has asked all members to know. This and what follows is written last:
     /// earlier releases read no further.
     pub(super) grown: u32,
-    /// It knows no more than `count`, whatever others have asked for.
+    /// It knows no more than `count`, also if other members have asked for more.
     pub(super) shrinks: bool,
 }
 

@@ -57,7 +57,9 @@ pub(crate) trait Choice: fmt::Debug + Send + Sync + 'static {
 /// A list whose name ends in `-s` names suspects. The first of them gives one item if
 /// `takes_suspect` is true. All others are passed over.
 ///
-/// What was found is gone through by priority, then by the time in its name, then `ready` first: of each list the first ids are taken, `items_max` at most in all. They leave the list; a list that names nothing any more is deleted. With at least one item the entry at
+/// What was found is gone through by priority, then by the time in its name, then `ready` first: of
+/// each list the first ids are taken, `items_max` at most in all. They leave the list; a list that
+/// names nothing any more is deleted. With at least one item the entry at
 /// [`Take::record`] is created, which says what was taken of which list, and `tally` is written, and `entry` if there is an `announcement`. The items stay as they are.
 ///
 /// # What the values say

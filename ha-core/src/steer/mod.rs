@@ -139,7 +139,8 @@ impl Steering {
     /// Takes a node out for maintenance, together with all nodes named `<node>/…`.
     ///
     /// It gives up leaderships, jobs, slots and partitions, finishes its claimed items and the runs
-    /// that it has begun, and gets none of these any more. Groups show it as drained. Done once all that has happened.
+    /// that it has begun, and gets none of these any more. Groups show it as drained. Done once all
+    /// that has happened.
     /// Locks are not affected, because the work that is to end may need them.
     ///
     /// # Errors

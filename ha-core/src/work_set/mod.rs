@@ -264,7 +264,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// # Guarantees
     /// Those of [`next`](Self::next). Empty if nothing was ready that others had not just taken. Fewer than `limit`, though more are ready, where the rest does not fit into the request, or
-    /// would be taken out of what another worker is about to take: ask again. Of [suspects](crate::guide::work_sets#items-that-kill-their-worker)
+    /// would be taken out of what another worker is about to take: ask again. Of
+    /// [suspects](crate::guide::work_sets#items-that-kill-their-worker)
     /// it takes one at a time.
     ///
     /// # Errors
@@ -291,7 +292,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
         self.claims(limit, true).await
     }
 
-    /// A stream of claims of which at most `max_in_flight`, and at least 1, are held at once: the next one comes when an earlier one is dropped or lost. The [deadline](Self::deadline) of
+    /// A stream of claims of which at most `max_in_flight`, and at least 1, are held at once: the
+    /// next one comes when an earlier one is dropped or lost. The [deadline](Self::deadline) of
     /// a claim begins when it is handed out.
     pub fn stream(&self, max_in_flight: usize) -> Claims<T> {
         Claims::new(self.clone(), max_in_flight)

@@ -13,7 +13,8 @@ pub struct Retry {
     /// After so many claims that were never settled, because a worker died or took too long, an item
     /// is a dead letter: it may be what they die of. At least 1.
     ///
-    /// From half as many on, items of dead workers run [one at a time](crate::guide::work_sets#items-that-kill-their-worker)
+    /// From half as many on, items of dead workers run [one at a
+    /// time](crate::guide::work_sets#items-that-kill-their-worker)
     /// in each process, so that only the guilty one ends as a dead letter.
     pub max_abandons: u32,
     /// How long an item waits after its first failure. Doubles with each failure, and varies by a quarter from item to item, so that what failed together does not come back together.

@@ -44,7 +44,8 @@ pub use sticky::Sticky;
 /// ```
 pub trait Planner: Send + Sync + 'static {
     /// Plans. What a plan says of seats that do not exist counts as unplaced; a partition that it does not mention as well.
-    /// If it gives a partition to a seat that does not [know](Seat::knows) it, it is asked again without such seats.
+    /// If it gives a partition to a seat that does not [know](Seat::knows) it, it is asked again
+    /// without such seats.
     fn plan(&self, problem: &Problem) -> Plan;
 }
 
