@@ -63,10 +63,12 @@ impl Workspace {
         command
     }
 
-    /// `cargo` on all members with all features, and with a lock file that it may not change.
+    /// `cargo` on all members, with a lock file that it may not change.
+    ///
+    /// The tests turn on every feature that needs no further tool.
     pub(crate) fn cargo_on_all(&self, subcommand: &[&str]) -> Command {
         let mut command = self.cargo(subcommand);
-        command.args(["--locked", "--workspace", "--all-features"]);
+        command.args(["--locked", "--workspace"]);
         command
     }
 
