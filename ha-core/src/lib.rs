@@ -43,12 +43,13 @@
 //! | [`Error`], [`ErrorKind`], [`Effect`] | what went wrong, and whether it changed anything |
 //! | [`memory`] | the store in the memory of one process |
 //! | [`setting`] | how settings are read that people write |
-//! | [`spi`], [`runtime`], [`StoreUrl`] | for those who write a backend |
+//! | [`backend`], [`spi`], [`runtime`], [`StoreUrl`] | for those who write a backend |
 //!
 //! # Features
 //!
 //! `cron`: cron expressions for [`job`]s. `metrics`: counts and measures for a recorder of the `metrics` crate, listed in `ha_core::metrics`. `test-util`: faults and statistics of the in-memory backend, for tests. `tls`: the TLS client that backends share.
 
+pub mod backend;
 mod coordinator;
 pub mod election;
 mod error;

@@ -1,5 +1,6 @@
 //! The URL of a store, parsed: one parser for all schemes.
 
+mod custom;
 mod host;
 mod parse;
 mod scheme;
@@ -13,9 +14,10 @@ use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use crate::error::{Error, ErrorKind};
 use crate::setting::duration;
 
+pub use custom::CustomScheme;
 pub use host::Host;
-use scheme::Credentials;
 pub use scheme::Scheme;
+use scheme::{Authority, Credentials, Rule};
 
 /// What [`StoreUrl`] writes as `%xx`: characters that would mean something else when it is read again.
 const ESCAPED: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'#').add(b'%').add(b'&').add(b'?').add(b'@');
@@ -34,6 +36,7 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 /// | `redis+sentinel://h1:26379,h2/master` `rediss+sentinel://h1/master` | the name of the master |
 /// | `redis+cluster://h1:6379,h2` `rediss+cluster://h1` | empty |
 /// | `redis+unix:///run/redis.sock` | the absolute path of the socket |
+/// | a [registered](crate::backend::register) scheme | the path with its leading slash, or empty |
 ///
 /// Credentials stand in front of the hosts (`etcd://user:password@h1,h2`), options behind everything else (`?key=value&key=value`). IPv6
 /// addresses stand in brackets. Within a user name, password, path or value `%xx` stands for a byte of UTF-8; `@ # ? % &` and a
@@ -59,6 +62,7 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 #[derive(Clone)]
 pub struct StoreUrl {
     scheme: Scheme,
+    rule: &'static Rule,
     user: Option<String>,
     password: Option<Secret>,
     hosts: Vec<Host>,
@@ -82,6 +86,23 @@ impl StoreUrl {
     #[must_use]
     pub fn scheme(&self) -> Scheme {
         self.scheme
+    }
+
+    /// The scheme in lowercase, without the colon. It also names a [`Scheme::Custom`].
+    #[must_use]
+    pub fn scheme_name(&self) -> &'static str {
+        self.rule.name
+    }
+
+    /// Whether the scheme asks for TLS.
+    #[must_use]
+    pub fn is_tls(&self) -> bool {
+        self.rule.is_tls
+    }
+
+    /// The name and the port of each host. A host without a port has the default of the scheme.
+    pub fn addresses(&self) -> impl Iterator<Item = (&str, u16)> {
+        self.hosts.iter().filter_map(|host| Some((host.name(), host.port().or(self.rule.port)?)))
     }
 
     /// The user to log in as.
@@ -110,7 +131,7 @@ impl StoreUrl {
         if self.password.is_some() {
             return refuse("the url has one already; keep it in one place");
         }
-        match self.scheme.rule().credentials {
+        match self.rule.credentials {
             Credentials::Never => return refuse("a store of this scheme takes none; leave it out"),
             Credentials::User if self.user.is_none() => {
                 return refuse(
@@ -170,8 +191,8 @@ impl StoreUrl {
             return Ok(());
         };
         let advice = match known {
-            [] => format!("{}: takes no options; remove it", self.scheme),
-            known => format!("the options of {}: are {}", self.scheme, known.join(", ")),
+            [] => format!("{}: takes no options; remove it", self.rule.name),
+            known => format!("the options of {}: are {}", self.rule.name, known.join(", ")),
         };
         Err(Error::new(ErrorKind::InvalidInput, "use the store url")
             .on(self)
@@ -191,8 +212,9 @@ impl FromStr for StoreUrl {
 /// was forgotten stands there.
 impl fmt::Display for StoreUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:", self.scheme)?;
-        if self.scheme.has_authority() {
+        write!(f, "{}:", self.rule.name)?;
+        let has_authority = self.rule.authority != Authority::Absent;
+        if has_authority {
             f.write_str("//")?;
         }
         match (&self.user, &self.password) {
@@ -210,7 +232,7 @@ impl fmt::Display for StoreUrl {
             f.write_str("/")?;
         }
         // A name may begin with what would be taken for the start of a path.
-        let escaped = if self.scheme.has_authority() { ESCAPED } else { ESCAPED_USER };
+        let escaped = if has_authority { ESCAPED } else { ESCAPED_USER };
         write!(f, "{}", utf8_percent_encode(&self.path, escaped))?;
         for (at, (key, _)) in self.options.iter().enumerate() {
             write!(f, "{}{key}=***", if at > 0 { "&" } else { "?" })?;

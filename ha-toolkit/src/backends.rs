@@ -53,6 +53,7 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_zk::ZkConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_zk::ZkBackend::new(config)))
         }
+        Scheme::Custom => ha_core::backend::open_registered(url),
         scheme => Err(Error::new(ErrorKind::Unsupported, "connect to").on(url).because(missing(scheme))),
     }
 }

@@ -38,14 +38,17 @@
 //!
 //! * `local`: `local:///var/lib/ha.db`, a file for the processes of one machine.
 //! * `etcd`: `etcd://h1,h2,h3` and `etcds://`, etcd 3.4 or later.
+//! * `etcd-client`: the same through the crate of that name. Its build needs `protoc`.
 //! * `zk`: `zk://h1,h2,h3/chroot` and `zks://`, ZooKeeper 3.6 or later.
+//! * `zookeeper-client`: the same through the crate of that name, for URLs with
+//!   `client=zookeeper-client`. `kerberos` adds that login to it, and needs the system's GSSAPI library.
 //! * `redis`: `redis://h`, `redis+unix:///socket`, `redis+sentinel://h1,h2/master`, `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or
 //!   later, or Valkey.
 //! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //!
-//! All items of `ha-core` are re-exported here, so a service depends on one crate. Give a backend of your own to
-//! [`Coordinator::builder`].
+//! All items of `ha-core` are re-exported here, so a service depends on one crate. A backend of your own gets its
+//! URLs by [`backend::register`].
 
 mod backends;
 mod builder;
@@ -64,8 +67,8 @@ pub use ha_core::{
     StaleToken, Standing, StoreUrl, Timestamp, Token, Ttl,
 };
 pub use ha_core::{
-    election, group, inspect, job, lock, memory, partition, probe, runtime, setting, spi, steer, store,
-    work_set,
+    backend, election, group, inspect, job, lock, memory, partition, probe, runtime, setting, spi, steer,
+    store, work_set,
 };
 
 #[cfg(feature = "metrics")]

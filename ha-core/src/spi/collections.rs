@@ -93,6 +93,12 @@ impl CollectionPage {
     pub fn following<'a>(&self, segments: &'a [Name]) -> Option<&'a Name> {
         segments.strip_prefix(self.prefix.as_slice())?.first()
     }
+
+    /// The answer of a backend that cannot list collections.
+    pub(crate) fn unsupported(self) -> Error {
+        Error::new(ErrorKind::Unsupported, "list collections")
+            .because("this backend cannot tell which collections there are; ask for what you know by name")
+    }
 }
 
 /// The segments that follow a prefix in the names of collections, each once.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 use crate::names::Collection;
 use crate::spi::{
     CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page, SessionId, Txn, WatchStream,
@@ -144,9 +144,7 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// # Cancel safety
     /// Reads only.
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
-        drop(page);
-        Err(Error::new(ErrorKind::Unsupported, "list collections")
-            .because("this backend cannot tell which collections there are; ask for what you know by name"))
+        Err(page.unsupported())
     }
 
     /// Watches an entry or a collection until the stream is dropped or the session is over.

@@ -5,6 +5,7 @@
 
 use percent_encoding::percent_decode_str;
 
+use super::custom::all_schemes;
 use super::scheme::{Authority, Credentials, PathKind, Rule};
 use super::{Host, Scheme, Secret, StoreUrl};
 use crate::error::{Error, ErrorKind};
@@ -20,11 +21,11 @@ pub(super) fn store_url(text: &str) -> Result<StoreUrl, Error> {
     check_text(text).map_err(|reason| {
         Error::new(ErrorKind::InvalidInput, OPERATION).because(format_args!("{reason}; {}", known_schemes()))
     })?;
-    let (scheme, rest) = split_scheme(text)?;
-    behind_scheme(scheme, rest).map_err(|reason| {
+    let ((scheme, rule), rest) = split_scheme(text)?;
+    behind_scheme(scheme, rule, rest).map_err(|reason| {
         Error::new(ErrorKind::InvalidInput, OPERATION)
-            .on(format_args!("of the scheme {scheme}"))
-            .because(format_args!("{reason}; write it like {}", scheme.rule().example))
+            .on(format_args!("of the scheme {}", rule.name))
+            .because(format_args!("{reason}; write it like {}", rule.example))
     })
 }
 
@@ -47,20 +48,18 @@ fn check_blanks(text: &str) -> Result<(), String> {
 }
 
 /// Splits at the colon. What is there instead of a scheme is shown only if it can be neither a user name nor a password.
-fn split_scheme(text: &str) -> Result<(Scheme, &str), Error> {
+fn split_scheme(text: &str) -> Result<((Scheme, &'static Rule), &str), Error> {
     let error = Error::new(ErrorKind::InvalidInput, OPERATION);
     let Some((word, rest)) = text.split_once(':') else {
         // YAML takes the colon of an unquoted `memory:` for its own.
-        let is_known = Scheme::ALL.into_iter().find(|scheme| scheme.as_str().eq_ignore_ascii_case(text));
-        return Err(match is_known {
-            Some(scheme) => error.because(format_args!(
-                "it is only the word {scheme}, without a colon; write it like {}, and in YAML in quotes",
-                scheme.rule().example
+        return Err(match scheme_named(text) {
+            Some((_, Rule { name, example, .. })) => error.because(format_args!(
+                "it is only the word {name}, without a colon; write it like {example}, and in YAML in quotes"
             )),
             None => error.because(format_args!("it has no scheme; {}", known_schemes())),
         });
     };
-    if let Some(scheme) = Scheme::ALL.into_iter().find(|scheme| scheme.as_str().eq_ignore_ascii_case(word)) {
+    if let Some(scheme) = scheme_named(word) {
         return Ok((scheme, rest));
     }
     let is_word = word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(&byte));
@@ -72,6 +71,10 @@ fn split_scheme(text: &str) -> Result<(Scheme, &str), Error> {
         });
     }
     Err(error.because(format_args!("it begins with no known scheme; {}", known_schemes())))
+}
+
+fn scheme_named(word: &str) -> Option<(Scheme, &'static Rule)> {
+    all_schemes().into_iter().find(|(_, rule)| rule.name.eq_ignore_ascii_case(word))
 }
 
 /// How a store is written that people name by another word.
@@ -92,15 +95,11 @@ fn usual_name(word: &str) -> Option<&'static str> {
 
 fn known_schemes() -> String {
     let examples = [Scheme::Memory, Scheme::Etcd].map(|scheme| scheme.rule().example);
-    format!(
-        "the schemes are {}; write it like {}",
-        Scheme::ALL.map(Scheme::as_str).join(", "),
-        examples.join(" or ")
-    )
+    let names: Vec<&str> = all_schemes().iter().map(|(_, rule)| rule.name).collect();
+    format!("the schemes are {}; write it like {}", names.join(", "), examples.join(" or "))
 }
 
-fn behind_scheme(scheme: Scheme, rest: &str) -> Result<StoreUrl, String> {
-    let rule = scheme.rule();
+fn behind_scheme(scheme: Scheme, rule: &'static Rule, rest: &str) -> Result<StoreUrl, String> {
     if rest.contains('#') {
         return Err("it contains a `#`, which has no meaning here; in a password it is written %23".into());
     }
@@ -131,6 +130,7 @@ fn behind_scheme(scheme: Scheme, rest: &str) -> Result<StoreUrl, String> {
     let (user, password) = parse_credentials(rule, credentials)?;
     Ok(StoreUrl {
         scheme,
+        rule,
         user,
         password,
         hosts: parse_hosts(rule, hosts)?,
@@ -218,7 +218,7 @@ fn parse_path(rule: &Rule, text: &str) -> Result<String, String> {
     }
     let inner = path.strip_prefix('/').unwrap_or(&path);
     match rule.path {
-        PathKind::Nothing if inner.is_empty() => Ok(String::new()),
+        PathKind::Nothing | PathKind::Any if inner.is_empty() => Ok(String::new()),
         PathKind::Nothing => Err("nothing stands behind the hosts but options".into()),
         PathKind::Name if path.len() > Name::MAX_BYTES => {
             Err(format!("a name has at most {} bytes", Name::MAX_BYTES))
@@ -230,7 +230,7 @@ fn parse_path(rule: &Rule, text: &str) -> Result<String, String> {
         PathKind::Socket if path.len() > SOCKET_PATH_BYTES => {
             Err(format!("the path of a socket has at most {SOCKET_PATH_BYTES} bytes"))
         }
-        PathKind::File | PathKind::Socket => Ok(path),
+        PathKind::File | PathKind::Socket | PathKind::Any => Ok(path),
         PathKind::Chroot => chroot(inner),
         PathKind::Database => database(inner),
         PathKind::Master => master(inner),

@@ -32,6 +32,9 @@ pub enum Scheme {
     RedissCluster,
     /// `redis+unix:`, one Redis server behind a socket of this machine.
     RedisUnix,
+    /// Any scheme that was [registered](crate::backend::register). Its name, port and TLS are known to
+    /// the URL: see [`StoreUrl::scheme_name`](crate::StoreUrl::scheme_name).
+    Custom,
 }
 
 /// What may stand in the place of the hosts.
@@ -69,6 +72,8 @@ pub(super) enum PathKind {
     /// Optional: the number of a Redis database.
     Database,
     Master,
+    /// Optional: any path, with its leading slash.
+    Any,
 }
 
 /// One row of the table.
@@ -80,6 +85,7 @@ pub(super) struct Rule {
     pub(super) authority: Authority,
     pub(super) credentials: Credentials,
     pub(super) path: PathKind,
+    pub(super) is_tls: bool,
 }
 
 impl Scheme {
@@ -114,38 +120,38 @@ impl Scheme {
     /// Whether the scheme asks for TLS.
     #[must_use]
     pub fn is_tls(self) -> bool {
-        matches!(self, Self::Etcds | Self::Zks | Self::Rediss | Self::RedissSentinel | Self::RedissCluster)
-    }
-
-    pub(super) fn has_authority(self) -> bool {
-        self.rule().authority != Authority::Absent
+        self.rule().is_tls
     }
 
     #[rustfmt::skip]
     pub(super) fn rule(self) -> &'static Rule {
         use Authority::{Absent, Empty, Many, One};
         use Credentials::{Never, User, UserOrPassword};
-        use PathKind::{Chroot, Database, File, Master, Name, Nothing, Socket};
+        use PathKind::{Any, Chroot, Database, File, Master, Name, Nothing, Socket};
         const fn rule(
             name: &'static str, port: Option<u16>, authority: Authority, credentials: Credentials, path: PathKind,
             example: &'static str,
         ) -> Rule {
-            Rule { name, example, port, authority, credentials, path }
+            Rule { name, example, port, authority, credentials, path, is_tls: false }
+        }
+        const fn tls(rule: Rule) -> Rule {
+            Rule { is_tls: true, ..rule }
         }
         match self {
             Self::Memory => const { &rule("memory", None, Absent, Never, Name, "memory:name") },
             Self::Local => const { &rule("local", None, Empty, Never, File, "local:///var/lib/ha.db") },
             Self::Etcd => const { &rule("etcd", Some(2379), Many, User, Nothing, "etcd://10.0.0.1:2379,10.0.0.2:2379") },
-            Self::Etcds => const { &rule("etcds", Some(2379), Many, User, Nothing, "etcds://user:password@etcd1:2379,etcd2:2379") },
+            Self::Etcds => const { &tls(rule("etcds", Some(2379), Many, User, Nothing, "etcds://user:password@etcd1:2379,etcd2:2379")) },
             Self::Zk => const { &rule("zk", Some(2181), Many, User, Chroot, "zk://10.0.0.1:2181,10.0.0.2:2181/chroot") },
-            Self::Zks => const { &rule("zks", Some(2281), Many, User, Chroot, "zks://user:password@zk1:2281,zk2:2281/chroot") },
+            Self::Zks => const { &tls(rule("zks", Some(2281), Many, User, Chroot, "zks://user:password@zk1:2281,zk2:2281/chroot")) },
             Self::Redis => const { &rule("redis", Some(6379), One, UserOrPassword, Database, "redis://user:password@10.0.0.1:6379/0") },
-            Self::Rediss => const { &rule("rediss", Some(6379), One, UserOrPassword, Database, "rediss://user:password@redis1:6379/0") },
+            Self::Rediss => const { &tls(rule("rediss", Some(6379), One, UserOrPassword, Database, "rediss://user:password@redis1:6379/0")) },
             Self::RedisSentinel => const { &rule("redis+sentinel", Some(26379), Many, UserOrPassword, Master, "redis+sentinel://10.0.0.1:26379,10.0.0.2:26379/master") },
-            Self::RedissSentinel => const { &rule("rediss+sentinel", Some(26379), Many, UserOrPassword, Master, "rediss+sentinel://redis1:26379,redis2:26379/master") },
+            Self::RedissSentinel => const { &tls(rule("rediss+sentinel", Some(26379), Many, UserOrPassword, Master, "rediss+sentinel://redis1:26379,redis2:26379/master")) },
             Self::RedisCluster => const { &rule("redis+cluster", Some(6379), Many, UserOrPassword, Nothing, "redis+cluster://10.0.0.1:6379,10.0.0.2:6379") },
-            Self::RedissCluster => const { &rule("rediss+cluster", Some(6379), Many, UserOrPassword, Nothing, "rediss+cluster://redis1:6379,redis2:6379") },
+            Self::RedissCluster => const { &tls(rule("rediss+cluster", Some(6379), Many, UserOrPassword, Nothing, "rediss+cluster://redis1:6379,redis2:6379")) },
             Self::RedisUnix => const { &rule("redis+unix", None, Empty, UserOrPassword, Socket, "redis+unix:///run/redis/redis.sock") },
+            Self::Custom => const { &rule("custom", None, Many, UserOrPassword, Any, "custom://10.0.0.1") },
         }
     }
 }

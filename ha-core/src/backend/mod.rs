@@ -1,0 +1,41 @@
+//! The kit that backends share: what every store needs to keep the contract in [`spi`](crate::spi).
+//!
+//! A backend supplies single attempts, such as "send this transaction once". The kit supplies their
+//! order, the retries and the checks around them.
+//! [Writing a backend](crate::guide::writing_a_backend) builds one.
+//!
+//! | the backend needs | the kit has |
+//! |---|---|
+//! | a [`Session`](crate::spi::Session) that refuses what it must | [`SessionProtocol`], [`CheckedSession`] |
+//! | what the tasks of a session share, and its end | [`SessionContext`], [`SessionEnd`] |
+//! | a commit that happens exactly once although replies are lost | [`CommitProtocol`], [`commit()`] |
+//! | a place where the store notes which commit it applied | [`OpSlots`] |
+//! | to try again | [`Retry`], [`SessionContext::persist`] |
+//! | watches that cost bounded memory | [`WatchBuffer`], [`watch_channel`] |
+//! | to notice a restored backup or a lossy failover | [`RollbackState`] |
+//! | its own URLs, and their options | [`register`], [`UrlOptions`] |
+
+mod commit;
+mod context;
+mod end;
+mod options;
+mod registry;
+mod retry;
+mod rollback;
+mod session;
+mod slots;
+mod watch;
+
+pub use commit::{Attempt, CommitProtocol, commit, fence_off, find_commit};
+pub use context::{SessionContext, session_record};
+pub use end::{EndReason, SessionEnd};
+pub use options::UrlOptions;
+pub use registry::{open_registered, register};
+pub use retry::Retry;
+pub use rollback::RollbackState;
+pub use session::{CheckedSession, SessionProtocol, check_ttl};
+pub use slots::{OpSlot, OpSlots};
+pub use watch::{Polled, WatchBuffer, WatchNotice, WatchSender, watch_channel};
+
+pub use crate::sync::lock;
+pub use crate::url::CustomScheme;
