@@ -1,7 +1,8 @@
 //! A commit wakes the processes that watch what it changed, and those of a release without topics.
 
 use std::fs::{self, File};
-use std::time::{Duration, SystemTime};
+use std::os::unix::fs::FileExt;
+use std::time::Duration;
 
 use ha_conformance::history::Recipe;
 use ha_conformance::servers::holder::Work;
@@ -64,11 +65,14 @@ fn earlier_release() {
     let place = Place::new();
     site::run(async {
         let session = site::session(&*place.backend(), FOR_EVER).await;
-        let bell = File::open(place.folder().join("ha.db-live/bell")).unwrap();
+        let path = place.folder().join("ha.db-live/bell");
+        let bell = File::options().write(true).open(&path).unwrap();
+        // A ring overwrites the first byte before the commit is answered. The time of the file
+        // proves nothing: the reader thread refreshes old times whenever it first gets to run.
         let rings = async |name| {
-            bell.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+            bell.write_all_at(b".", 0).unwrap();
             site::store(&*session, name, "").await;
-            bell.metadata().unwrap().modified().unwrap() != SystemTime::UNIX_EPOCH
+            !fs::read(&path).unwrap().starts_with(b".")
         };
         assert!(!rings("alone").await);
         let earlier = site::session(&*place.backend(), FOR_EVER).await;
