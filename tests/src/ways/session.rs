@@ -75,13 +75,13 @@ impl Session for WaySession {
         };
         self.way.depart(&*self.runtime, COMMIT).await?;
         self.way.take_turns().await;
-        let sent = Sent::send(&self.session, &self.runtime, txn).await;
+        let mut sent = Sent::send(&self.session, &self.runtime, txn).await;
         self.way.take_turns().await;
         if fault == CommitFault::LoseReply {
             self.runtime.sleep_until(self.runtime.now() + RESOLVED_AFTER).await;
             self.doubts.fetch_add(1, Ordering::Relaxed);
         }
-        self.way.hear(&*self.runtime).await;
+        sent.go_on_during(self.way.hear(&*self.runtime)).await;
         sent.answer().await
     }
 

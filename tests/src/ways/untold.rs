@@ -40,6 +40,18 @@ impl Sent {
         Self { session: Arc::clone(session), runtime: Arc::clone(runtime), owned, state }
     }
 
+    /// Lets the commit go on while its caller waits: a backend may need several polls to send it.
+    pub(super) async fn go_on_during(&mut self, wait: impl Future<Output = ()>) {
+        let mut wait = std::pin::pin!(wait);
+        let State::UnderWay(commit) = &mut self.state else { return wait.await };
+        tokio::select! {
+            biased;
+            () = &mut wait => return,
+            answer = commit => self.state = State::Answered(answer),
+        }
+        wait.await;
+    }
+
     /// What became of it.
     pub(super) async fn answer(mut self) -> Result<Outcome, Error> {
         if let State::UnderWay(commit) = &mut self.state {
