@@ -153,3 +153,21 @@ async fn what_cannot_be_connected_to_is_refused_with_its_kind() {
         assert_eq!(error.kind(), kind, "{url}: {error}");
     }
 }
+
+#[test]
+fn the_configuration_reaches_a_backend_of_another_crate_by_its_scheme() {
+    let store = ha::memory::MemoryBackend::new();
+    let (opened, seen) = std::sync::mpsc::channel();
+    ha::backend::register(ha::backend::CustomScheme::hosts("acme", 7000, "acme://10.0.0.1"), move |url| {
+        opened.send(url.password().map(|password| password.expose().to_owned())).unwrap();
+        Ok(Arc::new(store.clone()))
+    })
+    .unwrap();
+    let variables = [("HA_URL", "acme://app@a,b"), ("HA_PASSWORD", "trustno1")];
+    let read = |name| Ok(variables.iter().find(|it| it.0 == name).map(|it| it.1.to_owned()));
+    wait(async {
+        let node = ha::Config::default().with_variables(read).unwrap().connect().await.unwrap();
+        assert!(node.mutex("deploy").unwrap().try_acquire().await.unwrap().is_some());
+    });
+    assert_eq!(seen.try_recv().unwrap().as_deref(), Some("trustno1"));
+}
