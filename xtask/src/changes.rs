@@ -84,8 +84,8 @@ impl<'a> Changes<'a> {
             return;
         };
         let inside = file.strip_prefix(&package.folder).unwrap_or(file);
-        let is_unit_test =
-            inside.iter().any(|part| part.to_string_lossy().trim_end_matches(".rs").ends_with("_test"));
+        let is_unit_test = inside.ends_with("tests.rs")
+            || inside.iter().any(|part| part.to_string_lossy().trim_end_matches(".rs").ends_with("_test"));
         if inside.starts_with("tests") {
             self.add_test(package, file);
         } else if is_unit_test {
@@ -164,7 +164,8 @@ fn inclusions(workspace: &Workspace) -> Result<Vec<(PathBuf, PathBuf)>, Failure>
 }
 
 fn package_of<'a>(packages: &'a [Package], file: &Path) -> Option<&'a Package> {
-    packages.iter().find(|package| file.starts_with(&package.folder))
+    let around = packages.iter().filter(|package| file.starts_with(&package.folder));
+    around.max_by_key(|package| package.folder.components().count())
 }
 
 fn has_extension(file: &Path, extension: &str) -> bool {

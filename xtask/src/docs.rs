@@ -44,8 +44,12 @@ pub(crate) fn write_api(workspace: &Workspace) -> Result<(), Failure> {
 
 fn listing(workspace: &Workspace) -> Result<String, Failure> {
     build(workspace)?;
-    let libraries: BTreeSet<&String> =
-        workspace.packages()?.iter().filter_map(|it| it.library.as_ref()).collect();
+    let libraries: BTreeSet<&String> = workspace
+        .packages()?
+        .iter()
+        .filter(|it| it.is_published)
+        .filter_map(|it| it.library.as_ref())
+        .collect();
     let mut python = Command::new("python3");
     python.arg("-B").arg(workspace.root().join("xtask/api/listing.py"));
     python.args(libraries.iter().map(|name| workspace.target().join(format!("doc/{name}.json"))));

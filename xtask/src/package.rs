@@ -20,7 +20,8 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Packs what can be published, then builds and runs the platform and the program of the README from the packages alone.
 pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
-    let mut package = workspace.cargo(["package", "--workspace", "--exclude", "xtask", "--no-verify"]);
+    let mut package = workspace.cargo(["package", "--workspace", "--no-verify"]);
+    package.args(["--exclude", "xtask", "--exclude", "ha-backend-tiny"]);
     command::run(package.args(["--allow-dirty", "--quiet"]))?;
 
     let folder = Folder::new()?;

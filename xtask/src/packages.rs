@@ -12,6 +12,7 @@ pub(crate) struct Package {
     pub(crate) folder: PathBuf,
     /// The name of its library, if it has one.
     pub(crate) library: Option<String>,
+    pub(crate) is_published: bool,
     pub(crate) programs: Vec<Program>,
     dependencies: Vec<String>,
     dev_dependencies: Vec<String>,
@@ -67,6 +68,7 @@ impl Package {
         Self {
             name: text(&package["name"]).to_owned(),
             library: targets.iter().find(|it| it["kind"][0] == "lib").map(|it| text(&it["name"]).to_owned()),
+            is_published: package["publish"].is_null(),
             programs: targets.iter().filter_map(program).collect(),
             dependencies: dependencies(false),
             dev_dependencies: dependencies(true),
