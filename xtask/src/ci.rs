@@ -13,7 +13,7 @@ const STAGES: &[Stage] = &[
     Stage::new("tree", |workspace, _| dependencies::run(workspace)),
     // After this stage no test waits for cargo, which the stages beside them keep busy.
     Stage::new("build", |workspace, tier| suite::build(workspace, &SUITES, tier).map(|()| Verdict::Passed)),
-    Stage::new("clippy", |workspace, _| lints::clippy(workspace)).beside_others(),
+    Stage::new("clippy", |workspace, _| lints::clippy_with_etcd_client(workspace)).beside_others(),
     Stage::new("doc", |workspace, _| docs::build(workspace)).beside_others(),
     Stage::new("api", |workspace, _| docs::check_api(workspace)).beside_others(),
     Stage::new("python", |workspace, _| python::run(workspace)).beside_others(),

@@ -1,5 +1,5 @@
 //! What may stand in a dependency tree: the core knows no server, the toolkit brings one TLS provider,
-//! and every licence is permissive.
+//! a default build needs no further tool, and every licence is permissive.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,13 @@ use crate::workspace::Workspace;
 use crate::{command, licences};
 
 /// A backend's business; the core is used without any of them.
-const CLIENT_LIBRARIES: &[&str] = &["prost", "redis", "rusqlite", "tonic"];
+const CLIENT_LIBRARIES: &[&str] = &["etcd-client", "prost", "redis", "rusqlite", "tonic", "zookeeper-client"];
+
+/// Their build scripts need `protoc`, or the headers of Kerberos.
+const NEED_TOOLS: &[&str] = &["libgssapi-sys", "prost-build"];
+
+/// The features that `transport` and `kerberos` have their own checks for.
+const TRANSPORT_FEATURES: &[&str] = &["etcd-client", "kerberos", "zookeeper-client"];
 
 /// With both in one binary rustls cannot choose, and panics when the first configuration is built.
 const TLS_PROVIDERS: &[&str] = &["aws-lc-rs", "ring"];
@@ -31,14 +37,34 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(Verdict::Passed)
 }
 
-/// Plain `cargo test` has to choose the features that all checks use, or all is compiled twice.
+/// The checks build what plain `cargo test` does. So that has every feature, and needs no further tool.
 fn one_build(workspace: &Workspace) -> Result<(), Failure> {
-    let features = ["--workspace", "--format", "{p} {f}"];
-    let plain = command::capture(workspace.cargo(["tree", "--locked", "--prefix", "none"]).args(features))?;
-    match tree(workspace, &features)?.lines().find(|line| plain.lines().all(|other| other != *line)) {
+    let format = ["--workspace", "--format", "{p} {f}"];
+    let plain = command::capture(workspace.cargo(["tree", "--locked", "--prefix", "none"]).args(format))?;
+    no_further_tool(&packages(&plain))?;
+    match features_of_members(&tree(workspace, &format)?).difference(&features_of_members(&plain)).next() {
         None => Ok(()),
-        Some(line) => Err(Failure::new(format!(
-            "plain `cargo test` lacks a feature of `{line}`; turn it on by a dev-dependency of ha-examples"
+        Some((member, feature)) => Err(Failure::new(format!(
+            "plain `cargo test` lacks the feature `{feature}` of {member}; turn it on by a dev-dependency of ha-examples"
+        ))),
+    }
+}
+
+/// The members and their features, in lines like `ha-core v0.1.0 (/path) cron,tls`.
+fn features_of_members(tree: &str) -> BTreeSet<(&str, &str)> {
+    let members = tree.lines().filter(|line| line.contains(" (/")).filter_map(|line| {
+        Some((line.split_once(' ')?.0, line.trim_end_matches(" (*)").rsplit_once(") ")?.1))
+    });
+    let features =
+        members.flat_map(|(name, features)| features.split(',').map(move |feature| (name, feature)));
+    features.filter(|(_, feature)| !feature.is_empty() && !TRANSPORT_FEATURES.contains(feature)).collect()
+}
+
+fn no_further_tool(plain: &BTreeSet<&str>) -> Result<(), Failure> {
+    match NEED_TOOLS.iter().find(|name| plain.contains(*name)) {
+        None => Ok(()),
+        Some(name) => Err(Failure::new(format!(
+            "a default build has `{name}`, which needs protoc or Kerberos (`cargo tree -i {name}` shows why)"
         ))),
     }
 }
@@ -100,6 +126,18 @@ mod tests {
     #[test]
     fn a_tree_of_something_else_does_not_pass_for_the_core() {
         assert!(no_client_library(&packages("other v0.1.0\n")).is_err());
+    }
+
+    #[test]
+    fn a_default_build_that_needs_protoc_is_found() {
+        assert!(no_further_tool(&packages("prost v0.14.4\n")).is_ok());
+        assert!(no_further_tool(&packages("prost v0.14.4\nprost-build v0.14.4\n")).is_err());
+    }
+
+    #[test]
+    fn the_features_of_members_are_read_without_those_of_transports() {
+        let tree = "hactl v0.1.0 (/x/hactl) etcd,etcd-client (*)\nxtask v0.1.0 (/x/xtask) \nlog v0.4.0 std\n";
+        assert_eq!(features_of_members(tree), [("hactl", "etcd")].into());
     }
 
     #[test]

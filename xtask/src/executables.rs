@@ -1,4 +1,4 @@
-//! Builds test programs, all with the same features, and starts them without cargo.
+//! Builds test programs, and starts them without cargo.
 //!
 //! A program that runs without cargo holds no lock on the target directory, so lints can compile
 //! beside it.
@@ -13,19 +13,31 @@ use serde_json::Value;
 use crate::command;
 use crate::failure::Failure;
 use crate::packages::{Kind, Program};
+use crate::transport::Transport;
 use crate::workspace::Workspace;
 
-/// The executables that this process has built, by the roots of their crates.
-static BUILT: Mutex<BTreeMap<PathBuf, PathBuf>> = Mutex::new(BTreeMap::new());
+/// The executables that this process has built, by their build and the roots of their crates.
+static BUILT: Mutex<BTreeMap<(Transport, PathBuf), PathBuf>> = Mutex::new(BTreeMap::new());
 
 /// Builds those of `programs` that this process has not built yet, in one call of cargo.
 pub(crate) fn build(workspace: &Workspace, programs: &[&Program]) -> Result<(), Failure> {
+    build_on(Transport::Default, workspace, programs)
+}
+
+/// The same for any transport.
+pub(crate) fn build_on(
+    transport: Transport,
+    workspace: &Workspace,
+    programs: &[&Program],
+) -> Result<(), Failure> {
+    let key = |source: &Path| (transport.build(), source.to_owned());
     let mut built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
-    let missing: Vec<_> = programs.iter().filter(|it| !built.contains_key(&it.source)).collect();
+    let missing: Vec<_> = programs.iter().filter(|it| !built.contains_key(&key(&it.source))).collect();
     if missing.is_empty() {
         return Ok(());
     }
-    let mut cargo = workspace.cargo_on_all(&["test", "--no-run", "--message-format=json-render-diagnostics"]);
+    let mut cargo =
+        transport.cargo(workspace, &["test", "--no-run", "--message-format=json-render-diagnostics"])?;
     // Cargo cannot choose among libraries without choosing packages, which would change the
     // features.
     if missing.iter().any(|program| program.kind == Kind::Library) {
@@ -39,20 +51,29 @@ pub(crate) fn build(workspace: &Workspace, programs: &[&Program]) -> Result<(), 
         }
     }
     for (source, executable) in command::capture(&mut cargo)?.lines().filter_map(test_executable) {
-        built.insert(source.strip_prefix(workspace.root()).map(Path::to_owned).unwrap_or(source), executable);
+        built.insert(key(source.strip_prefix(workspace.root()).unwrap_or(&source)), executable);
     }
     Ok(())
 }
 
 /// The command that runs `program` as cargo would. It builds the program if need be.
 pub(crate) fn command(workspace: &Workspace, program: &Program) -> Result<Command, Failure> {
-    build(workspace, &[program])?;
+    command_on(Transport::Default, workspace, program)
+}
+
+/// The same for any transport.
+pub(crate) fn command_on(
+    transport: Transport,
+    workspace: &Workspace,
+    program: &Program,
+) -> Result<Command, Failure> {
+    build_on(transport, workspace, &[program])?;
     let built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
-    let Some(executable) = built.get(&program.source) else {
+    let Some(executable) = built.get(&(transport.build(), program.source.clone())) else {
         return Err(Failure::new(format!("cargo has built no test program of {}", program.source.display())));
     };
     let (mut command, folder) = (Command::new(executable), workspace.root().join(&program.folder));
-    command.current_dir(&folder).env("CARGO_MANIFEST_DIR", folder);
+    command.current_dir(&folder).env("CARGO_MANIFEST_DIR", folder).envs(transport.variable());
     Ok(command)
 }
 

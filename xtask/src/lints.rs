@@ -3,6 +3,7 @@
 use crate::command;
 use crate::failure::Failure;
 use crate::stage::Verdict;
+use crate::transport::Transport;
 use crate::workspace::Workspace;
 
 /// The arguments of two runs that reach every target. `--all-targets` leaves out the test programs
@@ -19,5 +20,13 @@ pub(crate) fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
         let mut clippy = workspace.cargo_on_all(&["clippy", "--profile", "test"]);
         command::run(clippy.args(targets).args(["--", "-D", "warnings"]))?;
     }
+    Ok(Verdict::Passed)
+}
+
+/// The same, and the code that only the feature `etcd-client` compiles. It needs `protoc`.
+pub(crate) fn clippy_with_etcd_client(workspace: &Workspace) -> Result<Verdict, Failure> {
+    clippy(workspace)?;
+    let mut clippy = Transport::EtcdClient.cargo(workspace, &["clippy", "--profile", "test"])?;
+    command::run(clippy.args(["--lib", "--test", "etcd_faults", "--", "-D", "warnings"]))?;
     Ok(Verdict::Passed)
 }

@@ -37,6 +37,7 @@ mod soak;
 mod stage;
 mod suite;
 mod tidy;
+mod transport;
 mod verify;
 mod workspace;
 

@@ -249,7 +249,7 @@ fn has_java() -> bool {
     command::succeeds(Command::new("java").arg("-version"))
 }
 
-/// Finds or unpacks `protoc`, which only the build of an earlier release needs.
+/// Finds or unpacks `protoc`, which the crate `etcd-client` needs.
 pub(crate) fn protoc(workspace: &Workspace) -> Result<PathBuf, Failure> {
     let tool = Tool {
         name: "protoc",

@@ -9,6 +9,7 @@ use crate::failure::Failure;
 use crate::outcome::Outcome;
 use crate::packages::Program;
 use crate::stage::{Tier, Verdict};
+use crate::transport::Transport::{self, EtcdClient, ZookeeperClient};
 use crate::workspace::Workspace;
 use crate::{command, executables, second_try};
 
@@ -23,6 +24,7 @@ pub(crate) struct Run {
     in_ci: Share,
     /// How many of its tests run at a time, unless the program knows that itself.
     threads: Option<&'static str>,
+    transport: Transport,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +37,7 @@ enum Share {
 }
 
 const fn all(program: &'static str) -> Run {
-    Run { program, in_ci: Share::All, threads: None }
+    Run { program, in_ci: Share::All, threads: None, transport: Transport::Default }
 }
 
 const fn short(program: &'static str) -> Run {
@@ -77,6 +79,8 @@ pub(crate) const LOCAL: Suite = Suite {
         all("local_conformance"),
         all("local_faults"),
         Run { threads: Some("14"), ..all("local_daemons") },
+        short("tiny_conformance"),
+        all("tiny_faults"),
     ]],
 };
 
@@ -87,6 +91,11 @@ pub(crate) const ETCD: Suite = Suite {
         short("etcd_conformance_3_5"),
         short("etcd_conformance_cluster"),
         short("etcd_faults"),
+        short("etcd_conformance").on(EtcdClient),
+        only_in_full("etcd_conformance_3_5").on(EtcdClient),
+        only_in_full("etcd_conformance_cluster").on(EtcdClient),
+        only_in_full("etcd_faults").on(EtcdClient),
+        only_in_full("ha_backend_etcd").on(EtcdClient),
         only_in_full("etcd_platform"),
         only_in_full("etcd_daemons"),
         only_in_full("etcd_deployment"),
@@ -101,6 +110,9 @@ pub(crate) const ZK: Suite = Suite {
         all("zk_conformance"),
         short("zk_conformance_ensemble"),
         all("zk_faults"),
+        short("zk_conformance").on(ZookeeperClient),
+        only_in_full("zk_conformance_ensemble").on(ZookeeperClient),
+        only_in_full("zk_faults").on(ZookeeperClient),
         only_in_full("zk_platform"),
         only_in_full("burst"),
     ]],
@@ -189,7 +201,7 @@ fn run_lane(
         if let Share::Named(name) = run.share(tier) {
             program.arg(name);
         }
-        println!("$ {}", command::line(&program));
+        println!("$ {}{}", command::line(&program), run.transport.remark());
         let outcome = Outcome::of(&mut program, show)?;
         if outcome.failure.is_none() && outcome.passed == 0 && outcome.ignored.is_empty() {
             return Err(Failure::new(format!("{} has run no test; was one renamed?", run.program)));
@@ -200,12 +212,17 @@ fn run_lane(
 }
 
 impl Run {
+    const fn on(self, transport: Transport) -> Self {
+        Self { transport, ..self }
+    }
+
     fn share(self, tier: Tier) -> Share {
         if tier == Tier::Full { Share::All } else { self.in_ci }
     }
 
     fn command(self, workspace: &Workspace, tier: Tier, threads: Option<&str>) -> Result<Command, Failure> {
-        let mut program = executables::command(workspace, workspace.program(self.program)?)?;
+        let mut program =
+            executables::command_on(self.transport, workspace, workspace.program(self.program)?)?;
         program.args(threads.iter().flat_map(|threads| ["--test-threads", threads]));
         program.envs((self.share(tier) == Share::All).then_some(ALL));
         Ok(program)
@@ -214,9 +231,14 @@ impl Run {
 
 /// Builds the programs that `suites` run in this tier.
 pub(crate) fn build(workspace: &Workspace, suites: &[Suite], tier: Tier) -> Result<(), Failure> {
-    let runs = suites.iter().flat_map(|suite| suite.runs(tier));
-    let programs: Vec<&Program> = runs.map(|run| workspace.program(run.program)).collect::<Result<_, _>>()?;
-    executables::build(workspace, &programs)
+    for build in [Transport::Default, EtcdClient] {
+        let runs =
+            suites.iter().flat_map(|suite| suite.runs(tier)).filter(|run| run.transport.build() == build);
+        let programs: Vec<&Program> =
+            runs.map(|run| workspace.program(run.program)).collect::<Result<_, _>>()?;
+        executables::build_on(build, workspace, &programs)?;
+    }
+    Ok(())
 }
 
 /// Runs all of one program with these variables and arguments. What it misses is a failure.
@@ -246,6 +268,18 @@ mod tests {
         }
         for program in workspace.programs().unwrap().filter(|program| !program.is_quick) {
             assert!(named.contains(&*program.name), "nothing runs {}; add it to a suite", program.name);
+        }
+    }
+
+    #[test]
+    fn both_transports_of_a_backend_run_the_same_suite_and_faults_in_the_full_check() {
+        for (suite, transport) in [(ETCD, EtcdClient), (ZK, ZookeeperClient)] {
+            let programs = |tier, transport| -> Vec<&str> {
+                let runs = suite.runs(tier).filter(|run| run.transport == transport).map(|run| run.program);
+                runs.filter(|name| name.contains("conformance") || name.ends_with("_faults")).collect()
+            };
+            assert_eq!(programs(Tier::Full, transport), programs(Tier::Full, Transport::Default));
+            assert_eq!(programs(Tier::Ci, transport).len(), 1);
         }
     }
 

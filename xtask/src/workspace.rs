@@ -87,10 +87,9 @@ impl Workspace {
         Ok(self.packages()?.iter().flat_map(|package| &package.programs))
     }
 
-    /// The integration test called `name`.
+    /// The integration test called `name`, or the unit tests of that library.
     pub(crate) fn program(&self, name: &str) -> Result<&Program, Failure> {
-        let found =
-            self.programs()?.find(|program| program.kind == Kind::Integration && program.name == name);
+        let found = self.programs()?.find(|program| program.kind != Kind::Binary && program.name == name);
         found.ok_or_else(|| Failure::new(format!("no package has a test program `{name}`")))
     }
 

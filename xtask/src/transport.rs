@@ -1,0 +1,50 @@
+//! The client crates that a backend can run on instead of its own transport.
+
+use std::process::Command;
+
+use crate::failure::Failure;
+use crate::setup;
+use crate::workspace::Workspace;
+
+/// What a test program is built with, and talks to its server through.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Transport {
+    /// What the features `etcd`, `zk` and `redis` give.
+    Default,
+    /// It is used whenever it is compiled in, so it has a build of its own.
+    EtcdClient,
+    /// The default build has it, and the URL asks for it.
+    ZookeeperClient,
+}
+
+impl Transport {
+    /// The transport whose build has this one.
+    pub(crate) fn build(self) -> Self {
+        if self == Self::EtcdClient { self } else { Self::Default }
+    }
+
+    /// `cargo` on all members, with the features and the tools of this transport.
+    pub(crate) fn cargo(self, workspace: &Workspace, subcommand: &[&str]) -> Result<Command, Failure> {
+        let mut cargo = workspace.cargo_on_all(subcommand);
+        if self == Self::EtcdClient {
+            cargo
+                .args(["--features", "ha-backend-etcd/etcd-client"])
+                .env("PROTOC", setup::protoc(workspace)?);
+        }
+        Ok(cargo)
+    }
+
+    /// What follows the command of a program in the log.
+    pub(crate) fn remark(self) -> &'static str {
+        match self {
+            Self::Default => "",
+            Self::EtcdClient => "  # on etcd-client",
+            Self::ZookeeperClient => "  # on zookeeper-client",
+        }
+    }
+
+    /// The variable that makes a test program choose it.
+    pub(crate) fn variable(self) -> Option<(&'static str, &'static str)> {
+        (self == Self::ZookeeperClient).then_some(("HA_TEST_ZK_CLIENT", "zookeeper-client"))
+    }
+}
