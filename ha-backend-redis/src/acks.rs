@@ -6,10 +6,11 @@
 use std::num::NonZeroU8;
 use std::time::Duration;
 
+use redis::Value;
+
 use crate::answer::{Answer, Status};
 use crate::failure::{Failure, FailureKind};
 use crate::link::Link;
-use crate::resp::Reply;
 use crate::scripts::Call;
 use crate::server::{Live, Server};
 
@@ -62,7 +63,7 @@ impl Link {
             return Ok(answer);
         }
         limited?;
-        let (Reply::Number(acknowledged), Reply::Text(replication)) = (acknowledged?, replication?) else {
+        let (Value::Int(acknowledged), Value::BulkString(replication)) = (acknowledged?, replication?) else {
             return Err(crate::answer::strange("replicas are not counted"));
         };
         let acknowledged = usize::try_from(acknowledged).unwrap_or(0);

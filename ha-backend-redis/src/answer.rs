@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
 use ha_core::spi::{Collection, Cursor as Place, Entry, Name, Revision, SessionId, Stamp};
+use redis::Value;
 
 use crate::failure::{Failure, FailureKind};
 use crate::keys::{NOBODY, SESSION_BYTES};
-use crate::resp::Reply;
 
 /// How a script ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub(crate) enum Kept {
 }
 
 /// An answer.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(crate) struct Answer {
     pub(crate) status: Status,
     /// When it was given, by the clock of the server in microseconds.
@@ -47,23 +47,23 @@ pub(crate) struct Answer {
     pub(crate) next_over: Option<Duration>,
     pub(crate) rest: Cursor,
     /// What was chosen by the script, if it was asked to.
-    pub(crate) chosen: Vec<Reply>,
+    pub(crate) chosen: Vec<Value>,
 }
 
 /// The gate of a namespace in which nothing will happen by itself.
 const NEVER: u64 = 9_999_999_999_999_999;
 
 impl Answer {
-    pub(crate) fn parse(reply: Reply) -> Result<Self, Failure> {
+    pub(crate) fn parse(reply: Value) -> Result<Self, Failure> {
         let (text, chosen) = match reply {
-            Reply::Text(text) => (text, Vec::new()),
-            Reply::List(parts) => match <[_; 2]>::try_from(parts) {
-                Ok([Reply::Text(text), Reply::List(chosen)]) => (text, chosen),
+            Value::BulkString(text) => (text, Vec::new()),
+            Value::Array(parts) => match <[_; 2]>::try_from(parts) {
+                Ok([Value::BulkString(text), Value::Array(chosen)]) => (text, chosen),
                 _ => return Err(strange("it is a list of something else")),
             },
             _ => return Err(strange("it is no text")),
         };
-        let mut rest = Cursor(text);
+        let mut rest = Cursor(text.into());
         let status = match rest.kind() {
             Some(b'K') => Status::Done,
             Some(b'L') => Status::Lost,
@@ -245,14 +245,14 @@ pub(crate) fn strange(reason: &str) -> Failure {
 #[cfg(test)]
 mod tests {
     use super::{Answer, Status};
-    use crate::resp::Reply;
     use ha_core::spi::{Collection, Name};
+    use redis::Value;
     use std::time::Duration;
 
     /// At the time 1000, with revision 9 of generation 5.
-    fn answer(status: &str, gate: u64, grace: u64, rest: &str) -> Reply {
+    fn answer(status: &str, gate: u64, grace: u64, rest: &str) -> Value {
         let text = format!("{status}{:016}{:016}{:016}{gate:016}{grace:016}{rest}", 1_000, 9, 5);
-        Reply::Text(text.into())
+        Value::BulkString(text.into())
     }
 
     #[test]
@@ -295,9 +295,9 @@ mod tests {
 
     #[test]
     fn what_no_script_answers_is_refused() {
-        let short = Reply::Text("K0000".into());
+        let short = Value::BulkString("K0000".into());
         for reply in
-            [Reply::Nil, Reply::Text("".into()), short, answer("X", 0, 0, ""), answer("K-", 0, 0, "")]
+            [Value::Nil, Value::BulkString("".into()), short, answer("X", 0, 0, ""), answer("K-", 0, 0, "")]
         {
             Answer::parse(reply.clone()).expect_err(&format!("{reply:?}"));
         }

@@ -111,8 +111,8 @@ pub(crate) fn capabilities() -> &'static Capabilities {
         // Of long values a mailbox does not, but what says that a lock was released is short.
         capabilities.watches_tell_values = true;
         capabilities.takes = true;
-        // Whoever asks for a commit writes it to the connection.
         capabilities.lists_collections = true;
+        // The caller of a commit queues it for the connection.
         capabilities.commits_inline = true;
         capabilities
     });

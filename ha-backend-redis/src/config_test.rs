@@ -1,8 +1,10 @@
-use super::RedisConfig;
-use crate::acks::Acks;
-use ha_core::{Error, ErrorKind, StoreUrl};
 use std::num::NonZeroU8;
 use std::time::Duration;
+
+use ha_core::{Error, ErrorKind, StoreUrl};
+
+use super::RedisConfig;
+use crate::acks::Acks;
 
 fn parse(url: &str) -> Result<RedisConfig, Error> {
     RedisConfig::from_url(&StoreUrl::parse(url).unwrap())

@@ -1,12 +1,12 @@
-//! Fuzz targets for RESP, and for the answers of scripts, sentinels and nodes of a cluster.
+//! Fuzz targets for the guard with the parser behind it, and for the answers of scripts, sentinels and nodes of a cluster.
 
-use bytes::BytesMut;
 use ha_core::fuzz::{self, Random};
 use ha_core::spi::Collection;
+use redis::Value;
 
 use crate::answer::Answer;
+use crate::connection::tests::replay;
 use crate::record::Record;
-use crate::resp::{Decoder, Reply, encode_count, encode_part};
 use crate::site::Address;
 use crate::topology::{cluster, sentinel};
 
@@ -28,48 +28,33 @@ fn answers() -> [Vec<u8>; 4] {
     [text(&page), mail, sentinel, cluster].map(String::into_bytes)
 }
 
-/// What is read of it until it is refused, in pieces of this size.
-fn read(wire: &[u8], size: usize) -> (Vec<Reply>, bool) {
-    let (mut decoder, mut bytes, mut replies) = (Decoder::default(), BytesMut::new(), Vec::new());
-    for piece in wire.chunks(size) {
-        bytes.extend_from_slice(piece);
-        loop {
-            match decoder.next(&mut bytes) {
-                Ok(Some(reply)) => replies.push(reply),
-                Ok(None) => break,
-                Err(_) => return (replies, true),
-            }
-        }
-    }
-    (replies, false)
-}
-
 /// Appends a random reply to `wire`, and returns it.
-fn write(random: &mut Random, depth: usize, wire: &mut Vec<u8>) -> Reply {
+fn write(random: &mut Random, depth: usize, wire: &mut Vec<u8>) -> Value {
     match random.below(if depth == 0 { 4 } else { 7 }) {
         0 => {
             wire.extend(random.pick(&[b"$-1\r\n", b"*-1\r\n"]));
-            Reply::Nil
+            Value::Nil
         }
         1 => {
             let number = random.number().cast_signed();
             wire.extend(format!(":{number}\r\n").bytes());
-            Reply::Number(number)
+            Value::Int(number)
         }
         2 => {
             let text = random.text().replace('\n', "");
-            wire.extend(format!("-{text}\r\n").bytes());
-            Reply::Error(text)
+            let line = format!("-{text}\r\n");
+            wire.extend(line.bytes());
+            redis::parse_redis_value(line.as_bytes()).unwrap()
         }
         3 => {
             let bytes = random.bytes();
-            encode_part(wire, &bytes);
-            Reply::Text(bytes.into())
+            wire.extend([format!("${}\r\n", bytes.len()).as_bytes(), &bytes, b"\r\n"].concat());
+            Value::BulkString(bytes)
         }
         _ => {
             let count = random.below(5);
-            encode_count(wire, count);
-            Reply::List((0..count).map(|_| write(random, depth - 1, wire)).collect())
+            wire.extend(format!("*{count}\r\n").bytes());
+            Value::Array((0..count).map(|_| write(random, depth - 1, wire)).collect())
         }
     }
 }
@@ -79,31 +64,31 @@ fn replies_are_read_back_and_the_pieces_in_which_they_arrive_make_no_difference(
     fuzz::run(|random| {
         let mut wire = Vec::new();
         let replies = random.list(3, |random| write(random, 4, &mut wire));
-        assert_eq!(read(&wire, 1 + random.below(40)), (replies, false));
+        assert_eq!(replay(&wire, 1 + random.below(40)), (replies, false));
         let mutated = random.mutate(&wire);
-        assert_eq!(read(&mutated, 1 + random.below(40)), read(&mutated, usize::MAX));
+        assert_eq!(replay(&mutated, 1 + random.below(40)), replay(&mutated, usize::MAX));
     });
 }
 
 /// Whether each parser understands `replies`, in the order of [`answers`].
-fn understood(replies: &[Reply]) -> [bool; 4] {
+fn understood(replies: &[Value]) -> [bool; 4] {
     let Some(first) = replies.first() else { return [false; 4] };
     let collection = Collection::parse(&["c"]).unwrap();
     let asked = Address::Tcp { host: "seed".to_owned(), port: 7000 };
     [
         Answer::parse(first.clone()).and_then(|answer| answer.page(&collection)).is_ok(),
         Record::parse_all(first.clone()).is_ok(),
-        sentinel::testimony(first, &Reply::Nil).is_ok(),
-        cluster::testimony(&asked, 0, first, replies.get(1).unwrap_or(&Reply::Nil)).is_ok(),
+        sentinel::testimony(first, &Value::Nil).is_ok(),
+        cluster::testimony(&asked, 0, first, replies.get(1).unwrap_or(&Value::Nil)).is_ok(),
     ]
 }
 
 /// Changes one text or number. Most changes of the bytes on the wire do not get past RESP.
-fn mutate_within(random: &mut Random, replies: &mut [Reply]) {
+fn mutate_within(random: &mut Random, replies: &mut [Value]) {
     match &mut replies[random.below(replies.len())] {
-        Reply::List(inner) => mutate_within(random, inner),
-        Reply::Text(text) => *text = random.mutate(text).into(),
-        other => *other = Reply::Number(random.number().cast_signed()),
+        Value::Array(inner) => mutate_within(random, inner),
+        Value::BulkString(text) => *text = random.mutate(text),
+        other => *other = Value::Int(random.number().cast_signed()),
     }
 }
 
@@ -112,11 +97,11 @@ fn mutated_answers_are_read_or_refused_without_a_panic() {
     let answers = answers();
     fuzz::run(|random| {
         for (kind, wire) in answers.iter().enumerate() {
-            let (mut replies, _) = read(wire, usize::MAX);
+            let (mut replies, _) = replay(wire, usize::MAX);
             assert!(understood(&replies)[kind], "answer {kind}");
             mutate_within(random, &mut replies);
             understood(&replies);
-            understood(&read(&random.mutate(wire), usize::MAX).0);
+            understood(&replay(&random.mutate(wire), usize::MAX).0);
         }
     });
 }

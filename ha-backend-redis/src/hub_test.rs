@@ -4,12 +4,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use ha_core::runtime::Instant;
 use ha_core::spi::{Collection, Entry, Lineage, Name, Revision, Stamp, WatchEvent, WatchTarget};
+use redis::Value;
 
 use super::{Hub, MEANWHILE_MAX, Taken, WatchId};
 use crate::answer::Kept;
 use crate::keys::RECORD_ID;
 use crate::record::Record;
-use crate::resp::Reply;
 
 fn collection() -> Collection {
     Collection::parse(&["c"]).unwrap()
@@ -23,14 +23,14 @@ fn entry(name: &str, revision: u64) -> Entry {
 
 /// A record that tells of the creation of `name` at `revision`.
 fn created(number: u64, name: &str, revision: u64) -> Record {
-    let text = |text: String| Reply::Text(text.into());
+    let text = |text: String| Value::BulkString(text.into());
     let stored = format!("{revision:016}{revision:016}------------------------");
     let key = format!("\u{1}\u{1}c{name}");
     let lengths = [key.len(), stored.len()].map(|length| char::from(u8::try_from(length).unwrap()));
     let changes = format!("{revision:016}P\0{}{key}\0{}{stored}", lengths[0], lengths[1]);
-    let fields = Reply::List(vec![text("x".into()), text(changes)]);
-    let record = Reply::List(vec![text(format!("{RECORD_ID}{number}")), fields]);
-    let answer = Reply::List(vec![Reply::List(vec![text("to".into()), Reply::List(vec![record])])]);
+    let fields = Value::Array(vec![text("x".into()), text(changes)]);
+    let record = Value::Array(vec![text(format!("{RECORD_ID}{number}")), fields]);
+    let answer = Value::Array(vec![Value::Array(vec![text("to".into()), Value::Array(vec![record])])]);
     Record::parse_all(answer).unwrap().remove(0)
 }
 

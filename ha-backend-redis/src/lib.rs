@@ -62,7 +62,6 @@ mod plan;
 mod post;
 mod record;
 mod renew;
-mod resp;
 mod scripts;
 mod server;
 mod session;

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 
+use redis::Value;
 use tokio::sync::oneshot;
 
 use crate::answer::{Answer, Cursor, PageFound, Status, strange};
@@ -13,7 +14,6 @@ use crate::failure::{Failure, FailureKind};
 use crate::keys::digits;
 use crate::link::Link;
 use crate::plan::{Decided, Done, Plan, Step};
-use crate::resp::Reply;
 use crate::scripts::{Call, Script};
 use crate::sync::lock;
 use crate::take;
@@ -216,7 +216,7 @@ fn decided<'a>(
     Ok(all.into_iter().map(Ok).collect())
 }
 
-fn one(rest: &mut Cursor, chosen: &[Reply], plan: &Plan) -> Result<Decided, Failure> {
+fn one(rest: &mut Cursor, chosen: &[Value], plan: &Plan) -> Result<Decided, Failure> {
     Ok(match rest.kind() {
         Some(b'D') => {
             let revision = rest.number(16)?;

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use ha_core::spi::{Change, Collection, Name};
+use redis::Value;
 
 use crate::answer::{Cursor, digits, entry, name, stamp, strange};
 use crate::failure::Failure;
 use crate::keys::{RECORD_ID, place_bytes};
-use crate::resp::Reply;
 
 /// A record of a mailbox.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -62,30 +62,30 @@ impl Changed {
 
 impl Record {
     /// The records of an answer to `XREAD` on one stream. None if there was nothing to tell.
-    pub(crate) fn parse_all(reply: Reply) -> Result<Vec<Self>, Failure> {
+    pub(crate) fn parse_all(reply: Value) -> Result<Vec<Self>, Failure> {
         let streams = match reply {
-            Reply::Nil => return Ok(Vec::new()),
-            Reply::List(streams) => streams,
+            Value::Nil => return Ok(Vec::new()),
+            Value::Array(streams) => streams,
             _ => return Err(strange("the mailbox is no list")),
         };
-        let Some(Reply::List(stream)) = streams.into_iter().next() else {
+        let Some(Value::Array(stream)) = streams.into_iter().next() else {
             return Err(strange("the mailbox is missing"));
         };
-        let Some(Reply::List(records)) = stream.into_iter().nth(1) else {
+        let Some(Value::Array(records)) = stream.into_iter().nth(1) else {
             return Err(strange("the records of the mailbox are missing"));
         };
         records.iter().map(Self::parse).collect()
     }
 
-    fn parse(reply: &Reply) -> Result<Self, Failure> {
-        let Reply::List(parts) = reply else { return Err(strange("a record is no list")) };
-        let [Reply::Text(id), Reply::List(fields)] = &parts[..] else {
+    fn parse(reply: &Value) -> Result<Self, Failure> {
+        let Value::Array(parts) = reply else { return Err(strange("a record is no list")) };
+        let [Value::BulkString(id), Value::Array(fields)] = &parts[..] else {
             return Err(strange("a record has no fields"));
         };
-        let [_, Reply::Text(text)] = &fields[..] else {
+        let [_, Value::BulkString(text)] = &fields[..] else {
             return Err(strange("a record has other fields"));
         };
-        let mut rest = Cursor(text.clone());
+        let mut rest = Cursor(Bytes::copy_from_slice(text));
         let number =
             id.strip_prefix(RECORD_ID.as_bytes()).ok_or_else(|| strange("a record has no number"))?;
         let mut record = Self { number: digits(number)?, revision: rest.number(16)?, ..Self::default() };
@@ -121,18 +121,18 @@ impl Record {
 #[cfg(test)]
 mod tests {
     use super::{Record, What};
-    use crate::resp::Reply;
+    use redis::Value;
     use std::time::Duration;
 
-    fn text(bytes: &[u8]) -> Reply {
-        Reply::Text(bytes.to_vec().into())
+    fn text(bytes: &[u8]) -> Value {
+        Value::BulkString(bytes.to_vec())
     }
 
-    fn answer(changes: &[u8]) -> Reply {
+    fn answer(changes: &[u8]) -> Value {
         let told = [b"0000000000000007", changes].concat();
-        let fields = Reply::List(vec![text(b"x"), text(&told)]);
-        let record = Reply::List(vec![text(b"9000000000000000-9"), fields]);
-        Reply::List(vec![Reply::List(vec![text(b"to"), Reply::List(vec![record])])])
+        let fields = Value::Array(vec![text(b"x"), text(&told)]);
+        let record = Value::Array(vec![text(b"9000000000000000-9"), fields]);
+        Value::Array(vec![Value::Array(vec![text(b"to"), Value::Array(vec![record])])])
     }
 
     #[test]
@@ -164,7 +164,7 @@ mod tests {
         ] {
             Record::parse_all(answer(changes)).expect_err(&format!("{changes:?}"));
         }
-        assert_eq!(Record::parse_all(Reply::Nil).unwrap(), []);
-        Record::parse_all(Reply::List(vec![])).unwrap_err();
+        assert_eq!(Record::parse_all(Value::Nil).unwrap(), []);
+        Record::parse_all(Value::Array(vec![])).unwrap_err();
     }
 }

@@ -3,13 +3,13 @@
 use std::sync::LazyLock;
 
 use ha_core::spi::{SessionId, Stamp};
+use redis::{Arg, Cmd, RedisWrite as _};
 use sha1_smol::Sha1;
 
 use crate::clock::micros;
 use crate::config::RedisConfig;
 use crate::follow::ANNOUNCED_TTL;
 use crate::keys::{self, FORMAT, Layout, RECORD_ID, digits, push_digits};
-use crate::resp;
 
 /// A script.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -136,24 +136,10 @@ impl Known {
 pub(crate) struct Call {
     script: Script,
     /// The fields of the state that it reads. The first is the row of the session that calls.
-    fields: Parts,
-    arguments: Parts,
+    fields: Cmd,
+    arguments: Cmd,
     /// Sessions whose time is up are ended also while replicas are missing.
     pub(crate) excuses_replicas: bool,
-}
-
-/// Parts of a command, as they are sent.
-#[derive(Clone, Debug, Default)]
-struct Parts {
-    count: usize,
-    bytes: Vec<u8>,
-}
-
-impl Parts {
-    fn add(&mut self, part: &[u8]) {
-        self.count += 1;
-        resp::encode_part(&mut self.bytes, part);
-    }
 }
 
 impl Call {
@@ -162,7 +148,7 @@ impl Call {
 
     /// A call by this session; an observer is nobody.
     pub(crate) fn new(script: Script, session: Option<&SessionId>) -> Self {
-        let (fields, arguments) = (Parts::default(), Parts::default());
+        let (fields, arguments) = (Cmd::new(), Cmd::new());
         let mut call = Self { script, fields, arguments, excuses_replicas: false };
         call.read(format!("s{}", session.map(SessionId::as_str).unwrap_or_default()).as_bytes());
         call
@@ -180,13 +166,13 @@ impl Call {
 
     /// One more field of the state that the script reads. Returns which argument it is.
     pub(crate) fn read(&mut self, field: &[u8]) -> usize {
-        self.fields.add(field);
-        self.fields.count + Self::FIRST_FIELD - 1
+        self.fields.write_arg(field);
+        self.fields.args_iter().len() + Self::FIRST_FIELD - 1
     }
 
     /// One more argument.
     pub(crate) fn add(&mut self, argument: impl AsRef<[u8]>) {
-        self.arguments.add(argument.as_ref());
+        self.arguments.write_arg(argument.as_ref());
     }
 
     /// The same, with one more argument.
@@ -204,7 +190,7 @@ impl Call {
     }
 
     /// The command for the server.
-    pub(crate) fn command(&self, layout: &Layout, config: &RedisConfig, known: Known) -> Vec<u8> {
+    pub(crate) fn command(&self, layout: &Layout, config: &RedisConfig, known: Known) -> Cmd {
         let Self { script, fields, arguments, excuses_replicas: _ } = self;
         let keys = layout.keys();
         let trust = u8::from(config.trusts_first_use);
@@ -215,16 +201,14 @@ impl Call {
             .into_iter()
             .for_each(|number| push_digits(&mut known, number, 16));
         known.extend(format!("{trust}{replicas:02}{FORMAT}").into_bytes());
-        let mut command = Vec::with_capacity(512 + fields.bytes.len() + arguments.bytes.len());
-        resp::encode_count(&mut command, 5 + keys.len() + fields.count + arguments.count);
-        resp::encode_part(&mut command, b"EVALSHA");
-        resp::encode_part(&mut command, script.name().as_bytes());
-        resp::encode_part(&mut command, keys.len().to_string().as_bytes());
-        keys.iter().for_each(|key| resp::encode_part(&mut command, key.as_bytes()));
-        resp::encode_part(&mut command, &known);
-        resp::encode_part(&mut command, fields.count.to_string().as_bytes());
-        command.extend_from_slice(&fields.bytes);
-        command.extend_from_slice(&arguments.bytes);
+        let mut command = Cmd::with_capacity(32, 512);
+        command.arg("EVALSHA").arg(script.name()).arg(keys.len()).arg(keys);
+        command.arg(known).arg(fields.args_iter().len());
+        for part in fields.args_iter().chain(arguments.args_iter()) {
+            if let Arg::Simple(part) = part {
+                command.write_arg(part);
+            }
+        }
         command
     }
 }

@@ -9,14 +9,14 @@ use std::time::Duration;
 use ha_core::Error;
 use ha_core::runtime::{Instant, Runtime, within};
 use ha_core::tls::TlsClient;
+use redis::{Cmd, Value};
 use tokio_util::sync::CancellationToken;
 
 use crate::answer::{Answer, strange};
 use crate::config::RedisConfig;
-use crate::connection::Connection;
+use crate::connection::{Connection, command};
 use crate::failure::{Failure, FailureKind};
 use crate::keys::Layout;
-use crate::resp::{self, Reply};
 use crate::scripts::{Call, Known, Script};
 use crate::site::Address;
 use crate::sync::lock;
@@ -152,7 +152,7 @@ impl Server {
     async fn check_started(&self, address: &Address) -> Result<(), Failure> {
         let kept = lock(&self.starting).clone().filter(|(_, until)| self.runtime.now() < *until);
         if let Some((connection, _)) = kept {
-            let answer = self.in_time(address, self.config.timeout, send(&connection, TRIAL)).await;
+            let answer = self.in_time(address, self.config.timeout, connection.send(command(TRIAL))).await;
             if let Some(failure) = answer.err().filter(Failure::is_starting) {
                 return Err(failure.before_any_request());
             }
@@ -193,7 +193,7 @@ impl Server {
     async fn greet(&self, connection: &Connection) -> Result<Nature, Failure> {
         let introduced = self.introduce(connection);
         // A user who may not load scripts is told now, and not after the next restart of the server.
-        let may_load = send(connection, TRIAL);
+        let may_load = connection.send(command(TRIAL));
         let nature = introduced.await?;
         may_load.await?;
         Ok(nature)
@@ -204,12 +204,12 @@ impl Server {
         &self,
         connection: &Connection,
     ) -> impl Future<Output = Result<Nature, Failure>> + Send + use<> {
-        let logged_in = self.config.login.as_ref().map(|login| send(connection, &login.command()));
+        let logged_in = self.config.login.as_ref().map(|login| connection.send(command(&login.command())));
         let database = self.config.database;
         let selected =
-            (database > 0).then(|| send(connection, &[b"SELECT", database.to_string().as_bytes()]));
-        let told =
-            [&b"replication"[..], b"server", b"memory"].map(|about| send(connection, &[b"INFO", about]));
+            (database > 0).then(|| connection.send(command(&[b"SELECT", database.to_string().as_bytes()])));
+        let told = [&b"replication"[..], b"server", b"memory"]
+            .map(|about| connection.send(command(&[b"INFO", about])));
         async move {
             if let Some(logged_in) = logged_in {
                 logged_in.await.map_err(Failure::of_login)?;
@@ -219,7 +219,7 @@ impl Server {
             }
             let mut info = String::new();
             for told in told {
-                let Reply::Text(text) = told.await? else { return Err(strange("it is no text")) };
+                let Value::BulkString(text) = told.await? else { return Err(strange("it is no text")) };
                 info.push_str(&String::from_utf8_lossy(&text));
                 info.push('\n');
             }
@@ -269,10 +269,8 @@ impl Server {
     }
 
     /// Sends a command that is no script, and waits for its answer.
-    pub(crate) async fn send(&self, live: &Live, parts: &[&[u8]], limit: Duration) -> Result<Reply, Failure> {
-        let mut command = Vec::new();
-        resp::encode(&mut command, parts);
-        self.answered(live, &command, limit).await
+    pub(crate) async fn send(&self, live: &Live, parts: &[&[u8]], limit: Duration) -> Result<Value, Failure> {
+        self.answered(live, command(parts), limit).await
     }
 
     /// Calls a script, and waits for its answer at most for `limit`.
@@ -292,7 +290,7 @@ impl Server {
         let known = Known { replicas, checked: live.checked.load(Ordering::Relaxed), ..known };
         let command = call.command(&self.layout, &self.config, known);
         let loads_before = lock(&live.loads)[call.script().index()];
-        let answer = self.answered(live, &command, limit).await.inspect_err(|failure| {
+        let answer = self.answered(live, command, limit).await.inspect_err(|failure| {
             if failure.lacks_script() {
                 live.load(call.script(), loads_before);
             }
@@ -309,8 +307,8 @@ impl Server {
         &self,
         live: &Live,
         commands: &[Vec<&[u8]>],
-    ) -> Result<Vec<Result<Reply, Failure>>, Failure> {
-        let answers: Vec<_> = commands.iter().map(|parts| send(&live.connection, parts)).collect();
+    ) -> Result<Vec<Result<Value, Failure>>, Failure> {
+        let answers: Vec<_> = commands.iter().map(|parts| live.connection.send(command(parts))).collect();
         let all = async {
             let mut all = Vec::with_capacity(answers.len());
             for answer in answers {
@@ -321,7 +319,7 @@ impl Server {
         self.in_time(&live.place.address, self.config.timeout, all).await.inspect_err(|_| live.leave())
     }
 
-    async fn answered(&self, live: &Live, command: &[u8], limit: Duration) -> Result<Reply, Failure> {
+    async fn answered(&self, live: &Live, command: Cmd, limit: Duration) -> Result<Value, Failure> {
         let answer = within(&*self.runtime, limit, live.connection.send(command)).await;
         let answer = answer.unwrap_or_else(|| {
             let address = &live.place.address;
@@ -369,7 +367,7 @@ impl Live {
         if *loads == loads_before {
             *loads = loads.wrapping_add(1);
             // The next call shows whether it has worked.
-            drop(send(&self.connection, &[b"SCRIPT", b"LOAD", script.source().as_bytes()]));
+            self.connection.send_and_forget(command(&[b"SCRIPT", b"LOAD", script.source().as_bytes()]));
         }
     }
 
@@ -377,16 +375,6 @@ impl Live {
     pub(crate) fn leave(&self) {
         self.connection.break_off();
     }
-}
-
-/// Sends a command now. The answer may be waited for later.
-fn send(
-    connection: &Connection,
-    parts: &[&[u8]],
-) -> impl Future<Output = Result<Reply, Failure>> + Send + use<> {
-    let mut command = Vec::new();
-    resp::encode(&mut command, parts);
-    connection.send(&command)
 }
 
 /// Ends the first poll of a commit. Unlike tokio's own way to yield it asks nothing of the runtime that may be here.

@@ -4,12 +4,12 @@ use ha_core::spi::{
     Collection, Entry, Guard, Key, Lineage, Listing, Naming, Operation, Page, Revision, Take, Txn, Wanted,
 };
 use ha_core::{Effect, Error};
+use redis::Value;
 
 use crate::answer::{digits, entry, name, strange};
 use crate::failure::Failure;
 use crate::keys;
 use crate::link::Link;
-use crate::resp::Reply;
 use crate::scripts::Call;
 
 /// What is written about the worker has to be as it was left.
@@ -61,7 +61,7 @@ impl Chosen {
 }
 
 /// What was done, from the answer: the items that the record names, and then every operation.
-pub(crate) fn parse(chosen: &[Reply], take: &Take) -> Result<Chosen, Failure> {
+pub(crate) fn parse(chosen: &[Value], take: &Take) -> Result<Chosen, Failure> {
     let Some((items, operations)) = chosen.split_first() else { return Ok(Chosen::default()) };
     let wanted = take.wanted();
     // As the script numbers them.
@@ -91,10 +91,12 @@ fn named(operations: &[Operation], take: &Take) -> Vec<Key> {
 }
 
 /// The entries at `keys`, of which some may not be there.
-fn items_in(entries: &Reply, keys: &[Key]) -> Option<Vec<Entry>> {
-    let Reply::List(entries) = entries else { return None };
-    let read = |(key, stored): (&Key, &Reply)| match stored {
-        Reply::Text(stored) => Some(entry(key.collection(), key.name().clone(), stored)),
+fn items_in(entries: &Value, keys: &[Key]) -> Option<Vec<Entry>> {
+    let Value::Array(entries) = entries else { return None };
+    let read = |(key, stored): (&Key, &Value)| match stored {
+        Value::BulkString(stored) => {
+            Some(entry(key.collection(), key.name().clone(), &stored.clone().into()))
+        }
         _ => None,
     };
     (keys.len() == entries.len())
@@ -102,18 +104,20 @@ fn items_in(entries: &Reply, keys: &[Key]) -> Option<Vec<Entry>> {
 }
 
 /// An operation: of which collection, the key, the entry before, and the new value.
-fn operation(parts: &[Reply], collections: &[&Collection]) -> Option<Operation> {
-    let [Reply::Text(number), Reply::Text(key), before, value] = parts else { return None };
+fn operation(parts: &[Value], collections: &[&Collection]) -> Option<Operation> {
+    let [Value::BulkString(number), Value::BulkString(key), before, value] = parts else { return None };
     let collection = collections.get(usize::try_from(digits(number).ok()?).ok()?)?;
     let name = name(key.get(keys::place_bytes(key)?..)?).ok()?;
     let before = match before {
-        Reply::Text(before) => Some(entry(collection, name.clone(), before).ok()?.stamp().clone()),
+        Value::BulkString(before) => {
+            Some(entry(collection, name.clone(), &before.clone().into()).ok()?.stamp().clone())
+        }
         _ => None,
     };
     Some(match (before, value) {
-        (Some(stamp), Reply::Text(value)) => Operation::Update { stamp, value: value.clone() },
+        (Some(stamp), Value::BulkString(value)) => Operation::Update { stamp, value: value.clone().into() },
         (Some(stamp), _) => Operation::Delete { stamp },
-        (None, Reply::Text(value)) => created_at(collection.key(name), value.clone()),
+        (None, Value::BulkString(value)) => created_at(collection.key(name), value.clone().into()),
         (None, _) => return None,
     })
 }

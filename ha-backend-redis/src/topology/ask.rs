@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use ha_core::runtime::{Runtime, within};
 use ha_core::tls::TlsClient;
+use redis::Value;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::place::Testimony;
 use super::{cluster, sentinel};
 use crate::config::RedisConfig;
-use crate::connection::Connection;
+use crate::connection::{Connection, command};
 use crate::failure::{Failure, FailureKind};
-use crate::resp::{self, Reply};
 use crate::server::Server;
 use crate::site::Address;
 use crate::wire;
@@ -122,18 +122,14 @@ impl Asker {
             Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
         })?;
         let connection = Connection::start(stream, &*self.runtime, CancellationToken::new());
-        let send = |parts: &[&[u8]]| {
-            let mut command = Vec::new();
-            resp::encode(&mut command, parts);
-            connection.send(&command)
-        };
+        let send = |parts: &[&[u8]]| connection.send(command(parts));
         let login = match &self.question {
             Question::Sentinel(_) => &self.config.sentinel_login,
             Question::Cluster(_) => &self.config.login,
         };
         // All of it goes out before anything is answered.
         let logged_in = login.as_ref().map(|login| send(&login.command()));
-        let answers: Vec<_> = self.question.commands().iter().map(|command| send(command)).collect();
+        let answers: Vec<_> = self.question.commands().iter().map(|parts| send(parts)).collect();
         if let Some(logged_in) = logged_in {
             logged_in.await.map_err(|failure| failure.of_login().instead_of_the_primary(address))?;
         }
@@ -142,7 +138,7 @@ impl Asker {
             told.push(match answer.await {
                 Ok(reply) => reply,
                 // The user may lack the right to one of two questions to a sentinel.
-                Err(failure) if failure.kind == FailureKind::Denied && !told.is_empty() => Reply::Nil,
+                Err(failure) if failure.kind == FailureKind::Denied && !told.is_empty() => Value::Nil,
                 Err(failure) => return Err(failure.instead_of_the_primary(address)),
             });
         }

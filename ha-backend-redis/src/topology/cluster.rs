@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use redis::Value;
+
 use super::place::Testimony;
-use crate::resp::Reply;
 use crate::site::{Address, is_host};
 
 const SLOTS: u16 = 16_384;
@@ -24,14 +25,14 @@ pub(crate) fn slot(key: &str) -> u16 {
 pub(crate) fn testimony(
     asked: &Address,
     slot: u16,
-    slots: &Reply,
-    nodes: &Reply,
+    slots: &Value,
+    nodes: &Value,
 ) -> Result<Testimony, &'static str> {
-    let Reply::List(ranges) = slots else { return Err("it is no node of a cluster") };
+    let Value::Array(ranges) = slots else { return Err("it is no node of a cluster") };
     if ranges.len() > usize::from(SLOTS) {
         return Err("it tells of more ranges than there are slots");
     }
-    let Reply::Text(text) = nodes else { return Err("it does not tell of the nodes") };
+    let Value::BulkString(text) = nodes else { return Err("it does not tell of the nodes") };
     let text = std::str::from_utf8(text).map_err(|_binary| "it tells of the nodes in no text")?;
     let nodes: BTreeMap<&str, Node<'_>> =
         text.lines().filter_map(Node::parse).map(|node| (node.id, node)).collect();
@@ -63,18 +64,18 @@ struct Range {
 }
 
 impl Range {
-    fn parse(asked: &Address, range: &Reply, nodes: &BTreeMap<&str, Node<'_>>) -> Option<Self> {
-        let Reply::List(parts) = range else { return None };
-        let [Reply::Number(first), Reply::Number(last), Reply::List(owner), ..] = &parts[..] else {
+    fn parse(asked: &Address, range: &Value, nodes: &BTreeMap<&str, Node<'_>>) -> Option<Self> {
+        let Value::Array(parts) = range else { return None };
+        let [Value::Int(first), Value::Int(last), Value::Array(owner), ..] = &parts[..] else {
             return None;
         };
-        let [host, Reply::Number(port), Reply::Text(id), ..] = &owner[..] else { return None };
+        let [host, Value::Int(port), Value::BulkString(id), ..] = &owner[..] else { return None };
         let text = |text: &[u8]| String::from_utf8(text.to_vec()).ok();
         let id = text(id)?;
         let host = match (host, asked) {
             // It has no name where names are preferred.
-            (Reply::Text(host), _) if &host[..] == b"?" => nodes.get(&*id)?.host()?.to_owned(),
-            (Reply::Text(host), _) if !host.is_empty() => text(host)?,
+            (Value::BulkString(host), _) if &host[..] == b"?" => nodes.get(&*id)?.host()?.to_owned(),
+            (Value::BulkString(host), _) if !host.is_empty() => text(host)?,
             // A node that was told no address of its own is where it was found.
             (_, Address::Tcp { host, .. }) => host.clone(),
             _ => return None,
@@ -126,8 +127,8 @@ impl<'a> Node<'a> {
 #[cfg(test)]
 mod tests {
     use super::{slot, testimony};
-    use crate::resp::Reply;
     use crate::site::Address;
+    use redis::Value;
 
     const NODES: &str = "\
 aa 10.0.0.1:6379@16379,redis1 myself,master - 0 0 3 connected 0-8191
@@ -137,13 +138,13 @@ dd 10.0.0.4:6379@16379 slave,nofailover bb 0 1 7 connected
 ee 10.0.0.5:6379@16379 master - 0 1 0 connected
 ";
 
-    fn text(text: &str) -> Reply {
-        Reply::Text(text.to_owned().into())
+    fn text(text: &str) -> Value {
+        Value::BulkString(text.to_owned().into())
     }
 
-    fn range(first: i64, last: i64, host: Reply, id: &str) -> Reply {
-        let node = Reply::List(vec![host, Reply::Number(6379), text(id), Reply::List(vec![])]);
-        Reply::List(vec![Reply::Number(first), Reply::Number(last), node.clone(), node])
+    fn range(first: i64, last: i64, host: Value, id: &str) -> Value {
+        let node = Value::Array(vec![host, Value::Int(6379), text(id), Value::Array(vec![])]);
+        Value::Array(vec![Value::Int(first), Value::Int(last), node.clone(), node])
     }
 
     fn asked() -> Address {
@@ -163,7 +164,7 @@ ee 10.0.0.5:6379@16379 master - 0 1 0 connected
     #[test]
     fn a_node_says_who_has_a_slot_and_how_that_one_is() {
         let slots =
-            Reply::List(vec![range(0, 8191, Reply::Nil, "aa"), range(8192, 16_383, text("::2"), "bb")]);
+            Value::Array(vec![range(0, 8191, Value::Nil, "aa"), range(8192, 16_383, text("::2"), "bb")]);
         let found = testimony(&asked(), 9000, &slots, &text(NODES)).unwrap();
         assert_eq!(found.address.to_string(), "[::2]:6379");
         assert_eq!((found.name.as_str(), found.epoch, found.is_well), ("bb", 7, false));
@@ -177,19 +178,19 @@ ee 10.0.0.5:6379@16379 master - 0 1 0 connected
     #[test]
     fn a_node_without_a_name_where_names_are_told_is_reached_by_its_address() {
         let slots =
-            Reply::List(vec![range(0, 8191, text("?"), "aa"), range(8192, 16_383, text("redis2"), "bb")]);
+            Value::Array(vec![range(0, 8191, text("?"), "aa"), range(8192, 16_383, text("redis2"), "bb")]);
         let found = testimony(&asked(), 0, &slots, &text(NODES)).unwrap();
         assert_eq!(found.address.to_string(), "10.0.0.1:6379", "not where another node was asked");
         assert_eq!(found.nodes.len(), 2);
-        let unknown = Reply::List(vec![range(0, 16_383, text("?"), "zz")]);
+        let unknown = Value::Array(vec![range(0, 16_383, text("?"), "zz")]);
         testimony(&asked(), 0, &unknown, &text(NODES)).unwrap_err();
     }
 
     #[test]
     fn a_slot_that_nobody_serves_has_no_primary() {
-        let slots = Reply::List(vec![range(0, 8191, text("h"), "aa")]);
+        let slots = Value::Array(vec![range(0, 8191, text("h"), "aa")]);
         testimony(&asked(), 9000, &slots, &text(NODES)).unwrap_err();
-        testimony(&asked(), 0, &Reply::Nil, &text(NODES)).unwrap_err();
+        testimony(&asked(), 0, &Value::Nil, &text(NODES)).unwrap_err();
         testimony(&asked(), 0, &slots, &text("zz")).unwrap_err();
     }
 }

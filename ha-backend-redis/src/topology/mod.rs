@@ -19,11 +19,11 @@ use crate::failure::{Failure, FailureKind};
 use crate::server::Server;
 use crate::site::{Address, Site};
 use crate::sync::lock;
-
 use ask::{Asked, Question, ask};
+use place::Testimony;
+
 pub(crate) use cluster::slot;
 pub(crate) use place::Place;
-use place::Testimony;
 
 /// For so long an answer serves others who connect as well.
 const FRESH: Duration = Duration::from_millis(100);

@@ -1,7 +1,8 @@
 //! What a sentinel says about a primary.
 
+use redis::Value;
+
 use super::place::Testimony;
-use crate::resp::Reply;
 use crate::site::{Address, is_host};
 
 /// Reads the answers to `SENTINEL MASTER`, which is a list of names and values, and to `SENTINEL GET-MASTER-ADDR-BY-NAME`,
@@ -9,11 +10,11 @@ use crate::site::{Address, is_host};
 ///
 /// The sentinel that leads a failover counts it as soon as the replica is promoted. Until the other replicas follow the new
 /// primary, which may take minutes, its first answer still has the address of the old one. Its second answer has the new one.
-pub(crate) fn testimony(told: &Reply, named: &Reply) -> Result<Testimony, &'static str> {
-    let Reply::List(fields) = told else { return Err("it is no sentinel") };
+pub(crate) fn testimony(told: &Value, named: &Value) -> Result<Testimony, &'static str> {
+    let Value::Array(fields) = told else { return Err("it is no sentinel") };
     let value = |name: &str| {
         fields.chunks_exact(2).find_map(|pair| match pair {
-            [Reply::Text(key), Reply::Text(value)] if key == name.as_bytes() => {
+            [Value::BulkString(key), Value::BulkString(value)] if key == name.as_bytes() => {
                 std::str::from_utf8(value).ok()
             }
             _ => None,
@@ -24,8 +25,8 @@ pub(crate) fn testimony(told: &Reply, named: &Reply) -> Result<Testimony, &'stat
     let epoch = number("config-epoch").ok_or("it does not count its failovers")?;
     let flags = value("flags").unwrap_or_default();
     let (host, port, epoch) = match named {
-        Reply::List(named) => match &named[..] {
-            [Reply::Text(host), Reply::Text(port)] => {
+        Value::Array(named) => match &named[..] {
+            [Value::BulkString(host), Value::BulkString(port)] => {
                 (std::str::from_utf8(host).ok(), std::str::from_utf8(port).ok(), epoch)
             }
             _ => return Err("it names the primary by no address"),
@@ -54,13 +55,13 @@ pub(crate) fn testimony(told: &Reply, named: &Reply) -> Result<Testimony, &'stat
 #[cfg(test)]
 mod tests {
     use super::testimony;
-    use crate::resp::Reply;
+    use redis::Value;
 
-    fn list<'a>(texts: impl IntoIterator<Item = &'a str>) -> Reply {
-        Reply::List(texts.into_iter().map(|text| Reply::Text(text.to_owned().into())).collect())
+    fn list<'a>(texts: impl IntoIterator<Item = &'a str>) -> Value {
+        Value::Array(texts.into_iter().map(|text| Value::BulkString(text.to_owned().into())).collect())
     }
 
-    fn told(fields: &[(&str, &str)]) -> Reply {
+    fn told(fields: &[(&str, &str)]) -> Value {
         list(fields.iter().flat_map(|(name, value)| [*name, *value]))
     }
 
@@ -82,7 +83,7 @@ mod tests {
         assert_eq!((found.epoch, found.replicas, found.voters, found.is_well), (7, 2, 5, true));
         let mut down = WELL;
         down[4].1 = "s_down,master";
-        assert!(!testimony(&told(&down), &Reply::Nil).unwrap().is_well);
+        assert!(!testimony(&told(&down), &Value::Nil).unwrap().is_well);
     }
 
     #[test]
@@ -91,18 +92,18 @@ mod tests {
         leading[4].1 = "master,failover_in_progress";
         let found = testimony(&told(&leading), &list(["::2", "6380"])).unwrap();
         assert_eq!((found.address.to_string().as_str(), found.epoch), ("[::2]:6380", 7));
-        let found = testimony(&told(&leading), &Reply::Nil).unwrap();
+        let found = testimony(&told(&leading), &Value::Nil).unwrap();
         assert_eq!((found.address.to_string().as_str(), found.epoch), ("[::1]:6379", 6));
     }
 
     #[test]
     fn what_no_sentinel_says_is_refused() {
-        testimony(&Reply::Nil, &Reply::Nil).unwrap_err();
+        testimony(&Value::Nil, &Value::Nil).unwrap_err();
         testimony(&told(&WELL), &list(["::1"])).unwrap_err();
         for (at, value) in [(1, ""), (1, "a\u{1b}[2J"), (2, "0"), (2, "99999"), (5, "x"), (6, "-1")] {
             let mut odd = WELL;
             odd[at].1 = value;
-            testimony(&told(&odd), &Reply::Nil).expect_err(&format!("{odd:?}"));
+            testimony(&told(&odd), &Value::Nil).expect_err(&format!("{odd:?}"));
         }
     }
 }

@@ -1,15 +1,17 @@
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use ha_core::runtime::TokioRuntime;
+use ha_core::spi::Name;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+
 use super::{FRESH, Topology};
 use crate::config::RedisConfig;
 use crate::failure::{Failure, FailureKind};
 use crate::keys::Layout;
 use crate::server::Server;
-use ha_core::runtime::TokioRuntime;
-use ha_core::spi::Name;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream};
 
 /// A sentinel that says what a test lets it say, or nothing.
 struct Sentinel {

@@ -1,0 +1,138 @@
+//! One connection to a server, on the crate `redis`.
+//!
+//! The crate encodes commands, parses replies and pairs the two. It gets our own stream, behind a
+//! [`Guard`], and our task polls its driver. Any fault ends the connection for good: the fate of the
+//! commands on it is unknown, so it is never used again.
+//!
+//! The crate's `ConnectionManager` and `Script` are not used, since they reconnect or resend unasked.
+
+mod guard;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::pin::pin;
+use std::sync::{Arc, OnceLock};
+use std::task::{Context, Poll, Waker};
+
+use ha_core::runtime::{BoxFuture, Runtime};
+use redis::aio::MultiplexedConnection;
+use redis::{AsyncConnectionConfig, Cmd, RedisConnectionInfo, RedisWrite as _, Value};
+use tokio::task::unconstrained;
+use tokio_util::sync::CancellationToken;
+
+use crate::failure::{Failure, FailureKind};
+use crate::wire::Duplex;
+use guard::Guard;
+
+/// So large that a command never waits to be queued. The queue takes memory only as it fills.
+const QUEUE_MAX: usize = 1 << 28;
+
+/// A connection that many tasks share. Commands go out in the order of the calls.
+#[derive(Debug)]
+pub(crate) struct Connection {
+    queue: MultiplexedConnection,
+    /// Why the guard ended the connection, if it did.
+    cause: Arc<OnceLock<Failure>>,
+    broken: CancellationToken,
+}
+
+impl Connection {
+    /// Serves `stream` with a task of `runtime` until `broken` is cancelled.
+    pub(crate) fn start(stream: Box<dyn Duplex>, runtime: &dyn Runtime, broken: CancellationToken) -> Self {
+        let (connection, driver) = Self::new(stream, broken);
+        runtime.spawn("redis-connection", driver);
+        connection
+    }
+
+    /// The connection, and the future that reads and writes for it.
+    fn new(stream: Box<dyn Duplex>, broken: CancellationToken) -> (Self, BoxFuture<'static, ()>) {
+        let cause = Arc::default();
+        // The crate sends no greeting. The backend logs in by itself, in one round trip.
+        let info = RedisConnectionInfo::default().set_skip_set_lib_name();
+        // The crate's timeout needs a runtime on the calling thread, and leaves the connection open.
+        let config =
+            AsyncConnectionConfig::new().set_response_timeout(None).set_pipeline_buffer_size(QUEUE_MAX);
+        let stream = Guard::new(stream, Arc::clone(&cause));
+        let setup = pin!(MultiplexedConnection::new_with_config(&info, stream, config));
+        let Poll::Ready(Ok((queue, driver))) = setup.poll(&mut Context::from_waker(Waker::noop())) else {
+            unreachable!("without a greeting, the setup of a connection neither waits nor fails");
+        };
+        // The driver owns the socket and the queue, so nothing is written once it is dropped. The
+        // connection also counts as broken if the runtime drops the task.
+        let (cut, on_drop) = (broken.clone(), broken.clone().drop_guard());
+        let task = async move {
+            let _on_drop = on_drop;
+            tokio::select! {
+                biased;
+                () = cut.cancelled() => {}
+                () = driver => {}
+            }
+        };
+        (Self { queue, cause, broken }, Box::pin(task))
+    }
+
+    /// Queues `command` now, behind all earlier ones. The calling thread needs no runtime.
+    ///
+    /// An error reply becomes a failure. If the future is dropped, the command may not be sent.
+    pub(crate) fn send(&self, command: Cmd) -> impl Future<Output = Result<Value, Failure>> + Send + use<> {
+        let reply = self.request(command);
+        async move {
+            match reply.await? {
+                Value::ServerError(error) => Err(Failure::of_reply(&match error.details() {
+                    Some(details) => format!("{} {details}", error.code()),
+                    None => error.code().to_owned(),
+                })),
+                value => Ok(value),
+            }
+        }
+    }
+
+    /// Queues `command` now, and ignores its reply.
+    pub(crate) fn send_and_forget(&self, mut command: Cmd) {
+        command.set_no_response(true);
+        drop(self.request(command));
+    }
+
+    /// Whether the connection has ended.
+    pub(crate) fn is_broken(&self) -> bool {
+        self.broken.is_cancelled()
+    }
+
+    /// Ends the connection. Queued commands are not written, and outstanding replies never come.
+    pub(crate) fn break_off(&self) {
+        self.broken.cancel();
+    }
+
+    fn request(&self, command: Cmd) -> impl Future<Output = Result<Value, Failure>> + Send + use<> {
+        let (mut queue, cause) = (self.queue.clone(), Arc::clone(&self.cause));
+        // The crate queues a command at the first poll. Tokio's budget could put that off, and let
+        // a `WAIT` overtake its script.
+        let mut reply = Box::pin(unconstrained(async move { queue.send_packed_command(&command).await }));
+        let first = (!self.is_broken()).then(|| reply.as_mut().poll(&mut Context::from_waker(Waker::noop())));
+        async move {
+            let ended =
+                |text| cause.get().cloned().unwrap_or_else(|| Failure::new(FailureKind::Unknown, text));
+            let reply = match first {
+                None => return Err(ended("the connection had ended").before_any_request()),
+                Some(Poll::Ready(reply)) => reply,
+                Some(Poll::Pending) => reply.await,
+            };
+            // Each error of the crate leaves the command in doubt. Its text may quote the server,
+            // and so a password.
+            reply.map_err(|_unshown| ended("the connection ended without a readable answer"))
+        }
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.broken.cancel();
+    }
+}
+
+/// The command that consists of `parts`.
+pub(crate) fn command(parts: &[&[u8]]) -> Cmd {
+    let mut command = Cmd::with_capacity(parts.len(), parts.iter().map(|part| part.len()).sum());
+    parts.iter().for_each(|part| command.write_arg(part));
+    command
+}
