@@ -73,7 +73,7 @@ impl Link {
             return Ok(answer);
         }
         if self.server.config.acks == Acks::All && self.server.vouch(live.place()).await {
-            tracing::debug!(session = %self.id, acknowledged, wanted, "a replica is missing, and the primary is well");
+            tracing::debug!(session = %self.id(), acknowledged, wanted, "a replica is missing, and the primary is well");
             return Ok(answer);
         }
         // It may have been replaced. The next connection goes to whoever is the primary then.

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::runtime::{Backoff, Instant};
 use tokio::sync::Notify;
 
@@ -10,7 +11,6 @@ use crate::acks::Acks;
 use crate::failure::Failure;
 use crate::link::Link;
 use crate::scripts::{Call, Script};
-use crate::sync::lock;
 
 /// So much later, by chance, so that not everybody comes at once; the first one does it for all.
 const SPREAD_MIN: Duration = Duration::from_millis(8);
@@ -79,7 +79,7 @@ pub(crate) async fn watch(link: Arc<Link>) {
         };
         tokio::select! {
             biased;
-            () = link.over.wait() => return,
+            () = link.context.end().begun() => return,
             () = link.alarm.is_earlier.notified() => continue,
             () = asleep => {}
         }
@@ -92,7 +92,7 @@ pub(crate) async fn watch(link: Arc<Link>) {
             Ok(true) => backoff = Backoff::patient(),
             Ok(false) => backoff.wait(&*runtime).await,
             Err(failure) => {
-                tracing::debug!(session = %link.id, %failure, "cannot look whether a session is over");
+                tracing::debug!(session = %link.id(), %failure, "cannot look whether a session is over");
                 backoff.wait(&*runtime).await;
             }
         }

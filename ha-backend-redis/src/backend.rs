@@ -2,21 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use ha_core::Error;
+use ha_core::backend::{CheckedSession, check_ttl, lock};
 use ha_core::spi::{Backend, Capabilities, Name, Scope, Session, SessionRequest};
-use ha_core::{Error, ErrorKind};
 
 use crate::acks::Acks;
+use crate::commit::RedisSession;
 use crate::config::RedisConfig;
 use crate::history::History;
 use crate::keys::Layout;
 use crate::open;
-use crate::session::RedisSession;
 use crate::site::{Address, Site};
-use crate::sync::lock;
 use crate::topology::Topology;
 
 /// Redis or Valkey as a store: one server, a primary that sentinels watch over, or a cluster.
@@ -68,17 +68,28 @@ impl Backend for RedisBackend {
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         self.config.check()?;
-        check_ttl(request.ttl)?;
+        check_ttl(&self.capabilities, request.ttl)?;
         let Known { history, topology } = self.known(&request.namespace);
         history.expect_ttl(self.config.hold.max(request.ttl.unwrap_or_default()));
         let link = open::open(&self.config, history, topology, request).await?;
-        Ok(Arc::new(RedisSession::new(link)))
+        let session = RedisSession::new(link, Arc::clone(&self.capabilities));
+        Ok(Arc::new(CheckedSession::new(Arc::new(session))))
     }
 }
 
-/// What differs by deployment.
 fn capabilities_of(config: &RedisConfig) -> Capabilities {
-    let mut capabilities = capabilities().clone();
+    let mut capabilities = Capabilities::new("redis", Scope::Hosts);
+    // The clock of the server counts microseconds.
+    capabilities.ttl_step = Duration::from_micros(1);
+    // A primary that was replaced, and does not know it yet, answers from its old state.
+    capabilities.linearizable_reads = false;
+    capabilities.survives_failover = false;
+    capabilities.lists_collections = true;
+    // A mailbox leaves out long values, but the release notice of a lock is short.
+    capabilities.watches_tell_values = true;
+    capabilities.takes = true;
+    // The caller of a commit queues it for the connection.
+    capabilities.commits_inline = true;
     capabilities.backend = match config.site {
         Site::One(_) => "redis",
         Site::Sentinel { .. } => "redis+sentinel",
@@ -97,38 +108,6 @@ fn capabilities_of(config: &RedisConfig) -> Capabilities {
         Site::Sentinel { .. } | Site::Cluster(_) => config.acks == Acks::All,
     };
     capabilities
-}
-
-/// What every server can do.
-pub(crate) fn capabilities() -> &'static Capabilities {
-    static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
-        let mut capabilities = Capabilities::new("redis", Scope::Hosts);
-        // The clock of the server counts microseconds.
-        capabilities.ttl_step = Duration::from_micros(1);
-        // A server that was replaced, and does not know it yet, answers what it knows.
-        capabilities.linearizable_reads = false;
-        capabilities.survives_failover = false;
-        // Of long values a mailbox does not, but what says that a lock was released is short.
-        capabilities.watches_tell_values = true;
-        capabilities.takes = true;
-        capabilities.lists_collections = true;
-        // The caller of a commit queues it for the connection.
-        capabilities.commits_inline = true;
-        capabilities
-    });
-    &CAPABILITIES
-}
-
-fn check_ttl(ttl: Option<Duration>) -> Result<(), Error> {
-    let Capabilities { ttl_min, ttl_max, .. } = capabilities();
-    match ttl {
-        Some(ttl) if ttl < *ttl_min || ttl > *ttl_max => {
-            Err(Error::new(ErrorKind::InvalidInput, "open a session")
-                .on(format_args!("with a ttl of {ttl:?}"))
-                .because(format_args!("redis takes a ttl of {ttl_min:?} to {ttl_max:?}")))
-        }
-        _ => Ok(()),
-    }
 }
 
 #[cfg(test)]

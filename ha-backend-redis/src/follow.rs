@@ -8,6 +8,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use ha_core::backend::EndReason;
 use ha_core::runtime::{Backoff, Instant, within};
 use ha_core::spi::WatchTarget;
 
@@ -16,7 +17,6 @@ use crate::failure::{Failure, FailureKind};
 use crate::hub::{Position, Reading, Taken, Upkeep, WatchId};
 use crate::keys::{self, RECORD_ID, digits};
 use crate::link::Link;
-use crate::over::Why;
 use crate::record::Record;
 use crate::scripts::{Call, Script};
 use crate::server::Live;
@@ -44,7 +44,7 @@ pub(crate) async fn follow(link: Arc<Link>) {
     loop {
         let ended = tokio::select! {
             biased;
-            () = link.over.wait() => return,
+            () = link.context.end().begun() => return,
             ended = reader.on_one_connection() => ended,
         };
         let Err(failure) = ended else {
@@ -55,7 +55,7 @@ pub(crate) async fn follow(link: Arc<Link>) {
             (failures, backoff) = (0, Backoff::urgent());
         }
         failures += 1;
-        tracing::debug!(session = %link.id, %failure, "the mailbox cannot be read");
+        tracing::debug!(session = %link.id(), %failure, "the mailbox cannot be read");
         if failures == 1 {
             // A connection that breaks is nothing to speak of, if the next one goes on where it was.
             continue;
@@ -65,7 +65,7 @@ pub(crate) async fn follow(link: Arc<Link>) {
         }
         tokio::select! {
             biased;
-            () = link.over.wait() => return,
+            () = link.context.end().begun() => return,
             () = backoff.wait(&**link.runtime()) => {}
         }
     }
@@ -113,10 +113,10 @@ impl Reader {
     async fn listen(&mut self, live: &Live) -> Result<(), Failure> {
         self.serial = self.serial.wrapping_add(1);
         let link = &self.link;
-        let call = Call::new(Script::Listen, link.session()).with(keys::mailbox(&link.id, self.serial));
+        let call = Call::new(Script::Listen, link.session()).with(keys::mailbox(&link.id(), self.serial));
         let answer = self.ask(live, &call).await?;
         for id in link.hub.follow(answer.generation, self.serial, link.now()) {
-            link.spawn("redis-target", read_target(Arc::clone(link), id));
+            link.context.spawn("redis-target", read_target(Arc::clone(link), id));
         }
         Ok(())
     }
@@ -136,7 +136,7 @@ impl Reader {
         match answer.status {
             Status::Done => Ok(answer),
             Status::Lost => {
-                self.link.end(Why::Lost);
+                self.link.end(EndReason::Lost);
                 Err(strange("the session is over"))
             }
             _ => Err(strange("it refuses the newest mailbox")),
@@ -145,7 +145,7 @@ impl Reader {
 
     async fn read(&self, live: &Live, position: Position) -> Result<Vec<Record>, Failure> {
         let server = &self.link.server;
-        let stream = server.layout.stream(&keys::mailbox(&self.link.id, position.serial));
+        let stream = server.layout.stream(&keys::mailbox(&self.link.id(), position.serial));
         let (wait, after) = (WAIT.as_millis().to_string(), format!("{RECORD_ID}{}", position.read));
         let parts =
             ["XREAD", "COUNT", RECORDS, "BLOCK", &wait, "STREAMS", &stream, &after].map(str::as_bytes);
@@ -155,7 +155,7 @@ impl Reader {
     fn tell(&self, serial: u32, record: &Record) {
         let link = &self.link;
         if record.ends_session {
-            link.end(Why::Lost);
+            link.end(EndReason::Lost);
         }
         if let Some(ttl) = record.opened {
             link.alarm.not_after(link.now() + ttl);
@@ -197,7 +197,7 @@ impl Pace {
 /// Lets a renewal or a look care for the mailbox too, if there is one. The hub needs the answer.
 pub(crate) fn add_upkeep(link: &Link, call: &mut Call) -> Option<Upkeep> {
     let upkeep = link.hub.upkeep()?;
-    call.add(keys::mailbox(&link.id, upkeep.position.serial));
+    call.add(keys::mailbox(&link.id(), upkeep.position.serial));
     call.add(upkeep.position.read.to_string());
     call.add(numbers(&upkeep.closed));
     Some(upkeep)
@@ -210,14 +210,14 @@ pub(crate) async fn read_target(link: Arc<Link>, id: WatchId) {
     while let Some(reading) = link.hub.reading(id) {
         let result = tokio::select! {
             biased;
-            () = link.over.wait() => return,
+            () = link.context.end().begun() => return,
             result = put_target(&link, &reading) => result,
         };
         match result {
             Ok(Taken::Again) => {}
             Ok(Taken::Done) => return,
             Err(failure) => {
-                tracing::debug!(session = %link.id, %failure, "cannot read what is watched");
+                tracing::debug!(session = %link.id(), %failure, "cannot read what is watched");
                 // The reader of the mailbox does not notice a server that only refuses to write.
                 if failure.kind == FailureKind::Refused && !std::mem::replace(&mut was_refused, true) {
                     link.hub.interrupt_one(id);
@@ -236,14 +236,14 @@ async fn put_target(link: &Link, reading: &Reading) -> Result<Taken, Failure> {
         _ => return Ok(Taken::Done),
     };
     let call = Call::new(Script::Watch, link.session())
-        .with(keys::mailbox(&link.id, reading.serial))
+        .with(keys::mailbox(&link.id(), reading.serial))
         .with(digits(reading.id))
         .with(keys::place(collection))
         .with(name)
         .with(numbers(&reading.closed));
     let answer = link.call(&link.requests, &call).await?;
     if answer.status == Status::Lost {
-        link.end(Why::Lost);
+        link.end(EndReason::Lost);
         return Ok(Taken::Done);
     }
     if answer.status == Status::Gone {

@@ -2,7 +2,8 @@
 
 use std::num::NonZeroU8;
 
-use ha_core::{Error, ErrorKind, Scheme, Secret, StoreUrl};
+use ha_core::backend::UrlOptions;
+use ha_core::{Error, Scheme, Secret, StoreUrl};
 
 use crate::acks::Acks;
 use crate::config::{RedisConfig, invalid};
@@ -30,14 +31,14 @@ impl RedisConfig {
     /// # Errors
     /// `InvalidInput` for another scheme, an unknown option, a value that an option cannot have, and options that make no sense together.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
-        url.reject_unknown(OPTIONS)?;
+        let options = UrlOptions::new(url, OPTIONS)?;
         let mut config = site(url)?;
         match (url.user(), url.password()) {
             (user, Some(password)) => config = config.credentials(user, password.clone()),
             (Some(_), None) => return Err(userless(url)),
             (None, None) => {}
         }
-        match (url.option("sentinel_user"), url.option("sentinel_password")) {
+        match (options.text("sentinel_user"), options.text("sentinel_password")) {
             (user, Some(password)) => config = config.sentinel_credentials(user, Secret::new(password))?,
             (Some(_), None) => return Err(userless(url)),
             (None, None) => {}
@@ -47,38 +48,32 @@ impl RedisConfig {
             config = config
                 .database(number.ok_or_else(|| invalid("a database is a number, such as 0").on(url))?)?;
         }
-        if let Some(acks) = url.option("acks") {
+        if let Some(acks) = options.text("acks") {
             config = config.acks(acks_of(acks)?)?;
         }
-        if let Some(prefix) = url.option("prefix") {
+        if let Some(prefix) = options.text("prefix") {
             config = config.prefix(prefix)?;
         }
-        if let Some(timeout) = url.duration("timeout")? {
+        if let Some(timeout) = options.duration("timeout")? {
             config = config.timeout(timeout)?;
         }
-        if let Some(hold) = url.duration("hold")? {
+        if let Some(hold) = options.duration("hold")? {
             config = config.recovery_hold(hold);
         }
-        if is_said(url, "first_use", "grant", "hold")? {
+        if options.choice("first_use", &[("grant", true), ("hold", false)])? == Some(true) {
             config = config.trust_first_use();
         }
-        if is_said(url, "eviction", "accept", "refuse")? {
+        if options.choice("eviction", &[("accept", true), ("refuse", false)])? == Some(true) {
             config = config.accept_eviction();
         }
-        let path = |key: &str| url.option(key).map(Into::into);
-        let tls = RedisTls {
-            ca: path("ca"),
-            certificate: path("cert"),
-            key: path("key"),
-            domain: url.option("domain").map(str::to_owned),
-        };
-        if url.scheme().is_tls() {
-            config = config.tls(tls)?;
-        } else if tls != RedisTls::default() {
-            return Err(invalid(
-                "ca, cert, key and domain are for rediss:, rediss+sentinel: and rediss+cluster:",
-            )
-            .on(url));
+        options.require_tls_for(&["ca", "cert", "key", "domain"], "rediss in the place of redis")?;
+        if url.is_tls() {
+            config = config.tls(RedisTls {
+                ca: options.path("ca"),
+                certificate: options.path("cert"),
+                key: options.path("key"),
+                domain: options.text("domain").map(str::to_owned),
+            })?;
         }
         Ok(config)
     }
@@ -120,17 +115,5 @@ fn acks_of(text: &str) -> Result<Acks, Error> {
         _ if text == "all" => Ok(Acks::All),
         Ok(count) => Ok(NonZeroU8::new(count).map_or(Acks::None, Acks::AtLeast)),
         Err(_) => Err(invalid("acks is all, or the number of replicas that have to acknowledge a renewal")),
-    }
-}
-
-/// Whether the option `key` has the value `wanted`, and not the other one, which is the default.
-fn is_said(url: &StoreUrl, key: &'static str, wanted: &str, default: &str) -> Result<bool, Error> {
-    match url.option(key) {
-        None => Ok(false),
-        Some(value) if value == default => Ok(false),
-        Some(value) if value == wanted => Ok(true),
-        Some(_) => Err(Error::new(ErrorKind::InvalidInput, "configure redis")
-            .on(format_args!("option {key}"))
-            .because(format_args!("it is {wanted} or {default}"))),
     }
 }

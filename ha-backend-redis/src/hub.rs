@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 
+use ha_core::backend::{Polled, WatchBuffer, lock};
 use ha_core::runtime::Instant;
 use ha_core::spi::{Change, Collection, Entry, Lineage, Name, Revision, WatchEvent, WatchTarget};
 use tokio::sync::Notify;
@@ -16,8 +17,6 @@ use tokio::sync::Notify;
 use crate::answer::Kept;
 use crate::keys;
 use crate::record::{Changed, Record};
-use crate::sync::lock;
-use crate::untold::Untold;
 
 /// So much that goes by during a reading is kept. With more, the target is read again.
 const MEANWHILE_MAX: usize = 4_096;
@@ -97,8 +96,7 @@ struct Watch {
     meanwhile: Vec<(u64, Change)>,
     /// The last change that went by and could not be kept.
     missed: u64,
-    untold: Untold,
-    waker: Option<Waker>,
+    buffer: WatchBuffer,
 }
 
 /// What became of a reading.
@@ -133,8 +131,7 @@ impl Hub {
             complete: 0,
             meanwhile: Vec::new(),
             missed: 0,
-            untold: Untold::wanted(),
-            waker: None,
+            buffer: WatchBuffer::default(),
         };
         state.watches.insert(id, watch);
         drop(state);
@@ -147,7 +144,7 @@ impl Hub {
     /// Ends a watch. The server hears of it with a later request.
     pub(crate) fn close(&self, id: WatchId) {
         let watch = lock(&self.state).remove(id);
-        wake(watch.and_then(|watch| watch.waker));
+        wake(watch.and_then(|mut watch| watch.buffer.take_waker()));
     }
 
     /// The session is over: all watches end.
@@ -158,19 +155,21 @@ impl Hub {
             state.by_target.clear();
             std::mem::take(&mut state.watches)
         };
-        wake(watches.into_values().filter_map(|watch| watch.waker));
+        wake(watches.into_values().filter_map(|mut watch| watch.buffer.take_waker()));
     }
 
     /// The next item of a watch; `None` once it has ended. The flag says whether its target has to be read.
     pub(crate) fn poll(&self, id: WatchId, waker: &Waker) -> (Poll<Option<WatchEvent>>, bool) {
         let mut state = lock(&self.state);
-        let is_followed = state.mailbox.is_some();
+        let has_mailbox = state.mailbox.is_some();
         let Some(watch) = state.watches.get_mut(&id) else { return (Poll::Ready(None), false) };
-        if let Some(event) = watch.untold.next() {
-            return (Poll::Ready(Some(event)), false);
-        }
-        watch.waker = Some(waker.clone());
-        let to_read = watch.untold.is_forgotten() && is_followed && !watch.is_reading;
+        let to_read = match watch.buffer.poll(waker) {
+            Polled::Event(event) => return (Poll::Ready(Some(event)), false),
+            Polled::Ended => return (Poll::Ready(None), false),
+            Polled::Pending => false,
+            // Without a mailbox, the next one has all targets read.
+            Polled::SnapshotNeeded => has_mailbox && !watch.is_reading,
+        };
         if to_read {
             watch.is_reading = true;
             watch.begin_reading();
@@ -192,7 +191,7 @@ impl Hub {
                 return;
             }
             state.mailbox = None;
-            state.for_each(|watch| watch.untold.begin_history(lineage))
+            state.for_each(|watch| watch.buffer.discontinuity(lineage))
         };
         self.mailbox_lost.notify_one();
         wake(wakers);
@@ -271,7 +270,7 @@ impl Hub {
         let wakers = {
             let mut state = lock(&self.state);
             state.mailbox = None;
-            state.for_each(|watch| watch.untold.interrupt())
+            state.for_each(|watch| watch.buffer.interrupt())
         };
         wake(wakers);
     }
@@ -279,8 +278,8 @@ impl Hub {
     /// The target of one watch cannot be read for now.
     pub(crate) fn interrupt_one(&self, id: WatchId) {
         let waker = lock(&self.state).watches.get_mut(&id).and_then(|watch| {
-            watch.untold.interrupt();
-            watch.waker.take()
+            watch.buffer.interrupt();
+            watch.buffer.take_waker()
         });
         wake(waker);
     }
@@ -325,13 +324,13 @@ impl Hub {
                 return Taken::Again;
             }
             (watch.is_reading, watch.complete) = (false, revision);
-            watch.untold.snapshot(entries, Revision::new(revision), lineage);
+            watch.buffer.snapshot(entries, Revision::new(revision), lineage);
             for (at, change) in std::mem::take(&mut watch.meanwhile) {
                 if at > revision {
-                    watch.untold.note(change, Revision::new(at), lineage);
+                    watch.buffer.changed([change], Revision::new(at), lineage);
                 }
             }
-            watch.waker.take()
+            watch.buffer.take_waker()
         };
         wake(waker);
         Taken::Done
@@ -389,7 +388,7 @@ impl State {
         watches
             .filter_map(|watch| {
                 act(watch);
-                watch.waker.take()
+                watch.buffer.take_waker()
             })
             .collect()
     }
@@ -406,7 +405,7 @@ impl State {
                     Ok(known) => watch.note(known, revision, self.lineage),
                     Err(_) => makes_sense = false,
                 }
-                told.extend(watch.waker.take());
+                told.extend(watch.buffer.take_waker());
             }
         }
         makes_sense
@@ -418,7 +417,7 @@ impl State {
         for id in targets.flat_map(|(_, ids)| ids) {
             let Some(watch) = self.watches.get_mut(id) else { continue };
             watch.note(None, revision, self.lineage);
-            told.extend(watch.waker.take());
+            told.extend(watch.buffer.take_waker());
         }
     }
 
@@ -441,7 +440,7 @@ impl State {
 impl Watch {
     /// Whatever was read and told before does not count any more.
     fn begin_reading(&mut self) {
-        self.untold.want();
+        self.buffer.want_snapshot();
         self.meanwhile.clear();
         self.missed = 0;
     }
@@ -454,8 +453,8 @@ impl Watch {
             }
             _ if self.is_reading => self.missed = revision,
             _ if revision <= self.complete => {}
-            Some(change) => self.untold.note(change, Revision::new(revision), lineage),
-            None => self.untold.forget(),
+            Some(change) => self.buffer.changed([change], Revision::new(revision), lineage),
+            None => self.buffer.forget(),
         }
     }
 }

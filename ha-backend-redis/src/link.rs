@@ -1,148 +1,91 @@
 //! What the parts of one session share.
 
 use std::fmt;
-use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use ha_core::runtime::{Backoff, Instant, Runtime};
-use ha_core::spi::{
-    Collection, CollectionNames, CollectionPage, Lineage, Listing, Order, Page, Revision, SessionId,
-};
-use ha_core::{Error, ErrorKind};
-use tokio::sync::Mutex;
+use ha_core::Error;
+use ha_core::backend::{EndReason, Retry, SessionContext};
+use ha_core::runtime::{Instant, Runtime};
+use ha_core::spi::{Lineage, SessionId};
 
 use crate::alarm::Alarm;
 use crate::answer::{Answer, Status};
 use crate::failure::{Failure, FailureKind};
 use crate::history::History;
 use crate::hub::Hub;
-use crate::keys::{self, digits};
-use crate::over::{Over, Why};
-use crate::post::Post;
-use crate::scripts::{Call, Script};
+use crate::scripts::Call;
 use crate::server::{Lane, Live, Server};
-use crate::slots::Slots;
 
-/// For how long a request is tried whose caller waits, before it is said to be not done.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// The epoch that the script gives a new session.
+const FIRST_EPOCH: u64 = 1;
 
-/// How many names one request finds: each takes the server a search or two, and nothing else is answered meanwhile.
-const NAMES_MAX: usize = 250;
-
-/// A session, or an observer, as everything that belongs to it sees it.
+/// What the tasks of one session or observer share.
 pub(crate) struct Link {
+    pub(crate) context: SessionContext,
     pub(crate) server: Server,
-    pub(crate) history: Arc<History>,
     pub(crate) hub: Hub,
-    pub(crate) id: SessionId,
-    /// What was granted; `None` for an observer.
-    pub(crate) ttl: Option<Duration>,
-    /// Commits, readings and all the rest.
+    /// Carries all requests but renewals and the reading of the mailbox.
     pub(crate) requests: Lane,
-    /// Renewals have a connection of their own, so that nothing large is in front of them.
+    /// Renewals have a connection of their own, so that no large request is in front of them.
     pub(crate) renewals: Lane,
-    /// What every commit is guarded by: a larger one kills all that were sent with a smaller one.
-    pub(crate) epoch: AtomicU64,
-    pub(crate) slots: Slots,
-    pub(crate) post: Post,
-    /// How many commits were in doubt, because their answers were lost, until it was found out what became of them.
-    pub(crate) doubts: AtomicU64,
     pub(crate) alarm: Alarm,
-    pub(crate) over: Over,
-    is_closing: AtomicBool,
-    operations: AtomicU64,
-    killing: Mutex<()>,
+    history: Arc<History>,
+    /// A task is ending the session on the server, and sets the end afterwards.
+    pub(crate) is_closing: AtomicBool,
 }
-
-/// The session is over, so that nothing can be found out any more.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Ended(pub(crate) Why);
 
 impl Link {
     pub(crate) fn new(server: Server, history: Arc<History>, id: SessionId, ttl: Option<Duration>) -> Self {
+        let context = SessionContext::new(id, ttl, Arc::clone(&server.runtime));
+        context.set_epoch(FIRST_EPOCH);
         Self {
+            context: context.with_attempt_timeout(server.config.timeout),
             server,
-            history,
             hub: Hub::default(),
-            id,
-            ttl,
             requests: Lane::default(),
             renewals: Lane::default(),
-            epoch: AtomicU64::new(1),
-            slots: Slots::default(),
-            post: Post::default(),
-            doubts: AtomicU64::new(0),
             alarm: Alarm::default(),
-            over: Over::default(),
+            history,
             is_closing: AtomicBool::new(false),
-            operations: AtomicU64::new(0),
-            killing: Mutex::default(),
         }
     }
 
+    pub(crate) fn id(&self) -> &SessionId {
+        self.context.id()
+    }
+
     pub(crate) fn runtime(&self) -> &Arc<dyn Runtime> {
-        &self.server.runtime
+        self.context.runtime()
     }
 
     pub(crate) fn now(&self) -> Instant {
-        self.runtime().now()
+        self.context.now()
     }
 
-    /// When a request that begins now is given up.
-    pub(crate) fn give_up_at(&self) -> Instant {
-        self.now() + PATIENCE.max(self.server.config.timeout * 3)
-    }
-
-    /// Starts a task.
-    pub(crate) fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
-        self.runtime().spawn(name, Box::pin(task));
-    }
-
-    /// The history that an answer given now belongs to.
+    /// The lineage of an answer that is given now.
     pub(crate) fn lineage(&self) -> Lineage {
         self.history.lineage(self.now())
     }
 
-    /// The session, as scripts know it; nobody for an observer.
+    /// The id by which scripts know the caller; `None` for an observer.
     pub(crate) fn session(&self) -> Option<&SessionId> {
-        self.ttl.map(|_| &self.id)
+        self.context.ttl().map(|_| self.id())
     }
 
-    /// The ttl, for what an observer cannot do.
-    pub(crate) fn require_ttl(&self, operation: &'static str) -> Result<Duration, Error> {
-        self.over.check(operation)?;
-        self.ttl.ok_or_else(|| {
-            Error::new(ErrorKind::Unsupported, operation)
-                .because("an observer only reads and watches; open a session with a ttl")
-        })
-    }
-
-    /// The session is over, and with it its watches.
-    pub(crate) fn end(&self, why: Why) -> Ended {
-        let why = self.over.set(why);
+    /// Ends the session and its watches in this process. Returns the first reason that was given.
+    pub(crate) fn end(&self, reason: EndReason) -> EndReason {
+        self.context.end().set(reason);
         self.hub.end();
-        Ended(why)
+        self.context.end().reason().unwrap_or(reason)
     }
 
-    /// A task ends the session on the server, and everything else with it.
-    pub(crate) fn begin_closing(&self) {
-        self.is_closing.store(true, Ordering::Release);
-    }
-
-    pub(crate) fn is_closing(&self) -> bool {
-        self.is_closing.load(Ordering::Acquire)
-    }
-
-    /// The epoch that guards what is sent now.
-    pub(crate) fn epoch(&self) -> u64 {
-        self.epoch.load(Ordering::Acquire)
-    }
-
-    /// A number that no other operation of the session has.
-    pub(crate) fn next_operation(&self) -> u64 {
-        self.operations.fetch_add(1, Ordering::Relaxed) + 1
+    /// Ends the tasks of a dropped session. Its entries vanish by its ttl, unless it is being closed.
+    pub(crate) fn abandon(&self) {
+        if !self.is_closing.load(Ordering::Acquire) {
+            self.end(EndReason::Closed);
+        }
     }
 
     /// Calls a script once, on `lane`. Unless the failure says that nothing was done, it may be done or not, or done later.
@@ -165,7 +108,7 @@ impl Link {
     ) -> Result<Answer, Failure> {
         let answer = self.server.call(live, call, self.history.known(), limit).await?;
         let now = self.now();
-        let Ok(lineage) = self.history.learn(&answer, now) else {
+        let Some(lineage) = self.history.learn(&answer, now) else {
             // It may be a primary that was replaced and does not know it.
             live.leave();
             let reason = format_args!("the answer is of the older generation {}", answer.generation);
@@ -176,137 +119,40 @@ impl Link {
         Ok(answer)
     }
 
-    /// Reads a page, however often that has to be tried, until patience is over.
-    pub(crate) async fn list(
-        &self,
-        operation: &'static str,
-        collection: &Collection,
-        page: &Page,
-    ) -> Result<Listing, Error> {
-        self.insist(operation, || self.page(collection, page, None)).await
+    /// Calls a script once, as a part of `operation`. Ends the session if the server has ended it.
+    pub(crate) async fn request(&self, operation: &'static str, call: &Call) -> Result<Answer, Error> {
+        let answer =
+            self.call(&self.requests, call).await.map_err(|failure| failure.into_error(operation))?;
+        if answer.status == Status::Lost {
+            return Err(self.end(EndReason::Lost).error(operation));
+        }
+        Ok(answer)
     }
 
-    /// Finds collections, however often that has to be tried, until patience is over.
-    pub(crate) async fn collections(
+    /// Repeats `attempt` while the server is unavailable, until the deadline of `operation`.
+    pub(crate) async fn retry<T, F>(
         &self,
         operation: &'static str,
-        page: &CollectionPage,
-    ) -> Result<CollectionNames, Error> {
-        self.insist(operation, || self.names(page)).await
-    }
-
-    async fn insist<T, F>(&self, operation: &'static str, read: impl Fn() -> F) -> Result<T, Error>
+        attempt: impl Fn() -> F,
+    ) -> Result<T, Error>
     where
-        F: Future<Output = Result<Result<T, Ended>, Failure>>,
+        F: Future<Output = Result<T, Error>>,
     {
-        let give_up = self.give_up_at();
-        let mut backoff = Backoff::urgent();
+        let mut retry = Retry::new(&self.context, operation);
         loop {
-            self.over.check(operation)?;
-            let failure = match read().await {
-                Ok(Ok(found)) => return Ok(found),
-                Ok(Err(Ended(why))) => return Err(why.error(operation)),
-                Err(failure) => failure,
-            };
-            if !failure.is_transient() || self.now() >= give_up {
-                return Err(failure.into_error(operation));
-            }
-            backoff.wait(&**self.runtime()).await;
-        }
-    }
-
-    /// Reads a page once; of a read-back, as of the commit at `revision`.
-    pub(crate) async fn page(
-        &self,
-        collection: &Collection,
-        page: &Page,
-        revision: Option<u64>,
-    ) -> Result<Result<Listing, Ended>, Failure> {
-        let mut call = Call::new(Script::Read, self.session());
-        page_arguments(&mut call, collection, page, revision);
-        let answer = self.call(&self.requests, &call).await?;
-        if answer.status == Status::Lost {
-            return Ok(Err(self.end(Why::Lost)));
-        }
-        let found = answer.page(collection)?;
-        let revision = Revision::new(answer.revision);
-        Ok(Ok(Listing::new(found.entries, found.has_more, revision, self.lineage())))
-    }
-
-    /// Finds collections once.
-    async fn names(&self, page: &CollectionPage) -> Result<Result<CollectionNames, Ended>, Failure> {
-        let call = Call::new(Script::Names, self.session())
-            .with(keys::beginning(b"", page.prefix()))
-            .with((page.prefix().len() + 1).to_string())
-            .with(page.cursor().map_or(&b""[..], |cursor| cursor.as_bytes()))
-            .with(page.limit().min(NAMES_MAX).to_string());
-        let answer = self.call(&self.requests, &call).await?;
-        if answer.status == Status::Lost {
-            return Ok(Err(self.end(Why::Lost)));
-        }
-        let (names, next) = answer.names()?;
-        Ok(Ok(CollectionNames::new(names, next, Revision::new(answer.revision), self.lineage())))
-    }
-
-    /// Kills every commit that was sent with `epoch` and is not done yet. Returns the epoch to use from now on.
-    ///
-    /// Copies of this kill do no harm, however late: an epoch never becomes smaller, and each is used once.
-    pub(crate) async fn kill(&self, epoch: u64) -> Result<u64, Ended> {
-        let _one_at_a_time = self.killing.lock().await;
-        let current = self.epoch.load(Ordering::Acquire);
-        if current != epoch {
-            return Ok(current);
-        }
-        let mut next = epoch + 1;
-        let mut backoff = Backoff::urgent();
-        loop {
-            if let Some(why) = self.over.why() {
-                return Err(Ended(why));
-            }
-            let call = Call::new(Script::Attach, self.session()).with(digits(next));
-            match self.call(&self.requests, &call).await {
-                Ok(answer) => match answer.status {
-                    Status::Lost => return Err(self.end(Why::Lost)),
-                    Status::Fenced => next = answer.epoch().unwrap_or(next) + 1,
-                    _ => {
-                        self.epoch.store(next, Ordering::Release);
-                        return Ok(next);
-                    }
-                },
-                Err(failure) => {
-                    tracing::debug!(session = %self.id, %failure, "cannot resolve yet");
-                    backoff.wait(&**self.runtime()).await;
-                }
+            match attempt().await {
+                Ok(value) => return Ok(value),
+                Err(error) => retry.if_unavailable(error).await?,
             }
         }
     }
-}
-
-/// What scripts need to know to read a page. A read-back without a bound shows nothing younger than its commit.
-pub(crate) fn page_arguments(call: &mut Call, collection: &Collection, page: &Page, revision: Option<u64>) {
-    let place = keys::place(collection);
-    let (order, bound) = match page.order() {
-        Order::Name { after } => {
-            ("name", after.as_ref().map(|name| name.as_str().as_bytes().to_vec()).unwrap_or_default())
-        }
-        Order::Only { name } => ("key", name.as_str().as_bytes().to_vec()),
-        Order::Oldest => ("oldest", Vec::new()),
-        Order::Newest { up_to } => {
-            let up_to = up_to.map(Revision::as_u64).or(revision);
-            ("newest", up_to.map(|up_to| digits(up_to).into_bytes()).unwrap_or_default())
-        }
-        // An order that this release does not know is refused before anything is sent.
-        _ => ("name", Vec::new()),
-    };
-    call.add(order);
-    call.add(place);
-    call.add(bound);
-    // Whether there are more shows in one more.
-    call.add(page.limit().saturating_add(1).to_string());
 }
 
 impl fmt::Debug for Link {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Link").field("id", &self.id).field("ttl", &self.ttl).finish_non_exhaustive()
+        f.debug_struct("Link")
+            .field("id", self.id())
+            .field("ttl", &self.context.ttl())
+            .finish_non_exhaustive()
     }
 }

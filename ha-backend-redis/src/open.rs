@@ -42,10 +42,10 @@ pub(crate) async fn open(
         let failure = match attempt(&link, &request).await {
             Ok(()) => {
                 let link = Arc::new(link);
-                link.spawn("redis-follow", follow::follow(Arc::clone(&link)));
-                link.spawn("redis-alarm", alarm::watch(Arc::clone(&link)));
+                link.context.spawn("redis-follow", follow::follow(Arc::clone(&link)));
+                link.context.spawn("redis-alarm", alarm::watch(Arc::clone(&link)));
                 if config.site.has_failover() {
-                    link.spawn("redis-place", check_place(Arc::clone(&link)));
+                    link.context.spawn("redis-place", check_place(Arc::clone(&link)));
                 }
                 return Ok(link);
             }
@@ -124,7 +124,7 @@ async fn check_place(link: Arc<Link>) {
         let spread = Duration::from_micros(runtime.random() % CHECK_SPREAD_MICROS);
         tokio::select! {
             biased;
-            () = link.over.wait() => return,
+            () = link.context.end().begun() => return,
             () = runtime.sleep_until(runtime.now() + CHECK + spread) => {}
         }
         link.server.check_place().await;

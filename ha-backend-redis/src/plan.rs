@@ -10,7 +10,7 @@ use ha_core::{Error, ErrorKind};
 
 use crate::answer::PageFound;
 use crate::keys::{self, push_digits};
-use crate::link::page_arguments;
+use crate::read::page_arguments;
 use crate::scripts::{Call, Script};
 use crate::take::{self, Chosen};
 
@@ -235,11 +235,6 @@ impl Plan {
         });
         stamps.collect()
     }
-
-    /// For each operation whether it creates what vanishes with the session.
-    pub(crate) fn owned(&self) -> Vec<bool> {
-        self.txn.operations().iter().map(is_owned).collect()
-    }
 }
 
 impl Done {
@@ -308,10 +303,6 @@ fn short(number: usize) -> [u8; 2] {
     u16::try_from(number).unwrap_or(u16::MAX).to_be_bytes()
 }
 
-fn is_owned(operation: &Operation) -> bool {
-    matches!(operation, Operation::Create { owned: true, .. })
-}
-
 /// What an operation writes.
 fn value(operation: &Operation) -> Option<&bytes::Bytes> {
     match operation {
@@ -357,6 +348,5 @@ mod tests {
         };
         let stamps: Vec<_> = plan.stamps(&[], 9).iter().map(numbers).collect();
         assert_eq!(stamps, [Some((9, 9)), Some((3, 9)), None]);
-        assert_eq!(plan.owned(), [true, false, false]);
     }
 }

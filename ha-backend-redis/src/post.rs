@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 
+use ha_core::backend::lock;
 use redis::Value;
 use tokio::sync::oneshot;
 
@@ -15,7 +16,6 @@ use crate::keys::digits;
 use crate::link::Link;
 use crate::plan::{Decided, Done, Plan, Step};
 use crate::scripts::{Call, Script};
-use crate::sync::lock;
 use crate::take;
 
 /// So many guards and operations go in one call, which the server needs about a millisecond for. One transaction may have more.
@@ -40,15 +40,8 @@ struct State {
 struct Letter {
     plan: Arc<Plan>,
     slot: u32,
-    answer: oneshot::Sender<Sent>,
-}
-
-/// What became of a transaction.
-#[derive(Debug)]
-pub(crate) struct Sent {
-    /// What guarded it: a larger epoch kills all its copies.
-    pub(crate) epoch: u64,
-    pub(crate) decided: Result<Decided, Failure>,
+    epoch: u64,
+    answer: oneshot::Sender<Result<Decided, Failure>>,
 }
 
 /// The only one that is on its way.
@@ -60,38 +53,9 @@ impl Drop for Alone<'_> {
     }
 }
 
-impl Link {
-    /// Sends a transaction once, and says what became of it.
-    pub(crate) async fn post(self: &Arc<Self>, plan: &Arc<Plan>, slot: u32) -> Sent {
-        if let Some(_alone) = self.post.alone() {
-            let (epoch, mut decided) = self.send(&[(&**plan, slot)]).await;
-            let decided = decided.pop().unwrap_or_else(|| Err(strange("it does not say what became of it")));
-            return Sent { epoch, decided };
-        }
-        let (answer, answered) = oneshot::channel();
-        if self.post.put(Letter { plan: Arc::clone(plan), slot, answer }) {
-            self.spawn("redis-post", Carrier::new(self).carry());
-        }
-        answered.await.unwrap_or_else(|_| {
-            // The task that had it is gone with its runtime.
-            let decided = Err(Failure::new(FailureKind::Unknown, "the connection ended before the answer"));
-            // No smaller than what it was sent with.
-            Sent { epoch: self.epoch(), decided }
-        })
-    }
-
-    /// Sends transactions in one call. Returns the epoch that guarded them, and what became of each.
-    async fn send(&self, letters: &[(&Plan, u32)]) -> (u64, Vec<Result<Decided, Failure>>) {
-        let epoch = self.epoch();
-        let answered = self.call(&self.requests, &call(self, epoch, letters)).await;
-        let plans = || letters.iter().map(|(plan, _)| *plan);
-        let decided = answered.and_then(|answer| decided(&answer, plans()));
-        (epoch, decided.unwrap_or_else(|failure| plans().map(|_| Err(failure.clone())).collect()))
-    }
-}
-
 /// A task that sends what waits.
 struct Carrier {
+    post: Arc<Post>,
     link: Arc<Link>,
     /// Nothing waited any more.
     is_done: bool,
@@ -101,24 +65,20 @@ impl Drop for Carrier {
     /// Ends with its runtime in the middle: who waits is told that nobody sends any more.
     fn drop(&mut self) {
         if !self.is_done {
-            drop(self.link.post.abandon());
+            drop(self.post.abandon());
         }
     }
 }
 
 impl Carrier {
-    fn new(link: &Arc<Link>) -> Self {
-        Self { link: Arc::clone(link), is_done: false }
-    }
-
     /// Sends what waits, until nothing does.
     async fn carry(mut self) {
-        while let Some(letters) = self.link.post.next() {
+        while let Some(letters) = self.post.next() {
             let posted: Vec<_> = letters.iter().map(|letter| (&*letter.plan, letter.slot)).collect();
-            let (epoch, decided) = self.link.send(&posted).await;
+            let decided = send_batch(&self.link, letters[0].epoch, &posted).await;
             for (letter, decided) in letters.into_iter().zip(decided) {
                 // It may have stopped waiting, with its runtime.
-                letter.answer.send(Sent { epoch, decided }).ok();
+                letter.answer.send(decided).ok();
             }
         }
         self.is_done = true;
@@ -126,6 +86,28 @@ impl Carrier {
 }
 
 impl Post {
+    /// Sends one copy of a transaction, guarded by `epoch`.
+    pub(crate) async fn send(
+        self: &Arc<Self>,
+        link: &Arc<Link>,
+        plan: &Arc<Plan>,
+        slot: u32,
+        epoch: u64,
+    ) -> Result<Decided, Failure> {
+        if let Some(_alone) = self.alone() {
+            let decided = send_batch(link, epoch, &[(&**plan, slot)]).await.pop();
+            return decided.unwrap_or_else(|| Err(strange("it does not say what became of a transaction")));
+        }
+        let (answer, answered) = oneshot::channel();
+        if self.put(Letter { plan: Arc::clone(plan), slot, epoch, answer }) {
+            let task = Carrier { post: Arc::clone(self), link: Arc::clone(link), is_done: false };
+            link.context.spawn("redis-batch", task.carry());
+        }
+        // If the batch task has ended with its runtime, the outcome is unknown.
+        let ended = |_| Err(Failure::new(FailureKind::Unknown, "the connection ended before the answer"));
+        answered.await.unwrap_or_else(ended)
+    }
+
     /// Lets one go alone, if nothing else is under way.
     fn alone(&self) -> Option<Alone<'_>> {
         let mut state = lock(&self.0);
@@ -155,7 +137,10 @@ impl Post {
             // What is changed is written in the end, in no order.
             let is_apart = |letter: &Letter| letter.plan.is_apart();
             let fits = steps <= STEPS_MAX && !changes().any(|name| written.contains(name));
-            if !letters.is_empty() && (!fits || is_apart(letter) || letters.last().is_some_and(is_apart)) {
+            // A call has one epoch. A copy must go out in the epoch that its commit would fence off.
+            let joins =
+                |last: &Letter| fits && last.epoch == letter.epoch && !is_apart(last) && !is_apart(letter);
+            if !letters.last().is_none_or(joins) {
                 break;
             }
             written.extend(changes().cloned());
@@ -170,6 +155,16 @@ impl Post {
         let mut state = lock(&self.0);
         state.carriers -= 1;
         if state.carriers == 0 { std::mem::take(&mut state.waiting) } else { VecDeque::new() }
+    }
+}
+
+/// Sends transactions in one call, and returns what became of each.
+async fn send_batch(link: &Link, epoch: u64, letters: &[(&Plan, u32)]) -> Vec<Result<Decided, Failure>> {
+    let answered = link.call(&link.requests, &call(link, epoch, letters)).await;
+    let plans = || letters.iter().map(|(plan, _)| *plan);
+    match answered.and_then(|answer| decided(&answer, plans())) {
+        Ok(all) => all.into_iter().map(Ok).collect(),
+        Err(failure) => plans().map(|_| Err(failure.clone())).collect(),
     }
 }
 
@@ -194,15 +189,15 @@ fn call(link: &Link, epoch: u64, letters: &[(&Plan, u32)]) -> Call {
 fn decided<'a>(
     answer: &Answer,
     plans: impl Iterator<Item = &'a Plan> + Clone,
-) -> Result<Vec<Result<Decided, Failure>>, Failure> {
+) -> Result<Vec<Decided>, Failure> {
     match answer.status {
         Status::Done => {}
         Status::Fenced => {
             let epoch = answer.epoch()?;
-            return Ok(plans.map(|_| Ok(Decided::Fenced(epoch))).collect());
+            return Ok(plans.map(|_| Decided::Fenced(epoch)).collect());
         }
         Status::Gone => return Err(strange("a commit names no mailbox")),
-        Status::Lost | Status::Taken => return Ok(plans.map(|_| Ok(Decided::Over)).collect()),
+        Status::Lost | Status::Taken => return Ok(plans.map(|_| Decided::Over).collect()),
     }
     let mut rest = answer.rest.clone();
     let mut all =
@@ -213,7 +208,7 @@ fn decided<'a>(
             done.reads = pages.collect::<Result<_, _>>().ok().map(|pages| (answer.revision, pages));
         }
     }
-    Ok(all.into_iter().map(Ok).collect())
+    Ok(all)
 }
 
 fn one(rest: &mut Cursor, chosen: &[Value], plan: &Plan) -> Result<Decided, Failure> {
@@ -251,7 +246,7 @@ mod tests {
     fn letter(name: &str) -> Letter {
         let key = Collection::parse(&["c"]).unwrap().key(Name::parse(name).unwrap());
         let plan = Plan::new(Txn::new().create(key, ""), 1).unwrap();
-        Letter { plan: Arc::new(plan), slot: 1, answer: oneshot::channel().0 }
+        Letter { plan: Arc::new(plan), slot: 1, epoch: 1, answer: oneshot::channel().0 }
     }
 
     #[test]

@@ -1,26 +1,26 @@
 //! Renewals: proof of life to the primary, and to the replicas that it takes, on a connection of their own.
 
 use ha_core::Error;
+use ha_core::backend::EndReason;
 use ha_core::spi::Renewal;
 
 use crate::answer::Status;
 use crate::clock::micros;
 use crate::follow::add_upkeep;
-use crate::link::{Ended, Link};
-use crate::over::Why;
+use crate::link::Link;
 use crate::scripts::{Call, Script};
 
-const OPERATION: &str = "renew the session";
+const RENEW: &str = "renew the session";
 
 /// A connection that has just broken says nothing about the server: it is tried once more on a new one.
-const ATTEMPTS: usize = 2;
+const RENEW_ATTEMPTS: usize = 2;
 
 impl Link {
     /// Renews once. All of it is sent after the call, so that the answer proves life from the call on.
     ///
     /// A copy that arrives late puts the end of the session off, by a ttl at most, and proves nothing to anybody.
     pub(crate) async fn renew(&self) -> Result<Renewal, Error> {
-        let ttl = self.require_ttl(OPERATION)?;
+        let ttl = self.context.require_ttl(RENEW)?;
         let mut call = Call::new(Script::Renew, self.session()).with(micros(ttl).to_string());
         let upkeep = add_upkeep(self, &mut call);
         let limit = self.server.config.timeout.min(ttl / 4);
@@ -30,18 +30,15 @@ impl Link {
                 Ok(live) => self.prove(&live, &call, limit).await,
                 Err(failure) => Err(failure),
             };
-            self.over.check(OPERATION)?;
+            self.context.end().check(RENEW)?;
             match answered {
                 Ok(answer) if answer.status == Status::Done => {
                     upkeep.inspect(|upkeep| self.hub.kept(upkeep, answer.kept(), self.now()));
                     return Ok(Renewal::new(self.lineage()));
                 }
-                Ok(_) => {
-                    let Ended(why) = self.end(Why::Lost);
-                    return Err(why.error(OPERATION));
-                }
-                Err(failure) if failure.is_transient() && attempt < ATTEMPTS => attempt += 1,
-                Err(failure) => return Err(failure.into_error(OPERATION)),
+                Ok(_) => return Err(self.end(EndReason::Lost).error(RENEW)),
+                Err(failure) if failure.is_transient() && attempt < RENEW_ATTEMPTS => attempt += 1,
+                Err(failure) => return Err(failure.into_error(RENEW)),
             }
         }
     }

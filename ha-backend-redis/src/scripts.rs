@@ -181,12 +181,10 @@ impl Call {
         self
     }
 
-    /// Deletes these incarnations.
-    pub(crate) fn undo(session: &SessionId, created: &[Stamp]) -> Self {
-        let call = Self::new(Script::Undo, Some(session)).with(created.len().to_string());
-        created.iter().fold(call, |call, stamp| {
-            call.with(keys::entry(stamp.key())).with(digits(stamp.created().as_u64()))
-        })
+    /// Deletes this incarnation of an entry.
+    pub(crate) fn undo(session: &SessionId, created: &Stamp) -> Self {
+        let call = Self::new(Script::Undo, Some(session)).with("1");
+        call.with(keys::entry(created.key())).with(digits(created.created().as_u64()))
     }
 
     /// The command for the server.

@@ -7,6 +7,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use ha_core::Error;
+use ha_core::backend::lock;
 use ha_core::runtime::{Instant, Runtime, within};
 use ha_core::tls::TlsClient;
 use redis::{Cmd, Value};
@@ -19,7 +20,6 @@ use crate::failure::{Failure, FailureKind};
 use crate::keys::Layout;
 use crate::scripts::{Call, Known, Script};
 use crate::site::Address;
-use crate::sync::lock;
 use crate::tls::RedisTls;
 use crate::topology::{Place, Topology};
 use crate::wire;

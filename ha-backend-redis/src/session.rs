@@ -1,90 +1,57 @@
 //! The session of the contract.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
-use std::time::Duration;
 
-use async_trait::async_trait;
 use ha_core::Error;
+use ha_core::backend::{SessionContext, SessionProtocol, commit};
 use ha_core::spi::{
-    Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session, SessionId, Txn,
-    WatchStream, WatchTarget,
+    Capabilities, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, SessionId,
+    Txn, WatchStream, WatchTarget,
 };
 
-use crate::backend::capabilities;
-use crate::link::Link;
-use crate::over::Why;
+use crate::commit::RedisSession;
+use crate::read;
 use crate::watch::Watch;
 
-/// A session on Redis.
-#[derive(Debug)]
-pub(crate) struct RedisSession {
-    link: Arc<Link>,
-}
-
-impl RedisSession {
-    pub(crate) fn new(link: Arc<Link>) -> Self {
-        Self { link }
-    }
-}
-
-#[async_trait]
-impl Session for RedisSession {
-    fn id(&self) -> &SessionId {
-        &self.link.id
+impl SessionProtocol for RedisSession {
+    fn context(&self) -> &SessionContext {
+        &self.inner.context
     }
 
-    fn ttl(&self) -> Option<Duration> {
-        self.link.ttl
+    fn capabilities(&self) -> &Capabilities {
+        &self.capabilities
     }
 
-    async fn renew(&self) -> Result<Renewal, Error> {
-        self.link.renew().await
+    async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
+        self.inner.renew().await
     }
 
-    async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
-        self.link.require_ttl("commit")?;
-        txn.check(capabilities())?;
-        self.link.commit(txn)?.await
+    async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
+        commit(self, txn).await
     }
 
-    fn doubts(&self) -> u64 {
-        self.link.doubts.load(Ordering::Relaxed)
+    async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
+        self.inner.retry("list", || read::page(&self.inner, "list", collection, &page, None)).await
     }
 
-    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        self.link.over.check("list")?;
-        let listing = self.link.list("list", collection, &page).await;
-        self.link.over.check("list")?;
-        listing
+    async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
+        let operation = "list collections";
+        self.inner.retry(operation, || read::collections(&self.inner, operation, &page)).await
     }
 
-    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
-        const OPERATION: &str = "list collections";
-        self.link.over.check(OPERATION)?;
-        let names = self.link.collections(OPERATION, &page).await;
-        self.link.over.check(OPERATION)?;
-        names
+    fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
+        WatchStream::new(Watch::open(Arc::clone(&self.inner), target))
     }
 
-    fn watch(&self, target: WatchTarget) -> WatchStream {
-        WatchStream::new(Watch::open(Arc::clone(&self.link), target))
+    async fn end_other(self: &Arc<Self>, other: &SessionId) -> Result<(), Error> {
+        self.inner.end_other(other).await
     }
 
-    async fn end(&self, other: &SessionId) -> Result<(), Error> {
-        self.link.end_other(other).await
+    async fn close(self: &Arc<Self>) -> Result<(), Error> {
+        self.inner.close().await
     }
 
-    async fn close(&self) -> Result<(), Error> {
-        self.link.close().await
-    }
-}
-
-impl Drop for RedisSession {
-    /// Its tasks end. What it owns vanishes by its ttl, unless it was closed.
-    fn drop(&mut self) {
-        if !self.link.is_closing() {
-            self.link.end(Why::Closed);
-        }
+    fn dropped(self: &Arc<Self>) {
+        self.inner.abandon();
     }
 }

@@ -1,15 +1,16 @@
 //! A take: what the server chooses for a worker, as the script is asked and as it answers. The choice itself is in `scripts/take.lua`.
 
+use ha_core::Error;
 use ha_core::spi::{
     Collection, Entry, Guard, Key, Lineage, Listing, Naming, Operation, Page, Revision, Take, Txn, Wanted,
 };
-use ha_core::{Effect, Error};
 use redis::Value;
 
 use crate::answer::{digits, entry, name, strange};
 use crate::failure::Failure;
 use crate::keys;
 use crate::link::Link;
+use crate::read;
 use crate::scripts::Call;
 
 /// What is written about the worker has to be as it was left.
@@ -46,7 +47,7 @@ pub(crate) fn add_to(call: &mut Call, take: &Take) {
 }
 
 /// What a take did.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Chosen {
     pub(crate) operations: Vec<Operation>,
     /// The items that were taken, as they are.
@@ -126,34 +127,31 @@ fn created_at(key: Key, value: bytes::Bytes) -> Operation {
     Operation::Create { key, value, owned: false, naming: Naming::Unique }
 }
 
-impl Link {
-    /// What the take of `txn` did at `revision`, whose answer was lost: as much of it as still is as it was left.
-    /// Reads one after the other: it is rare.
-    pub(crate) async fn recall(&self, txn: &Txn, revision: u64) -> Result<Chosen, Error> {
-        let mut taken = Chosen::default();
-        let Some(take) = txn.choice() else { return Ok(taken) };
-        let Wanted { entry, tally, .. } = take.wanted();
-        for key in [take.record(), &tally, entry.key()] {
-            let found = self.recall_one(key, revision).await?;
-            let Some(found) = found.filter(|found| found.stamp().modified() == Revision::new(revision))
-            else {
-                continue;
-            };
-            let value = found.value().clone();
-            taken.operations.push(match found.created() == found.stamp().modified() {
-                true => created_at(key.clone(), value),
-                false => Operation::Update { stamp: found.stamp().clone(), value },
-            });
-        }
-        for key in named(&taken.operations, take) {
-            taken.items.extend(self.recall_one(&key, revision).await?);
-        }
-        Ok(taken)
+/// Reconstructs what the take of `txn` did at `revision`, as far as it is still unchanged. This is
+/// needed only after a lost answer, so it reads one entry at a time.
+pub(crate) async fn recall(link: &Link, txn: &Txn, revision: u64) -> Result<Chosen, Error> {
+    let mut taken = Chosen::default();
+    let Some(take) = txn.choice() else { return Ok(taken) };
+    let Wanted { entry, tally, .. } = take.wanted();
+    for key in [take.record(), &tally, entry.key()] {
+        let found = recall_one(link, key, revision).await?;
+        let Some(found) = found.filter(|found| found.stamp().modified() == Revision::new(revision)) else {
+            continue;
+        };
+        let value = found.value().clone();
+        taken.operations.push(if found.created() == found.stamp().modified() {
+            created_at(key.clone(), value)
+        } else {
+            Operation::Update { stamp: found.stamp().clone(), value }
+        });
     }
+    for key in named(&taken.operations, take) {
+        taken.items.extend(recall_one(link, &key, revision).await?);
+    }
+    Ok(taken)
+}
 
-    async fn recall_one(&self, key: &Key, revision: u64) -> Result<Option<Entry>, Error> {
-        let page = Page::only(key.name().clone());
-        let listing = self.read_late(key.collection(), &page, revision).await;
-        Ok(listing.map_err(|error| error.with_effect(Effect::Unknown))?.into_entries().pop())
-    }
+async fn recall_one(link: &Link, key: &Key, revision: u64) -> Result<Option<Entry>, Error> {
+    let page = Page::only(key.name().clone());
+    Ok(read::page(link, "commit", key.collection(), &page, Some(revision)).await?.into_entries().pop())
 }

@@ -29,7 +29,7 @@ impl Watch {
 
     fn read_if(&self, to_read: bool) {
         if to_read {
-            self.link.spawn("redis-target", read_target(Arc::clone(&self.link), self.id));
+            self.link.context.spawn("redis-target", read_target(Arc::clone(&self.link), self.id));
         }
     }
 }

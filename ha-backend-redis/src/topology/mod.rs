@@ -12,13 +12,13 @@ pub(crate) mod sentinel;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::runtime::{Backoff, Instant};
 
 use crate::config::RedisConfig;
 use crate::failure::{Failure, FailureKind};
 use crate::server::Server;
 use crate::site::{Address, Site};
-use crate::sync::lock;
 use ask::{Asked, Question, ask};
 use place::Testimony;
 

@@ -1,0 +1,66 @@
+//! Reads pages of entries, and names of collections. Each function makes one attempt.
+
+use ha_core::Error;
+use ha_core::spi::{Collection, CollectionNames, CollectionPage, Listing, Order, Page, Revision};
+
+use crate::keys::{self, digits};
+use crate::link::Link;
+use crate::scripts::{Call, Script};
+
+/// The most names that one request finds. Each costs the server a search or two, and the server
+/// answers no other request meanwhile.
+const NAMES_MAX: usize = 250;
+
+/// Reads a page. For a read-back, `revision` is that of the commit.
+pub(crate) async fn page(
+    link: &Link,
+    operation: &'static str,
+    collection: &Collection,
+    page: &Page,
+    revision: Option<u64>,
+) -> Result<Listing, Error> {
+    let mut call = Call::new(Script::Read, link.session());
+    page_arguments(&mut call, collection, page, revision);
+    let answer = link.request(operation, &call).await?;
+    let found = answer.page(collection).map_err(|failure| failure.into_error(operation))?;
+    Ok(Listing::new(found.entries, found.has_more, Revision::new(answer.revision), link.lineage()))
+}
+
+/// Finds names of collections.
+pub(crate) async fn collections(
+    link: &Link,
+    operation: &'static str,
+    page: &CollectionPage,
+) -> Result<CollectionNames, Error> {
+    let call = Call::new(Script::Names, link.session())
+        .with(keys::beginning(b"", page.prefix()))
+        .with((page.prefix().len() + 1).to_string())
+        .with(page.cursor().map_or(&b""[..], |cursor| cursor.as_bytes()))
+        .with(page.limit().min(NAMES_MAX).to_string());
+    let answer = link.request(operation, &call).await?;
+    let (names, next) = answer.names().map_err(|failure| failure.into_error(operation))?;
+    Ok(CollectionNames::new(names, next, Revision::new(answer.revision), link.lineage()))
+}
+
+/// What scripts need to know to read a page. A read-back without a bound shows nothing younger than its commit.
+pub(crate) fn page_arguments(call: &mut Call, collection: &Collection, page: &Page, revision: Option<u64>) {
+    let place = keys::place(collection);
+    let (order, bound) = match page.order() {
+        Order::Name { after } => {
+            ("name", after.as_ref().map(|name| name.as_str().as_bytes().to_vec()).unwrap_or_default())
+        }
+        Order::Only { name } => ("key", name.as_str().as_bytes().to_vec()),
+        Order::Oldest => ("oldest", Vec::new()),
+        Order::Newest { up_to } => {
+            let up_to = up_to.map(Revision::as_u64).or(revision);
+            ("newest", up_to.map(|up_to| digits(up_to).into_bytes()).unwrap_or_default())
+        }
+        // An order that this release does not know is refused before anything is sent.
+        _ => ("name", Vec::new()),
+    };
+    call.add(order);
+    call.add(place);
+    call.add(bound);
+    // Whether there are more shows in one more.
+    call.add(page.limit().saturating_add(1).to_string());
+}
