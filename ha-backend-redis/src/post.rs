@@ -277,6 +277,16 @@ mod tests {
     }
 
     #[test]
+    fn transactions_of_two_epochs_share_no_call() {
+        let post = Post::default();
+        for (name, epoch) in [("a", 1), ("b", 1), ("c", 2)] {
+            post.put(Letter { epoch, ..letter(name) });
+        }
+        let sizes = [post.next(), post.next()].map(|letters| letters.map(|letters| letters.len()));
+        assert_eq!(sizes, [Some(2), Some(1)]);
+    }
+
+    #[test]
     fn two_changes_of_one_entry_go_one_after_the_other() {
         let post = Post::default();
         for name in ["a", "b", "a", "c"] {
