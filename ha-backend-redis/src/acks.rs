@@ -3,28 +3,16 @@
 //! A renewal that only the primary knows is worth nothing once another server takes its place: that one ends the session by what it knows, and gives what it held to others. So a renewal
 //! counts when the replicas have it as well. A replica that is promoted stops following the old primary at that instant, so that whatever it acknowledged was sent before.
 
-use std::num::NonZeroU8;
 use std::time::Duration;
 
 use redis::Value;
 
 use crate::answer::{Answer, Status};
+use crate::config::Acks;
 use crate::failure::{Failure, FailureKind};
 use crate::link::Link;
 use crate::scripts::Call;
-use crate::server::{Live, Server};
-
-/// How many replicas have to acknowledge a renewal before it counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Acks {
-    /// None. Where a replica can take over, two sessions may then believe in the same grant for as long as the old primary is cut off and still answers.
-    None,
-    /// So many. Fewer than there are leave open which of them takes over.
-    AtLeast(NonZeroU8),
-    /// Every replica that could take over. One that does not is excused while most of those who decide about a failover say that the primary is well.
-    All,
-}
+use crate::server::Live;
 
 impl Link {
     /// Calls a script that renews or opens the session. Its answer counts once the replicas have it that it takes.
@@ -72,7 +60,7 @@ impl Link {
         if acknowledged >= wanted {
             return Ok(answer);
         }
-        if self.server.config.acks == Acks::All && self.server.vouch(live.place()).await {
+        if self.config().acks == Acks::All && self.server.vouch(live.place()).await {
             tracing::debug!(session = %self.id(), acknowledged, wanted, "a replica is missing, and the primary is well");
             return Ok(answer);
         }
@@ -85,17 +73,6 @@ impl Link {
                 live.place().address
             ),
         ))
-    }
-}
-
-impl Server {
-    /// How many replicas have to follow the primary that a connection leads to.
-    pub(crate) fn wanted_replicas(&self, live: &Live) -> usize {
-        match self.config.acks {
-            Acks::None => 0,
-            Acks::AtLeast(count) => usize::from(count.get()),
-            Acks::All => live.place().replicas(),
-        }
     }
 }
 

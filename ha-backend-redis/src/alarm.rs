@@ -7,7 +7,7 @@ use ha_core::backend::lock;
 use ha_core::runtime::{Backoff, Instant};
 use tokio::sync::Notify;
 
-use crate::acks::Acks;
+use crate::config::Acks;
 use crate::failure::Failure;
 use crate::link::Link;
 use crate::scripts::{Call, Script};
@@ -112,9 +112,9 @@ async fn look(link: &Link, backoff: &mut Backoff) -> Result<bool, Failure> {
     // One who asks is enough; not all should do it at once.
     backoff.wait(&**link.runtime()).await;
     let live = link.requests.live(&link.server).await?;
-    link.call_on(&live, &look, link.server.config.timeout).await?;
-    if !is_done() && link.server.config.acks == Acks::All && link.server.vouch(live.place()).await {
-        link.call_on(&live, &look.excusing_replicas(), link.server.config.timeout).await?;
+    link.call_on(&live, &look, link.config().timeout).await?;
+    if !is_done() && link.config().acks == Acks::All && link.server.vouch(live.place()).await {
+        link.call_on(&live, &look.excusing_replicas(), link.config().timeout).await?;
     }
     Ok(is_done())
 }

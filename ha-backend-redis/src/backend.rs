@@ -10,8 +10,8 @@ use ha_core::Error;
 use ha_core::backend::{CheckedSession, check_ttl, lock};
 use ha_core::spi::{Backend, Capabilities, Name, Scope, Session, SessionRequest};
 
-use crate::acks::Acks;
 use crate::commit::RedisSession;
+use crate::config::Acks;
 use crate::config::RedisConfig;
 use crate::history::History;
 use crate::keys::Layout;

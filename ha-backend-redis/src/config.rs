@@ -1,12 +1,12 @@
 //! What the backend is configured with.
 
 use std::fmt;
+use std::num::NonZeroU8;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use ha_core::{Error, ErrorKind, Secret};
 
-use crate::acks::Acks;
 use crate::site::{Address, Site};
 use crate::tls::RedisTls;
 
@@ -49,6 +49,18 @@ pub struct RedisConfig {
     pub(crate) trusts_first_use: bool,
     pub(crate) accepts_eviction: bool,
     pub(crate) tls: Option<RedisTls>,
+}
+
+/// How many replicas have to acknowledge a renewal before it counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Acks {
+    /// None. Where a replica can take over, two sessions may then believe in the same grant for as long as the old primary is cut off and still answers.
+    None,
+    /// So many. Fewer than there are leave open which of them takes over.
+    AtLeast(NonZeroU8),
+    /// Every replica that could take over. One that does not is excused while most of those who decide about a failover say that the primary is well.
+    All,
 }
 
 /// A user, or the default one, with the password.

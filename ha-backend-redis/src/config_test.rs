@@ -4,7 +4,7 @@ use std::time::Duration;
 use ha_core::{Error, ErrorKind, StoreUrl};
 
 use super::RedisConfig;
-use crate::acks::Acks;
+use crate::config::Acks;
 
 fn parse(url: &str) -> Result<RedisConfig, Error> {
     RedisConfig::from_url(&StoreUrl::parse(url).unwrap())

@@ -14,24 +14,16 @@ use ha_core::spi::WatchTarget;
 
 use crate::answer::{Answer, Status, strange};
 use crate::failure::{Failure, FailureKind};
-use crate::hub::{Position, Reading, Taken, Upkeep, WatchId};
+use crate::hub::{Position, Reading, Taken, WatchId};
 use crate::keys::{self, RECORD_ID, digits};
 use crate::link::Link;
 use crate::record::Record;
-use crate::scripts::{Call, Script};
+use crate::scripts::{Call, MAILBOX_WAIT, Script};
 use crate::server::Live;
-use crate::wire::patience;
-
-/// How long one reading of the mailbox waits for records.
-const WAIT: Duration = Duration::from_secs(3);
 
 /// The server is asked about the mailbox when the last answer is this old: after every silent wait,
 /// also if the server's timer is a little early.
-const CHECK_AFTER: Duration = WAIT.saturating_sub(Duration::from_millis(10));
-
-/// A new session with a shorter ttl is announced to all mailboxes. Other sessions need no word:
-/// each process learns the next deadline from some answer within two waits.
-pub(crate) const ANNOUNCED_TTL: Duration = Duration::from_secs(2 * WAIT.as_secs() + 1);
+const CHECK_AFTER: Duration = MAILBOX_WAIT.saturating_sub(Duration::from_millis(10));
 
 /// The most records of one answer.
 const RECORDS: &str = "512";
@@ -124,7 +116,7 @@ impl Reader {
     /// Asks how the namespace and the mailbox stand, if there is a mailbox.
     async fn look(&self, live: &Live) -> Result<(), Failure> {
         let mut call = Call::new(Script::Look, self.link.session());
-        if let Some(upkeep) = add_upkeep(&self.link, &mut call) {
+        if let Some(upkeep) = self.link.add_upkeep(&mut call) {
             let answer = self.ask(live, &call).await?;
             self.link.hub.kept(&upkeep, answer.kept(), self.link.now());
         }
@@ -132,7 +124,7 @@ impl Reader {
     }
 
     async fn ask(&self, live: &Live, call: &Call) -> Result<Answer, Failure> {
-        let answer = self.link.call_on(live, call, self.link.server.config.timeout).await?;
+        let answer = self.link.call_on(live, call, self.link.config().timeout).await?;
         match answer.status {
             Status::Done => Ok(answer),
             Status::Lost => {
@@ -146,10 +138,11 @@ impl Reader {
     async fn read(&self, live: &Live, position: Position) -> Result<Vec<Record>, Failure> {
         let server = &self.link.server;
         let stream = server.layout.stream(&keys::mailbox(&self.link.id(), position.serial));
-        let (wait, after) = (WAIT.as_millis().to_string(), format!("{RECORD_ID}{}", position.read));
+        let (wait, after) = (MAILBOX_WAIT.as_millis().to_string(), format!("{RECORD_ID}{}", position.read));
         let parts =
             ["XREAD", "COUNT", RECORDS, "BLOCK", &wait, "STREAMS", &stream, &after].map(str::as_bytes);
-        Record::parse_all(server.send(live, &parts, patience(WAIT, server.config.timeout)).await?)
+        let limit = MAILBOX_WAIT + self.link.config().timeout.max(Duration::from_secs(2));
+        Record::parse_all(server.send(live, &parts, limit).await?)
     }
 
     fn tell(&self, serial: u32, record: &Record) {
@@ -194,15 +187,6 @@ impl Pace {
     }
 }
 
-/// Lets a renewal or a look care for the mailbox too, if there is one. The hub needs the answer.
-pub(crate) fn add_upkeep(link: &Link, call: &mut Call) -> Option<Upkeep> {
-    let upkeep = link.hub.upkeep()?;
-    call.add(keys::mailbox(&link.id(), upkeep.position.serial));
-    call.add(upkeep.position.read.to_string());
-    call.add(numbers(&upkeep.closed));
-    Some(upkeep)
-}
-
 /// Lists a watch and reads its target, until the watch has it or there is no mailbox any more.
 pub(crate) async fn read_target(link: Arc<Link>, id: WatchId) {
     let mut backoff = Backoff::urgent();
@@ -240,7 +224,7 @@ async fn put_target(link: &Link, reading: &Reading) -> Result<Taken, Failure> {
         .with(digits(reading.id))
         .with(keys::place(collection))
         .with(name)
-        .with(numbers(&reading.closed));
+        .with(keys::watches(&reading.closed));
     let answer = link.call(&link.requests, &call).await?;
     if answer.status == Status::Lost {
         link.end(EndReason::Lost);
@@ -256,11 +240,6 @@ async fn put_target(link: &Link, reading: &Reading) -> Result<Taken, Failure> {
         return Ok(Taken::Again);
     }
     Ok(link.hub.put(reading, entries, answer.revision, lineage))
-}
-
-/// Watches, as one argument of a script.
-fn numbers(watches: &[WatchId]) -> String {
-    watches.iter().copied().map(digits).collect()
 }
 
 #[cfg(test)]

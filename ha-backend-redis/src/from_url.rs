@@ -5,7 +5,7 @@ use std::num::NonZeroU8;
 use ha_core::backend::UrlOptions;
 use ha_core::{Error, Scheme, Secret, StoreUrl};
 
-use crate::acks::Acks;
+use crate::config::Acks;
 use crate::config::{RedisConfig, invalid};
 use crate::tls::RedisTls;
 

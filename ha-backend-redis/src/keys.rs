@@ -102,6 +102,11 @@ pub(crate) fn mailbox(owner: &SessionId, serial: u32) -> String {
     format!("{}{serial:08x}", owner.as_str())
 }
 
+/// The numbers of watches, as one argument of a script.
+pub(crate) fn watches(numbers: &[u64]) -> String {
+    numbers.iter().copied().map(digits).collect()
+}
+
 /// Where the entries of a collection are.
 pub(crate) fn place(collection: &Collection) -> Vec<u8> {
     // A collection has at most 4 segments of at most 200 bytes.

@@ -72,7 +72,6 @@ mod topology;
 mod watch;
 mod wire;
 
-pub use acks::Acks;
 pub use backend::RedisBackend;
-pub use config::RedisConfig;
+pub use config::{Acks, RedisConfig};
 pub use tls::RedisTls;

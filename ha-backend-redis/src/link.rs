@@ -12,9 +12,11 @@ use ha_core::spi::{Lineage, SessionId};
 
 use crate::alarm::Alarm;
 use crate::answer::{Answer, Status};
+use crate::config::RedisConfig;
 use crate::failure::{Failure, FailureKind};
 use crate::history::History;
-use crate::hub::Hub;
+use crate::hub::{Hub, Upkeep};
+use crate::keys;
 use crate::scripts::Call;
 use crate::server::{Lane, Live, Server};
 
@@ -38,10 +40,10 @@ pub(crate) struct Link {
 
 impl Link {
     pub(crate) fn new(server: Server, history: Arc<History>, id: SessionId, ttl: Option<Duration>) -> Self {
-        let context = SessionContext::new(id, ttl, Arc::clone(&server.runtime));
+        let context = SessionContext::new(id, ttl, Arc::clone(&server.dialer.runtime));
         context.set_epoch(FIRST_EPOCH);
         Self {
-            context: context.with_attempt_timeout(server.config.timeout),
+            context: context.with_attempt_timeout(server.dialer.config.timeout),
             server,
             hub: Hub::default(),
             requests: Lane::default(),
@@ -54,6 +56,10 @@ impl Link {
 
     pub(crate) fn id(&self) -> &SessionId {
         self.context.id()
+    }
+
+    pub(crate) fn config(&self) -> &RedisConfig {
+        &self.server.dialer.config
     }
 
     pub(crate) fn runtime(&self) -> &Arc<dyn Runtime> {
@@ -88,10 +94,20 @@ impl Link {
         }
     }
 
+    /// Lets a renewal or a check maintain the mailbox too, if there is one. The dispatcher needs the
+    /// answer.
+    pub(crate) fn add_upkeep(&self, call: &mut Call) -> Option<Upkeep> {
+        let upkeep = self.hub.upkeep()?;
+        call.add(keys::mailbox(self.id(), upkeep.position.serial));
+        call.add(upkeep.position.read.to_string());
+        call.add(keys::watches(&upkeep.closed));
+        Some(upkeep)
+    }
+
     /// Calls a script once, on `lane`. Unless the failure says that nothing was done, it may be done or not, or done later.
     pub(crate) async fn call(&self, lane: &Lane, call: &Call) -> Result<Answer, Failure> {
         let live = lane.live(&self.server).await?;
-        self.call_on(&live, call, self.server.config.timeout).await
+        self.call_on(&live, call, self.config().timeout).await
     }
 
     /// The same on one connection.

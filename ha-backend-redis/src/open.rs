@@ -7,10 +7,10 @@ use ha_core::Error;
 use ha_core::runtime::Backoff;
 use ha_core::spi::{SessionId, SessionRequest};
 
-use crate::acks::Acks;
 use crate::alarm;
 use crate::answer::{Answer, Status};
 use crate::clock::micros;
+use crate::config::Acks;
 use crate::config::RedisConfig;
 use crate::failure::{Failure, FailureKind};
 use crate::follow;
@@ -73,9 +73,9 @@ async fn attempt(link: &Link, request: &SessionRequest) -> Result<(), Failure> {
     let call = call.with(ttl.to_string()).with(request.node.as_str());
     if request.ttl.is_none() {
         // An observer has no life to prove.
-        return link.call_on(&live, &call, link.server.config.timeout).await.map(drop);
+        return link.call_on(&live, &call, link.config().timeout).await.map(drop);
     }
-    let answer = link.prove(&live, &call, link.server.config.timeout).await?;
+    let answer = link.prove(&live, &call, link.config().timeout).await?;
     if answer.status == Status::Taken {
         return Err(Failure::new(FailureKind::Refused, "a session has the same id by chance"));
     }
@@ -88,9 +88,9 @@ async fn attempt(link: &Link, request: &SessionRequest) -> Result<(), Failure> {
 async fn end_dead_sessions(link: &Link) -> Result<(), Failure> {
     let server = &link.server;
     let live = link.requests.live(server).await?;
-    if server.config.acks == Acks::All && server.vouch(live.place()).await {
+    if server.dialer.config.acks == Acks::All && server.vouch(live.place()).await {
         let look = Call::new(Script::Look, None).excusing_replicas();
-        link.call_on(&live, &look, server.config.timeout).await?;
+        link.call_on(&live, &look, server.dialer.config.timeout).await?;
     }
     Ok(())
 }
@@ -100,7 +100,7 @@ fn tell_of_hold(link: &Link, answer: &Answer, request: &SessionRequest) {
     if answer.hold.is_zero() {
         return;
     }
-    let (namespace, hold, at) = (&request.namespace, answer.hold, &link.server.config.site);
+    let (namespace, hold, at) = (&request.namespace, answer.hold, &link.config().site);
     if answer.is_first_use() {
         tracing::warn!(
             ?namespace, ?hold, %at,
@@ -165,7 +165,7 @@ async fn check_rights(link: &Link, live: &Live) -> Result<(), Failure> {
 
 /// A server that evicts any key when its memory is full forgets sessions and grants at any time.
 fn refuse_eviction(link: &Link, live: &Live) -> Result<(), Failure> {
-    let Some(policy) = live.eviction().filter(|_| !link.server.config.accepts_eviction) else {
+    let Some(policy) = live.eviction().filter(|_| !link.config().accepts_eviction) else {
         return Ok(());
     };
     let address = &live.place().address;

@@ -6,7 +6,6 @@ use ha_core::spi::Renewal;
 
 use crate::answer::Status;
 use crate::clock::micros;
-use crate::follow::add_upkeep;
 use crate::link::Link;
 use crate::scripts::{Call, Script};
 
@@ -22,8 +21,8 @@ impl Link {
     pub(crate) async fn renew(&self) -> Result<Renewal, Error> {
         let ttl = self.context.require_ttl(RENEW)?;
         let mut call = Call::new(Script::Renew, self.session()).with(micros(ttl).to_string());
-        let upkeep = add_upkeep(self, &mut call);
-        let limit = self.server.config.timeout.min(ttl / 4);
+        let upkeep = self.add_upkeep(&mut call);
+        let limit = self.config().timeout.min(ttl / 4);
         let mut attempt = 1;
         loop {
             let answered = match self.renewals.live(&self.server).await {

@@ -1,6 +1,7 @@
 //! The scripts that run on the server. Each is one atomic step.
 
 use std::sync::LazyLock;
+use std::time::Duration;
 
 use ha_core::spi::{SessionId, Stamp};
 use redis::{Arg, Cmd, RedisWrite as _};
@@ -8,8 +9,14 @@ use sha1_smol::Sha1;
 
 use crate::clock::micros;
 use crate::config::RedisConfig;
-use crate::follow::ANNOUNCED_TTL;
 use crate::keys::{self, FORMAT, Layout, RECORD_ID, digits, push_digits};
+
+/// How long one reading of a mailbox waits for records.
+pub(crate) const MAILBOX_WAIT: Duration = Duration::from_secs(3);
+
+/// A new session with a shorter ttl is announced to all mailboxes. Other sessions need no word:
+/// each process learns the next deadline from some answer within two waits.
+const ANNOUNCED_TTL: Duration = Duration::from_secs(2 * MAILBOX_WAIT.as_secs() + 1);
 
 /// A script.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

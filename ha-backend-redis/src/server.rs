@@ -9,11 +9,11 @@ use std::time::Duration;
 use ha_core::Error;
 use ha_core::backend::lock;
 use ha_core::runtime::{Instant, Runtime, within};
-use ha_core::tls::TlsClient;
 use redis::{Cmd, Value};
 use tokio_util::sync::CancellationToken;
 
 use crate::answer::{Answer, strange};
+use crate::config::Acks;
 use crate::config::RedisConfig;
 use crate::connection::{Connection, command};
 use crate::failure::{Failure, FailureKind};
@@ -22,7 +22,7 @@ use crate::scripts::{Call, Known, Script};
 use crate::site::Address;
 use crate::tls::RedisTls;
 use crate::topology::{Place, Topology};
-use crate::wire;
+use crate::wire::Dialer;
 
 /// Has no effect. A server refuses it while it starts, and to a user who may not load scripts.
 const TRIAL: &[&[u8]] = &[b"SCRIPT", b"LOAD", b"return 0"];
@@ -33,9 +33,8 @@ const STARTING_KEPT: Duration = Duration::from_secs(5);
 /// Where the server is, and who asks.
 #[derive(Debug)]
 pub(crate) struct Server {
-    pub(crate) config: Arc<RedisConfig>,
+    pub(crate) dialer: Dialer,
     pub(crate) layout: Layout,
-    pub(crate) runtime: Arc<dyn Runtime>,
     topology: Arc<Topology>,
     /// A connection to a server that is still loading its data, and until when it is kept.
     starting: Mutex<Option<(Arc<Connection>, Instant)>>,
@@ -94,45 +93,50 @@ impl Server {
         topology: Arc<Topology>,
     ) -> Result<Self, Error> {
         config.tls.as_ref().map(RedisTls::load).transpose()?;
-        Ok(Self { config, layout, runtime, topology, starting: Mutex::default() })
-    }
-
-    /// What TLS needs, as it is now: certificates are renewed while a session lives.
-    pub(crate) fn security(&self) -> Result<Option<TlsClient>, Failure> {
-        // The files may be half renewed.
-        let failed = |error: Error| Failure::new(FailureKind::NotSent, error);
-        self.config.tls.as_ref().map(RedisTls::load).transpose().map_err(failed)
+        Ok(Self { dialer: Dialer { config, runtime }, layout, topology, starting: Mutex::default() })
     }
 
     /// A new connection to whoever is the primary now, ready to use.
     pub(crate) async fn connect(&self) -> Result<Live, Failure> {
-        let place = self.topology.find(self).await?;
+        let place = self.topology.find(&self.dialer).await?;
         let connected = self.connect_to(&place).await;
-        self.topology.tried(self, &place, connected.is_ok());
+        self.topology.tried(&self.dialer, &place, connected.is_ok());
         connected
     }
 
     /// Leaves a primary that was replaced and does not know it, whenever somebody says so.
     pub(crate) async fn check_place(&self) {
-        self.topology.check(self).await;
+        self.topology.check(&self.dialer).await;
     }
 
     /// Whether `place` is the primary at this moment, and well, to those who decide about it.
     pub(crate) async fn vouch(&self, place: &Place) -> bool {
-        self.topology.vouch(self, place).await
+        self.topology.vouch(&self.dialer, place).await
+    }
+
+    /// How many replicas have to follow the primary that a connection leads to.
+    pub(crate) fn wanted_replicas(&self, live: &Live) -> usize {
+        match self.dialer.config.acks {
+            Acks::None => 0,
+            Acks::AtLeast(count) => usize::from(count.get()),
+            Acks::All => live.place().replicas(),
+        }
     }
 
     async fn connect_to(&self, place: &Arc<Place>) -> Result<Live, Failure> {
         self.check_started(&place.address).await?;
-        let security = self.security()?;
-        let connection = self.reach(&place.address, security, place.connection()).await?;
-        let greeted = self.in_time(&place.address, self.config.timeout, self.greet(&connection)).await;
-        let user = self.config.login.as_ref().and_then(|login| login.user.as_deref()).unwrap_or("default");
+        let security = self.dialer.security()?;
+        let connection = self.dialer.dial(&place.address, security, place.connection()).await?;
+        let greeted =
+            self.dialer.in_time(&place.address, self.dialer.config.timeout, self.greet(&connection)).await;
+        let user =
+            self.dialer.config.login.as_ref().and_then(|login| login.user.as_deref()).unwrap_or("default");
         let nature = match greeted {
             Ok(nature) => nature,
             Err(failure) => {
                 if failure.is_starting() {
-                    *lock(&self.starting) = Some((Arc::new(connection), self.runtime.now() + STARTING_KEPT));
+                    *lock(&self.starting) =
+                        Some((Arc::new(connection), self.dialer.runtime.now() + STARTING_KEPT));
                 }
                 return Err(failure.of_user(user, &place.address).before_any_request());
             }
@@ -140,8 +144,8 @@ impl Server {
         if !nature.is_primary {
             return Err(Failure::new(FailureKind::Elsewhere, "this server is not the primary"));
         }
-        if self.config.checks_name {
-            place.saw_replicas(nature.replicas, self.runtime.now());
+        if self.dialer.config.checks_name {
+            place.saw_replicas(nature.replicas, self.dialer.runtime.now());
         }
         let (checked, loads) = (AtomicU64::new(0), Mutex::default());
         Ok(Live { connection, nature, place: Arc::clone(place), checked, loads })
@@ -150,43 +154,18 @@ impl Server {
     /// Fails while the server that was loading its data still is. It is asked on the same connection:
     /// new connections of a fleet would take so much of its time that the loading lasts for a ttl.
     async fn check_started(&self, address: &Address) -> Result<(), Failure> {
-        let kept = lock(&self.starting).clone().filter(|(_, until)| self.runtime.now() < *until);
+        let kept = lock(&self.starting).clone().filter(|(_, until)| self.dialer.runtime.now() < *until);
         if let Some((connection, _)) = kept {
-            let answer = self.in_time(address, self.config.timeout, connection.send(command(TRIAL))).await;
+            let answer = self
+                .dialer
+                .in_time(address, self.dialer.config.timeout, connection.send(command(TRIAL)))
+                .await;
             if let Some(failure) = answer.err().filter(Failure::is_starting) {
                 return Err(failure.before_any_request());
             }
         }
         *lock(&self.starting) = None;
         Ok(())
-    }
-
-    /// A new connection, on which nothing was said yet. It ends with `broken`.
-    async fn reach(
-        &self,
-        address: &Address,
-        security: Option<TlsClient>,
-        broken: CancellationToken,
-    ) -> Result<Connection, Failure> {
-        let connecting = Box::pin(async {
-            wire::connect(address, security.as_ref(), self.runtime.random()).await.map_err(|error| {
-                Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
-            })
-        });
-        let stream = self.in_time(address, self.config.timeout, connecting).await?;
-        Ok(Connection::start(stream, &*self.runtime, broken))
-    }
-
-    /// What `asking` finds out, if that takes no longer than `limit`.
-    async fn in_time<T>(
-        &self,
-        address: &Address,
-        limit: Duration,
-        asking: impl Future<Output = Result<T, Failure>> + Send,
-    ) -> Result<T, Failure> {
-        within(&*self.runtime, limit, asking).await.unwrap_or_else(|| {
-            Err(Failure::new(FailureKind::NotSent, format_args!("{address} does not answer in {limit:?}")))
-        })
     }
 
     /// Logs in, and finds out what the server is, in one round trip.
@@ -204,8 +183,9 @@ impl Server {
         &self,
         connection: &Connection,
     ) -> impl Future<Output = Result<Nature, Failure>> + Send + use<> {
-        let logged_in = self.config.login.as_ref().map(|login| connection.send(command(&login.command())));
-        let database = self.config.database;
+        let logged_in =
+            self.dialer.config.login.as_ref().map(|login| connection.send(command(&login.command())));
+        let database = self.dialer.config.database;
         let selected =
             (database > 0).then(|| connection.send(command(&[b"SELECT", database.to_string().as_bytes()])));
         let told = [&b"replication"[..], b"server", b"memory"]
@@ -233,16 +213,16 @@ impl Server {
     /// one may stay open. A server that has no replicas is not replaced like that. One that refuses the new connection is there.
     pub(crate) async fn check_name(&self, live: &Live, limit: Duration) -> Result<(), Failure> {
         let place = live.place();
-        if !self.config.checks_name || place.replicas() == 0 {
+        if !self.dialer.config.checks_name || place.replicas() == 0 {
             return Ok(());
         }
         // Certificates that are half renewed say nothing about the server.
-        let Ok(security) = self.security() else { return Ok(()) };
+        let Ok(security) = self.dialer.security() else { return Ok(()) };
         let asking = async {
-            let connection = self.reach(&place.address, security, CancellationToken::new()).await?;
+            let connection = self.dialer.dial(&place.address, security, CancellationToken::new()).await?;
             self.introduce(&connection).await
         };
-        match self.in_time(&place.address, limit, asking).await {
+        match self.dialer.in_time(&place.address, limit, asking).await {
             Ok(now) if now.run == live.nature.run || !now.is_primary => Ok(()),
             Ok(_) => {
                 self.topology.leave(place);
@@ -288,7 +268,7 @@ impl Server {
     ) -> Result<Answer, Failure> {
         let replicas = if call.excuses_replicas { 0 } else { self.wanted_replicas(live) };
         let known = Known { replicas, checked: live.checked.load(Ordering::Relaxed), ..known };
-        let command = call.command(&self.layout, &self.config, known);
+        let command = call.command(&self.layout, &self.dialer.config, known);
         let loads_before = lock(&live.loads)[call.script().index()];
         let answer = self.answered(live, command, limit).await.inspect_err(|failure| {
             if failure.lacks_script() {
@@ -316,11 +296,14 @@ impl Server {
             }
             Ok(all)
         };
-        self.in_time(&live.place.address, self.config.timeout, all).await.inspect_err(|_| live.leave())
+        self.dialer
+            .in_time(&live.place.address, self.dialer.config.timeout, all)
+            .await
+            .inspect_err(|_| live.leave())
     }
 
     async fn answered(&self, live: &Live, command: Cmd, limit: Duration) -> Result<Value, Failure> {
-        let answer = within(&*self.runtime, limit, live.connection.send(command)).await;
+        let answer = within(&*self.dialer.runtime, limit, live.connection.send(command)).await;
         let answer = answer.unwrap_or_else(|| {
             let address = &live.place.address;
             Err(Failure::new(FailureKind::Unknown, format_args!("no answer of {address} in {limit:?}")))

@@ -2,14 +2,22 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
+use ha_core::Error;
+use ha_core::runtime::{Runtime, within};
 use ha_core::tls::TlsClient;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream, lookup_host};
+use tokio_util::sync::CancellationToken;
 
+use crate::config::RedisConfig;
+use crate::connection::Connection;
+use crate::failure::{Failure, FailureKind};
 use crate::site::Address;
+use crate::tls::RedisTls;
 
 /// Both directions.
 pub(crate) trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -21,10 +29,54 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
 const SILENCE: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_secs(10);
 
+/// Opens connections as a configuration says.
+#[derive(Clone, Debug)]
+pub(crate) struct Dialer {
+    pub(crate) config: Arc<RedisConfig>,
+    pub(crate) runtime: Arc<dyn Runtime>,
+}
+
+impl Dialer {
+    /// Reads the files for TLS again, since certificates are renewed while a session lives.
+    pub(crate) fn security(&self) -> Result<Option<TlsClient>, Failure> {
+        // The files may be half renewed, so the failure is transient.
+        let failed = |error: Error| Failure::new(FailureKind::NotSent, error);
+        self.config.tls.as_ref().map(RedisTls::load).transpose().map_err(failed)
+    }
+
+    /// Opens a connection and sends nothing on it. It ends when `broken` is cancelled.
+    pub(crate) async fn dial(
+        &self,
+        address: &Address,
+        security: Option<TlsClient>,
+        broken: CancellationToken,
+    ) -> Result<Connection, Failure> {
+        let connecting = Box::pin(async {
+            connect(address, security.as_ref(), self.runtime.random()).await.map_err(|error| {
+                Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
+            })
+        });
+        let stream = self.in_time(address, self.config.timeout, connecting).await?;
+        Ok(Connection::start(stream, &*self.runtime, broken))
+    }
+
+    /// Gives `asking` up after `limit`. It must change nothing on the server.
+    pub(crate) async fn in_time<T>(
+        &self,
+        address: &Address,
+        limit: Duration,
+        asking: impl Future<Output = Result<T, Failure>> + Send,
+    ) -> Result<T, Failure> {
+        within(&*self.runtime, limit, asking).await.unwrap_or_else(|| {
+            Err(Failure::new(FailureKind::NotSent, format_args!("{address} does not answer in {limit:?}")))
+        })
+    }
+}
+
 /// Connects, without a time limit of its own.
 ///
 /// A name may lead to several servers, of which one is the primary. `random` says which of them is tried first.
-pub(crate) async fn connect(
+async fn connect(
     address: &Address,
     security: Option<&TlsClient>,
     random: u64,
@@ -51,11 +103,6 @@ fn mix(places: &mut [SocketAddr], random: u64) {
     let alike = places.iter().take_while(|place| place.is_ipv4() == is_v4).count();
     let first = usize::try_from(random >> 32).unwrap_or(0) % alike.max(1);
     places[..alike].rotate_left(first);
-}
-
-/// For how long the server may keep silent on a reading that it is to answer after `blocked`.
-pub(crate) fn patience(blocked: Duration, timeout: Duration) -> Duration {
-    blocked + timeout.max(Duration::from_secs(2))
 }
 
 #[cfg(test)]

@@ -1,8 +1,5 @@
 //! One question to several at once.
 
-use std::sync::Arc;
-
-use ha_core::runtime::{Runtime, within};
 use ha_core::tls::TlsClient;
 use redis::Value;
 use tokio::sync::mpsc;
@@ -10,12 +7,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::place::Testimony;
 use super::{cluster, sentinel};
-use crate::config::RedisConfig;
-use crate::connection::{Connection, command};
+use crate::connection::command;
 use crate::failure::{Failure, FailureKind};
-use crate::server::Server;
 use crate::site::Address;
-use crate::wire;
+use crate::wire::Dialer;
 
 /// What is to be found out.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,24 +55,18 @@ impl Asked {
 /// Whoever asks.
 #[derive(Clone)]
 struct Asker {
-    config: Arc<RedisConfig>,
+    dialer: Dialer,
     security: Option<TlsClient>,
-    runtime: Arc<dyn Runtime>,
     question: Question,
 }
 
 /// Asks all of `whom`, until `enough` have answered or the time for it is over.
-pub(super) async fn ask(server: &Server, whom: Vec<Address>, question: &Question, enough: usize) -> Asked {
-    let security = match server.security() {
+pub(super) async fn ask(dialer: &Dialer, whom: Vec<Address>, question: &Question, enough: usize) -> Asked {
+    let security = match dialer.security() {
         Ok(security) => security,
         Err(failure) => return Asked { count: whom.len(), failure: Some(failure), ..Asked::default() },
     };
-    let asker = Asker {
-        config: Arc::clone(&server.config),
-        security,
-        runtime: Arc::clone(&server.runtime),
-        question: question.clone(),
-    };
+    let asker = Asker { dialer: dialer.clone(), security, question: question.clone() };
     let mut asked = Asked { count: whom.len(), ..Asked::default() };
     let (answers, mut answered) = mpsc::unbounded_channel();
     for address in whom {
@@ -86,7 +75,7 @@ pub(super) async fn ask(server: &Server, whom: Vec<Address>, question: &Question
             // Enough may have answered.
             answers.send(asker.ask_in_time(&address).await).ok();
         };
-        server.runtime.spawn("redis-ask", Box::pin(task));
+        dialer.runtime.spawn("redis-ask", Box::pin(task));
     }
     drop(answers);
     while let Some(answer) = answered.recv().await {
@@ -109,23 +98,15 @@ pub(super) async fn ask(server: &Server, whom: Vec<Address>, question: &Question
 
 impl Asker {
     async fn ask_in_time(&self, address: &Address) -> Result<Testimony, Failure> {
-        let limit = self.config.timeout / 2;
-        let answer = within(&*self.runtime, limit, self.ask(address)).await;
-        answer.unwrap_or_else(|| {
-            Err(Failure::new(FailureKind::NotSent, format_args!("{address} does not answer in {limit:?}")))
-        })
+        self.dialer.in_time(address, self.dialer.config.timeout / 2, self.ask(address)).await
     }
 
     async fn ask(&self, address: &Address) -> Result<Testimony, Failure> {
-        let stream = wire::connect(address, self.security.as_ref(), self.runtime.random()).await;
-        let stream = stream.map_err(|error| {
-            Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
-        })?;
-        let connection = Connection::start(stream, &*self.runtime, CancellationToken::new());
+        let connection = self.dialer.dial(address, self.security.clone(), CancellationToken::new()).await?;
         let send = |parts: &[&[u8]]| connection.send(command(parts));
         let login = match &self.question {
-            Question::Sentinel(_) => &self.config.sentinel_login,
-            Question::Cluster(_) => &self.config.login,
+            Question::Sentinel(_) => &self.dialer.config.sentinel_login,
+            Question::Cluster(_) => &self.dialer.config.login,
         };
         // All of it goes out before anything is answered.
         let logged_in = login.as_ref().map(|login| send(&login.command()));

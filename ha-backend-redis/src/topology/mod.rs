@@ -17,8 +17,8 @@ use ha_core::runtime::{Backoff, Instant};
 
 use crate::config::RedisConfig;
 use crate::failure::{Failure, FailureKind};
-use crate::server::Server;
 use crate::site::{Address, Site};
+use crate::wire::Dialer;
 use ask::{Asked, Question, ask};
 use place::Testimony;
 
@@ -81,11 +81,11 @@ impl Topology {
     }
 
     /// Finds the primary, for a new connection. Whoever comes while somebody is asked waits for the same answer.
-    pub(crate) async fn find(&self, server: &Server) -> Result<Arc<Place>, Failure> {
+    pub(crate) async fn find(&self, dialer: &Dialer) -> Result<Arc<Place>, Failure> {
         let Some(question) = &self.question else {
             return lock(&self.known).place.clone().ok_or_else(|| nobody("it has no address"));
         };
-        let since = server.runtime.now();
+        let since = dialer.runtime.now();
         let _one_at_a_time = self.asking.lock().await;
         let not_before = {
             let known = lock(&self.known);
@@ -95,24 +95,24 @@ impl Topology {
             known.not_before
         };
         if let Some(not_before) = not_before {
-            server.runtime.sleep_until(not_before).await;
+            dialer.runtime.sleep_until(not_before).await;
         }
-        let whom = self.whom(server);
+        let whom = self.whom(dialer);
         let (all, most) = (whom.len(), whom.len() / 2 + 1);
-        let mut asked = ask(server, whom.clone(), question, most).await;
+        let mut asked = ask(dialer, whom.clone(), question, most).await;
         if self.is_older(&asked) {
             // Only if all agree were they told anew.
-            asked = ask(server, whom, question, all).await;
+            asked = ask(dialer, whom, question, all).await;
         }
-        let found = self.learn(asked, server);
+        let found = self.learn(asked, dialer);
         if found.is_err() {
-            self.pause(server);
+            self.pause(dialer);
         }
         found
     }
 
     /// Tells whether a connection to `place` could be used. While it cannot, questions come later and later, and not from all processes at once.
-    pub(crate) fn tried(&self, server: &Server, place: &Arc<Place>, has_worked: bool) {
+    pub(crate) fn tried(&self, dialer: &Dialer, place: &Arc<Place>, has_worked: bool) {
         {
             let mut known = lock(&self.known);
             if self.question.is_none() || known.place.as_ref().is_none_or(|now| !Arc::ptr_eq(now, place)) {
@@ -124,7 +124,7 @@ impl Topology {
                 return;
             }
         }
-        self.pause(server);
+        self.pause(dialer);
     }
 
     /// The URL leads to another server than `place`: all connections to the earlier one end.
@@ -132,32 +132,32 @@ impl Topology {
         let mut known = lock(&self.known);
         // Another session may have found it out as well.
         if let Some(now) = known.place.as_mut().filter(|now| std::ptr::eq(&***now, place)) {
-            tracing::info!(url = %place.address, "the url leads to another server than before");
+            tracing::info!(url = %place.address, "the url leads to another dialer than before");
             *now = Arc::new(Place::only(place.address.clone()));
             place.leave();
         }
     }
 
     /// Asks one of those who know, by chance, whether the primary is another one now. An old one may go on answering.
-    pub(crate) async fn check(&self, server: &Server) {
+    pub(crate) async fn check(&self, dialer: &Dialer) {
         let Some(question) = &self.question else { return };
         {
             let mut known = lock(&self.known);
-            let now = server.runtime.now();
+            let now = dialer.runtime.now();
             if known.asked.is_some_and(|asked| now < asked + CHECK / 2) {
                 // Another session of this process has done it.
                 return;
             }
             known.asked = Some(now);
         }
-        let mut whom = self.whom(server);
+        let mut whom = self.whom(dialer);
         whom.truncate(1);
-        let asked = ask(server, whom, question, 1).await;
+        let asked = ask(dialer, whom, question, 1).await;
         if self.hear(&asked) {
             return;
         }
         // Sentinels that were set up anew name another primary without counting a failover. All of them have to agree then.
-        let asked = ask(server, self.whom(server), question, usize::MAX).await;
+        let asked = ask(dialer, self.whom(dialer), question, usize::MAX).await;
         if let Some(latest) = latest(&asked.testimonies).filter(|_| asked.is_unanimous()) {
             lock(&self.known).adopt(latest);
         }
@@ -178,11 +178,11 @@ impl Topology {
     }
 
     /// Whether most of those who decide about a failover say now that `place` is the primary and well, and nobody says otherwise.
-    pub(crate) async fn vouch(&self, server: &Server, place: &Place) -> bool {
+    pub(crate) async fn vouch(&self, dialer: &Dialer, place: &Place) -> bool {
         let Some(question) = &self.question else { return false };
         let whom = self.all();
         let enough = whom.len();
-        let asked = ask(server, whom, question, enough).await;
+        let asked = ask(dialer, whom, question, enough).await;
         // A sentinel that was told to begin anew knows no other one, so that it would be all of them.
         let named = if matches!(question, Question::Sentinel(_)) { self.named.len() } else { 0 };
         let voters = asked.testimonies.iter().map(|one| one.voters).max().unwrap_or(0).max(named);
@@ -197,7 +197,7 @@ impl Topology {
             && !is_replaced
             && vouching.len() >= voters
         {
-            place.has_only(replicas, server.runtime.now());
+            place.has_only(replicas, dialer.runtime.now());
         }
         !is_replaced && !is_decided_elsewhere && vouching.len() > voters / 2
     }
@@ -208,10 +208,10 @@ impl Topology {
     }
 
     /// Some of those who know, in any order.
-    fn whom(&self, server: &Server) -> Vec<Address> {
+    fn whom(&self, dialer: &Dialer) -> Vec<Address> {
         let mut whom = self.all();
         for at in (1..whom.len()).rev() {
-            let random = usize::try_from(server.runtime.random() >> 32).unwrap_or(0);
+            let random = usize::try_from(dialer.runtime.random() >> 32).unwrap_or(0);
             whom.swap(at, random % (at + 1));
         }
         if matches!(self.question, Some(Question::Cluster(_))) {
@@ -220,11 +220,11 @@ impl Topology {
         whom
     }
 
-    fn pause(&self, server: &Server) {
-        let (now, mut known) = (server.runtime.now(), lock(&self.known));
+    fn pause(&self, dialer: &Dialer) {
+        let (now, mut known) = (dialer.runtime.now(), lock(&self.known));
         known.told = None;
         if known.not_before.is_none_or(|not_before| not_before <= now) {
-            let pause = known.pauses.pause(server.runtime.random());
+            let pause = known.pauses.pause(dialer.runtime.random());
             known.not_before = Some(now + pause);
         }
     }
@@ -233,7 +233,7 @@ impl Topology {
         latest(&asked.testimonies).is_some_and(|latest| lock(&self.known).is_older(latest))
     }
 
-    fn learn(&self, asked: Asked, server: &Server) -> Result<Arc<Place>, Failure> {
+    fn learn(&self, asked: Asked, dialer: &Dialer) -> Result<Arc<Place>, Failure> {
         let mut known = lock(&self.known);
         let Some(latest) = latest(&asked.testimonies) else {
             // Those that the cluster told of may all be gone.
@@ -243,7 +243,7 @@ impl Topology {
         if known.is_older(latest) && !asked.is_unanimous() {
             return Err(nobody("those who answer know an earlier one only"));
         }
-        let now = server.runtime.now();
+        let now = dialer.runtime.now();
         (known.told, known.asked) = (Some(now), Some(now));
         Ok(known.adopt(latest))
     }

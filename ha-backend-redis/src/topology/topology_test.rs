@@ -11,7 +11,7 @@ use super::{FRESH, Topology};
 use crate::config::RedisConfig;
 use crate::failure::{Failure, FailureKind};
 use crate::keys::Layout;
-use crate::server::Server;
+use crate::wire::Dialer;
 
 /// A sentinel that says what a test lets it say, or nothing.
 struct Sentinel {
@@ -104,66 +104,66 @@ impl Sentinel {
 }
 
 /// Three sentinels that agree, and a process that asks them.
-async fn site() -> ([Sentinel; 3], Server, Arc<Topology>) {
+async fn site() -> ([Sentinel; 3], Dialer, Arc<Topology>) {
     let sentinels = [Sentinel::start().await, Sentinel::start().await, Sentinel::start().await];
     sentinels.iter().for_each(|one| one.says(1, 5, "master"));
     let hosts = sentinels.iter().map(|one| ("127.0.0.1", one.port));
-    let (server, topology) = asking(RedisConfig::sentinel(hosts, "main").unwrap());
-    (sentinels, server, topology)
+    let (dialer, topology) = asking(RedisConfig::sentinel(hosts, "main").unwrap());
+    (sentinels, dialer, topology)
 }
 
 /// A process that asks those whom `config` names.
-fn asking(config: RedisConfig) -> (Server, Arc<Topology>) {
+fn asking(config: RedisConfig) -> (Dialer, Arc<Topology>) {
     let config = Arc::new(config.timeout(Duration::from_millis(400)).unwrap());
     let layout = Layout::new("ha", &Name::parse("n").unwrap());
     let topology = Arc::new(Topology::new(&config, layout.state()));
     let runtime = Arc::new(TokioRuntime::current().unwrap());
-    (Server::new(config, layout, runtime, Arc::clone(&topology)).unwrap(), topology)
+    (Dialer { config, runtime }, topology)
 }
 
 /// Asks as a process does that is connected, once every three seconds.
-async fn check(topology: &Topology, server: &Server) {
+async fn check(topology: &Topology, dialer: &Dialer) {
     // It was not asked just before.
     super::lock(&topology.known).asked = None;
-    topology.check(server).await;
+    topology.check(dialer).await;
 }
 
-async fn port(topology: &Topology, server: &Server) -> Result<String, Failure> {
+async fn port(topology: &Topology, dialer: &Dialer) -> Result<String, Failure> {
     // What was told just before counts as well.
     tokio::time::sleep(FRESH * 2).await;
-    Ok(topology.find(server).await?.address.to_string())
+    Ok(topology.find(dialer).await?.address.to_string())
 }
 
 #[tokio::test]
 async fn the_latest_failover_counts_and_the_old_primary_is_left_by_everybody() {
-    let (sentinels, server, topology) = site().await;
-    let before = topology.find(&server).await.unwrap();
+    let (sentinels, dialer, topology) = site().await;
+    let before = topology.find(&dialer).await.unwrap();
     let connection = before.connection();
     sentinels[0].is_silent();
-    assert_eq!(port(&topology, &server).await.unwrap(), "10.0.0.1:1");
+    assert_eq!(port(&topology, &dialer).await.unwrap(), "10.0.0.1:1");
     assert!(!connection.is_cancelled());
     sentinels[1].says(2, 6, "master");
-    assert_eq!(port(&topology, &server).await.unwrap(), "10.0.0.1:2");
+    assert_eq!(port(&topology, &dialer).await.unwrap(), "10.0.0.1:2");
     assert!(connection.is_cancelled());
 }
 
 #[tokio::test]
 async fn a_process_is_not_talked_back_by_a_sentinel_that_has_missed_a_failover() {
-    let (sentinels, server, topology) = site().await;
+    let (sentinels, dialer, topology) = site().await;
     sentinels.iter().for_each(|one| one.says(2, 6, "master"));
-    assert_eq!(port(&topology, &server).await.unwrap(), "10.0.0.1:2");
+    assert_eq!(port(&topology, &dialer).await.unwrap(), "10.0.0.1:2");
     sentinels[0].says(1, 5, "master");
     sentinels[1].is_silent();
     sentinels[2].is_silent();
-    assert_eq!(port(&topology, &server).await.unwrap_err().kind, FailureKind::NotSent);
+    assert_eq!(port(&topology, &dialer).await.unwrap_err().kind, FailureKind::NotSent);
     // All of them were told anew, and count from the beginning.
     sentinels.iter().for_each(|one| one.says(1, 0, "master"));
-    let mut found = port(&topology, &server).await;
+    let mut found = port(&topology, &dialer).await;
     for _ in 0..20 {
         if found.is_ok() {
             break;
         }
-        found = port(&topology, &server).await;
+        found = port(&topology, &dialer).await;
     }
     assert_eq!(found.unwrap(), "10.0.0.1:1");
 }
@@ -171,11 +171,11 @@ async fn a_process_is_not_talked_back_by_a_sentinel_that_has_missed_a_failover()
 #[tokio::test]
 async fn the_sentinel_that_leads_a_failover_sends_no_process_to_the_old_primary() {
     for tells_name in [true, false] {
-        let (sentinels, server, topology) = site().await;
+        let (sentinels, dialer, topology) = site().await;
         sentinels[0].leads(2, 6, tells_name);
         sentinels[1..].iter().for_each(|one| one.says(2, 6, "master"));
         for _ in 0..20 {
-            assert_eq!(port(&topology, &server).await.unwrap(), "10.0.0.1:2", "{tells_name}");
+            assert_eq!(port(&topology, &dialer).await.unwrap(), "10.0.0.1:2", "{tells_name}");
         }
     }
 }
@@ -183,81 +183,81 @@ async fn the_sentinel_that_leads_a_failover_sends_no_process_to_the_old_primary(
 #[tokio::test]
 async fn a_process_leaves_the_old_primary_also_if_the_leader_of_the_failover_told_it_first() {
     for tells_name in [true, false] {
-        let (sentinels, server, topology) = site().await;
-        let before = topology.find(&server).await.unwrap().connection();
+        let (sentinels, dialer, topology) = site().await;
+        let before = topology.find(&dialer).await.unwrap().connection();
         sentinels[0].leads(2, 6, tells_name);
         sentinels[1..].iter().for_each(Sentinel::is_silent);
         // One of three is asked, by chance.
         for _ in 0..if tells_name { 50 } else { 5 } {
             if !before.is_cancelled() {
-                check(&topology, &server).await;
+                check(&topology, &dialer).await;
             }
         }
         assert_eq!(before.is_cancelled(), tells_name, "only its name tells so");
         sentinels.iter().for_each(|one| one.says(2, 6, "master"));
-        check(&topology, &server).await;
+        check(&topology, &dialer).await;
         assert!(before.is_cancelled(), "{tells_name}");
-        assert_eq!(port(&topology, &server).await.unwrap(), "10.0.0.1:2");
+        assert_eq!(port(&topology, &dialer).await.unwrap(), "10.0.0.1:2");
     }
 }
 
 #[tokio::test]
 async fn a_primary_that_all_sentinels_were_told_anew_is_gone_to_without_a_failover() {
-    let (sentinels, server, topology) = site().await;
-    let before = topology.find(&server).await.unwrap().connection();
+    let (sentinels, dialer, topology) = site().await;
+    let before = topology.find(&dialer).await.unwrap().connection();
     sentinels[..2].iter().for_each(|one| one.says(2, 5, "master"));
     for _ in 0..5 {
-        check(&topology, &server).await;
+        check(&topology, &dialer).await;
     }
     assert!(!before.is_cancelled(), "one of them was not told yet");
     sentinels[2].says(2, 5, "master");
-    check(&topology, &server).await;
+    check(&topology, &dialer).await;
     assert!(before.is_cancelled());
 }
 
 #[tokio::test]
 async fn most_sentinels_have_to_vouch_for_a_primary_and_none_may_know_better() {
-    let (sentinels, server, topology) = site().await;
-    let place = topology.find(&server).await.unwrap();
-    assert!(topology.vouch(&server, &place).await);
+    let (sentinels, dialer, topology) = site().await;
+    let place = topology.find(&dialer).await.unwrap();
+    assert!(topology.vouch(&dialer, &place).await);
     sentinels[0].is_silent();
-    assert!(topology.vouch(&server, &place).await);
+    assert!(topology.vouch(&dialer, &place).await);
     sentinels[0].says(2, 6, "master");
-    assert!(!topology.vouch(&server, &place).await, "it was replaced");
+    assert!(!topology.vouch(&dialer, &place).await, "it was replaced");
     sentinels[0].is_silent();
     sentinels[1].says(1, 5, "s_down,master");
-    assert!(!topology.vouch(&server, &place).await, "one of three");
+    assert!(!topology.vouch(&dialer, &place).await, "one of three");
     sentinels[1].is_silent();
     sentinels[2].says_with(1, 5, "master", "2", "0");
-    assert!(!topology.vouch(&server, &place).await, "it has begun anew, and knows no other one");
+    assert!(!topology.vouch(&dialer, &place).await, "it has begun anew, and knows no other one");
 }
 
 #[tokio::test]
 async fn a_replica_is_missed_until_every_sentinel_has_forgotten_it() {
-    let (sentinels, server, topology) = site().await;
-    let place = topology.find(&server).await.unwrap();
+    let (sentinels, dialer, topology) = site().await;
+    let place = topology.find(&dialer).await.unwrap();
     // One more than sentinels know of.
-    place.saw_replicas(3, server.runtime.now());
+    place.saw_replicas(3, dialer.runtime.now());
     for (sentinel, left) in sentinels.iter().zip([3, 3, 2]) {
         sentinel.says_with(1, 5, "master", "1", "2");
-        assert!(topology.vouch(&server, &place).await);
+        assert!(topology.vouch(&dialer, &place).await);
         assert_eq!(place.replicas(), left);
     }
     sentinels.iter().for_each(|one| one.says_with(1, 5, "master", "0", "2"));
-    assert!(topology.vouch(&server, &place).await);
+    assert!(topology.vouch(&dialer, &place).await);
     assert_eq!(place.replicas(), 2, "they have just begun anew");
 }
 
 #[tokio::test]
 async fn a_program_that_followed_for_a_while_is_not_missed_for_ever() {
-    let (_sentinels, server, topology) = site().await;
-    let place = topology.find(&server).await.unwrap();
-    let now = server.runtime.now();
+    let (_sentinels, dialer, topology) = site().await;
+    let place = topology.find(&dialer).await.unwrap();
+    let now = dialer.runtime.now();
     place.saw_replicas(3, now);
-    assert!(topology.vouch(&server, &place).await);
+    assert!(topology.vouch(&dialer, &place).await);
     assert_eq!(place.replicas(), 3, "sentinels may not have heard of a new replica yet");
     place.saw_replicas(3, now - Duration::from_secs(60));
-    assert!(topology.vouch(&server, &place).await);
+    assert!(topology.vouch(&dialer, &place).await);
     assert_eq!(place.replicas(), 2);
 }
 
@@ -287,19 +287,19 @@ async fn only_primary() -> u16 {
 #[tokio::test]
 async fn the_only_primary_of_a_cluster_does_not_vouch_for_itself() {
     let config = RedisConfig::cluster([("127.0.0.1", only_primary().await)]).unwrap();
-    let (server, topology) = asking(config);
-    let place = topology.find(&server).await.unwrap();
+    let (dialer, topology) = asking(config);
+    let place = topology.find(&dialer).await.unwrap();
     assert_eq!(place.replicas(), 1);
-    assert!(!topology.vouch(&server, &place).await, "an operator may have let the replica take over");
+    assert!(!topology.vouch(&dialer, &place).await, "an operator may have let the replica take over");
 }
 
 #[tokio::test]
 async fn all_who_connect_at_once_ask_once() {
-    let (sentinels, server, topology) = site().await;
-    let server = Arc::new(server);
+    let (sentinels, dialer, topology) = site().await;
+    let dialer = Arc::new(dialer);
     let finding = (0..20).map(|_| {
-        let (topology, server) = (Arc::clone(&topology), Arc::clone(&server));
-        tokio::spawn(async move { topology.find(&server).await.unwrap().address.to_string() })
+        let (topology, dialer) = (Arc::clone(&topology), Arc::clone(&dialer));
+        tokio::spawn(async move { topology.find(&dialer).await.unwrap().address.to_string() })
     });
     for found in finding.collect::<Vec<_>>() {
         assert_eq!(found.await.unwrap(), "10.0.0.1:1");
