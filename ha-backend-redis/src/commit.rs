@@ -4,23 +4,25 @@
 //! Fencing is needed on Redis too: a server that was stopped executes what it finds on a connection
 //! that was closed long ago.
 
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::{Arc, Mutex};
 
-use ha_core::backend::{Attempt, CommitProtocol, EndReason, OpSlot, OpSlots, fence_off};
+use ha_core::backend::{Attempt, CommitProtocol, EndReason, OpSlot, OpSlots, fence_off, lock};
 use ha_core::spi::{
-    Capabilities, Committed, Conflict, Lineage, Listing, Operation, Outcome, Revision, Stamp, Txn,
+    Capabilities, Committed, Conflict, Entry, Key, Lineage, Listing, Operation, Outcome, Page, Revision,
+    Stamp, Txn, Wanted,
 };
 use ha_core::{Effect, Error, ErrorKind};
+use redis::Value;
+use tokio::sync::oneshot;
 
-use crate::answer::Status;
-use crate::failure::{Failure, FailureKind};
+use crate::error::{Failure, FailureKind};
 use crate::keys::digits;
-use crate::link::Link;
-use crate::plan::{Decided, Done, Plan};
-use crate::post::Post;
 use crate::read;
+use crate::scripts::answer::{Answer, Cursor, PageFound, Status, strange};
 use crate::scripts::{Call, Script};
-use crate::take::{Chosen, recall};
+use crate::session::Link;
+use crate::txn::{Chosen, Decided, Done, Plan, Step, created_at, named, parse_taken};
 
 const COMMIT: &str = "commit";
 
@@ -187,4 +189,310 @@ fn failed(plan: &Plan, failure: Failure) -> Result<Attempt, Error> {
         plan.refused();
     }
     Ok(Attempt::NotApplied(failure.into_error(COMMIT)))
+}
+
+/// Reconstructs what the take of `txn` did at `revision`, as far as it is still unchanged. This is
+/// needed only after a lost answer, so it reads one entry at a time.
+async fn recall(link: &Link, txn: &Txn, revision: u64) -> Result<Chosen, Error> {
+    let mut taken = Chosen::default();
+    let Some(take) = txn.choice() else { return Ok(taken) };
+    let Wanted { entry, tally, .. } = take.wanted();
+    for key in [take.record(), &tally, entry.key()] {
+        let found = recall_one(link, key, revision).await?;
+        let Some(found) = found.filter(|found| found.stamp().modified() == Revision::new(revision)) else {
+            continue;
+        };
+        let value = found.value().clone();
+        taken.operations.push(if found.created() == found.stamp().modified() {
+            created_at(key.clone(), value)
+        } else {
+            Operation::Update { stamp: found.stamp().clone(), value }
+        });
+    }
+    for key in named(&taken.operations, take) {
+        taken.items.extend(recall_one(link, &key, revision).await?);
+    }
+    Ok(taken)
+}
+
+async fn recall_one(link: &Link, key: &Key, revision: u64) -> Result<Option<Entry>, Error> {
+    let page = Page::only(key.name().clone());
+    Ok(read::page(link, "commit", key.collection(), &page, Some(revision)).await?.into_entries().pop())
+}
+
+/// So many guards and operations go in one call, which the server needs about a millisecond for. One transaction may have more.
+const STEPS_MAX: usize = 256;
+/// So many tasks send what waits.
+const CARRIERS: usize = 2;
+
+/// The transactions of one session that wait for a call.
+#[derive(Debug, Default)]
+pub(crate) struct Post(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    /// One is on its way alone.
+    is_alone: bool,
+    /// How many tasks send what waits.
+    carriers: usize,
+    waiting: VecDeque<Letter>,
+}
+
+#[derive(Debug)]
+struct Letter {
+    plan: Arc<Plan>,
+    slot: u32,
+    epoch: u64,
+    answer: oneshot::Sender<Result<Decided, Failure>>,
+}
+
+/// The only one that is on its way.
+struct Alone<'a>(&'a Post);
+
+impl Drop for Alone<'_> {
+    fn drop(&mut self) {
+        lock(&self.0.0).is_alone = false;
+    }
+}
+
+/// A task that sends what waits.
+struct Carrier {
+    post: Arc<Post>,
+    link: Arc<Link>,
+    /// Nothing waited any more.
+    is_done: bool,
+}
+
+impl Drop for Carrier {
+    /// Ends with its runtime in the middle: who waits is told that nobody sends any more.
+    fn drop(&mut self) {
+        if !self.is_done {
+            drop(self.post.abandon());
+        }
+    }
+}
+
+impl Carrier {
+    /// Sends what waits, until nothing does.
+    async fn carry(mut self) {
+        while let Some(letters) = self.post.next() {
+            let posted: Vec<_> = letters.iter().map(|letter| (&*letter.plan, letter.slot)).collect();
+            let decided = send_batch(&self.link, letters[0].epoch, &posted).await;
+            for (letter, decided) in letters.into_iter().zip(decided) {
+                // It may have stopped waiting, with its runtime.
+                letter.answer.send(decided).ok();
+            }
+        }
+        self.is_done = true;
+    }
+}
+
+impl Post {
+    /// Sends one copy of a transaction, guarded by `epoch`.
+    pub(crate) async fn send(
+        self: &Arc<Self>,
+        link: &Arc<Link>,
+        plan: &Arc<Plan>,
+        slot: u32,
+        epoch: u64,
+    ) -> Result<Decided, Failure> {
+        if let Some(_alone) = self.alone() {
+            let decided = send_batch(link, epoch, &[(&**plan, slot)]).await.pop();
+            return decided.unwrap_or_else(|| Err(strange("it does not say what became of a transaction")));
+        }
+        let (answer, answered) = oneshot::channel();
+        if self.put(Letter { plan: Arc::clone(plan), slot, epoch, answer }) {
+            let task = Carrier { post: Arc::clone(self), link: Arc::clone(link), is_done: false };
+            link.context.spawn("redis-batch", task.carry());
+        }
+        // If the batch task has ended with its runtime, the outcome is unknown.
+        let ended = |_| Err(Failure::new(FailureKind::Unknown, "the connection ended before the answer"));
+        answered.await.unwrap_or_else(ended)
+    }
+
+    /// Lets one go alone, if nothing else is under way.
+    fn alone(&self) -> Option<Alone<'_>> {
+        let mut state = lock(&self.0);
+        let is_free = !state.is_alone && state.carriers == 0;
+        state.is_alone |= is_free;
+        // Only then is there one to drop, which takes the lock.
+        is_free.then(|| Alone(self))
+    }
+
+    /// Lets one wait. True if a task has to be started that sends it.
+    fn put(&self, letter: Letter) -> bool {
+        let mut state = lock(&self.0);
+        state.waiting.push_back(letter);
+        let is_needed = state.carriers < CARRIERS;
+        state.carriers += usize::from(is_needed);
+        is_needed
+    }
+
+    /// Those that go next, together; `None` once nobody waits, which ends the task.
+    fn next(&self) -> Option<Vec<Letter>> {
+        let mut state = lock(&self.0);
+        let (mut letters, mut steps, mut written) = (Vec::new(), 0, BTreeSet::new());
+        while let Some(letter) = state.waiting.front() {
+            let changes =
+                || letter.plan.steps().iter().filter(|step| step.is_change()).map(|step| &step.name);
+            steps += letter.plan.steps().len();
+            // What is changed is written in the end, in no order.
+            let is_apart = |letter: &Letter| letter.plan.is_apart();
+            let fits = steps <= STEPS_MAX && !changes().any(|name| written.contains(name));
+            // A call has one epoch. A copy must go out in the epoch that its commit would fence off.
+            let joins =
+                |last: &Letter| fits && last.epoch == letter.epoch && !is_apart(last) && !is_apart(letter);
+            if !letters.last().is_none_or(joins) {
+                break;
+            }
+            written.extend(changes().cloned());
+            letters.extend(state.waiting.pop_front());
+        }
+        state.carriers -= usize::from(letters.is_empty());
+        (!letters.is_empty()).then_some(letters)
+    }
+
+    /// A task that sends is gone. Returns what nobody will send, if it was the last one.
+    fn abandon(&self) -> VecDeque<Letter> {
+        let mut state = lock(&self.0);
+        state.carriers -= 1;
+        if state.carriers == 0 { std::mem::take(&mut state.waiting) } else { VecDeque::new() }
+    }
+}
+
+/// Sends transactions in one call, and returns what became of each.
+async fn send_batch(link: &Link, epoch: u64, letters: &[(&Plan, u32)]) -> Vec<Result<Decided, Failure>> {
+    let answered = link.call(&link.requests, &call(link, epoch, letters)).await;
+    let plans = || letters.iter().map(|(plan, _)| *plan);
+    match answered.and_then(|answer| decided(&answer, plans())) {
+        Ok(all) => all.into_iter().map(Ok).collect(),
+        Err(failure) => plans().map(|_| Err(failure.clone())).collect(),
+    }
+}
+
+/// The call that commits them, if `epoch` is in force.
+fn call(link: &Link, epoch: u64, letters: &[(&Plan, u32)]) -> Call {
+    let script = letters.first().map_or(Script::Commit, |(plan, _)| plan.script());
+    let mut call = Call::new(script, link.session());
+    let mut fields: BTreeMap<&[u8], usize> = BTreeMap::new();
+    for step in letters.iter().flat_map(|(plan, _)| plan.steps()) {
+        fields.entry(&step.name).or_insert_with(|| call.read(&step.name));
+    }
+    call.add(digits(epoch));
+    call.add(letters.len().to_string());
+    let field = |step: &Step| fields.get(&*step.name).copied().unwrap_or_default();
+    for (plan, slot) in letters {
+        plan.add_to(&mut call, *slot, field);
+    }
+    call
+}
+
+/// What an answer means for each of `plans`.
+fn decided<'a>(
+    answer: &Answer,
+    plans: impl Iterator<Item = &'a Plan> + Clone,
+) -> Result<Vec<Decided>, Failure> {
+    match answer.status {
+        Status::Done => {}
+        Status::Fenced => {
+            let epoch = answer.epoch()?;
+            return Ok(plans.map(|_| Decided::Fenced(epoch)).collect());
+        }
+        Status::Gone => return Err(strange("a commit names no mailbox")),
+        Status::Lost | Status::Taken => return Ok(plans.map(|_| Decided::Over).collect()),
+    }
+    let mut rest = answer.rest.clone();
+    let mut all =
+        plans.clone().map(|plan| one(&mut rest, &answer.chosen, plan)).collect::<Result<Vec<_>, _>>()?;
+    for (plan, decided) in plans.zip(&mut all) {
+        if let Decided::Done(done) = decided {
+            let pages = plan.reads().iter().map(|read| PageFound::parse(&mut rest, &read.collection));
+            done.reads = pages.collect::<Result<_, _>>().ok().map(|pages| (answer.revision, pages));
+        }
+    }
+    Ok(all)
+}
+
+fn one(rest: &mut Cursor, chosen: &[Value], plan: &Plan) -> Result<Decided, Failure> {
+    Ok(match rest.kind() {
+        Some(b'D') => {
+            let revision = rest.number(16)?;
+            let taken = plan.txn().choice().map(|choice| parse_taken(chosen, choice)).transpose()?;
+            Decided::Done(Done { revision, taken: taken.unwrap_or_default(), reads: None })
+        }
+        Some(b'H') => Decided::Held,
+        Some(b'O') => Decided::Outdated,
+        Some(b'C') => {
+            let mut failed = Vec::new();
+            while rest.0.first() != Some(&b'.') {
+                failed.push(usize::try_from(rest.number(16)?).unwrap_or(usize::MAX));
+            }
+            rest.kind();
+            Decided::Refused(plan.keys(failed.into_iter()))
+        }
+        _ => return Err(strange("it does not say what became of a transaction")),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{CARRIERS, Letter, Post};
+    use crate::txn::Plan;
+    use ha_core::spi::{Collection, Name, Txn};
+    use std::sync::Arc;
+    use tokio::sync::oneshot;
+    use tokio::sync::oneshot::error::TryRecvError;
+
+    fn letter(name: &str) -> Letter {
+        let key = Collection::parse(&["c"]).unwrap().key(Name::parse(name).unwrap());
+        let plan = Plan::new(Txn::new().create(key, ""), 1).unwrap();
+        Letter { plan: Arc::new(plan), slot: 1, epoch: 1, answer: oneshot::channel().0 }
+    }
+
+    #[test]
+    fn whoever_is_alone_goes_at_once_and_others_go_together_in_few_calls() {
+        let post = Post::default();
+        let alone = post.alone();
+        assert!(alone.is_some() && post.alone().is_none());
+        let needed = (0..5).filter(|at| post.put(letter(&at.to_string()))).count();
+        assert_eq!(needed, CARRIERS, "tasks that send");
+        drop(alone);
+        assert!(post.alone().is_none(), "it would overtake those that wait");
+        assert_eq!(post.next().map(|letters| letters.len()), Some(5));
+        for _ in 0..CARRIERS {
+            assert!(post.next().is_none());
+        }
+        assert!(post.alone().is_some());
+    }
+
+    #[test]
+    fn who_waits_is_told_when_all_are_gone_who_could_send() {
+        let post = Post::default();
+        let (answer, mut answered) = oneshot::channel();
+        assert!(post.put(letter("a")) && post.put(Letter { answer, ..letter("b") }));
+        drop(post.abandon());
+        assert_eq!(answered.try_recv().unwrap_err(), TryRecvError::Empty);
+        drop(post.abandon());
+        assert_eq!(answered.try_recv().unwrap_err(), TryRecvError::Closed);
+    }
+
+    #[test]
+    fn transactions_of_two_epochs_share_no_call() {
+        let post = Post::default();
+        for (name, epoch) in [("a", 1), ("b", 1), ("c", 2)] {
+            post.put(Letter { epoch, ..letter(name) });
+        }
+        let sizes = [post.next(), post.next()].map(|letters| letters.map(|letters| letters.len()));
+        assert_eq!(sizes, [Some(2), Some(1)]);
+    }
+
+    #[test]
+    fn two_changes_of_one_entry_go_one_after_the_other() {
+        let post = Post::default();
+        for name in ["a", "b", "a", "c"] {
+            post.put(letter(name));
+        }
+        let sizes = [post.next(), post.next()].map(|letters| letters.map(|letters| letters.len()));
+        assert_eq!(sizes, [Some(2), Some(2)]);
+    }
 }

@@ -5,10 +5,9 @@ use std::num::NonZeroU8;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use ha_core::{Error, ErrorKind, Secret};
-
-use crate::site::{Address, Site};
-use crate::tls::RedisTls;
+use ha_core::backend::UrlOptions;
+use ha_core::tls::{TlsClient, TlsFiles};
+use ha_core::{Error, ErrorKind, Scheme, Secret, StoreUrl};
 
 const DEFAULT_PREFIX: &str = "ha";
 /// Long enough for a busy server, short enough to try again within the shortest ttl.
@@ -245,9 +244,7 @@ impl RedisConfig {
         self.tls = Some(tls);
         Ok(self)
     }
-}
 
-impl RedisConfig {
     /// Refuses what `new` takes and no server can be reached by.
     pub(crate) fn check(&self) -> Result<(), Error> {
         let addresses: &[Address] = match &self.site {
@@ -293,6 +290,193 @@ pub(crate) fn invalid(reason: &'static str) -> Error {
     Error::new(ErrorKind::InvalidInput, "configure redis").because(reason)
 }
 
+const OPTIONS: &[&str] = &[
+    "prefix",
+    "timeout",
+    "hold",
+    "first_use",
+    "eviction",
+    "acks",
+    "db",
+    "sentinel_user",
+    "sentinel_password",
+    "ca",
+    "cert",
+    "key",
+    "domain",
+];
+
+impl RedisConfig {
+    /// What a URL of the scheme `redis:`, `redis+sentinel:`, `redis+cluster:` or `redis+unix:` says; with `rediss` over TLS.
+    ///
+    /// # Errors
+    /// `InvalidInput` for another scheme, an unknown option, a value that an option cannot have, and options that make no sense together.
+    pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
+        let options = UrlOptions::new(url, OPTIONS)?;
+        let mut config = site(url)?;
+        match (url.user(), url.password()) {
+            (user, Some(password)) => config = config.credentials(user, password.clone()),
+            (Some(_), None) => return Err(userless(url)),
+            (None, None) => {}
+        }
+        match (options.text("sentinel_user"), options.text("sentinel_password")) {
+            (user, Some(password)) => config = config.sentinel_credentials(user, Secret::new(password))?,
+            (Some(_), None) => return Err(userless(url)),
+            (None, None) => {}
+        }
+        if let Some(number) = database(url)? {
+            let number = number.parse().ok();
+            config = config
+                .database(number.ok_or_else(|| invalid("a database is a number, such as 0").on(url))?)?;
+        }
+        if let Some(acks) = options.text("acks") {
+            config = config.acks(acks_of(acks)?)?;
+        }
+        if let Some(prefix) = options.text("prefix") {
+            config = config.prefix(prefix)?;
+        }
+        if let Some(timeout) = options.duration("timeout")? {
+            config = config.timeout(timeout)?;
+        }
+        if let Some(hold) = options.duration("hold")? {
+            config = config.recovery_hold(hold);
+        }
+        if options.choice("first_use", &[("grant", true), ("hold", false)])? == Some(true) {
+            config = config.trust_first_use();
+        }
+        if options.choice("eviction", &[("accept", true), ("refuse", false)])? == Some(true) {
+            config = config.accept_eviction();
+        }
+        options.require_tls_for(&["ca", "cert", "key", "domain"], "rediss in the place of redis")?;
+        if url.is_tls() {
+            config = config.tls(RedisTls {
+                ca: options.path("ca"),
+                certificate: options.path("cert"),
+                key: options.path("key"),
+                domain: options.text("domain").map(str::to_owned),
+            })?;
+        }
+        Ok(config)
+    }
+}
+
+fn site(url: &StoreUrl) -> Result<RedisConfig, Error> {
+    let port = url.scheme().default_port().unwrap_or(6379);
+    let mut hosts = url.hosts().iter().map(|host| (host.name(), host.port().unwrap_or(port)));
+    match url.scheme() {
+        Scheme::Redis | Scheme::Rediss => {
+            let (host, port) = hosts.next().ok_or_else(|| invalid("it names no host").on(url))?;
+            Ok(RedisConfig::new(host, port))
+        }
+        Scheme::RedisSentinel | Scheme::RedissSentinel => RedisConfig::sentinel(hosts, url.path()),
+        Scheme::RedisCluster | Scheme::RedissCluster => RedisConfig::cluster(hosts),
+        Scheme::RedisUnix => Ok(RedisConfig::socket(url.path())),
+        _ => Err(invalid("its scheme is none of redis").on(url)),
+    }
+}
+
+fn userless(url: &StoreUrl) -> Error {
+    invalid("a user needs a password; for a password alone leave the user out").on(url)
+}
+
+/// The number of the database: behind the host, or where the name of the primary stands there, an option.
+fn database(url: &StoreUrl) -> Result<Option<&str>, Error> {
+    let behind_host = matches!(url.scheme(), Scheme::Redis | Scheme::Rediss);
+    match url.option("db") {
+        Some(_) if behind_host => {
+            Err(invalid("the number of the database stands behind the host, as in redis://h/2").on(url))
+        }
+        None if behind_host => Ok(Some(url.path()).filter(|path| !path.is_empty())),
+        option => Ok(option),
+    }
+}
+
+fn acks_of(text: &str) -> Result<Acks, Error> {
+    match text.parse::<u8>() {
+        _ if text == "all" => Ok(Acks::All),
+        Ok(count) => Ok(NonZeroU8::new(count).map_or(Acks::None, Acks::AtLeast)),
+        Err(_) => Err(invalid("acks is all, or the number of replicas that have to acknowledge a renewal")),
+    }
+}
+
+/// The files that a TLS connection needs, in PEM.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RedisTls {
+    /// The certificate authority that signed the server's certificate; otherwise those that the system trusts.
+    pub ca: Option<PathBuf>,
+    /// Our own certificate, where the server asks for one.
+    pub certificate: Option<PathBuf>,
+    /// The private key of the certificate.
+    pub key: Option<PathBuf>,
+    /// The name that the server's certificate carries, if it is not the host name of the URL.
+    pub domain: Option<String>,
+}
+
+impl RedisTls {
+    /// Reads the files.
+    pub(crate) fn load(&self) -> Result<TlsClient, Error> {
+        let files = TlsFiles::new(self.ca.clone(), self.certificate.clone(), self.key.clone());
+        Ok(files.load("configure TLS for redis")?.domain(self.domain.clone()))
+    }
+}
+
+/// Where a server listens.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Address {
+    Tcp { host: String, port: u16 },
+    Socket(PathBuf),
+}
+
+/// Who says which server the primary is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Site {
+    /// The URL: it is always the same one.
+    One(Address),
+    /// These sentinels, who call it by this name.
+    Sentinel { sentinels: Vec<Address>, master: String },
+    /// Any node of the cluster; these are known from the beginning.
+    Cluster(Vec<Address>),
+}
+
+impl Site {
+    /// Whether the primary can be replaced by a server that we learn of.
+    pub(crate) fn has_failover(&self) -> bool {
+        !matches!(self, Self::One(_))
+    }
+}
+
+/// Whether `host`, as a server tells it, can be one. It is shown in errors and logs.
+pub(crate) fn is_host(host: &str) -> bool {
+    !host.is_empty() && host.len() <= 255 && !host.contains(|c: char| c.is_control() || c.is_whitespace())
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            // Somebody has put a user and a password before the host.
+            Self::Tcp { host, port } if host.contains('@') => write!(f, "…:{port}"),
+            Self::Tcp { host, port } if host.contains(':') => write!(f, "[{host}]:{port}"),
+            Self::Tcp { host, port } => write!(f, "{host}:{port}"),
+            Self::Socket(path) => write!(f, "{}", path.display()),
+        }
+    }
+}
+
+impl fmt::Display for Site {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (what, addresses) = match self {
+            Self::One(address) => return address.fmt(f),
+            Self::Sentinel { sentinels, master } => (format!("{master} of the sentinels "), sentinels),
+            Self::Cluster(nodes) => ("the cluster of ".to_owned(), nodes),
+        };
+        f.write_str(&what)?;
+        for (at, address) in addresses.iter().enumerate() {
+            write!(f, "{}{address}", if at > 0 { "," } else { "" })?;
+        }
+        Ok(())
+    }
+}
+
 #[cfg(test)]
-#[path = "config_test.rs"]
 mod tests;

@@ -4,10 +4,9 @@ use ha_core::fuzz::{self, Random};
 use ha_core::spi::Collection;
 use redis::Value;
 
-use crate::answer::Answer;
+use crate::config::Address;
 use crate::connection::tests::replay;
-use crate::record::Record;
-use crate::site::Address;
+use crate::scripts::answer::{Answer, Record};
 use crate::topology::{cluster, sentinel};
 
 /// Answers of each kind, as servers give them.

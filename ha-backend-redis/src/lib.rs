@@ -38,40 +38,35 @@
 //! Redis acknowledges what it can forget. One server keeps its grants apart as long as its clock is slewed and not stepped forwards; a clock that is stepped forwards ends
 //! sessions early. A primary that is cut off from its replicas goes on serving the processes that reach it. Fence what matters: see [`ha_core::store`].
 
-mod acks;
-mod alarm;
-mod answer;
+// The modules are layers. Each imports only from the lines above its own:
+//
+//   config, error, keys    what the user says, what can fail, what is stored
+//   scripts, connection    what the server runs, and the bytes to and from it
+//   topology               which server is the primary
+//   client                 requests to the primary, with timeouts
+//   rollback, watch        what this process knows of the history, and what its watches show
+//   session                the shared state of a session; its renewal and its end
+//   read, mailbox          pages; the reader that feeds the watches
+//   txn                    a transaction as arguments of a script
+//   commit                 the steps of a commit, and batching
+//   backend                opening a session, and the traits of the contract
 mod backend;
-mod clock;
-mod closing;
+mod client;
 mod commit;
 mod config;
 mod connection;
-mod failure;
-mod follow;
-mod from_url;
+mod error;
 #[cfg(test)]
 mod fuzz_test;
-mod history;
-mod hub;
 mod keys;
-mod link;
-mod open;
-mod plan;
-mod post;
+mod mailbox;
 mod read;
-mod record;
-mod renew;
+mod rollback;
 mod scripts;
-mod server;
 mod session;
-mod site;
-mod take;
-mod tls;
 mod topology;
+mod txn;
 mod watch;
-mod wire;
 
 pub use backend::RedisBackend;
-pub use config::{Acks, RedisConfig};
-pub use tls::RedisTls;
+pub use config::{Acks, RedisConfig, RedisTls};

@@ -4,8 +4,8 @@ use ha_core::Error;
 use ha_core::spi::{Collection, CollectionNames, CollectionPage, Listing, Order, Page, Revision};
 
 use crate::keys::{self, digits};
-use crate::link::Link;
 use crate::scripts::{Call, Script};
+use crate::session::Link;
 
 /// The most names that one request finds. Each costs the server a search or two, and the server
 /// answers no other request meanwhile.

@@ -11,7 +11,7 @@ use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::failure::{Failure, FailureKind};
+use crate::error::{Failure, FailureKind};
 
 /// The memory that the value of one reply may take: as much as a collection of half a million locks.
 /// The crate also buffers a text until it is complete.

@@ -10,18 +10,26 @@ mod guard;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::io;
+use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
-use ha_core::runtime::{BoxFuture, Runtime};
+use ha_core::Error;
+use ha_core::runtime::{BoxFuture, Runtime, within};
+use ha_core::tls::TlsClient;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Cmd, RedisConnectionInfo, RedisWrite as _, Value};
+use socket2::{SockRef, TcpKeepalive};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpStream, UnixStream, lookup_host};
 use tokio::task::unconstrained;
 use tokio_util::sync::CancellationToken;
 
-use crate::failure::{Failure, FailureKind};
-use crate::wire::Duplex;
+use crate::config::{Address, RedisConfig, RedisTls};
+use crate::error::{Failure, FailureKind};
 use guard::Guard;
 
 /// So large that a command never waits to be queued. The queue takes memory only as it fills.
@@ -135,4 +143,90 @@ pub(crate) fn command(parts: &[&[u8]]) -> Cmd {
     let mut command = Cmd::with_capacity(parts.len(), parts.iter().map(|part| part.len()).sum());
     parts.iter().for_each(|part| command.write_arg(part));
     command
+}
+
+/// Both directions.
+pub(crate) trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
+
+/// After so long without a word the system asks the other side whether it is there, and again after each pause. Routers and
+/// load balancers forget a connection that is silent for some minutes, and the next request would be lost on it.
+const SILENCE: Duration = Duration::from_secs(60);
+const PAUSE: Duration = Duration::from_secs(10);
+
+/// Opens connections as a configuration says.
+#[derive(Clone, Debug)]
+pub(crate) struct Dialer {
+    pub(crate) config: Arc<RedisConfig>,
+    pub(crate) runtime: Arc<dyn Runtime>,
+}
+
+impl Dialer {
+    /// Reads the files for TLS again, since certificates are renewed while a session lives.
+    pub(crate) fn security(&self) -> Result<Option<TlsClient>, Failure> {
+        // The files may be half renewed, so the failure is transient.
+        let failed = |error: Error| Failure::new(FailureKind::NotSent, error);
+        self.config.tls.as_ref().map(RedisTls::load).transpose().map_err(failed)
+    }
+
+    /// Opens a connection and sends nothing on it. It ends when `broken` is cancelled.
+    pub(crate) async fn dial(
+        &self,
+        address: &Address,
+        security: Option<TlsClient>,
+        broken: CancellationToken,
+    ) -> Result<Connection, Failure> {
+        let connecting = Box::pin(async {
+            connect(address, security.as_ref(), self.runtime.random()).await.map_err(|error| {
+                Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
+            })
+        });
+        let stream = self.in_time(address, self.config.timeout, connecting).await?;
+        Ok(Connection::start(stream, &*self.runtime, broken))
+    }
+
+    /// Gives `asking` up after `limit`. It must change nothing on the server.
+    pub(crate) async fn in_time<T>(
+        &self,
+        address: &Address,
+        limit: Duration,
+        asking: impl Future<Output = Result<T, Failure>> + Send,
+    ) -> Result<T, Failure> {
+        within(&*self.runtime, limit, asking).await.unwrap_or_else(|| {
+            Err(Failure::new(FailureKind::NotSent, format_args!("{address} does not answer in {limit:?}")))
+        })
+    }
+}
+
+/// Connects, without a time limit of its own.
+///
+/// A name may lead to several servers, of which one is the primary. `random` says which of them is tried first.
+async fn connect(
+    address: &Address,
+    security: Option<&TlsClient>,
+    random: u64,
+) -> io::Result<Box<dyn Duplex>> {
+    let (host, port) = match address {
+        Address::Socket(path) => return Ok(Box::new(UnixStream::connect(path).await?)),
+        Address::Tcp { host, port } => (host.as_str(), *port),
+    };
+    let mut places: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
+    mix(&mut places, random);
+    let stream = TcpStream::connect(&places[..]).await?;
+    SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(SILENCE).with_interval(PAUSE))?;
+    // A request is one packet; nothing is gained by waiting for more.
+    stream.set_nodelay(true)?;
+    match security {
+        Some(tls) => Ok(Box::new(tls.connect(host, stream).await?)),
+        None => Ok(Box::new(stream)),
+    }
+}
+
+/// Lets one of `places` be the first, by chance. The system sorts them by how well they are reached, so IPv6 and IPv4 stay apart.
+fn mix(places: &mut [SocketAddr], random: u64) {
+    let is_v4 = places.first().is_some_and(SocketAddr::is_ipv4);
+    let alike = places.iter().take_while(|place| place.is_ipv4() == is_v4).count();
+    let first = usize::try_from(random >> 32).unwrap_or(0) % alike.max(1);
+    places[..alike].rotate_left(first);
 }

@@ -1,4 +1,6 @@
+use std::collections::BTreeSet;
 use std::io;
+use std::net::SocketAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
@@ -6,13 +8,15 @@ use std::time::Duration;
 
 use ha_core::runtime::TokioRuntime;
 use redis::{Cmd, Value};
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::io::{DuplexStream, ReadBuf, duplex};
+use tokio::io::{
+    AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, DuplexStream, ReadBuf,
+    duplex,
+};
 use tokio_util::sync::CancellationToken;
 
 use super::guard::{CLOSED, GARBLED, Guard, REPLY_BYTES_MAX, UNASKED};
-use super::{Connection, command};
-use crate::failure::FailureKind;
+use super::{Connection, command, mix};
+use crate::error::FailureKind;
 
 /// A server that waits for a request, sends `wire` in pieces of `size`, and closes the connection.
 struct Replay {
@@ -253,4 +257,17 @@ fn the_next_reply_has_all_the_room_again() {
     let length = REPLY_BYTES_MAX / 3;
     let wire = [format!("${length}\r\n").as_bytes(), &vec![b'x'; length], b"\r\n"].concat();
     assert_eq!(replay(&wire.repeat(4), usize::MAX).0.len(), 4);
+}
+
+#[test]
+fn each_server_of_a_name_has_its_turn_and_the_family_that_the_system_prefers_stays_first() {
+    let places: [SocketAddr; 4] =
+        ["[::1]:1", "[::2]:1", "10.0.0.1:1", "10.0.0.2:1"].map(|place| place.parse().unwrap());
+    let first = |random: u64| {
+        let mut places = places;
+        mix(&mut places, random << 32);
+        places[0]
+    };
+    assert_eq!((0..9).map(first).collect::<BTreeSet<_>>(), places[..2].iter().copied().collect());
+    mix(&mut [], 7);
 }

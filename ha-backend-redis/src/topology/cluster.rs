@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, HashSet};
 
 use redis::Value;
 
-use super::place::Testimony;
-use crate::site::{Address, is_host};
+use super::primary::Testimony;
+use crate::config::{Address, is_host};
 
 const SLOTS: u16 = 16_384;
 
@@ -127,7 +127,7 @@ impl<'a> Node<'a> {
 #[cfg(test)]
 mod tests {
     use super::{slot, testimony};
-    use crate::site::Address;
+    use crate::config::Address;
     use redis::Value;
 
     const NODES: &str = "\

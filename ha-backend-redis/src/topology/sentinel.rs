@@ -2,8 +2,8 @@
 
 use redis::Value;
 
-use super::place::Testimony;
-use crate::site::{Address, is_host};
+use super::primary::Testimony;
+use crate::config::{Address, is_host};
 
 /// Reads the answers to `SENTINEL MASTER`, which is a list of names and values, and to `SENTINEL GET-MASTER-ADDR-BY-NAME`,
 /// which is `Nil` if the user has no right to it.

@@ -1,5 +1,7 @@
 //! The scripts that run on the server. Each is one atomic step.
 
+pub(crate) mod answer;
+
 use std::sync::LazyLock;
 use std::time::Duration;
 
@@ -7,7 +9,6 @@ use ha_core::spi::{SessionId, Stamp};
 use redis::{Arg, Cmd, RedisWrite as _};
 use sha1_smol::Sha1;
 
-use crate::clock::micros;
 use crate::config::RedisConfig;
 use crate::keys::{self, FORMAT, Layout, RECORD_ID, digits, push_digits};
 
@@ -37,13 +38,13 @@ pub(crate) enum Script {
     End,
 }
 
-const BEGIN: &str = include_str!("scripts/begin.lua");
-const PLAIN: &str = include_str!("scripts/plain.lua");
-const MAILBOX: &str = include_str!("scripts/mailbox.lua");
-const UPKEEP: &str = include_str!("scripts/upkeep.lua");
-const PROLOGUE: &str = include_str!("scripts/prologue.lua");
-const PAGE: &str = include_str!("scripts/page.lua");
-const COMMIT: &str = include_str!("scripts/commit.lua");
+const BEGIN: &str = include_str!("begin.lua");
+const PLAIN: &str = include_str!("plain.lua");
+const MAILBOX: &str = include_str!("mailbox.lua");
+const UPKEEP: &str = include_str!("upkeep.lua");
+const PROLOGUE: &str = include_str!("prologue.lua");
+const PAGE: &str = include_str!("page.lua");
+const COMMIT: &str = include_str!("commit.lua");
 /// In the place of what chooses.
 const WITHOUT_TAKE: &str = "local choose, take_chosen";
 
@@ -81,19 +82,19 @@ impl Script {
     /// Joins its parts. Comments and indentation are left out: the server keeps the text.
     fn assemble(self) -> String {
         let (is_thorough, parts): (bool, &[&str]) = match self {
-            Self::Open => (true, &[include_str!("scripts/open.lua")]),
-            Self::Renew => (true, &[UPKEEP, include_str!("scripts/renew.lua")]),
-            Self::Look => (true, &[UPKEEP, include_str!("scripts/look.lua")]),
-            Self::Listen => (true, &[UPKEEP, include_str!("scripts/listen.lua")]),
-            Self::Watch => (false, &[PAGE, include_str!("scripts/watch.lua")]),
-            Self::Attach => (true, &[include_str!("scripts/attach.lua")]),
-            Self::Trace => (true, &[include_str!("scripts/trace.lua")]),
+            Self::Open => (true, &[include_str!("open.lua")]),
+            Self::Renew => (true, &[UPKEEP, include_str!("renew.lua")]),
+            Self::Look => (true, &[UPKEEP, include_str!("look.lua")]),
+            Self::Listen => (true, &[UPKEEP, include_str!("listen.lua")]),
+            Self::Watch => (false, &[PAGE, include_str!("watch.lua")]),
+            Self::Attach => (true, &[include_str!("attach.lua")]),
+            Self::Trace => (true, &[include_str!("trace.lua")]),
             Self::Commit => (false, &[PAGE, WITHOUT_TAKE, COMMIT]),
-            Self::Take => (false, &[PAGE, include_str!("scripts/take.lua"), COMMIT]),
-            Self::Undo => (true, &[include_str!("scripts/undo.lua")]),
-            Self::Read => (false, &[PAGE, include_str!("scripts/read.lua")]),
-            Self::Names => (false, &[include_str!("scripts/names.lua")]),
-            Self::End => (true, &[UPKEEP, include_str!("scripts/end.lua")]),
+            Self::Take => (false, &[PAGE, include_str!("take.lua"), COMMIT]),
+            Self::Undo => (true, &[include_str!("undo.lua")]),
+            Self::Read => (false, &[PAGE, include_str!("read.lua")]),
+            Self::Names => (false, &[include_str!("names.lua")]),
+            Self::End => (true, &[UPKEEP, include_str!("end.lua")]),
         };
         let short_way = if self == Self::Commit { PLAIN } else { "" };
         let mut source = format!(
@@ -216,6 +217,11 @@ impl Call {
         }
         command
     }
+}
+
+/// As many microseconds as last for `ttl`, and not a part of one less.
+pub(crate) fn micros(ttl: Duration) -> u64 {
+    u64::try_from(ttl.as_nanos().div_ceil(1_000)).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

@@ -4,15 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use ha_core::spi::{
-    Collection, Guard, Key, Lineage, Listing, Operation, Order, ReadBack, Revision, Stamp, Txn,
+    Collection, Entry, Guard, Key, Lineage, Listing, Naming, Operation, Order, ReadBack, Revision, Stamp,
+    Take, Txn, Wanted,
 };
 use ha_core::{Error, ErrorKind};
+use redis::Value;
 
-use crate::answer::PageFound;
+use crate::error::Failure;
 use crate::keys::{self, push_digits};
 use crate::read::page_arguments;
+use crate::scripts::answer::{PageFound, digits, entry, name, strange};
 use crate::scripts::{Call, Script};
-use crate::take::{self, Chosen};
 
 /// A transaction on its way.
 #[derive(Debug)]
@@ -114,7 +116,7 @@ impl Plan {
     /// # Errors
     /// `Unsupported` for a part that this release does not know.
     pub(crate) fn new(txn: Txn, operation: u64) -> Result<Self, Error> {
-        let of_take = txn.choice().map(take::guards).unwrap_or_default();
+        let of_take = txn.choice().map(take_guards).unwrap_or_default();
         let guards = txn.guards().iter().chain(&of_take);
         let operations = txn.operations().iter().map(Step::of_operation);
         let mut steps =
@@ -201,7 +203,7 @@ impl Plan {
             page_arguments(call, &read.collection, &read.page, None);
         }
         if let Some(choice) = self.txn.choice() {
-            take::add_to(call, choice);
+            add_take(call, choice);
         }
     }
 
@@ -309,6 +311,120 @@ fn value(operation: &Operation) -> Option<&bytes::Bytes> {
         Operation::Create { value, .. } | Operation::Update { value, .. } => Some(value),
         _ => None,
     }
+}
+
+/// What is written about the worker has to be as it was left.
+fn take_guards(take: &Take) -> Vec<Guard> {
+    let Wanted { entry, announcement, tally, tally_stamp, .. } = take.wanted();
+    let tally = tally_stamp.map_or(Guard::Absent(tally), Guard::Unchanged);
+    std::iter::once(tally).chain(announcement.map(|_| Guard::Unchanged(entry))).collect()
+}
+
+/// Says what is wanted: the last arguments of a call.
+fn add_take(call: &mut Call, take: &Take) {
+    let wanted = take.wanted();
+    let place = |of: &Collection| keys::place(of).len().to_string();
+    let (record, entry) = (take.record(), wanted.entry.key());
+    for collection in [&wanted.ready, &wanted.later, &wanted.items] {
+        call.add(keys::place(collection));
+    }
+    call.add(keys::entry(record));
+    call.add(place(record.collection()));
+    call.add(keys::entry(entry));
+    call.add(place(entry.collection()));
+    call.add(wanted.announcement.unwrap_or_default());
+    call.add(keys::entry(&wanted.tally));
+    call.add(place(wanted.tally.collection()));
+    call.add(wanted.counts.map(|count| count.to_string()).join(" "));
+    for limit in [wanted.items_max, wanted.operations_max, wanted.bytes_max] {
+        call.add(limit.to_string());
+    }
+    call.add(wanted.now.to_string());
+    call.add(wanted.items_max.max(Wanted::LATER_LISTS).to_string());
+    for flag in [wanted.is_sorted, wanted.takes_suspect] {
+        call.add(u8::from(flag).to_string());
+    }
+}
+
+/// What a take did.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Chosen {
+    pub(crate) operations: Vec<Operation>,
+    /// The items that were taken, as they are.
+    pub(crate) items: Vec<Entry>,
+}
+
+impl Chosen {
+    /// What is read back of it, as of `revision`.
+    pub(crate) fn listing(items: Vec<Entry>, revision: Revision, lineage: Lineage) -> Option<Listing> {
+        (!items.is_empty()).then(|| Listing::new(items, false, revision, lineage))
+    }
+}
+
+/// What was done, from the answer: the items that the record names, and then every operation.
+pub(crate) fn parse_taken(chosen: &[Value], take: &Take) -> Result<Chosen, Failure> {
+    let Some((items, operations)) = chosen.split_first() else { return Ok(Chosen::default()) };
+    let wanted = take.wanted();
+    // As the script numbers them.
+    let collections = [
+        &wanted.ready,
+        &wanted.later,
+        take.record().collection(),
+        wanted.tally.collection(),
+        wanted.entry.key().collection(),
+    ];
+    let operations =
+        operations.chunks(4).map(|parts| operation(parts, &collections)).collect::<Option<Vec<_>>>();
+    let taken = operations.and_then(|operations| {
+        let items = items_in(items, &named(&operations, take))?;
+        Some(Chosen { operations, items })
+    });
+    taken.ok_or_else(|| strange("it does not say what was taken"))
+}
+
+/// What the record names, which is one of the operations.
+pub(crate) fn named(operations: &[Operation], take: &Take) -> Vec<Key> {
+    let record = operations.iter().find_map(|operation| match operation {
+        Operation::Create { key, value, .. } if key == take.record() => Some(take.named(value)),
+        _ => None,
+    });
+    record.unwrap_or_default()
+}
+
+/// The entries at `keys`, of which some may not be there.
+fn items_in(entries: &Value, keys: &[Key]) -> Option<Vec<Entry>> {
+    let Value::Array(entries) = entries else { return None };
+    let read = |(key, stored): (&Key, &Value)| match stored {
+        Value::BulkString(stored) => {
+            Some(entry(key.collection(), key.name().clone(), &stored.clone().into()))
+        }
+        _ => None,
+    };
+    (keys.len() == entries.len())
+        .then(|| keys.iter().zip(entries).filter_map(read).collect::<Result<_, _>>().ok())?
+}
+
+/// An operation: of which collection, the key, the entry before, and the new value.
+fn operation(parts: &[Value], collections: &[&Collection]) -> Option<Operation> {
+    let [Value::BulkString(number), Value::BulkString(key), before, value] = parts else { return None };
+    let collection = collections.get(usize::try_from(digits(number).ok()?).ok()?)?;
+    let name = name(key.get(keys::place_bytes(key)?..)?).ok()?;
+    let before = match before {
+        Value::BulkString(before) => {
+            Some(entry(collection, name.clone(), &before.clone().into()).ok()?.stamp().clone())
+        }
+        _ => None,
+    };
+    Some(match (before, value) {
+        (Some(stamp), Value::BulkString(value)) => Operation::Update { stamp, value: value.clone().into() },
+        (Some(stamp), _) => Operation::Delete { stamp },
+        (None, Value::BulkString(value)) => created_at(collection.key(name), value.clone().into()),
+        (None, _) => return None,
+    })
+}
+
+pub(crate) fn created_at(key: Key, value: bytes::Bytes) -> Operation {
+    Operation::Create { key, value, owned: false, naming: Naming::Unique }
 }
 
 #[cfg(test)]

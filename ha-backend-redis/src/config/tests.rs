@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use ha_core::{Error, ErrorKind, StoreUrl};
 
-use super::RedisConfig;
+use super::{Address, RedisConfig, Site};
 use crate::config::Acks;
 
 fn parse(url: &str) -> Result<RedisConfig, Error> {
@@ -83,4 +83,14 @@ fn what_cannot_be_meant_is_refused() {
         let refused = StoreUrl::parse(url).and_then(|url| RedisConfig::from_url(&url)).unwrap_err();
         assert_eq!(refused.kind(), ErrorKind::InvalidInput, "{url}");
     }
+}
+
+#[test]
+fn a_site_is_shown_as_operators_know_it() {
+    let at = |host: &str| Address::Tcp { host: host.to_owned(), port: 26379 };
+    let site = Site::Sentinel { sentinels: vec![at("::1"), at("s2")], master: "main".to_owned() };
+    assert_eq!(site.to_string(), "main of the sentinels [::1]:26379,s2:26379");
+    assert_eq!(Site::Cluster(vec![at("h")]).to_string(), "the cluster of h:26379");
+    assert_eq!(at("app:trustno1@h").to_string(), "…:26379");
+    assert_eq!(Site::One(Address::Socket("/run/r.sock".into())).to_string(), "/run/r.sock");
 }

@@ -9,9 +9,9 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::{FRESH, Topology};
 use crate::config::RedisConfig;
-use crate::failure::{Failure, FailureKind};
+use crate::connection::Dialer;
+use crate::error::{Failure, FailureKind};
 use crate::keys::Layout;
-use crate::wire::Dialer;
 
 /// A sentinel that says what a test lets it say, or nothing.
 struct Sentinel {

@@ -8,7 +8,7 @@ use ha_core::backend::lock;
 use ha_core::runtime::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::site::Address;
+use crate::config::Address;
 
 /// Sentinels learn of a replica from its primary, which they ask every ten seconds. One that none of them knows after this
 /// was no replica that could take over, but a program that followed for a while, such as a backup.

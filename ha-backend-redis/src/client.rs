@@ -12,17 +12,13 @@ use ha_core::runtime::{Instant, Runtime, within};
 use redis::{Cmd, Value};
 use tokio_util::sync::CancellationToken;
 
-use crate::answer::{Answer, strange};
-use crate::config::Acks;
-use crate::config::RedisConfig;
-use crate::connection::{Connection, command};
-use crate::failure::{Failure, FailureKind};
+use crate::config::{Acks, Address, RedisConfig, RedisTls};
+use crate::connection::{Connection, Dialer, command};
+use crate::error::{Failure, FailureKind};
 use crate::keys::Layout;
+use crate::scripts::answer::{Answer, strange};
 use crate::scripts::{Call, Known, Script};
-use crate::site::Address;
-use crate::tls::RedisTls;
 use crate::topology::{Place, Topology};
-use crate::wire::Dialer;
 
 /// Has no effect. A server refuses it while it starts, and to a user who may not load scripts.
 const TRIAL: &[&[u8]] = &[b"SCRIPT", b"LOAD", b"return 0"];

@@ -7,9 +7,8 @@ use ha_core::spi::{Collection, Entry, Lineage, Name, Revision, Stamp, WatchEvent
 use redis::Value;
 
 use super::{Hub, MEANWHILE_MAX, Taken, WatchId};
-use crate::answer::Kept;
 use crate::keys::RECORD_ID;
-use crate::record::Record;
+use crate::scripts::answer::{Kept, Record};
 
 fn collection() -> Collection {
     Collection::parse(&["c"]).unwrap()

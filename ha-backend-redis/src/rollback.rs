@@ -11,9 +11,8 @@ use ha_core::backend::{RollbackState, lock};
 use ha_core::runtime::Instant;
 use ha_core::spi::Lineage;
 
-use crate::answer::Answer;
-use crate::clock::micros;
-use crate::scripts::Known;
+use crate::scripts::answer::Answer;
+use crate::scripts::{Known, micros};
 
 /// The history of one namespace, shared by all sessions of a backend.
 #[derive(Debug, Default)]

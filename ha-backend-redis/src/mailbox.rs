@@ -5,21 +5,23 @@
 //! has just done that. After a gap, and in another history, the session makes a new mailbox and
 //! reads every target again. After a broken connection it reads on where it was.
 
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
+use futures_core::Stream;
 use ha_core::backend::EndReason;
 use ha_core::runtime::{Backoff, Instant, within};
-use ha_core::spi::WatchTarget;
+use ha_core::spi::{WatchEvent, WatchTarget};
 
-use crate::answer::{Answer, Status, strange};
-use crate::failure::{Failure, FailureKind};
-use crate::hub::{Position, Reading, Taken, WatchId};
+use crate::client::Live;
+use crate::error::{Failure, FailureKind};
 use crate::keys::{self, RECORD_ID, digits};
-use crate::link::Link;
-use crate::record::Record;
+use crate::scripts::answer::{Answer, Record, Status, strange};
 use crate::scripts::{Call, MAILBOX_WAIT, Script};
-use crate::server::Live;
+use crate::session::Link;
+use crate::watch::{Position, Reading, Taken, WatchId};
 
 /// The server is asked about the mailbox when the last answer is this old: after every silent wait,
 /// also if the server's timer is a little early.
@@ -29,7 +31,7 @@ const CHECK_AFTER: Duration = MAILBOX_WAIT.saturating_sub(Duration::from_millis(
 const RECORDS: &str = "512";
 
 /// Reads the mailbox until the session is over.
-pub(crate) async fn follow(link: Arc<Link>) {
+pub(crate) async fn read_mailbox(link: Arc<Link>) {
     let mut reader = Reader { link: Arc::clone(&link), serial: 0, has_read: false, pace: Pace::default() };
     let mut backoff = Backoff::urgent();
     let mut failures = 0_u32;
@@ -242,14 +244,51 @@ async fn put_target(link: &Link, reading: &Reading) -> Result<Taken, Failure> {
     Ok(link.hub.put(reading, entries, answer.revision, lineage))
 }
 
+/// A watch of one session.
+#[derive(Debug)]
+pub(crate) struct Watch {
+    link: Arc<Link>,
+    id: WatchId,
+}
+
+impl Watch {
+    /// Watches `target`.
+    pub(crate) fn open(link: Arc<Link>, target: WatchTarget) -> Self {
+        let (id, to_read) = link.hub.open(target);
+        let watch = Self { link, id };
+        watch.read_if(to_read);
+        watch
+    }
+
+    fn read_if(&self, to_read: bool) {
+        if to_read {
+            self.link.context.spawn("redis-target", read_target(Arc::clone(&self.link), self.id));
+        }
+    }
+}
+
+impl Stream for Watch {
+    type Item = WatchEvent;
+
+    fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
+        let (item, to_read) = self.link.hub.poll(self.id, cx.waker());
+        self.read_if(to_read);
+        item
+    }
+}
+
+impl Drop for Watch {
+    fn drop(&mut self) {
+        self.link.hub.close(self.id);
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
-    use ha_core::runtime::Instant;
-
     use super::Pace;
-    use crate::record::Record;
+    use crate::scripts::answer::Record;
+    use ha_core::runtime::Instant;
+    use std::time::Duration;
 
     #[test]
     fn a_reader_pauses_only_if_it_is_woken_often_and_with_many_others() {
