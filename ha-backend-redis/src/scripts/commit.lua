@@ -1,3 +1,6 @@
+-- A commit, and the steps that resolve or undo it. Each section is a part of a script; see `mod.rs`.
+
+--- commit
 -- A transaction: all guards, then all operations, then what is read back. Or several of one session, one after the other: each is decided by
 -- itself, sees what those before it did, and has a revision of its own. They are written together in the end.
 --
@@ -153,3 +156,33 @@ end
 results[1] = answer('K')
 local text = concat(results)
 return choose and {text, told or {}} or text
+
+--- attach
+-- Kills all commits of a session that were sent with a smaller epoch and have not been done.
+local row, epoch = state[3], take()
+if not row then return answer('L') end
+if sub(row, 1, 16) > epoch then return answer('F', sub(row, 1, 16)) end
+call('HDEL', STATE, ARGV[3])
+call('HSET', STATE, ARGV[3], epoch .. sub(row, 17))
+return answer('K')
+
+--- trace
+-- What stands in a slot of a session.
+if not state[3] then return answer('L') end
+return answer('K', call('HGET', STATE, 'o' .. sub(ARGV[3], 2) .. take()))
+
+--- undo
+-- Deletes incarnations that the session created and that nobody was told of.
+if not state[3] then return answer('L') end
+local changes, entries = {}, {}
+for _ = 1, tonumber(take()) do
+    local key, created = take(), take()
+    local entry = call('HGET', STATE, key)
+    if entry and sub(entry, 1, 16) == created then entries[#entries + 1] = {key, entry} end
+end
+if #entries > 0 then
+    for _, pair in ipairs(entries) do delete(pair[1], pair[2], changes) end
+    call('HSET', STATE, 'revision', advance())
+    deliver(address(changes))
+end
+return answer('K')

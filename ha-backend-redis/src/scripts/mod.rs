@@ -41,9 +41,10 @@ pub(crate) enum Script {
 const BEGIN: &str = include_str!("begin.lua");
 const PLAIN: &str = include_str!("plain.lua");
 const MAILBOX: &str = include_str!("mailbox.lua");
-const UPKEEP: &str = include_str!("upkeep.lua");
 const PROLOGUE: &str = include_str!("prologue.lua");
-const PAGE: &str = include_str!("page.lua");
+const SESSION: &str = include_str!("session.lua");
+const WATCH: &str = include_str!("watch.lua");
+const READ: &str = include_str!("read.lua");
 const COMMIT: &str = include_str!("commit.lua");
 /// In the place of what chooses.
 const WITHOUT_TAKE: &str = "local choose, take_chosen";
@@ -81,20 +82,22 @@ impl Script {
 
     /// Joins its parts. Comments and indentation are left out: the server keeps the text.
     fn assemble(self) -> String {
+        let (upkeep, page) = (section(WATCH, "upkeep"), section(READ, "page"));
+        let commit = section(COMMIT, "commit");
         let (is_thorough, parts): (bool, &[&str]) = match self {
-            Self::Open => (true, &[include_str!("open.lua")]),
-            Self::Renew => (true, &[UPKEEP, include_str!("renew.lua")]),
-            Self::Look => (true, &[UPKEEP, include_str!("look.lua")]),
-            Self::Listen => (true, &[UPKEEP, include_str!("listen.lua")]),
-            Self::Watch => (false, &[PAGE, include_str!("watch.lua")]),
-            Self::Attach => (true, &[include_str!("attach.lua")]),
-            Self::Trace => (true, &[include_str!("trace.lua")]),
-            Self::Commit => (false, &[PAGE, WITHOUT_TAKE, COMMIT]),
-            Self::Take => (false, &[PAGE, include_str!("take.lua"), COMMIT]),
-            Self::Undo => (true, &[include_str!("undo.lua")]),
-            Self::Read => (false, &[PAGE, include_str!("read.lua")]),
-            Self::Names => (false, &[include_str!("names.lua")]),
-            Self::End => (true, &[UPKEEP, include_str!("end.lua")]),
+            Self::Open => (true, &[section(SESSION, "open")]),
+            Self::Renew => (true, &[upkeep, section(SESSION, "renew")]),
+            Self::Look => (true, &[upkeep, section(SESSION, "look")]),
+            Self::Listen => (true, &[upkeep, section(WATCH, "listen")]),
+            Self::Watch => (false, &[page, section(WATCH, "watch")]),
+            Self::Attach => (true, &[section(COMMIT, "attach")]),
+            Self::Trace => (true, &[section(COMMIT, "trace")]),
+            Self::Commit => (false, &[page, WITHOUT_TAKE, commit]),
+            Self::Take => (false, &[page, include_str!("take.lua"), commit]),
+            Self::Undo => (true, &[section(COMMIT, "undo")]),
+            Self::Read => (false, &[page, section(READ, "read")]),
+            Self::Names => (false, &[section(READ, "names")]),
+            Self::End => (true, &[upkeep, section(SESSION, "end")]),
         };
         let short_way = if self == Self::Commit { PLAIN } else { "" };
         let mut source = format!(
@@ -114,6 +117,12 @@ impl Script {
     pub(crate) fn index(self) -> usize {
         Self::ALL.iter().position(|script| *script == self).unwrap_or_default()
     }
+}
+
+/// The lines of a Lua file between `--- name` and the next such line.
+fn section(file: &'static str, name: &str) -> &'static str {
+    let found = file.split("\n--- ").find_map(|section| section.strip_prefix(name)?.strip_prefix('\n'));
+    found.expect("each section that a script names is in its file")
 }
 
 /// For how long it need not be looked up again whether the server was a replica for a while, for a plain commit, in microseconds.

@@ -1,6 +1,104 @@
+-- The scripts that only read. Each section is a part of a script; see `mod.rs`.
+
+--- page
+-- What the script has written, by its key: often it is all that there is in its collection.
+local fresh = {}
+
+-- How long names and entries are, as a page says it: many are as long as others.
+local lengths = {}
+local function show(pages, name, entry)
+    local both, count = #name * 1000000 + #entry, #pages
+    local text = lengths[both] or string.format('%010.0f', both)
+    lengths[both] = text
+    pages[count + 1], pages[count + 2], pages[count + 3] = text, name, entry
+end
+
+-- Reads a page of entries and adds it to `pages`: whether there are more, how many, and then each with its name before it. Of the newest ones those of revision `latest` at most. What is looked
+-- for is one more than the page has; it is a text, since Redis takes as long for a number as for the rest of a command.
+local function read(pages, order, place, bound, wanted, latest)
+    if order == 'key' then
+        local entry = call('HGET', STATE, place .. bound)
+        pages[#pages + 1] = entry and '0000000001' or '0000000000'
+        if entry then show(pages, bound, entry) end
+        return
+    end
+    local members
+    local skipped = #place + 1
+    if order == 'name' then
+        local first = bound == '' and '[N' .. place or '(N' .. place .. bound
+        members = call('ZRANGEBYLEX', INDEX, first, '(N' .. place .. '\255', 'LIMIT', '0', wanted)
+    else
+        skipped = skipped + 16
+        if order == 'oldest' then
+            members = call('ZRANGEBYLEX', INDEX, '[A' .. place, '(A' .. place .. '\255', 'LIMIT', '0', wanted)
+        else
+            if bound == '' then bound = latest or '' end
+            members = call('ZREVRANGEBYLEX', INDEX, '(A' .. place .. bound .. '\255', '[A' .. place, 'LIMIT', '0', wanted)
+        end
+    end
+    local has_more = #members == tonumber(wanted)
+    if has_more then members[#members] = nil end
+    if members[1] and not members[2] then
+        local name = sub(members[1], skipped + 1)
+        local entry = fresh[place .. name]
+        if entry then
+            pages[#pages + 1] = has_more and '1000000001' or '0000000001'
+            return show(pages, name, entry)
+        end
+    end
+    pages[#pages + 1] = string.format('%d%09d', has_more and 1 or 0, #members)
+    -- Lua cannot pass any number of arguments.
+    for start = 1, #members, 1000 do
+        local names, keys = {}, {}
+        for at = start, math.min(start + 999, #members) do
+            names[#names + 1] = sub(members[at], skipped + 1)
+            keys[#keys + 1] = place .. names[#names]
+        end
+        local entries = call('HMGET', STATE, unpack(keys))
+        for at, name in ipairs(names) do
+            show(pages, name, entries[at])
+        end
+    end
+end
+
+--- read
 -- Reads a page.
 if not state[3] and ARGV[3] ~= 's' then return answer('L') end
 local page = {''}
 read(page, take(), take(), take(), take())
 page[1] = answer('K')
 return concat(page)
+
+--- names
+-- Finds what follows some segments in the names of collections. The index has the collections with as many segments side by side, so that each name takes one search, however much is below it. One that
+-- collections of several lengths have is told with the shortest of them.
+if not state[3] and ARGV[3] ~= 's' then return answer('L') end
+local beginning, shortest, after, wanted = take(), tonumber(take()), take(), tonumber(take())
+
+-- The first segment, with the byte of its length, that follows the beginning in collections of so many segments, between two texts.
+local function search(count, from, to)
+    local start = 'N' .. string.char(count) .. beginning
+    local member = call('ZRANGEBYLEX', INDEX, '[' .. start .. from, '(' .. start .. to .. '\255', 'LIMIT', '0', '1')[1]
+    local at = #start + 1
+    return member and sub(member, at, at + string.byte(member, at))
+end
+
+-- Where to go on is a number of segments, and from where.
+local names, next, from = {}, '', sub(after, 2)
+for count = math.max(shortest, string.byte(after) or 0), 4 do
+    local segment = search(count, from, '')
+    while segment and wanted > 0 do
+        local is_new = true
+        for shorter = shortest, count - 1 do is_new = is_new and not search(shorter, segment, segment) end
+        if is_new then names[#names + 1] = segment end
+        -- No name and no length begins with this byte.
+        wanted, from = wanted - 1, segment .. '\255'
+        segment = search(count, from, '')
+    end
+    if segment then
+        next = string.char(count) .. from
+        break
+    end
+    from = ''
+end
+return answer('K', string.char(#next) .. next .. concat(names))
