@@ -14,7 +14,7 @@ use ha_core::spi::{
     Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 
-use crate::client::{Live, Server};
+use crate::client::{Channel, Client};
 use crate::commit::RedisSession;
 use crate::config::{Acks, Address, RedisConfig, Site};
 use crate::error::{Failure, FailureKind};
@@ -24,7 +24,7 @@ use crate::read;
 use crate::rollback::History;
 use crate::scripts::answer::{Answer, Status};
 use crate::scripts::{Call, Script, micros};
-use crate::session::{Link, end_expired_sessions};
+use crate::session::{SessionInner, end_expired_sessions};
 use crate::topology::{CHECK, Topology};
 
 /// Redis or Valkey as a store: one server, a primary that sentinels watch over, or a cluster.
@@ -34,12 +34,12 @@ use crate::topology::{CHECK, Topology};
 pub struct RedisBackend {
     config: Arc<RedisConfig>,
     capabilities: Arc<Capabilities>,
-    namespaces: Arc<Mutex<BTreeMap<Name, Known>>>,
+    namespaces: Arc<Mutex<BTreeMap<Name, Namespace>>>,
 }
 
 /// What all sessions in a namespace know.
 #[derive(Clone)]
-struct Known {
+struct Namespace {
     history: Arc<History>,
     topology: Arc<Topology>,
 }
@@ -52,11 +52,11 @@ impl RedisBackend {
         Self { config: Arc::new(config), capabilities, namespaces: Arc::default() }
     }
 
-    fn known(&self, namespace: &Name) -> Known {
+    fn namespace_state(&self, namespace: &Name) -> Namespace {
         let begin = || {
             let layout = Layout::new(&self.config.prefix, namespace);
             let topology = Arc::new(Topology::new(&self.config, layout.state()));
-            Known { history: Arc::default(), topology }
+            Namespace { history: Arc::default(), topology }
         };
         lock(&self.namespaces).entry(namespace.clone()).or_insert_with(begin).clone()
     }
@@ -77,10 +77,10 @@ impl Backend for RedisBackend {
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         self.config.check()?;
         check_ttl(&self.capabilities, request.ttl)?;
-        let Known { history, topology } = self.known(&request.namespace);
+        let Namespace { history, topology } = self.namespace_state(&request.namespace);
         history.expect_ttl(self.config.hold.max(request.ttl.unwrap_or_default()));
-        let link = open(&self.config, history, topology, request).await?;
-        let session = RedisSession::new(link, Arc::clone(&self.capabilities));
+        let session = open(&self.config, history, topology, request).await?;
+        let session = RedisSession::new(session, Arc::clone(&self.capabilities));
         Ok(Arc::new(CheckedSession::new(Arc::new(session))))
     }
 }
@@ -170,24 +170,24 @@ async fn open(
     history: Arc<History>,
     topology: Arc<Topology>,
     request: SessionRequest,
-) -> Result<Arc<Link>, Error> {
+) -> Result<Arc<SessionInner>, Error> {
     let give_up = request.runtime.now() + Duration::from_secs(5).max(config.timeout * 3);
     let mut backoff = Backoff::urgent();
     loop {
         let layout = Layout::new(&config.prefix, &request.namespace);
         let runtime = Arc::clone(&request.runtime);
-        let server = Server::new(Arc::clone(config), layout, runtime, Arc::clone(&topology))?;
+        let client = Client::new(Arc::clone(config), layout, runtime, Arc::clone(&topology))?;
         // Each attempt has an id of its own: what became of an earlier one can never be mistaken for this one. It owns nothing, and ends by its ttl.
-        let link = Link::new(server, Arc::clone(&history), id(&request)?, request.ttl);
-        let failure = match attempt(&link, &request).await {
+        let session = SessionInner::new(client, Arc::clone(&history), id(&request)?, request.ttl);
+        let failure = match attempt(&session, &request).await {
             Ok(()) => {
-                let link = Arc::new(link);
-                link.context.spawn("redis-follow", read_mailbox(Arc::clone(&link)));
-                link.context.spawn("redis-alarm", end_expired_sessions(Arc::clone(&link)));
+                let session = Arc::new(session);
+                session.context.spawn("redis-mailbox", read_mailbox(Arc::clone(&session)));
+                session.context.spawn("redis-expiry", end_expired_sessions(Arc::clone(&session)));
                 if config.site.has_failover() {
-                    link.context.spawn("redis-place", check_place(Arc::clone(&link)));
+                    session.context.spawn("redis-primary", check_primary(Arc::clone(&session)));
                 }
-                return Ok(link);
+                return Ok(session);
             }
             Err(failure) => failure,
         };
@@ -198,49 +198,49 @@ async fn open(
         request.attempt_failed(failure.into_error(OPEN));
         if awaits_upgrade {
             // The next attempt tells what is still in the way.
-            end_dead_sessions(&link).await.ok();
+            end_dead_sessions(&session).await.ok();
         }
         backoff.wait(&*request.runtime).await;
     }
 }
 
-async fn attempt(link: &Link, request: &SessionRequest) -> Result<(), Failure> {
-    let live = link.requests.live(&link.server).await?;
-    refuse_eviction(link, &live)?;
-    check_rights(link, &live).await?;
+async fn attempt(session: &SessionInner, request: &SessionRequest) -> Result<(), Failure> {
+    let channel = session.requests.channel(&session.client).await?;
+    refuse_eviction(session, &channel)?;
+    check_rights(session, &channel).await?;
     let ttl = request.ttl.map_or(0, micros);
-    let call = Call::new(Script::Open, link.session());
+    let call = Call::new(Script::Open, session.caller());
     let call = call.with(ttl.to_string()).with(request.node.as_str());
     if request.ttl.is_none() {
         // An observer has no life to prove.
-        return link.call_on(&live, &call, link.config().timeout).await.map(drop);
+        return session.call_on(&channel, &call, session.config().timeout).await.map(drop);
     }
-    let answer = link.prove(&live, &call, link.config().timeout).await?;
+    let answer = session.call_acknowledged(&channel, &call, session.config().timeout).await?;
     if answer.status == Status::Taken {
         return Err(Failure::new(FailureKind::Refused, "a session has the same id by chance"));
     }
-    tell_of_hold(link, &answer, request);
+    warn_of_hold(session, &answer, request);
     Ok(())
 }
 
 /// Ends the sessions of an earlier format whose time is up, also while a replica is missing. No
 /// process of that format may be left to do it.
-async fn end_dead_sessions(link: &Link) -> Result<(), Failure> {
-    let server = &link.server;
-    let live = link.requests.live(server).await?;
-    if server.dialer.config.acks == Acks::All && server.vouch(live.place()).await {
-        let look = Call::new(Script::Look, None).excusing_replicas();
-        link.call_on(&live, &look, server.dialer.config.timeout).await?;
+async fn end_dead_sessions(session: &SessionInner) -> Result<(), Failure> {
+    let client = &session.client;
+    let channel = session.requests.channel(client).await?;
+    if client.dialer.config.acks == Acks::All && client.vouch(channel.primary()).await {
+        let check = Call::new(Script::Check, None).excusing_replicas();
+        session.call_on(&channel, &check, client.dialer.config.timeout).await?;
     }
     Ok(())
 }
 
 /// Says why the first grants take their time, as soon as that is known.
-fn tell_of_hold(link: &Link, answer: &Answer, request: &SessionRequest) {
+fn warn_of_hold(session: &SessionInner, answer: &Answer, request: &SessionRequest) {
     if answer.hold.is_zero() {
         return;
     }
-    let (namespace, hold, at) = (&request.namespace, answer.hold, &link.config().site);
+    let (namespace, hold, at) = (&request.namespace, answer.hold, &session.config().site);
     if answer.is_first_use() {
         tracing::warn!(
             ?namespace, ?hold, %at,
@@ -257,24 +257,24 @@ fn tell_of_hold(link: &Link, answer: &Answer, request: &SessionRequest) {
 }
 
 /// Finds out in time that the primary is another one, also where nothing fails and nothing is asked for.
-async fn check_place(link: Arc<Link>) {
+async fn check_primary(session: Arc<SessionInner>) {
     loop {
-        let runtime = Arc::clone(link.runtime());
+        let runtime = Arc::clone(session.runtime());
         // Not all processes at once.
         let spread = Duration::from_micros(runtime.random() % CHECK_SPREAD_MICROS);
         tokio::select! {
             biased;
-            () = link.context.end().begun() => return,
+            () = session.context.end().begun() => return,
             () = runtime.sleep_until(runtime.now() + CHECK + spread) => {}
         }
-        link.server.check_place().await;
+        session.client.check_primary().await;
     }
 }
 
 /// Finds out now whether this user has the rights that are needed later: a watch could not say so, and a script that is refused
 /// in the middle has done the half of its work.
-async fn check_rights(link: &Link, live: &Live) -> Result<(), Failure> {
-    let layout = &link.server.layout;
+async fn check_rights(session: &SessionInner, channel: &Channel) -> Result<(), Failure> {
+    let layout = &session.client.layout;
     let stream = layout.stream("-");
     let [state, deadlines, index, stream] =
         [layout.state(), layout.deadlines(), layout.index(), &stream].map(str::as_bytes);
@@ -293,7 +293,7 @@ async fn check_rights(link: &Link, live: &Live) -> Result<(), Failure> {
         vec![b"XTRIM", stream, b"MINID", b"0"],
         vec![b"DEL", stream],
     ];
-    for failure in link.server.send_all(live, &commands).await?.into_iter().filter_map(Result::err) {
+    for failure in session.client.send_all(channel, &commands).await?.into_iter().filter_map(Result::err) {
         // These say nothing about rights. The script meets them too if they matter, and says more.
         if !matches!(failure.kind, FailureKind::Incompatible | FailureKind::Refused | FailureKind::Elsewhere)
         {
@@ -304,11 +304,11 @@ async fn check_rights(link: &Link, live: &Live) -> Result<(), Failure> {
 }
 
 /// A server that evicts any key when its memory is full forgets sessions and grants at any time.
-fn refuse_eviction(link: &Link, live: &Live) -> Result<(), Failure> {
-    let Some(policy) = live.eviction().filter(|_| !link.config().accepts_eviction) else {
+fn refuse_eviction(session: &SessionInner, channel: &Channel) -> Result<(), Failure> {
+    let Some(policy) = channel.eviction().filter(|_| !session.config().accepts_eviction) else {
         return Ok(());
     };
-    let address = &live.place().address;
+    let address = &channel.primary().address;
     let failure = Failure::new(
         FailureKind::Unsupported,
         format_args!(

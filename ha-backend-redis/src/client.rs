@@ -16,9 +16,9 @@ use crate::config::{Acks, Address, RedisConfig, RedisTls};
 use crate::connection::{Connection, Dialer, command};
 use crate::error::{Failure, FailureKind};
 use crate::keys::Layout;
-use crate::scripts::answer::{Answer, strange};
+use crate::scripts::answer::{Answer, malformed};
 use crate::scripts::{Call, Known, Script};
-use crate::topology::{Place, Topology};
+use crate::topology::{Primary, Topology};
 
 /// Has no effect. A server refuses it while it starts, and to a user who may not load scripts.
 const TRIAL: &[&[u8]] = &[b"SCRIPT", b"LOAD", b"return 0"];
@@ -28,7 +28,7 @@ const STARTING_KEPT: Duration = Duration::from_secs(5);
 
 /// Where the server is, and who asks.
 #[derive(Debug)]
-pub(crate) struct Server {
+pub(crate) struct Client {
     pub(crate) dialer: Dialer,
     pub(crate) layout: Layout,
     topology: Arc<Topology>,
@@ -38,10 +38,10 @@ pub(crate) struct Server {
 
 /// A connection that is logged in to a primary.
 #[derive(Debug)]
-pub(crate) struct Live {
-    connection: Connection,
-    nature: Nature,
-    place: Arc<Place>,
+pub(crate) struct Channel {
+    transport: Connection,
+    info: ServerInfo,
+    primary: Arc<Primary>,
     /// When a script has looked up here what the server is, by its clock in microseconds.
     checked: AtomicU64,
     /// How often each script was sent here.
@@ -50,7 +50,7 @@ pub(crate) struct Live {
 
 /// What a server says of itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Nature {
+struct ServerInfo {
     is_primary: bool,
     /// What it calls this run of its program: no other server has the same.
     run: String,
@@ -62,7 +62,7 @@ struct Nature {
     limits_scripts: bool,
 }
 
-impl Nature {
+impl ServerInfo {
     /// Reads the answers to `INFO`.
     fn of(info: &str) -> Self {
         let value = |key: &str| info.lines().find_map(|line| line.trim().strip_prefix(key));
@@ -80,7 +80,7 @@ impl Nature {
     }
 }
 
-impl Server {
+impl Client {
     /// Refuses what cannot be used for TLS. Connects to nothing.
     pub(crate) fn new(
         config: Arc<RedisConfig>,
@@ -93,58 +93,58 @@ impl Server {
     }
 
     /// A new connection to whoever is the primary now, ready to use.
-    pub(crate) async fn connect(&self) -> Result<Live, Failure> {
-        let place = self.topology.find(&self.dialer).await?;
-        let connected = self.connect_to(&place).await;
-        self.topology.tried(&self.dialer, &place, connected.is_ok());
+    pub(crate) async fn connect(&self) -> Result<Channel, Failure> {
+        let primary = self.topology.find(&self.dialer).await?;
+        let connected = self.connect_to(&primary).await;
+        self.topology.tried(&self.dialer, &primary, connected.is_ok());
         connected
     }
 
     /// Leaves a primary that was replaced and does not know it, whenever somebody says so.
-    pub(crate) async fn check_place(&self) {
+    pub(crate) async fn check_primary(&self) {
         self.topology.check(&self.dialer).await;
     }
 
     /// Whether `place` is the primary at this moment, and well, to those who decide about it.
-    pub(crate) async fn vouch(&self, place: &Place) -> bool {
-        self.topology.vouch(&self.dialer, place).await
+    pub(crate) async fn vouch(&self, primary: &Primary) -> bool {
+        self.topology.vouch(&self.dialer, primary).await
     }
 
     /// How many replicas have to follow the primary that a connection leads to.
-    pub(crate) fn wanted_replicas(&self, live: &Live) -> usize {
+    pub(crate) fn wanted_replicas(&self, channel: &Channel) -> usize {
         match self.dialer.config.acks {
             Acks::None => 0,
             Acks::AtLeast(count) => usize::from(count.get()),
-            Acks::All => live.place().replicas(),
+            Acks::All => channel.primary().replicas(),
         }
     }
 
-    async fn connect_to(&self, place: &Arc<Place>) -> Result<Live, Failure> {
-        self.check_started(&place.address).await?;
+    async fn connect_to(&self, primary: &Arc<Primary>) -> Result<Channel, Failure> {
+        self.check_started(&primary.address).await?;
         let security = self.dialer.security()?;
-        let connection = self.dialer.dial(&place.address, security, place.connection()).await?;
+        let connection = self.dialer.dial(&primary.address, security, primary.connection()).await?;
         let greeted =
-            self.dialer.in_time(&place.address, self.dialer.config.timeout, self.greet(&connection)).await;
+            self.dialer.in_time(&primary.address, self.dialer.config.timeout, self.greet(&connection)).await;
         let user =
             self.dialer.config.login.as_ref().and_then(|login| login.user.as_deref()).unwrap_or("default");
-        let nature = match greeted {
-            Ok(nature) => nature,
+        let info = match greeted {
+            Ok(info) => info,
             Err(failure) => {
                 if failure.is_starting() {
                     *lock(&self.starting) =
                         Some((Arc::new(connection), self.dialer.runtime.now() + STARTING_KEPT));
                 }
-                return Err(failure.of_user(user, &place.address).before_any_request());
+                return Err(failure.of_user(user, &primary.address).before_any_request());
             }
         };
-        if !nature.is_primary {
+        if !info.is_primary {
             return Err(Failure::new(FailureKind::Elsewhere, "this server is not the primary"));
         }
         if self.dialer.config.checks_name {
-            place.saw_replicas(nature.replicas, self.dialer.runtime.now());
+            primary.saw_replicas(info.replicas, self.dialer.runtime.now());
         }
         let (checked, loads) = (AtomicU64::new(0), Mutex::default());
-        Ok(Live { connection, nature, place: Arc::clone(place), checked, loads })
+        Ok(Channel { transport: connection, info, primary: Arc::clone(primary), checked, loads })
     }
 
     /// Fails while the server that was loading its data still is. It is asked on the same connection:
@@ -165,20 +165,20 @@ impl Server {
     }
 
     /// Logs in, and finds out what the server is, in one round trip.
-    async fn greet(&self, connection: &Connection) -> Result<Nature, Failure> {
+    async fn greet(&self, connection: &Connection) -> Result<ServerInfo, Failure> {
         let introduced = self.introduce(connection);
         // A user who may not load scripts is told now, and not after the next restart of the server.
         let may_load = connection.send(command(TRIAL));
-        let nature = introduced.await?;
+        let info = introduced.await?;
         may_load.await?;
-        Ok(nature)
+        Ok(info)
     }
 
     /// Logs in, and asks the server what it is.
     fn introduce(
         &self,
         connection: &Connection,
-    ) -> impl Future<Output = Result<Nature, Failure>> + Send + use<> {
+    ) -> impl Future<Output = Result<ServerInfo, Failure>> + Send + use<> {
         let logged_in =
             self.dialer.config.login.as_ref().map(|login| connection.send(command(&login.command())));
         let database = self.dialer.config.database;
@@ -195,11 +195,11 @@ impl Server {
             }
             let mut info = String::new();
             for told in told {
-                let Value::BulkString(text) = told.await? else { return Err(strange("it is no text")) };
+                let Value::BulkString(text) = told.await? else { return Err(malformed("it is no text")) };
                 info.push_str(&String::from_utf8_lossy(&text));
                 info.push('\n');
             }
-            Ok(Nature::of(&info))
+            Ok(ServerInfo::of(&info))
         }
     }
 
@@ -207,24 +207,24 @@ impl Server {
     ///
     /// Managed services, proxies and Kubernetes put another primary behind the same name, and the connections to the earlier
     /// one may stay open. A server that has no replicas is not replaced like that. One that refuses the new connection is there.
-    pub(crate) async fn check_name(&self, live: &Live, limit: Duration) -> Result<(), Failure> {
-        let place = live.place();
-        if !self.dialer.config.checks_name || place.replicas() == 0 {
+    pub(crate) async fn check_name(&self, channel: &Channel, limit: Duration) -> Result<(), Failure> {
+        let primary = channel.primary();
+        if !self.dialer.config.checks_name || primary.replicas() == 0 {
             return Ok(());
         }
         // Certificates that are half renewed say nothing about the server.
         let Ok(security) = self.dialer.security() else { return Ok(()) };
         let asking = async {
-            let connection = self.dialer.dial(&place.address, security, CancellationToken::new()).await?;
+            let connection = self.dialer.dial(&primary.address, security, CancellationToken::new()).await?;
             self.introduce(&connection).await
         };
-        match self.dialer.in_time(&place.address, limit, asking).await {
-            Ok(now) if now.run == live.nature.run || !now.is_primary => Ok(()),
+        match self.dialer.in_time(&primary.address, limit, asking).await {
+            Ok(now) if now.run == channel.info.run || !now.is_primary => Ok(()),
             Ok(_) => {
-                self.topology.leave(place);
+                self.topology.leave(primary);
                 Err(Failure::new(
                     FailureKind::Elsewhere,
-                    format_args!("{} leads to another server by now", place.address),
+                    format_args!("{} leads to another server by now", primary.address),
                 ))
             }
             Err(failure) if failure.is_answer() => Ok(()),
@@ -237,16 +237,21 @@ impl Server {
     /// Whether the server has as many replicas as its `min-replicas-to-write` asks for.
     ///
     /// Releases before 6.2.7 do not apply that setting to what scripts write. So a command that changes nothing goes beside them.
-    pub(crate) async fn check_replicas(&self, live: &Live, limit: Duration) -> Result<(), Failure> {
-        if live.nature.limits_scripts {
+    pub(crate) async fn check_replicas(&self, channel: &Channel, limit: Duration) -> Result<(), Failure> {
+        if channel.info.limits_scripts {
             return Ok(());
         }
-        self.send(live, &[b"HDEL", self.layout.state().as_bytes(), b"-"], limit).await.map(drop)
+        self.send(channel, &[b"HDEL", self.layout.state().as_bytes(), b"-"], limit).await.map(drop)
     }
 
     /// Sends a command that is no script, and waits for its answer.
-    pub(crate) async fn send(&self, live: &Live, parts: &[&[u8]], limit: Duration) -> Result<Value, Failure> {
-        self.answered(live, command(parts), limit).await
+    pub(crate) async fn send(
+        &self,
+        channel: &Channel,
+        parts: &[&[u8]],
+        limit: Duration,
+    ) -> Result<Value, Failure> {
+        self.answered(channel, command(parts), limit).await
     }
 
     /// Calls a script, and waits for its answer at most for `limit`.
@@ -257,23 +262,23 @@ impl Server {
     /// Dropped before its end, the call may or may not be done.
     pub(crate) async fn call(
         &self,
-        live: &Live,
+        channel: &Channel,
         call: &Call,
         known: Known,
         limit: Duration,
     ) -> Result<Answer, Failure> {
-        let replicas = if call.excuses_replicas { 0 } else { self.wanted_replicas(live) };
-        let known = Known { replicas, checked: live.checked.load(Ordering::Relaxed), ..known };
+        let replicas = if call.excuses_replicas { 0 } else { self.wanted_replicas(channel) };
+        let known = Known { replicas, checked: channel.checked.load(Ordering::Relaxed), ..known };
         let command = call.command(&self.layout, &self.dialer.config, known);
-        let loads_before = lock(&live.loads)[call.script().index()];
-        let answer = self.answered(live, command, limit).await.inspect_err(|failure| {
+        let loads_before = lock(&channel.loads)[call.script().index()];
+        let answer = self.answered(channel, command, limit).await.inspect_err(|failure| {
             if failure.lacks_script() {
-                live.load(call.script(), loads_before);
+                channel.load(call.script(), loads_before);
             }
         })?;
-        let answer = Answer::parse(answer).inspect_err(|_| live.leave())?;
+        let answer = Answer::parse(answer).inspect_err(|_| channel.leave())?;
         if known.is_checked_by(answer.now) {
-            live.checked.store(answer.now, Ordering::Relaxed);
+            channel.checked.store(answer.now, Ordering::Relaxed);
         }
         Ok(answer)
     }
@@ -281,10 +286,10 @@ impl Server {
     /// Sends several commands that change nothing. Returns what each is answered.
     pub(crate) async fn send_all(
         &self,
-        live: &Live,
+        channel: &Channel,
         commands: &[Vec<&[u8]>],
     ) -> Result<Vec<Result<Value, Failure>>, Failure> {
-        let answers: Vec<_> = commands.iter().map(|parts| live.connection.send(command(parts))).collect();
+        let answers: Vec<_> = commands.iter().map(|parts| channel.transport.send(command(parts))).collect();
         let all = async {
             let mut all = Vec::with_capacity(answers.len());
             for answer in answers {
@@ -293,35 +298,35 @@ impl Server {
             Ok(all)
         };
         self.dialer
-            .in_time(&live.place.address, self.dialer.config.timeout, all)
+            .in_time(&channel.primary.address, self.dialer.config.timeout, all)
             .await
-            .inspect_err(|_| live.leave())
+            .inspect_err(|_| channel.leave())
     }
 
-    async fn answered(&self, live: &Live, command: Cmd, limit: Duration) -> Result<Value, Failure> {
-        let answer = within(&*self.dialer.runtime, limit, live.connection.send(command)).await;
+    async fn answered(&self, channel: &Channel, command: Cmd, limit: Duration) -> Result<Value, Failure> {
+        let answer = within(&*self.dialer.runtime, limit, channel.transport.send(command)).await;
         let answer = answer.unwrap_or_else(|| {
-            let address = &live.place.address;
+            let address = &channel.primary.address;
             Err(Failure::new(FailureKind::Unknown, format_args!("no answer of {address} in {limit:?}")))
         });
         answer.inspect_err(|failure| {
             if failure.breaks_connection() && !failure.lacks_script() {
                 // It may be half open: then it would swallow whatever comes next.
-                live.leave();
+                channel.leave();
             }
         })
     }
 }
 
-impl Live {
+impl Channel {
     /// Where it leads.
-    pub(crate) fn place(&self) -> &Place {
-        &self.place
+    pub(crate) fn primary(&self) -> &Primary {
+        &self.primary
     }
 
     /// By which policy the server forgets grants when its memory is full; `None` if it does not.
     pub(crate) fn eviction(&self) -> Option<&str> {
-        self.nature.eviction.as_deref()
+        self.info.eviction.as_deref()
     }
 
     /// Repeats `attempt` once if the server lacked a script, which it has been sent by then.
@@ -346,18 +351,18 @@ impl Live {
         if *loads == loads_before {
             *loads = loads.wrapping_add(1);
             // The next call shows whether it has worked.
-            self.connection.send_and_forget(command(&[b"SCRIPT", b"LOAD", script.source().as_bytes()]));
+            self.transport.send_and_forget(command(&[b"SCRIPT", b"LOAD", script.source().as_bytes()]));
         }
     }
 
     /// Nobody uses it any more.
     pub(crate) fn leave(&self) {
-        self.connection.break_off();
+        self.transport.break_off();
     }
 }
 
 /// Ends the first poll of a commit. Unlike tokio's own way to yield it asks nothing of the runtime that may be here.
-async fn go_on_elsewhere() {
+async fn yield_to_io_runtime() {
     let mut is_first = true;
     poll_fn(|cx| {
         if !std::mem::take(&mut is_first) {
@@ -371,47 +376,48 @@ async fn go_on_elsewhere() {
 
 /// A connection that is made when it is needed, and again when it is broken.
 #[derive(Debug, Default)]
-pub(crate) struct Lane {
-    current: Mutex<Option<Arc<Live>>>,
+pub(crate) struct LazyChannel {
+    current: Mutex<Option<Arc<Channel>>>,
     connecting: tokio::sync::Mutex<()>,
 }
 
-impl Lane {
+impl LazyChannel {
     /// The connection. All who ask while there is none wait for the same one.
-    pub(crate) async fn live(&self, server: &Server) -> Result<Arc<Live>, Failure> {
-        if let Some(live) = self.current() {
-            return Ok(live);
+    pub(crate) async fn channel(&self, client: &Client) -> Result<Arc<Channel>, Failure> {
+        if let Some(channel) = self.current() {
+            return Ok(channel);
         }
         // A commit begins on the thread of its caller, which may have no runtime, or one that is not ours. It goes on where connections belong.
-        go_on_elsewhere().await;
+        yield_to_io_runtime().await;
         let _one_at_a_time = self.connecting.lock().await;
-        if let Some(live) = self.current() {
-            return Ok(live);
+        if let Some(channel) = self.current() {
+            return Ok(channel);
         }
-        let live = Arc::new(server.connect().await?);
-        *lock(&self.current) = Some(Arc::clone(&live));
-        Ok(live)
+        let channel = Arc::new(client.connect().await?);
+        *lock(&self.current) = Some(Arc::clone(&channel));
+        Ok(channel)
     }
 
-    fn current(&self) -> Option<Arc<Live>> {
-        lock(&self.current).clone().filter(|live| !live.connection.is_broken())
+    fn current(&self) -> Option<Arc<Channel>> {
+        lock(&self.current).clone().filter(|channel| !channel.transport.is_broken())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Nature;
+    use super::ServerInfo;
 
     #[test]
     fn a_server_says_what_it_is() {
         let info = "# Replication\r\nrole:master\r\nconnected_slaves:2\r\n# Server\r\nredis_version:6.2.6\r\nrun_id:0a\r\n\
             maxmemory_policy:allkeys-lru\r\n";
-        let found = Nature::of(info);
+        let found = ServerInfo::of(info);
         assert_eq!((found.is_primary, found.replicas, found.run.as_str()), (true, 2, "0a"));
         assert_eq!((found.eviction.as_deref(), found.limits_scripts), (Some("allkeys-lru"), false));
         for (release, limits) in [("6.2.7", true), ("7.0.0", true), ("255.255.255", true), ("6.0.16", false)]
         {
-            let found = Nature::of(&format!("redis_version:{release}\r\nmaxmemory_policy:noeviction\r\n"));
+            let found =
+                ServerInfo::of(&format!("redis_version:{release}\r\nmaxmemory_policy:noeviction\r\n"));
             assert_eq!((found.limits_scripts, found.eviction), (limits, None), "{release}");
         }
     }

@@ -19,9 +19,9 @@ use tokio::sync::oneshot;
 use crate::error::{Failure, FailureKind};
 use crate::keys::digits;
 use crate::read;
-use crate::scripts::answer::{Answer, Cursor, PageFound, Status, strange};
+use crate::scripts::answer::{Answer, Cursor, PageFound, Status, malformed};
 use crate::scripts::{Call, Script};
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::txn::{Chosen, Decided, Done, Plan, Step, created_at, named, parse_taken};
 
 const COMMIT: &str = "commit";
@@ -32,10 +32,10 @@ const SLOTS_MAX: u32 = 9_999;
 /// A session, with the state that only its commits need.
 #[derive(Debug)]
 pub(crate) struct RedisSession {
-    pub(crate) inner: Arc<Link>,
+    pub(crate) inner: Arc<SessionInner>,
     pub(crate) capabilities: Arc<Capabilities>,
     slots: OpSlots,
-    post: Arc<Post>,
+    batcher: Arc<Batcher>,
 }
 
 /// What the attempts of one commit share.
@@ -73,7 +73,7 @@ impl CommitProtocol for RedisSession {
     }
 
     async fn send(self: &Arc<Self>, pending: &mut PendingTxn, epoch: u64) -> Result<Attempt, Error> {
-        match self.post.send(&self.inner, &pending.plan, pending.slot.number(), epoch).await {
+        match self.batcher.send(&self.inner, &pending.plan, pending.slot.number(), epoch).await {
             Ok(Decided::Done(done)) => Ok(self.done(pending, done)),
             Ok(Decided::Refused(keys)) => {
                 Ok(Attempt::Decided(Outcome::Conflict(Conflict::new(keys, self.lineage()))))
@@ -96,7 +96,7 @@ impl CommitProtocol for RedisSession {
 
     /// The script never lowers the epoch, so a late copy of this request does no harm.
     async fn fence(self: &Arc<Self>, epoch: u64) -> Result<u64, Error> {
-        let call = Call::new(Script::Attach, self.inner.session()).with(digits(epoch + 1));
+        let call = Call::new(Script::Fence, self.inner.caller()).with(digits(epoch + 1));
         let answer = self.inner.request(COMMIT, &call).await?;
         if answer.status == Status::Fenced {
             return answer
@@ -110,12 +110,12 @@ impl CommitProtocol for RedisSession {
     /// Slots vanish with their session, so the script also checks that the session lives.
     async fn find(self: &Arc<Self>, pending: &PendingTxn, _epoch: u64) -> Result<Option<Revision>, Error> {
         let slot = format!("{:04}", pending.slot.number());
-        let call = Call::new(Script::Trace, self.inner.session()).with(slot);
-        let mark = self.inner.request(COMMIT, &call).await?.trace().map_err(|failure| {
+        let call = Call::new(Script::Find, self.inner.caller()).with(slot);
+        let mark = self.inner.request(COMMIT, &call).await?.mark().map_err(|failure| {
             tracing::error!(session = %self.inner.id(), %failure, "cannot resolve a commit");
             failure.into_error(COMMIT)
         })?;
-        Ok(pending.plan.traced(mark).map(Revision::new))
+        Ok(pending.plan.applied_at(mark).map(Revision::new))
     }
 
     async fn read_back(
@@ -143,8 +143,8 @@ impl CommitProtocol for RedisSession {
 }
 
 impl RedisSession {
-    pub(crate) fn new(inner: Arc<Link>, capabilities: Arc<Capabilities>) -> Self {
-        Self { inner, capabilities, slots: OpSlots::new(1..=SLOTS_MAX), post: Arc::default() }
+    pub(crate) fn new(inner: Arc<SessionInner>, capabilities: Arc<Capabilities>) -> Self {
+        Self { inner, capabilities, slots: OpSlots::new(1..=SLOTS_MAX), batcher: Arc::default() }
     }
 
     fn done(&self, pending: &mut PendingTxn, mut done: Done) -> Attempt {
@@ -193,12 +193,12 @@ fn failed(plan: &Plan, failure: Failure) -> Result<Attempt, Error> {
 
 /// Reconstructs what the take of `txn` did at `revision`, as far as it is still unchanged. This is
 /// needed only after a lost answer, so it reads one entry at a time.
-async fn recall(link: &Link, txn: &Txn, revision: u64) -> Result<Chosen, Error> {
+async fn recall(session: &SessionInner, txn: &Txn, revision: u64) -> Result<Chosen, Error> {
     let mut taken = Chosen::default();
     let Some(take) = txn.choice() else { return Ok(taken) };
     let Wanted { entry, tally, .. } = take.wanted();
     for key in [take.record(), &tally, entry.key()] {
-        let found = recall_one(link, key, revision).await?;
+        let found = recall_one(session, key, revision).await?;
         let Some(found) = found.filter(|found| found.stamp().modified() == Revision::new(revision)) else {
             continue;
         };
@@ -210,36 +210,36 @@ async fn recall(link: &Link, txn: &Txn, revision: u64) -> Result<Chosen, Error> 
         });
     }
     for key in named(&taken.operations, take) {
-        taken.items.extend(recall_one(link, &key, revision).await?);
+        taken.items.extend(recall_one(session, &key, revision).await?);
     }
     Ok(taken)
 }
 
-async fn recall_one(link: &Link, key: &Key, revision: u64) -> Result<Option<Entry>, Error> {
+async fn recall_one(session: &SessionInner, key: &Key, revision: u64) -> Result<Option<Entry>, Error> {
     let page = Page::only(key.name().clone());
-    Ok(read::page(link, "commit", key.collection(), &page, Some(revision)).await?.into_entries().pop())
+    Ok(read::page(session, "commit", key.collection(), &page, Some(revision)).await?.into_entries().pop())
 }
 
 /// So many guards and operations go in one call, which the server needs about a millisecond for. One transaction may have more.
 const STEPS_MAX: usize = 256;
 /// So many tasks send what waits.
-const CARRIERS: usize = 2;
+const BATCH_TASKS_MAX: usize = 2;
 
 /// The transactions of one session that wait for a call.
 #[derive(Debug, Default)]
-pub(crate) struct Post(Mutex<State>);
+pub(crate) struct Batcher(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
     /// One is on its way alone.
     is_alone: bool,
     /// How many tasks send what waits.
-    carriers: usize,
-    waiting: VecDeque<Letter>,
+    tasks: usize,
+    waiting: VecDeque<Queued>,
 }
 
 #[derive(Debug)]
-struct Letter {
+struct Queued {
     plan: Arc<Plan>,
     slot: u32,
     epoch: u64,
@@ -247,7 +247,7 @@ struct Letter {
 }
 
 /// The only one that is on its way.
-struct Alone<'a>(&'a Post);
+struct Alone<'a>(&'a Batcher);
 
 impl Drop for Alone<'_> {
     fn drop(&mut self) {
@@ -256,54 +256,54 @@ impl Drop for Alone<'_> {
 }
 
 /// A task that sends what waits.
-struct Carrier {
-    post: Arc<Post>,
-    link: Arc<Link>,
+struct BatchTask {
+    batcher: Arc<Batcher>,
+    session: Arc<SessionInner>,
     /// Nothing waited any more.
     is_done: bool,
 }
 
-impl Drop for Carrier {
+impl Drop for BatchTask {
     /// Ends with its runtime in the middle: who waits is told that nobody sends any more.
     fn drop(&mut self) {
         if !self.is_done {
-            drop(self.post.abandon());
+            drop(self.batcher.abandon());
         }
     }
 }
 
-impl Carrier {
+impl BatchTask {
     /// Sends what waits, until nothing does.
-    async fn carry(mut self) {
-        while let Some(letters) = self.post.next() {
-            let posted: Vec<_> = letters.iter().map(|letter| (&*letter.plan, letter.slot)).collect();
-            let decided = send_batch(&self.link, letters[0].epoch, &posted).await;
-            for (letter, decided) in letters.into_iter().zip(decided) {
+    async fn run(mut self) {
+        while let Some(batch) = self.batcher.next() {
+            let plans: Vec<_> = batch.iter().map(|queued| (&*queued.plan, queued.slot)).collect();
+            let decided = send_batch(&self.session, batch[0].epoch, &plans).await;
+            for (queued, decided) in batch.into_iter().zip(decided) {
                 // It may have stopped waiting, with its runtime.
-                letter.answer.send(decided).ok();
+                queued.answer.send(decided).ok();
             }
         }
         self.is_done = true;
     }
 }
 
-impl Post {
+impl Batcher {
     /// Sends one copy of a transaction, guarded by `epoch`.
     pub(crate) async fn send(
         self: &Arc<Self>,
-        link: &Arc<Link>,
+        session: &Arc<SessionInner>,
         plan: &Arc<Plan>,
         slot: u32,
         epoch: u64,
     ) -> Result<Decided, Failure> {
         if let Some(_alone) = self.alone() {
-            let decided = send_batch(link, epoch, &[(&**plan, slot)]).await.pop();
-            return decided.unwrap_or_else(|| Err(strange("it does not say what became of a transaction")));
+            let decided = send_batch(session, epoch, &[(&**plan, slot)]).await.pop();
+            return decided.unwrap_or_else(|| Err(malformed("it does not say what became of a transaction")));
         }
         let (answer, answered) = oneshot::channel();
-        if self.put(Letter { plan: Arc::clone(plan), slot, epoch, answer }) {
-            let task = Carrier { post: Arc::clone(self), link: Arc::clone(link), is_done: false };
-            link.context.spawn("redis-batch", task.carry());
+        if self.put(Queued { plan: Arc::clone(plan), slot, epoch, answer }) {
+            let task = BatchTask { batcher: Arc::clone(self), session: Arc::clone(session), is_done: false };
+            session.context.spawn("redis-batch", task.run());
         }
         // If the batch task has ended with its runtime, the outcome is unknown.
         let ended = |_| Err(Failure::new(FailureKind::Unknown, "the connection ended before the answer"));
@@ -313,57 +313,61 @@ impl Post {
     /// Lets one go alone, if nothing else is under way.
     fn alone(&self) -> Option<Alone<'_>> {
         let mut state = lock(&self.0);
-        let is_free = !state.is_alone && state.carriers == 0;
+        let is_free = !state.is_alone && state.tasks == 0;
         state.is_alone |= is_free;
         // Only then is there one to drop, which takes the lock.
         is_free.then(|| Alone(self))
     }
 
     /// Lets one wait. True if a task has to be started that sends it.
-    fn put(&self, letter: Letter) -> bool {
+    fn put(&self, queued: Queued) -> bool {
         let mut state = lock(&self.0);
-        state.waiting.push_back(letter);
-        let is_needed = state.carriers < CARRIERS;
-        state.carriers += usize::from(is_needed);
+        state.waiting.push_back(queued);
+        let is_needed = state.tasks < BATCH_TASKS_MAX;
+        state.tasks += usize::from(is_needed);
         is_needed
     }
 
     /// Those that go next, together; `None` once nobody waits, which ends the task.
-    fn next(&self) -> Option<Vec<Letter>> {
+    fn next(&self) -> Option<Vec<Queued>> {
         let mut state = lock(&self.0);
-        let (mut letters, mut steps, mut written) = (Vec::new(), 0, BTreeSet::new());
-        while let Some(letter) = state.waiting.front() {
+        let (mut batch, mut steps, mut written) = (Vec::new(), 0, BTreeSet::new());
+        while let Some(queued) = state.waiting.front() {
             let changes =
-                || letter.plan.steps().iter().filter(|step| step.is_change()).map(|step| &step.name);
-            steps += letter.plan.steps().len();
+                || queued.plan.steps().iter().filter(|step| step.is_change()).map(|step| &step.name);
+            steps += queued.plan.steps().len();
             // What is changed is written in the end, in no order.
-            let is_apart = |letter: &Letter| letter.plan.is_apart();
+            let is_apart = |queued: &Queued| queued.plan.is_apart();
             let fits = steps <= STEPS_MAX && !changes().any(|name| written.contains(name));
             // A call has one epoch. A copy must go out in the epoch that its commit would fence off.
             let joins =
-                |last: &Letter| fits && last.epoch == letter.epoch && !is_apart(last) && !is_apart(letter);
-            if !letters.last().is_none_or(joins) {
+                |last: &Queued| fits && last.epoch == queued.epoch && !is_apart(last) && !is_apart(queued);
+            if !batch.last().is_none_or(joins) {
                 break;
             }
             written.extend(changes().cloned());
-            letters.extend(state.waiting.pop_front());
+            batch.extend(state.waiting.pop_front());
         }
-        state.carriers -= usize::from(letters.is_empty());
-        (!letters.is_empty()).then_some(letters)
+        state.tasks -= usize::from(batch.is_empty());
+        (!batch.is_empty()).then_some(batch)
     }
 
     /// A task that sends is gone. Returns what nobody will send, if it was the last one.
-    fn abandon(&self) -> VecDeque<Letter> {
+    fn abandon(&self) -> VecDeque<Queued> {
         let mut state = lock(&self.0);
-        state.carriers -= 1;
-        if state.carriers == 0 { std::mem::take(&mut state.waiting) } else { VecDeque::new() }
+        state.tasks -= 1;
+        if state.tasks == 0 { std::mem::take(&mut state.waiting) } else { VecDeque::new() }
     }
 }
 
 /// Sends transactions in one call, and returns what became of each.
-async fn send_batch(link: &Link, epoch: u64, letters: &[(&Plan, u32)]) -> Vec<Result<Decided, Failure>> {
-    let answered = link.call(&link.requests, &call(link, epoch, letters)).await;
-    let plans = || letters.iter().map(|(plan, _)| *plan);
+async fn send_batch(
+    session: &SessionInner,
+    epoch: u64,
+    batch: &[(&Plan, u32)],
+) -> Vec<Result<Decided, Failure>> {
+    let answered = session.call(&session.requests, &call(session, epoch, batch)).await;
+    let plans = || batch.iter().map(|(plan, _)| *plan);
     match answered.and_then(|answer| decided(&answer, plans())) {
         Ok(all) => all.into_iter().map(Ok).collect(),
         Err(failure) => plans().map(|_| Err(failure.clone())).collect(),
@@ -371,17 +375,17 @@ async fn send_batch(link: &Link, epoch: u64, letters: &[(&Plan, u32)]) -> Vec<Re
 }
 
 /// The call that commits them, if `epoch` is in force.
-fn call(link: &Link, epoch: u64, letters: &[(&Plan, u32)]) -> Call {
-    let script = letters.first().map_or(Script::Commit, |(plan, _)| plan.script());
-    let mut call = Call::new(script, link.session());
+fn call(session: &SessionInner, epoch: u64, batch: &[(&Plan, u32)]) -> Call {
+    let script = batch.first().map_or(Script::Commit, |(plan, _)| plan.script());
+    let mut call = Call::new(script, session.caller());
     let mut fields: BTreeMap<&[u8], usize> = BTreeMap::new();
-    for step in letters.iter().flat_map(|(plan, _)| plan.steps()) {
+    for step in batch.iter().flat_map(|(plan, _)| plan.steps()) {
         fields.entry(&step.name).or_insert_with(|| call.read(&step.name));
     }
     call.add(digits(epoch));
-    call.add(letters.len().to_string());
+    call.add(batch.len().to_string());
     let field = |step: &Step| fields.get(&*step.name).copied().unwrap_or_default();
-    for (plan, slot) in letters {
+    for (plan, slot) in batch {
         plan.add_to(&mut call, *slot, field);
     }
     call
@@ -398,7 +402,7 @@ fn decided<'a>(
             let epoch = answer.epoch()?;
             return Ok(plans.map(|_| Decided::Fenced(epoch)).collect());
         }
-        Status::Gone => return Err(strange("a commit names no mailbox")),
+        Status::Gone => return Err(malformed("a commit names no mailbox")),
         Status::Lost | Status::Taken => return Ok(plans.map(|_| Decided::Over).collect()),
     }
     let mut rest = answer.rest.clone();
@@ -430,69 +434,69 @@ fn one(rest: &mut Cursor, chosen: &[Value], plan: &Plan) -> Result<Decided, Fail
             rest.kind();
             Decided::Refused(plan.keys(failed.into_iter()))
         }
-        _ => return Err(strange("it does not say what became of a transaction")),
+        _ => return Err(malformed("it does not say what became of a transaction")),
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{CARRIERS, Letter, Post};
+    use super::{BATCH_TASKS_MAX, Batcher, Queued};
     use crate::txn::Plan;
     use ha_core::spi::{Collection, Name, Txn};
     use std::sync::Arc;
     use tokio::sync::oneshot;
     use tokio::sync::oneshot::error::TryRecvError;
 
-    fn letter(name: &str) -> Letter {
+    fn queued(name: &str) -> Queued {
         let key = Collection::parse(&["c"]).unwrap().key(Name::parse(name).unwrap());
         let plan = Plan::new(Txn::new().create(key, ""), 1).unwrap();
-        Letter { plan: Arc::new(plan), slot: 1, epoch: 1, answer: oneshot::channel().0 }
+        Queued { plan: Arc::new(plan), slot: 1, epoch: 1, answer: oneshot::channel().0 }
     }
 
     #[test]
     fn whoever_is_alone_goes_at_once_and_others_go_together_in_few_calls() {
-        let post = Post::default();
-        let alone = post.alone();
-        assert!(alone.is_some() && post.alone().is_none());
-        let needed = (0..5).filter(|at| post.put(letter(&at.to_string()))).count();
-        assert_eq!(needed, CARRIERS, "tasks that send");
+        let batcher = Batcher::default();
+        let alone = batcher.alone();
+        assert!(alone.is_some() && batcher.alone().is_none());
+        let needed = (0..5).filter(|at| batcher.put(queued(&at.to_string()))).count();
+        assert_eq!(needed, BATCH_TASKS_MAX, "tasks that send");
         drop(alone);
-        assert!(post.alone().is_none(), "it would overtake those that wait");
-        assert_eq!(post.next().map(|letters| letters.len()), Some(5));
-        for _ in 0..CARRIERS {
-            assert!(post.next().is_none());
+        assert!(batcher.alone().is_none(), "it would overtake those that wait");
+        assert_eq!(batcher.next().map(|batch| batch.len()), Some(5));
+        for _ in 0..BATCH_TASKS_MAX {
+            assert!(batcher.next().is_none());
         }
-        assert!(post.alone().is_some());
+        assert!(batcher.alone().is_some());
     }
 
     #[test]
     fn who_waits_is_told_when_all_are_gone_who_could_send() {
-        let post = Post::default();
+        let batcher = Batcher::default();
         let (answer, mut answered) = oneshot::channel();
-        assert!(post.put(letter("a")) && post.put(Letter { answer, ..letter("b") }));
-        drop(post.abandon());
+        assert!(batcher.put(queued("a")) && batcher.put(Queued { answer, ..queued("b") }));
+        drop(batcher.abandon());
         assert_eq!(answered.try_recv().unwrap_err(), TryRecvError::Empty);
-        drop(post.abandon());
+        drop(batcher.abandon());
         assert_eq!(answered.try_recv().unwrap_err(), TryRecvError::Closed);
     }
 
     #[test]
     fn transactions_of_two_epochs_share_no_call() {
-        let post = Post::default();
+        let batcher = Batcher::default();
         for (name, epoch) in [("a", 1), ("b", 1), ("c", 2)] {
-            post.put(Letter { epoch, ..letter(name) });
+            batcher.put(Queued { epoch, ..queued(name) });
         }
-        let sizes = [post.next(), post.next()].map(|letters| letters.map(|letters| letters.len()));
+        let sizes = [batcher.next(), batcher.next()].map(|batch| batch.map(|batch| batch.len()));
         assert_eq!(sizes, [Some(2), Some(1)]);
     }
 
     #[test]
     fn two_changes_of_one_entry_go_one_after_the_other() {
-        let post = Post::default();
+        let batcher = Batcher::default();
         for name in ["a", "b", "a", "c"] {
-            post.put(letter(name));
+            batcher.put(queued(name));
         }
-        let sizes = [post.next(), post.next()].map(|letters| letters.map(|letters| letters.len()));
+        let sizes = [batcher.next(), batcher.next()].map(|batch| batch.map(|batch| batch.len()));
         assert_eq!(sizes, [Some(2), Some(2)]);
     }
 }

@@ -41,7 +41,7 @@ pub(crate) struct Failure {
 }
 
 /// An error of a server: what it says, what that means, and what to do about it.
-type Known = (&'static str, FailureKind, &'static str);
+type KnownError = (&'static str, FailureKind, &'static str);
 
 const PRIMARY: &str = "the url has to name the primary; if it is being replaced, try again";
 const RIGHTS: &str = "look at the user, the password, and the rights (ACL) in the readme of the backend";
@@ -56,7 +56,7 @@ const UPGRADE: &str = "UPGRADE";
 
 /// What errors of a server begin with. Redis 6 wraps those of a script in a sentence of its own, where they stand behind a
 /// hyphen.
-const CODES: &[Known] = &[
+const CODES: &[KnownError] = &[
     // First, since it names nodes, and a name can look like another code.
     (
         UPGRADE,
@@ -102,7 +102,7 @@ const CODES: &[Known] = &[
 ];
 
 /// What errors without a code of their own have in them, in small letters.
-const PHRASES: &[Known] = &[
+const PHRASES: &[KnownError] = &[
     ("max number of clients reached", FailureKind::NotSent, PLACES),
     ("max number of clients + cluster", FailureKind::NotSent, PLACES),
     ("db index is out of range", FailureKind::Misdirected, DATABASE),

@@ -77,8 +77,8 @@ fn understood(replies: &[Value]) -> [bool; 4] {
     [
         Answer::parse(first.clone()).and_then(|answer| answer.page(&collection)).is_ok(),
         Record::parse_all(first.clone()).is_ok(),
-        sentinel::testimony(first, &Value::Nil).is_ok(),
-        cluster::testimony(&asked, 0, first, replies.get(1).unwrap_or(&Value::Nil)).is_ok(),
+        sentinel::report(first, &Value::Nil).is_ok(),
+        cluster::report(&asked, 0, first, replies.get(1).unwrap_or(&Value::Nil)).is_ok(),
     ]
 }
 

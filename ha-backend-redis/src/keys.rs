@@ -49,7 +49,7 @@ pub(crate) const FORMAT: &str = "3";
 pub(crate) const RECORD_ID: &str = "9000000000000000-";
 
 /// What stands in the place of an owner in a persistent entry. No session is called so.
-pub(crate) const NOBODY: &[u8] = b"------------------------";
+pub(crate) const NO_OWNER: &[u8] = b"------------------------";
 
 /// How long the id of a session is.
 pub(crate) const SESSION_BYTES: usize = 24;

@@ -15,12 +15,12 @@ use ha_core::backend::EndReason;
 use ha_core::runtime::{Backoff, Instant, within};
 use ha_core::spi::{WatchEvent, WatchTarget};
 
-use crate::client::Live;
+use crate::client::Channel;
 use crate::error::{Failure, FailureKind};
 use crate::keys::{self, RECORD_ID, digits};
-use crate::scripts::answer::{Answer, Record, Status, strange};
+use crate::scripts::answer::{Answer, Record, Status, malformed};
 use crate::scripts::{Call, MAILBOX_WAIT, Script};
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::watch::{Position, Reading, Taken, WatchId};
 
 /// The server is asked about the mailbox when the last answer is this old: after every silent wait,
@@ -31,14 +31,15 @@ const CHECK_AFTER: Duration = MAILBOX_WAIT.saturating_sub(Duration::from_millis(
 const RECORDS: &str = "512";
 
 /// Reads the mailbox until the session is over.
-pub(crate) async fn read_mailbox(link: Arc<Link>) {
-    let mut reader = Reader { link: Arc::clone(&link), serial: 0, has_read: false, pace: Pace::default() };
+pub(crate) async fn read_mailbox(session: Arc<SessionInner>) {
+    let mut reader =
+        Reader { session: Arc::clone(&session), serial: 0, has_read: false, pace: Pace::default() };
     let mut backoff = Backoff::urgent();
     let mut failures = 0_u32;
     loop {
         let ended = tokio::select! {
             biased;
-            () = link.context.end().begun() => return,
+            () = session.context.end().begun() => return,
             ended = reader.on_one_connection() => ended,
         };
         let Err(failure) = ended else {
@@ -49,24 +50,24 @@ pub(crate) async fn read_mailbox(link: Arc<Link>) {
             (failures, backoff) = (0, Backoff::urgent());
         }
         failures += 1;
-        tracing::debug!(session = %link.id(), %failure, "the mailbox cannot be read");
+        tracing::debug!(session = %session.id(), %failure, "the mailbox cannot be read");
         if failures == 1 {
             // A connection that breaks is nothing to speak of, if the next one goes on where it was.
             continue;
         }
-        if failures == 2 || link.hub.position().is_some() {
-            link.hub.interrupt();
+        if failures == 2 || session.dispatcher.position().is_some() {
+            session.dispatcher.interrupt();
         }
         tokio::select! {
             biased;
-            () = link.context.end().begun() => return,
-            () = backoff.wait(&**link.runtime()) => {}
+            () = session.context.end().begun() => return,
+            () = backoff.wait(&**session.runtime()) => {}
         }
     }
 }
 
 struct Reader {
-    link: Arc<Link>,
+    session: Arc<SessionInner>,
     /// Of the latest attempt to make a mailbox.
     serial: u32,
     /// A reading was answered since the last failure.
@@ -78,84 +79,85 @@ impl Reader {
     /// Returns when the connection is of no use any more: it has failed, or it waits for a mailbox
     /// that is gone.
     async fn on_one_connection(&mut self) -> Result<(), Failure> {
-        let link = Arc::clone(&self.link);
-        let live = link.server.connect().await?;
+        let session = Arc::clone(&self.session);
+        let channel = session.client.connect().await?;
         // It may lead to another server, whose records do not continue ours.
-        self.look(&live).await?;
+        self.check(&channel).await?;
         loop {
-            let Some(position) = link.hub.position() else {
-                self.listen(&live).await?;
+            let Some(position) = session.dispatcher.position() else {
+                self.listen(&channel).await?;
                 continue;
             };
             let records = tokio::select! {
                 biased;
-                records = self.read(&live, position) => records?,
-                () = link.hub.lost(position.serial) => return Ok(()),
+                records = self.read(&channel, position) => records?,
+                () = session.dispatcher.lost(position.serial) => return Ok(()),
             };
             self.has_read = true;
-            records.iter().for_each(|record| self.tell(position.serial, record));
-            if self.pace.is_due(&records, link.now()) {
-                within(&**link.runtime(), Pace::PAUSE, link.hub.watches_an_entry()).await;
+            records.iter().for_each(|record| self.dispatch(position.serial, record));
+            if self.pace.is_due(&records, session.now()) {
+                within(&**session.runtime(), Pace::PAUSE, session.dispatcher.watches_an_entry()).await;
             }
-            if link.hub.position().is_some_and(|at| at.checked + CHECK_AFTER <= link.now()) {
-                self.look(&live).await?;
+            if session.dispatcher.position().is_some_and(|at| at.checked + CHECK_AFTER <= session.now()) {
+                self.check(&channel).await?;
             }
         }
     }
 
     /// Makes a new mailbox, and has every target read.
-    async fn listen(&mut self, live: &Live) -> Result<(), Failure> {
+    async fn listen(&mut self, channel: &Channel) -> Result<(), Failure> {
         self.serial = self.serial.wrapping_add(1);
-        let link = &self.link;
-        let call = Call::new(Script::Listen, link.session()).with(keys::mailbox(&link.id(), self.serial));
-        let answer = self.ask(live, &call).await?;
-        for id in link.hub.follow(answer.generation, self.serial, link.now()) {
-            link.context.spawn("redis-target", read_target(Arc::clone(link), id));
+        let session = &self.session;
+        let call =
+            Call::new(Script::Listen, session.caller()).with(keys::mailbox(&session.id(), self.serial));
+        let answer = self.ask(channel, &call).await?;
+        for id in session.dispatcher.begin_mailbox(answer.generation, self.serial, session.now()) {
+            session.context.spawn("redis-target", read_target(Arc::clone(session), id));
         }
         Ok(())
     }
 
     /// Asks how the namespace and the mailbox stand, if there is a mailbox.
-    async fn look(&self, live: &Live) -> Result<(), Failure> {
-        let mut call = Call::new(Script::Look, self.link.session());
-        if let Some(upkeep) = self.link.add_upkeep(&mut call) {
-            let answer = self.ask(live, &call).await?;
-            self.link.hub.kept(&upkeep, answer.kept(), self.link.now());
+    async fn check(&self, channel: &Channel) -> Result<(), Failure> {
+        let mut call = Call::new(Script::Check, self.session.caller());
+        if let Some(upkeep) = self.session.add_upkeep(&mut call) {
+            let answer = self.ask(channel, &call).await?;
+            self.session.dispatcher.kept(&upkeep, answer.kept(), self.session.now());
         }
         Ok(())
     }
 
-    async fn ask(&self, live: &Live, call: &Call) -> Result<Answer, Failure> {
-        let answer = self.link.call_on(live, call, self.link.config().timeout).await?;
+    async fn ask(&self, channel: &Channel, call: &Call) -> Result<Answer, Failure> {
+        let answer = self.session.call_on(channel, call, self.session.config().timeout).await?;
         match answer.status {
             Status::Done => Ok(answer),
             Status::Lost => {
-                self.link.end(EndReason::Lost);
-                Err(strange("the session is over"))
+                self.session.end(EndReason::Lost);
+                Err(malformed("the session is over"))
             }
-            _ => Err(strange("it refuses the newest mailbox")),
+            _ => Err(malformed("it refuses the newest mailbox")),
         }
     }
 
-    async fn read(&self, live: &Live, position: Position) -> Result<Vec<Record>, Failure> {
-        let server = &self.link.server;
-        let stream = server.layout.stream(&keys::mailbox(&self.link.id(), position.serial));
+    async fn read(&self, channel: &Channel, position: Position) -> Result<Vec<Record>, Failure> {
+        let client = &self.session.client;
+        let stream = client.layout.stream(&keys::mailbox(&self.session.id(), position.serial));
         let (wait, after) = (MAILBOX_WAIT.as_millis().to_string(), format!("{RECORD_ID}{}", position.read));
         let parts =
             ["XREAD", "COUNT", RECORDS, "BLOCK", &wait, "STREAMS", &stream, &after].map(str::as_bytes);
-        let limit = MAILBOX_WAIT + self.link.config().timeout.max(Duration::from_secs(2));
-        Record::parse_all(server.send(live, &parts, limit).await?)
+        let limit = MAILBOX_WAIT + self.session.config().timeout.max(Duration::from_secs(2));
+        Record::parse_all(client.send(channel, &parts, limit).await?)
     }
 
-    fn tell(&self, serial: u32, record: &Record) {
-        let link = &self.link;
+    fn dispatch(&self, serial: u32, record: &Record) {
+        let session = &self.session;
         if record.ends_session {
-            link.end(EndReason::Lost);
+            session.end(EndReason::Lost);
         }
         if let Some(ttl) = record.opened {
-            link.alarm.not_after(link.now() + ttl);
+            session.expiry.not_after(session.now() + ttl);
         }
-        link.hub.tell(serial, record);
+        session.dispatcher.dispatch(serial, record);
     }
 }
 
@@ -190,79 +192,79 @@ impl Pace {
 }
 
 /// Lists a watch and reads its target, until the watch has it or there is no mailbox any more.
-pub(crate) async fn read_target(link: Arc<Link>, id: WatchId) {
+pub(crate) async fn read_target(session: Arc<SessionInner>, id: WatchId) {
     let mut backoff = Backoff::urgent();
     let mut was_refused = false;
-    while let Some(reading) = link.hub.reading(id) {
+    while let Some(reading) = session.dispatcher.reading(id) {
         let result = tokio::select! {
             biased;
-            () = link.context.end().begun() => return,
-            result = put_target(&link, &reading) => result,
+            () = session.context.end().begun() => return,
+            result = put_target(&session, &reading) => result,
         };
         match result {
             Ok(Taken::Again) => {}
             Ok(Taken::Done) => return,
             Err(failure) => {
-                tracing::debug!(session = %link.id(), %failure, "cannot read what is watched");
+                tracing::debug!(session = %session.id(), %failure, "cannot read what is watched");
                 // The reader of the mailbox does not notice a server that only refuses to write.
                 if failure.kind == FailureKind::Refused && !std::mem::replace(&mut was_refused, true) {
-                    link.hub.interrupt_one(id);
+                    session.dispatcher.interrupt_one(id);
                 }
-                link.hub.failed(reading);
-                backoff.wait(&**link.runtime()).await;
+                session.dispatcher.failed(reading);
+                backoff.wait(&**session.runtime()).await;
             }
         }
     }
 }
 
-async fn put_target(link: &Link, reading: &Reading) -> Result<Taken, Failure> {
+async fn put_target(session: &SessionInner, reading: &Reading) -> Result<Taken, Failure> {
     let (collection, name) = match &*reading.target {
         WatchTarget::Entry(key) => (key.collection(), key.name().as_str()),
         WatchTarget::Collection(collection) => (collection, ""),
         _ => return Ok(Taken::Done),
     };
-    let call = Call::new(Script::Watch, link.session())
-        .with(keys::mailbox(&link.id(), reading.serial))
+    let call = Call::new(Script::Watch, session.caller())
+        .with(keys::mailbox(&session.id(), reading.serial))
         .with(digits(reading.id))
         .with(keys::place(collection))
         .with(name)
         .with(keys::watches(&reading.closed));
-    let answer = link.call(&link.requests, &call).await?;
+    let answer = session.call(&session.requests, &call).await?;
     if answer.status == Status::Lost {
-        link.end(EndReason::Lost);
+        session.end(EndReason::Lost);
         return Ok(Taken::Done);
     }
     if answer.status == Status::Gone {
-        link.hub.lose(reading.serial);
+        session.dispatcher.lose(reading.serial);
         return Ok(Taken::Again);
     }
     let entries = answer.page(collection)?.entries;
-    let lineage = link.lineage();
+    let lineage = session.lineage();
     if lineage.generation() != answer.generation {
         return Ok(Taken::Again);
     }
-    Ok(link.hub.put(reading, entries, answer.revision, lineage))
+    Ok(session.dispatcher.put(reading, entries, answer.revision, lineage))
 }
 
 /// A watch of one session.
 #[derive(Debug)]
 pub(crate) struct Watch {
-    link: Arc<Link>,
+    session: Arc<SessionInner>,
     id: WatchId,
 }
 
 impl Watch {
     /// Watches `target`.
-    pub(crate) fn open(link: Arc<Link>, target: WatchTarget) -> Self {
-        let (id, to_read) = link.hub.open(target);
-        let watch = Self { link, id };
+    pub(crate) fn open(session: Arc<SessionInner>, target: WatchTarget) -> Self {
+        let (id, to_read) = session.dispatcher.open(target);
+        let watch = Self { session, id };
         watch.read_if(to_read);
         watch
     }
 
     fn read_if(&self, to_read: bool) {
         if to_read {
-            self.link.context.spawn("redis-target", read_target(Arc::clone(&self.link), self.id));
+            self.session.context.spawn("redis-target", read_target(Arc::clone(&self.session), self.id));
         }
     }
 }
@@ -271,7 +273,7 @@ impl Stream for Watch {
     type Item = WatchEvent;
 
     fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
-        let (item, to_read) = self.link.hub.poll(self.id, cx.waker());
+        let (item, to_read) = self.session.dispatcher.poll(self.id, cx.waker());
         self.read_if(to_read);
         item
     }
@@ -279,7 +281,7 @@ impl Stream for Watch {
 
 impl Drop for Watch {
     fn drop(&mut self) {
-        self.link.hub.close(self.id);
+        self.session.dispatcher.close(self.id);
     }
 }
 

@@ -5,7 +5,7 @@ use ha_core::spi::{Collection, CollectionNames, CollectionPage, Listing, Order, 
 
 use crate::keys::{self, digits};
 use crate::scripts::{Call, Script};
-use crate::session::Link;
+use crate::session::SessionInner;
 
 /// The most names that one request finds. Each costs the server a search or two, and the server
 /// answers no other request meanwhile.
@@ -13,33 +13,33 @@ const NAMES_MAX: usize = 250;
 
 /// Reads a page. For a read-back, `revision` is that of the commit.
 pub(crate) async fn page(
-    link: &Link,
+    session: &SessionInner,
     operation: &'static str,
     collection: &Collection,
     page: &Page,
     revision: Option<u64>,
 ) -> Result<Listing, Error> {
-    let mut call = Call::new(Script::Read, link.session());
+    let mut call = Call::new(Script::Read, session.caller());
     page_arguments(&mut call, collection, page, revision);
-    let answer = link.request(operation, &call).await?;
+    let answer = session.request(operation, &call).await?;
     let found = answer.page(collection).map_err(|failure| failure.into_error(operation))?;
-    Ok(Listing::new(found.entries, found.has_more, Revision::new(answer.revision), link.lineage()))
+    Ok(Listing::new(found.entries, found.has_more, Revision::new(answer.revision), session.lineage()))
 }
 
 /// Finds names of collections.
 pub(crate) async fn collections(
-    link: &Link,
+    session: &SessionInner,
     operation: &'static str,
     page: &CollectionPage,
 ) -> Result<CollectionNames, Error> {
-    let call = Call::new(Script::Names, link.session())
+    let call = Call::new(Script::Names, session.caller())
         .with(keys::beginning(b"", page.prefix()))
         .with((page.prefix().len() + 1).to_string())
         .with(page.cursor().map_or(&b""[..], |cursor| cursor.as_bytes()))
         .with(page.limit().min(NAMES_MAX).to_string());
-    let answer = link.request(operation, &call).await?;
+    let answer = session.request(operation, &call).await?;
     let (names, next) = answer.names().map_err(|failure| failure.into_error(operation))?;
-    Ok(CollectionNames::new(names, next, Revision::new(answer.revision), link.lineage()))
+    Ok(CollectionNames::new(names, next, Revision::new(answer.revision), session.lineage()))
 }
 
 /// What scripts need to know to read a page. A read-back without a bound shows nothing younger than its commit.

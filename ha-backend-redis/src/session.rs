@@ -12,14 +12,14 @@ use ha_core::{Error, ErrorKind};
 use redis::Value;
 use tokio::sync::Notify;
 
-use crate::client::{Lane, Live, Server};
+use crate::client::{Channel, Client, LazyChannel};
 use crate::config::{Acks, RedisConfig};
 use crate::error::{Failure, FailureKind};
 use crate::keys::{self, SESSION_BYTES};
 use crate::rollback::History;
-use crate::scripts::answer::{Answer, Status, strange};
+use crate::scripts::answer::{Answer, Status, malformed};
 use crate::scripts::{Call, Script, micros};
-use crate::watch::{Hub, Upkeep};
+use crate::watch::{Upkeep, WatchDispatcher};
 
 /// The epoch that the script gives a new session.
 const FIRST_EPOCH: u64 = 1;
@@ -32,31 +32,31 @@ const RENEW_ATTEMPTS: usize = 2;
 const END: &str = "end the session";
 
 /// What the tasks of one session or observer share.
-pub(crate) struct Link {
+pub(crate) struct SessionInner {
     pub(crate) context: SessionContext,
-    pub(crate) server: Server,
-    pub(crate) hub: Hub,
+    pub(crate) client: Client,
+    pub(crate) dispatcher: WatchDispatcher,
     /// Carries all requests but renewals and the reading of the mailbox.
-    pub(crate) requests: Lane,
+    pub(crate) requests: LazyChannel,
     /// Renewals have a connection of their own, so that no large request is in front of them.
-    pub(crate) renewals: Lane,
-    pub(crate) alarm: Alarm,
+    pub(crate) renewals: LazyChannel,
+    pub(crate) expiry: ExpiryTimer,
     history: Arc<History>,
     /// A task is ending the session on the server, and sets the end afterwards.
     pub(crate) is_closing: AtomicBool,
 }
 
-impl Link {
-    pub(crate) fn new(server: Server, history: Arc<History>, id: SessionId, ttl: Option<Duration>) -> Self {
-        let context = SessionContext::new(id, ttl, Arc::clone(&server.dialer.runtime));
+impl SessionInner {
+    pub(crate) fn new(client: Client, history: Arc<History>, id: SessionId, ttl: Option<Duration>) -> Self {
+        let context = SessionContext::new(id, ttl, Arc::clone(&client.dialer.runtime));
         context.set_epoch(FIRST_EPOCH);
         Self {
-            context: context.with_attempt_timeout(server.dialer.config.timeout),
-            server,
-            hub: Hub::default(),
-            requests: Lane::default(),
-            renewals: Lane::default(),
-            alarm: Alarm::default(),
+            context: context.with_attempt_timeout(client.dialer.config.timeout),
+            client,
+            dispatcher: WatchDispatcher::default(),
+            requests: LazyChannel::default(),
+            renewals: LazyChannel::default(),
+            expiry: ExpiryTimer::default(),
             history,
             is_closing: AtomicBool::new(false),
         }
@@ -67,7 +67,7 @@ impl Link {
     }
 
     pub(crate) fn config(&self) -> &RedisConfig {
-        &self.server.dialer.config
+        &self.client.dialer.config
     }
 
     pub(crate) fn runtime(&self) -> &Arc<dyn Runtime> {
@@ -84,14 +84,14 @@ impl Link {
     }
 
     /// The id by which scripts know the caller; `None` for an observer.
-    pub(crate) fn session(&self) -> Option<&SessionId> {
+    pub(crate) fn caller(&self) -> Option<&SessionId> {
         self.context.ttl().map(|_| self.id())
     }
 
     /// Ends the session and its watches in this process. Returns the first reason that was given.
     pub(crate) fn end(&self, reason: EndReason) -> EndReason {
         self.context.end().set(reason);
-        self.hub.end();
+        self.dispatcher.end();
         self.context.end().reason().unwrap_or(reason)
     }
 
@@ -105,7 +105,7 @@ impl Link {
     /// Lets a renewal or a check maintain the mailbox too, if there is one. The dispatcher needs the
     /// answer.
     pub(crate) fn add_upkeep(&self, call: &mut Call) -> Option<Upkeep> {
-        let upkeep = self.hub.upkeep()?;
+        let upkeep = self.dispatcher.upkeep()?;
         call.add(keys::mailbox(self.id(), upkeep.position.serial));
         call.add(upkeep.position.read.to_string());
         call.add(keys::watches(&upkeep.closed));
@@ -113,33 +113,38 @@ impl Link {
     }
 
     /// Calls a script once, on `lane`. Unless the failure says that nothing was done, it may be done or not, or done later.
-    pub(crate) async fn call(&self, lane: &Lane, call: &Call) -> Result<Answer, Failure> {
-        let live = lane.live(&self.server).await?;
-        self.call_on(&live, call, self.config().timeout).await
+    pub(crate) async fn call(&self, lane: &LazyChannel, call: &Call) -> Result<Answer, Failure> {
+        let channel = lane.channel(&self.client).await?;
+        self.call_on(&channel, call, self.config().timeout).await
     }
 
     /// The same on one connection.
-    pub(crate) async fn call_on(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {
-        live.again_with_script(|| self.call_if_loaded(live, call, limit)).await
+    pub(crate) async fn call_on(
+        &self,
+        channel: &Channel,
+        call: &Call,
+        limit: Duration,
+    ) -> Result<Answer, Failure> {
+        channel.again_with_script(|| self.call_if_loaded(channel, call, limit)).await
     }
 
     /// The same without a second try. If the server lacks the script, it has it for the next call.
     pub(crate) async fn call_if_loaded(
         &self,
-        live: &Live,
+        channel: &Channel,
         call: &Call,
         limit: Duration,
     ) -> Result<Answer, Failure> {
-        let answer = self.server.call(live, call, self.history.known(), limit).await?;
+        let answer = self.client.call(channel, call, self.history.known(), limit).await?;
         let now = self.now();
         let Some(lineage) = self.history.learn(&answer, now) else {
             // It may be a primary that was replaced and does not know it.
-            live.leave();
+            channel.leave();
             let reason = format_args!("the answer is of the older generation {}", answer.generation);
             return Err(Failure::new(FailureKind::Unknown, reason));
         };
-        self.hub.belongs_to(lineage);
-        self.alarm.set(answer.next_over.map(|next| now + next));
+        self.dispatcher.set_lineage(lineage);
+        self.expiry.set(answer.next_over.map(|next| now + next));
         Ok(answer)
     }
 
@@ -176,19 +181,19 @@ impl Link {
     /// A copy that arrives late puts the end of the session off, by a ttl at most, and proves nothing to anybody.
     pub(crate) async fn renew(&self) -> Result<Renewal, Error> {
         let ttl = self.context.require_ttl(RENEW)?;
-        let mut call = Call::new(Script::Renew, self.session()).with(micros(ttl).to_string());
+        let mut call = Call::new(Script::Renew, self.caller()).with(micros(ttl).to_string());
         let upkeep = self.add_upkeep(&mut call);
         let limit = self.config().timeout.min(ttl / 4);
         let mut attempt = 1;
         loop {
-            let answered = match self.renewals.live(&self.server).await {
-                Ok(live) => self.prove(&live, &call, limit).await,
+            let answered = match self.renewals.channel(&self.client).await {
+                Ok(channel) => self.call_acknowledged(&channel, &call, limit).await,
                 Err(failure) => Err(failure),
             };
             self.context.end().check(RENEW)?;
             match answered {
                 Ok(answer) if answer.status == Status::Done => {
-                    upkeep.inspect(|upkeep| self.hub.kept(upkeep, answer.kept(), self.now()));
+                    upkeep.inspect(|upkeep| self.dispatcher.kept(upkeep, answer.kept(), self.now()));
                     return Ok(Renewal::new(self.lineage()));
                 }
                 Ok(_) => return Err(self.end(EndReason::Lost).error(RENEW)),
@@ -199,23 +204,33 @@ impl Link {
     }
 
     /// Calls a script that renews or opens the session. Its answer counts once the replicas have it that it takes.
-    pub(crate) async fn prove(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {
+    pub(crate) async fn call_acknowledged(
+        &self,
+        channel: &Channel,
+        call: &Call,
+        limit: Duration,
+    ) -> Result<Answer, Failure> {
         // All of it is repeated: a `WAIT` covers only what was written before it.
-        live.again_with_script(|| self.prove_if_loaded(live, call, limit)).await
+        channel.again_with_script(|| self.call_acknowledged_if_loaded(channel, call, limit)).await
     }
 
-    async fn prove_if_loaded(&self, live: &Live, call: &Call, limit: Duration) -> Result<Answer, Failure> {
-        let wanted = self.server.wanted_replicas(live);
+    async fn call_acknowledged_if_loaded(
+        &self,
+        channel: &Channel,
+        call: &Call,
+        limit: Duration,
+    ) -> Result<Answer, Failure> {
+        let wanted = self.client.wanted_replicas(channel);
         if wanted == 0 {
             // Both begin after the renewal was asked for: where the URL led to this server by then, no other one had begun.
             let (answer, limited, named) = tokio::join!(
-                self.call_if_loaded(live, call, limit),
-                self.server.check_replicas(live, limit),
-                self.server.check_name(live, limit),
+                self.call_if_loaded(channel, call, limit),
+                self.client.check_replicas(channel, limit),
+                self.client.check_name(channel, limit),
             );
             let answer = answer?;
             if answer.status == Status::Done {
-                live.place().saw_replicas(answer.replicas(), self.now());
+                channel.primary().saw_replicas(answer.replicas(), self.now());
                 limited.and(named)?;
             }
             return Ok(answer);
@@ -224,10 +239,10 @@ impl Link {
         let (count, wait) = (wanted.to_string(), (limit / 2).as_millis().max(1).to_string());
         let waiting: [&[u8]; 3] = [b"WAIT", count.as_bytes(), wait.as_bytes()];
         let (limited, answer, acknowledged, replication) = tokio::join!(
-            self.server.check_replicas(live, limit),
-            self.call_if_loaded(live, call, limit),
-            self.server.send(live, &waiting, limit),
-            self.server.send(live, &[b"INFO", b"replication"], limit),
+            self.client.check_replicas(channel, limit),
+            self.call_if_loaded(channel, call, limit),
+            self.client.send(channel, &waiting, limit),
+            self.client.send(channel, &[b"INFO", b"replication"], limit),
         );
         let answer = answer?;
         if answer.status != Status::Done {
@@ -235,25 +250,25 @@ impl Link {
         }
         limited?;
         let (Value::Int(acknowledged), Value::BulkString(replication)) = (acknowledged?, replication?) else {
-            return Err(strange("replicas are not counted"));
+            return Err(malformed("replicas are not counted"));
         };
         let acknowledged = usize::try_from(acknowledged).unwrap_or(0);
-        live.place().saw_replicas(online(&String::from_utf8_lossy(&replication)), self.now());
-        let wanted = self.server.wanted_replicas(live);
+        channel.primary().saw_replicas(online(&String::from_utf8_lossy(&replication)), self.now());
+        let wanted = self.client.wanted_replicas(channel);
         if acknowledged >= wanted {
             return Ok(answer);
         }
-        if self.config().acks == Acks::All && self.server.vouch(live.place()).await {
+        if self.config().acks == Acks::All && self.client.vouch(channel.primary()).await {
             tracing::debug!(session = %self.id(), acknowledged, wanted, "a replica is missing, and the primary is well");
             return Ok(answer);
         }
         // It may have been replaced. The next connection goes to whoever is the primary then.
-        live.leave();
+        channel.leave();
         Err(Failure::new(
             FailureKind::Refused,
             format_args!(
                 "{} has it, and {acknowledged} of the {wanted} replicas that have to: a failover could forget it",
-                live.place().address
+                channel.primary().address
             ),
         ))
     }
@@ -265,13 +280,13 @@ impl Link {
             return Ok(());
         };
         self.is_closing.store(true, Ordering::Release);
-        let link = Arc::clone(self);
+        let session = Arc::clone(self);
         let closing = async move {
-            let call = Call::new(Script::End, link.session()).with(link.id().as_str());
-            let ending = link.context.persist(END, || link.call(&link.requests, &call));
+            let call = Call::new(Script::End, session.caller()).with(session.id().as_str());
+            let ending = session.context.persist(END, || session.call(&session.requests, &call));
             // Without renewals the session has run out by then.
-            let ended = within(&**link.runtime(), ttl * 2, ending).await;
-            link.end(EndReason::Closed);
+            let ended = within(&**session.runtime(), ttl * 2, ending).await;
+            session.end(EndReason::Closed);
             // The mailbox may report the end before the answer does.
             matches!(ended, Some(Ok(_) | Err(EndReason::Lost)))
         };
@@ -286,14 +301,14 @@ impl Link {
                 .on(other)
                 .because("no session of this store has such an id"));
         }
-        let call = Call::new(Script::End, self.session()).with(other.as_str());
+        let call = Call::new(Script::End, self.caller()).with(other.as_str());
         self.retry(END, || self.request(END, &call)).await.map(drop)
     }
 }
 
-impl fmt::Debug for Link {
+impl fmt::Debug for SessionInner {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Link")
+        f.debug_struct("SessionInner")
             .field("id", self.id())
             .field("ttl", &self.context.ttl())
             .finish_non_exhaustive()
@@ -315,12 +330,12 @@ const SOON: Duration = Duration::from_millis(300);
 
 /// When to look next.
 #[derive(Debug, Default)]
-pub(crate) struct Alarm {
+pub(crate) struct ExpiryTimer {
     due: Mutex<Option<Instant>>,
     is_earlier: Notify,
 }
 
-impl Alarm {
+impl ExpiryTimer {
     /// The server says when.
     pub(crate) fn set(&self, due: Option<Instant>) {
         let before = std::mem::replace(&mut *lock(&self.due), due);
@@ -352,17 +367,17 @@ impl Spread {
         self.last.filter(|(at, _)| due < *at + SOON).map_or(SPREAD_MIN, |(_, spread)| spread)
     }
 
-    fn looked(&mut self, now: Instant) {
+    fn checked(&mut self, now: Instant) {
         self.last = Some((now, (self.at(now) * 2).min(SPREAD_MAX)));
     }
 }
 
 /// Looks whenever a session may be over, until the own one is.
-pub(crate) async fn end_expired_sessions(link: Arc<Link>) {
+pub(crate) async fn end_expired_sessions(session: Arc<SessionInner>) {
     let (mut backoff, mut spread) = (Backoff::patient(), Spread::default());
     loop {
-        let runtime = Arc::clone(link.runtime());
-        let due = link.alarm.due();
+        let runtime = Arc::clone(session.runtime());
+        let due = session.expiry.due();
         let chance = (runtime.random() % 1_000) as u32;
         let asleep = async {
             match due {
@@ -372,20 +387,20 @@ pub(crate) async fn end_expired_sessions(link: Arc<Link>) {
         };
         tokio::select! {
             biased;
-            () = link.context.end().begun() => return,
-            () = link.alarm.is_earlier.notified() => continue,
+            () = session.context.end().begun() => return,
+            () = session.expiry.is_earlier.notified() => continue,
             () = asleep => {}
         }
-        if link.alarm.due().is_none_or(|due| due > link.now()) {
+        if session.expiry.due().is_none_or(|due| due > session.now()) {
             // It was renewed meanwhile.
             continue;
         }
-        spread.looked(link.now());
-        match look(&link, &mut backoff).await {
+        spread.checked(session.now());
+        match check_expiry(&session, &mut backoff).await {
             Ok(true) => backoff = Backoff::patient(),
             Ok(false) => backoff.wait(&*runtime).await,
             Err(failure) => {
-                tracing::debug!(session = %link.id(), %failure, "cannot look whether a session is over");
+                tracing::debug!(session = %session.id(), %failure, "cannot look whether a session is over");
                 backoff.wait(&*runtime).await;
             }
         }
@@ -395,26 +410,26 @@ pub(crate) async fn end_expired_sessions(link: Arc<Link>) {
 /// Lets the server end the sessions whose time is up. Whether it has.
 ///
 /// A primary that misses a replica does not do it by itself: it may have been replaced, and they may live on elsewhere. Then those are asked who decide about that.
-async fn look(link: &Link, backoff: &mut Backoff) -> Result<bool, Failure> {
-    let is_done = || link.alarm.due().is_none_or(|due| due > link.now());
-    let look = Call::new(Script::Look, None);
-    link.call(&link.requests, &look).await?;
+async fn check_expiry(session: &SessionInner, backoff: &mut Backoff) -> Result<bool, Failure> {
+    let is_done = || session.expiry.due().is_none_or(|due| due > session.now());
+    let call = Call::new(Script::Check, None);
+    session.call(&session.requests, &call).await?;
     if is_done() {
         return Ok(true);
     }
     // One who asks is enough; not all should do it at once.
-    backoff.wait(&**link.runtime()).await;
-    let live = link.requests.live(&link.server).await?;
-    link.call_on(&live, &look, link.config().timeout).await?;
-    if !is_done() && link.config().acks == Acks::All && link.server.vouch(live.place()).await {
-        link.call_on(&live, &look.excusing_replicas(), link.config().timeout).await?;
+    backoff.wait(&**session.runtime()).await;
+    let channel = session.requests.channel(&session.client).await?;
+    session.call_on(&channel, &call, session.config().timeout).await?;
+    if !is_done() && session.config().acks == Acks::All && session.client.vouch(channel.primary()).await {
+        session.call_on(&channel, &call.excusing_replicas(), session.config().timeout).await?;
     }
     Ok(is_done())
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Alarm, Spread, online};
+    use super::{ExpiryTimer, Spread, online};
     use ha_core::runtime::Instant;
     use std::time::Duration;
 
@@ -431,7 +446,7 @@ mod tests {
         let spreads = [0, 100, 200, 300, 400, 500, 600, 1_200].map(|millis| {
             let now = Instant::from_start(Duration::from_millis(millis));
             let before = spread.at(now);
-            spread.looked(now);
+            spread.checked(now);
             before.as_millis()
         });
         assert_eq!(spreads, [8, 16, 32, 64, 128, 256, 256, 8]);
@@ -440,13 +455,13 @@ mod tests {
     #[test]
     fn the_earliest_end_counts_until_the_server_says_otherwise() {
         let at = |seconds| Instant::from_start(Duration::from_secs(seconds));
-        let alarm = Alarm::default();
-        alarm.not_after(at(9));
-        alarm.not_after(at(12));
-        assert_eq!(alarm.due(), Some(at(9)));
-        alarm.set(Some(at(20)));
-        assert_eq!(alarm.due(), Some(at(20)));
-        alarm.set(None);
-        assert_eq!(alarm.due(), None);
+        let expiry = ExpiryTimer::default();
+        expiry.not_after(at(9));
+        expiry.not_after(at(12));
+        assert_eq!(expiry.due(), Some(at(9)));
+        expiry.set(Some(at(20)));
+        assert_eq!(expiry.due(), Some(at(20)));
+        expiry.set(None);
+        assert_eq!(expiry.due(), None);
     }
 }

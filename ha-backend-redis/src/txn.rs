@@ -13,7 +13,7 @@ use redis::Value;
 use crate::error::Failure;
 use crate::keys::{self, push_digits};
 use crate::read::page_arguments;
-use crate::scripts::answer::{PageFound, digits, entry, name, strange};
+use crate::scripts::answer::{PageFound, digits, entry, malformed, name};
 use crate::scripts::{Call, Script};
 
 /// A transaction on its way.
@@ -65,7 +65,7 @@ pub(crate) struct Step {
     condition: Condition,
     change: Change,
     stamp: Option<Stamp>,
-    told: Told,
+    told: Notice,
 }
 
 /// With more changes in one collection, its watchers are only told that there were many, and read it.
@@ -73,7 +73,7 @@ const TOLD_MAX: usize = 16;
 
 /// How watchers are told of a change, as the script knows it.
 #[derive(Clone, Copy, Debug)]
-enum Told {
+enum Notice {
     ByItself = 0,
     /// With it, that there were many in its collection.
     AsMany = 16,
@@ -128,11 +128,11 @@ impl Plan {
             let mut counts: BTreeMap<&Collection, usize> = BTreeMap::new();
             txn.operations().iter().for_each(|one| *counts.entry(one.key().collection()).or_default() += 1);
             counts.retain(|_, count| *count > TOLD_MAX);
-            let mut crowds: BTreeMap<&Collection, Told> =
-                counts.into_keys().map(|collection| (collection, Told::AsMany)).collect();
+            let mut crowds: BTreeMap<&Collection, Notice> =
+                counts.into_keys().map(|collection| (collection, Notice::AsMany)).collect();
             for step in steps.iter_mut().filter(|step| step.is_change()) {
                 if let Some(told) = crowds.get_mut(step.key.collection()) {
-                    step.told = std::mem::replace(told, Told::Not);
+                    step.told = std::mem::replace(told, Notice::Not);
                 }
             }
         }
@@ -218,8 +218,8 @@ impl Plan {
     }
 
     /// Whether what stands in the slot is this operation: then it was done at that revision.
-    pub(crate) fn traced(&self, trace: Option<(u64, u64)>) -> Option<u64> {
-        trace.filter(|(operation, _)| *operation == self.operation).map(|(_, revision)| revision)
+    pub(crate) fn applied_at(&self, mark: Option<(u64, u64)>) -> Option<u64> {
+        mark.filter(|(operation, _)| *operation == self.operation).map(|(_, revision)| revision)
     }
 
     pub(crate) fn reads(&self) -> &[ReadBack] {
@@ -276,7 +276,7 @@ impl Step {
         let (mut name, key) = (keys::place(key.collection()), key.clone());
         let place = name.len();
         name.extend_from_slice(key.name().as_str().as_bytes());
-        Self { key, name, place, condition, change, stamp: None, told: Told::ByItself }
+        Self { key, name, place, condition, change, stamp: None, told: Notice::ByItself }
     }
 
     fn stamped(stamp: &Stamp, condition: Condition, change: Change) -> Self {
@@ -379,7 +379,7 @@ pub(crate) fn parse_taken(chosen: &[Value], take: &Take) -> Result<Chosen, Failu
         let items = items_in(items, &named(&operations, take))?;
         Some(Chosen { operations, items })
     });
-    taken.ok_or_else(|| strange("it does not say what was taken"))
+    taken.ok_or_else(|| malformed("it does not say what was taken"))
 }
 
 /// What the record names, which is one of the operations.
@@ -448,9 +448,9 @@ mod tests {
     #[test]
     fn only_its_own_operation_in_the_slot_shows_that_it_was_done() {
         let plan = Plan::new(Txn::new().create(key("a"), "v"), 7).unwrap();
-        assert_eq!(plan.traced(Some((7, 30))), Some(30));
-        assert_eq!(plan.traced(Some((6, 30))), None);
-        assert_eq!(plan.traced(None), None);
+        assert_eq!(plan.applied_at(Some((7, 30))), Some(30));
+        assert_eq!(plan.applied_at(Some((6, 30))), None);
+        assert_eq!(plan.applied_at(None), None);
     }
 
     #[test]

@@ -18,7 +18,7 @@ use crate::keys;
 use crate::scripts::answer::{Changed, Kept, Record};
 
 /// So much that goes by during a reading is kept. With more, the target is read again.
-const MEANWHILE_MAX: usize = 4_096;
+const OVERTAKING_MAX: usize = 4_096;
 
 /// So many closed watches are taken off by one request. Each takes the server up to four commands.
 const CLOSED_MAX: usize = 256;
@@ -28,7 +28,7 @@ pub(crate) type WatchId = u64;
 
 /// The watches of a session.
 #[derive(Debug, Default)]
-pub(crate) struct Hub {
+pub(crate) struct WatchDispatcher {
     state: Mutex<State>,
     mailbox_lost: Notify,
     entry_watched: Notify,
@@ -39,7 +39,7 @@ struct State {
     watches: BTreeMap<WatchId, Watch>,
     opened: WatchId,
     /// By place, and by name where one entry is watched.
-    by_target: BTreeMap<Spot, Vec<WatchId>>,
+    by_target: BTreeMap<TargetKey, Vec<WatchId>>,
     lineage: Lineage,
     /// `None` until the reader has made one, and after a gap.
     mailbox: Option<Mailbox>,
@@ -81,18 +81,18 @@ pub(crate) struct Reading {
     pub(crate) closed: Vec<WatchId>,
 }
 
-type Spot = (Vec<u8>, Option<Name>);
+type TargetKey = (Vec<u8>, Option<Name>);
 
 #[derive(Debug)]
 struct Watch {
     target: Arc<WatchTarget>,
-    spot: Spot,
+    target_key: TargetKey,
     /// Some task reads how the target stands.
     is_reading: bool,
     /// What has been told or will be, contains everything up to this revision.
     complete: u64,
     /// What went by while the target was being read.
-    meanwhile: Vec<(u64, Change)>,
+    overtaking: Vec<(u64, Change)>,
     /// The last change that went by and could not be kept.
     missed: u64,
     buffer: WatchBuffer,
@@ -107,7 +107,7 @@ pub(crate) enum Taken {
     Again,
 }
 
-impl Hub {
+impl WatchDispatcher {
     /// Opens a watch. True if its target is to be read now; otherwise that is done once there is a mailbox.
     pub(crate) fn open(&self, target: WatchTarget) -> (WatchId, bool) {
         let mut state = lock(&self.state);
@@ -116,19 +116,19 @@ impl Hub {
         if state.is_over {
             return (id, false);
         }
-        let spot = match &target {
+        let target_key = match &target {
             WatchTarget::Entry(key) => (keys::place(key.collection()), Some(key.name().clone())),
             WatchTarget::Collection(collection) => (keys::place(collection), None),
             _ => (Vec::new(), None),
         };
-        state.by_target.entry(spot.clone()).or_default().push(id);
-        let (is_reading, is_entry) = (state.mailbox.is_some(), spot.1.is_some());
+        state.by_target.entry(target_key.clone()).or_default().push(id);
+        let (is_reading, is_entry) = (state.mailbox.is_some(), target_key.1.is_some());
         let watch = Watch {
             target: Arc::new(target),
-            spot,
+            target_key,
             is_reading,
             complete: 0,
-            meanwhile: Vec::new(),
+            overtaking: Vec::new(),
             missed: 0,
             buffer: WatchBuffer::default(),
         };
@@ -178,7 +178,7 @@ impl Hub {
 
     /// What an answer belongs to. A generation that is newer than the one before is told to every watch, and everything is to be read anew: the task that
     /// reads the mailbox begins again by it.
-    pub(crate) fn belongs_to(&self, lineage: Lineage) {
+    pub(crate) fn set_lineage(&self, lineage: Lineage) {
         let wakers: Vec<Waker> = {
             let mut state = lock(&self.state);
             let before = state.lineage.generation();
@@ -197,7 +197,7 @@ impl Hub {
     }
 
     /// A mailbox was made in `generation`. Returns the watches whose targets are to be read now.
-    pub(crate) fn follow(&self, generation: u64, serial: u32, now: Instant) -> Vec<WatchId> {
+    pub(crate) fn begin_mailbox(&self, generation: u64, serial: u32, now: Instant) -> Vec<WatchId> {
         let mut state = lock(&self.state);
         if state.lineage.generation() != generation {
             return Vec::new();
@@ -324,7 +324,7 @@ impl Hub {
             }
             (watch.is_reading, watch.complete) = (false, revision);
             watch.buffer.snapshot(entries, Revision::new(revision), lineage);
-            for (at, change) in std::mem::take(&mut watch.meanwhile) {
+            for (at, change) in std::mem::take(&mut watch.overtaking) {
                 if at > revision {
                     watch.buffer.changed([change], Revision::new(at), lineage);
                 }
@@ -336,7 +336,7 @@ impl Hub {
     }
 
     /// Tells the watches of a record of a mailbox. One that does not continue the record before ends the mailbox.
-    pub(crate) fn tell(&self, serial: u32, record: &Record) {
+    pub(crate) fn dispatch(&self, serial: u32, record: &Record) {
         let revision = record.revision;
         let (wakers, unreadable) = {
             let mut state = lock(&self.state);
@@ -396,8 +396,8 @@ impl State {
     fn note(&mut self, change: &Changed, revision: u64, told: &mut Vec<Waker>) -> bool {
         let mut makes_sense = true;
         for name in [None, Some(change.name.clone())] {
-            let spot = (change.place.clone(), name);
-            let ids = self.by_target.get(&spot).cloned().unwrap_or_default();
+            let target_key = (change.place.clone(), name);
+            let ids = self.by_target.get(&target_key).cloned().unwrap_or_default();
             for id in ids {
                 let Some(watch) = self.watches.get_mut(&id) else { continue };
                 match change.to(collection(&watch.target)) {
@@ -426,10 +426,10 @@ impl State {
         if !watch.is_reading {
             self.unlist([id]);
         }
-        if let Some(ids) = self.by_target.get_mut(&watch.spot) {
+        if let Some(ids) = self.by_target.get_mut(&watch.target_key) {
             ids.retain(|other| *other != id);
             if ids.is_empty() {
-                self.by_target.remove(&watch.spot);
+                self.by_target.remove(&watch.target_key);
             }
         }
         Some(watch)
@@ -440,15 +440,15 @@ impl Watch {
     /// Whatever was read and told before does not count any more.
     fn begin_reading(&mut self) {
         self.buffer.want_snapshot();
-        self.meanwhile.clear();
+        self.overtaking.clear();
         self.missed = 0;
     }
 
     /// A change that the mailbox tells; `None` if it is too long for the mailbox.
     fn note(&mut self, change: Option<Change>, revision: u64, lineage: Lineage) {
         match change {
-            Some(change) if self.is_reading && self.meanwhile.len() < MEANWHILE_MAX => {
-                self.meanwhile.push((revision, change));
+            Some(change) if self.is_reading && self.overtaking.len() < OVERTAKING_MAX => {
+                self.overtaking.push((revision, change));
             }
             _ if self.is_reading => self.missed = revision,
             _ if revision <= self.complete => {}

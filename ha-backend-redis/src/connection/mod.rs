@@ -211,9 +211,9 @@ async fn connect(
         Address::Socket(path) => return Ok(Box::new(UnixStream::connect(path).await?)),
         Address::Tcp { host, port } => (host.as_str(), *port),
     };
-    let mut places: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
-    mix(&mut places, random);
-    let stream = TcpStream::connect(&places[..]).await?;
+    let mut addresses: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
+    rotate(&mut addresses, random);
+    let stream = TcpStream::connect(&addresses[..]).await?;
     SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(SILENCE).with_interval(PAUSE))?;
     // A request is one packet; nothing is gained by waiting for more.
     stream.set_nodelay(true)?;
@@ -224,9 +224,9 @@ async fn connect(
 }
 
 /// Lets one of `places` be the first, by chance. The system sorts them by how well they are reached, so IPv6 and IPv4 stay apart.
-fn mix(places: &mut [SocketAddr], random: u64) {
-    let is_v4 = places.first().is_some_and(SocketAddr::is_ipv4);
-    let alike = places.iter().take_while(|place| place.is_ipv4() == is_v4).count();
+fn rotate(addresses: &mut [SocketAddr], random: u64) {
+    let is_v4 = addresses.first().is_some_and(SocketAddr::is_ipv4);
+    let alike = addresses.iter().take_while(|address| address.is_ipv4() == is_v4).count();
     let first = usize::try_from(random >> 32).unwrap_or(0) % alike.max(1);
-    places[..alike].rotate_left(first);
+    addresses[..alike].rotate_left(first);
 }

@@ -15,7 +15,7 @@ use tokio::io::{
 use tokio_util::sync::CancellationToken;
 
 use super::guard::{CLOSED, GARBLED, Guard, REPLY_BYTES_MAX, UNASKED};
-use super::{Connection, command, mix};
+use super::{Connection, command, rotate};
 use crate::error::FailureKind;
 
 /// A server that waits for a request, sends `wire` in pieces of `size`, and closes the connection.
@@ -62,8 +62,8 @@ const ASKED: usize = 8;
 /// Sends `wire` through the guard and the parser in pieces of `size`, without a runtime. Returns
 /// the replies, and whether the rest was refused.
 pub(crate) fn replay(wire: &[u8], size: usize) -> (Vec<Value>, bool) {
-    let server = Replay { wire: io::Cursor::new(wire.to_vec()), size, was_asked: false };
-    let (connection, mut driver) = Connection::new(Box::new(server), CancellationToken::new());
+    let client = Replay { wire: io::Cursor::new(wire.to_vec()), size, was_asked: false };
+    let (connection, mut driver) = Connection::new(Box::new(client), CancellationToken::new());
     let replies = [(); ASKED].map(|()| connection.request(ping()));
     let mut cx = Context::from_waker(Waker::noop());
     assert!((0..3).any(|_| driver.as_mut().poll(&mut cx).is_ready()), "the connection does not end");
@@ -78,8 +78,8 @@ pub(crate) fn replay(wire: &[u8], size: usize) -> (Vec<Value>, bool) {
 /// How many bytes of the reply `wire` the guard lets through, and why it fails then.
 async fn admitted(wire: Vec<u8>) -> (u64, String) {
     let cause = Arc::default();
-    let server = Replay { wire: io::Cursor::new(wire), size: 4_096, was_asked: false };
-    let mut guard = Guard::new(server, Arc::clone(&cause));
+    let client = Replay { wire: io::Cursor::new(wire), size: 4_096, was_asked: false };
+    let mut guard = Guard::new(client, Arc::clone(&cause));
     guard.write_all(&ping().get_packed_command()).await.unwrap();
     let (mut count, mut room) = (0, vec![0; 4_096]);
     while let Ok(read) = guard.read(&mut room).await {
@@ -111,7 +111,7 @@ async fn echo(stream: DuplexStream) {
 #[tokio::test]
 async fn threads_without_a_runtime_get_their_own_replies_however_little_the_socket_takes() {
     let (ours, theirs) = duplex(50);
-    let server = tokio::spawn(echo(theirs));
+    let client = tokio::spawn(echo(theirs));
     let connection = Arc::new(start(ours));
     let threads = [0, 1, 2, 3].map(|thread| {
         let connection = Arc::clone(&connection);
@@ -127,7 +127,7 @@ async fn threads_without_a_runtime_get_their_own_replies_however_little_the_sock
         }
     }
     connection.break_off();
-    server.await.unwrap();
+    client.await.unwrap();
     assert_eq!(connection.send(ping()).await.unwrap_err().kind, FailureKind::NotSent);
 }
 
@@ -261,13 +261,13 @@ fn the_next_reply_has_all_the_room_again() {
 
 #[test]
 fn each_server_of_a_name_has_its_turn_and_the_family_that_the_system_prefers_stays_first() {
-    let places: [SocketAddr; 4] =
-        ["[::1]:1", "[::2]:1", "10.0.0.1:1", "10.0.0.2:1"].map(|place| place.parse().unwrap());
+    let addresses: [SocketAddr; 4] =
+        ["[::1]:1", "[::2]:1", "10.0.0.1:1", "10.0.0.2:1"].map(|address| address.parse().unwrap());
     let first = |random: u64| {
-        let mut places = places;
-        mix(&mut places, random << 32);
-        places[0]
+        let mut addresses = addresses;
+        rotate(&mut addresses, random << 32);
+        addresses[0]
     };
-    assert_eq!((0..9).map(first).collect::<BTreeSet<_>>(), places[..2].iter().copied().collect());
-    mix(&mut [], 7);
+    assert_eq!((0..9).map(first).collect::<BTreeSet<_>>(), addresses[..2].iter().copied().collect());
+    rotate(&mut [], 7);
 }

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
-use ha_core::spi::{Change, Collection, Cursor as Place, Entry, Name, Revision, SessionId, Stamp};
+use ha_core::spi::{Change, Collection, Cursor as NextPage, Entry, Name, Revision, SessionId, Stamp};
 use redis::Value;
 
 use crate::error::{Failure, FailureKind};
-use crate::keys::{NOBODY, RECORD_ID, SESSION_BYTES, place_bytes};
+use crate::keys::{NO_OWNER, RECORD_ID, SESSION_BYTES, place_bytes};
 
 /// How a script ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,9 +59,9 @@ impl Answer {
             Value::BulkString(text) => (text, Vec::new()),
             Value::Array(parts) => match <[_; 2]>::try_from(parts) {
                 Ok([Value::BulkString(text), Value::Array(chosen)]) => (text, chosen),
-                _ => return Err(strange("it is a list of something else")),
+                _ => return Err(malformed("it is a list of something else")),
             },
-            _ => return Err(strange("it is no text")),
+            _ => return Err(malformed("it is no text")),
         };
         let mut rest = Cursor(text.into());
         let status = match rest.kind() {
@@ -70,7 +70,7 @@ impl Answer {
             Some(b'F') => Status::Fenced,
             Some(b'T') => Status::Taken,
             Some(b'G') => Status::Gone,
-            _ => return Err(strange("it does not say how it ended")),
+            _ => return Err(malformed("it does not say how it ended")),
         };
         let (now, revision) = (rest.number(16)?, rest.number(16)?);
         let (generation, gate, grace) = (rest.number(16)?, rest.number(16)?, rest.number(16)?);
@@ -109,7 +109,7 @@ impl Answer {
     }
 
     /// What stands in a slot: an operation and the revision at which it was done.
-    pub(crate) fn trace(&self) -> Result<Option<(u64, u64)>, Failure> {
+    pub(crate) fn mark(&self) -> Result<Option<(u64, u64)>, Failure> {
         let mut rest = self.rest.clone();
         if rest.is_empty() {
             return Ok(None);
@@ -118,7 +118,7 @@ impl Answer {
     }
 
     /// The names that were found of collections, and where to go on.
-    pub(crate) fn names(&self) -> Result<(Vec<Name>, Option<Place>), Failure> {
+    pub(crate) fn names(&self) -> Result<(Vec<Name>, Option<NextPage>), Failure> {
         let mut rest = self.rest.clone();
         let length = rest.kind().ok_or_else(too_short)?;
         let next = rest.take(length.into())?;
@@ -126,7 +126,7 @@ impl Answer {
         while let Some(length) = rest.kind() {
             names.push(name(&rest.take(length.into())?)?);
         }
-        Ok((names, Place::new(next).ok()))
+        Ok((names, NextPage::new(next).ok()))
     }
 
     /// The page that was read of a collection.
@@ -195,28 +195,28 @@ impl Cursor {
 }
 
 fn too_short() -> Failure {
-    strange("it ends too early")
+    malformed("it ends too early")
 }
 
 /// A name as the server has it.
 pub(crate) fn name(bytes: &[u8]) -> Result<Name, Failure> {
-    let text = std::str::from_utf8(bytes).map_err(|_invalid| strange("a name is not UTF-8"))?;
-    Name::parse(text).map_err(|_invalid| strange("a name is empty or too long"))
+    let text = std::str::from_utf8(bytes).map_err(|_invalid| malformed("a name is not UTF-8"))?;
+    Name::parse(text).map_err(|_invalid| malformed("a name is empty or too long"))
 }
 
 /// An entry as the server has it.
 pub(crate) fn entry(collection: &Collection, name: Name, stored: &Bytes) -> Result<Entry, Failure> {
     if stored.len() < 32 + SESSION_BYTES {
-        return Err(strange("an entry is too short"));
+        return Err(malformed("an entry is too short"));
     }
     let owner = &stored[32..32 + SESSION_BYTES];
-    let owner = if owner == NOBODY {
+    let owner = if owner == NO_OWNER {
         None
     } else {
         let text = std::str::from_utf8(owner).ok();
         Some(
             text.and_then(|text| SessionId::parse(text).ok())
-                .ok_or_else(|| strange("an owner is no session"))?,
+                .ok_or_else(|| malformed("an owner is no session"))?,
         )
     };
     let stamp = stamp(collection, name, digits(&stored[..16])?, digits(&stored[16..32])?);
@@ -234,11 +234,11 @@ pub(crate) fn digits(text: &[u8]) -> Result<u64, Failure> {
         let digit = digit.checked_sub(b'0').filter(|digit| *digit < 10)?;
         number.checked_mul(10)?.checked_add(u64::from(digit))
     });
-    number.filter(|_| !text.is_empty()).ok_or_else(|| strange("a number has other characters than digits"))
+    number.filter(|_| !text.is_empty()).ok_or_else(|| malformed("a number has other characters than digits"))
 }
 
 /// An answer that no script gives.
-pub(crate) fn strange(reason: &str) -> Failure {
+pub(crate) fn malformed(reason: &str) -> Failure {
     Failure::new(FailureKind::Corrupt, format_args!("the answer makes no sense: {reason}"))
 }
 
@@ -298,28 +298,28 @@ impl Record {
         let streams = match reply {
             Value::Nil => return Ok(Vec::new()),
             Value::Array(streams) => streams,
-            _ => return Err(strange("the mailbox is no list")),
+            _ => return Err(malformed("the mailbox is no list")),
         };
         let Some(Value::Array(stream)) = streams.into_iter().next() else {
-            return Err(strange("the mailbox is missing"));
+            return Err(malformed("the mailbox is missing"));
         };
         let Some(Value::Array(records)) = stream.into_iter().nth(1) else {
-            return Err(strange("the records of the mailbox are missing"));
+            return Err(malformed("the records of the mailbox are missing"));
         };
         records.iter().map(Self::parse).collect()
     }
 
     fn parse(reply: &Value) -> Result<Self, Failure> {
-        let Value::Array(parts) = reply else { return Err(strange("a record is no list")) };
+        let Value::Array(parts) = reply else { return Err(malformed("a record is no list")) };
         let [Value::BulkString(id), Value::Array(fields)] = &parts[..] else {
-            return Err(strange("a record has no fields"));
+            return Err(malformed("a record has no fields"));
         };
         let [_, Value::BulkString(text)] = &fields[..] else {
-            return Err(strange("a record has other fields"));
+            return Err(malformed("a record has other fields"));
         };
         let mut rest = Cursor(Bytes::copy_from_slice(text));
         let number =
-            id.strip_prefix(RECORD_ID.as_bytes()).ok_or_else(|| strange("a record has no number"))?;
+            id.strip_prefix(RECORD_ID.as_bytes()).ok_or_else(|| malformed("a record has no number"))?;
         let mut record = Self { number: digits(number)?, revision: rest.number(16)?, ..Self::default() };
         while let Some(kind) = rest.kind() {
             record.part(kind, &mut rest)?;
@@ -337,13 +337,13 @@ impl Record {
             b'R' => self.changed(&rest.sized()?, What::Long)?,
             b'D' => self.changed(&rest.sized()?, What::Removed(rest.number(16)?))?,
             b'M' => self.crowded.push(rest.sized()?.to_vec()),
-            _ => return Err(strange("the mailbox tells of something unknown")),
+            _ => return Err(malformed("the mailbox tells of something unknown")),
         }
         Ok(())
     }
 
     fn changed(&mut self, key: &[u8], what: What) -> Result<(), Failure> {
-        let at = place_bytes(key).ok_or_else(|| strange("the mailbox tells of a key that is none"))?;
+        let at = place_bytes(key).ok_or_else(|| malformed("the mailbox tells of a key that is none"))?;
         let (place, found) = key.split_at(at);
         self.changes.push(Changed { place: place.to_vec(), name: name(found)?, what });
         Ok(())

@@ -99,7 +99,7 @@ for number = 1, tonumber(take()) do
                     entry = sub(entry, 1, 16) .. result .. sub(entry, 33, 56) .. ARGV[values]
                 else
                     local count = #added
-                    entry = result .. result .. (operation == OWN and session or NOBODY) .. ARGV[values]
+                    entry = result .. result .. (operation == OWN and session or NO_OWNER) .. ARGV[values]
                     added[count + 1], added[count + 2] = '0', 'N' .. key
                     added[count + 3] = '0'
                     added[count + 4] = 'A' .. sub(key, 1, place) .. result .. sub(key, place + 1)
@@ -157,7 +157,7 @@ results[1] = answer('K')
 local text = concat(results)
 return choose and {text, told or {}} or text
 
---- attach
+--- fence
 -- Kills all commits of a session that were sent with a smaller epoch and have not been done.
 local row, epoch = state[3], take()
 if not row then return answer('L') end
@@ -166,7 +166,7 @@ call('HDEL', STATE, ARGV[3])
 call('HSET', STATE, ARGV[3], epoch .. sub(row, 17))
 return answer('K')
 
---- trace
+--- find
 -- What stands in a slot of a session.
 if not state[3] then return answer('L') end
 return answer('K', call('HGET', STATE, 'o' .. sub(ARGV[3], 2) .. take()))

@@ -9,7 +9,7 @@
 -- few replicas) it refuses at the first write. Where memory is lacking it refuses only what may take more: so what has to work then, such
 -- as a renewal, begins by deleting what it writes anew.
 local NEVER, ALWAYS = '0000000000000000', '9999999999999999'
-local NOBODY = '------------------------'
+local NO_OWNER = '------------------------'
 
 local replication = call('INFO', 'replication')
 

@@ -159,7 +159,7 @@ local function take_chosen(told, places, changes)
         local stored
         if value then
             stored = before and sub(before, 1, 16) .. revision .. sub(before, OWNER, VALUE - 1) .. value
-                or revision .. revision .. NOBODY .. value
+                or revision .. revision .. NO_OWNER .. value
             fields[#fields + 1] = key
             fields[#fields + 1] = stored
         end

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use redis::Value;
 
-use super::primary::Testimony;
+use super::primary::Report;
 use crate::config::{Address, is_host};
 
 const SLOTS: u16 = 16_384;
@@ -22,12 +22,12 @@ pub(crate) fn slot(key: &str) -> u16 {
 }
 
 /// Reads what `asked` answers to `CLUSTER SLOTS`, which says how nodes are reached, and to `CLUSTER NODES`, which says how they are.
-pub(crate) fn testimony(
+pub(crate) fn report(
     asked: &Address,
     slot: u16,
     slots: &Value,
     nodes: &Value,
-) -> Result<Testimony, &'static str> {
+) -> Result<Report, &'static str> {
     let Value::Array(ranges) = slots else { return Err("it is no node of a cluster") };
     if ranges.len() > usize::from(SLOTS) {
         return Err("it tells of more ranges than there are slots");
@@ -43,7 +43,7 @@ pub(crate) fn testimony(
     let mut known = HashSet::new();
     let addresses = ranges.iter().map(|range| &range.address);
     let known = addresses.filter(|address| known.insert(*address)).cloned().collect();
-    Ok(Testimony {
+    Ok(Report {
         address: owner.address.clone(),
         name: owner.id.clone(),
         epoch: node.epoch,
@@ -126,7 +126,7 @@ impl<'a> Node<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::{slot, testimony};
+    use super::{report, slot};
     use crate::config::Address;
     use redis::Value;
 
@@ -165,12 +165,12 @@ ee 10.0.0.5:6379@16379 master - 0 1 0 connected
     fn a_node_says_who_has_a_slot_and_how_that_one_is() {
         let slots =
             Value::Array(vec![range(0, 8191, Value::Nil, "aa"), range(8192, 16_383, text("::2"), "bb")]);
-        let found = testimony(&asked(), 9000, &slots, &text(NODES)).unwrap();
+        let found = report(&asked(), 9000, &slots, &text(NODES)).unwrap();
         assert_eq!(found.address.to_string(), "[::2]:6379");
         assert_eq!((found.name.as_str(), found.epoch, found.is_well), ("bb", 7, false));
         assert_eq!((found.replicas, found.voters, found.is_voter), (1, 2, true));
         assert_eq!(found.nodes.len(), 2);
-        let found = testimony(&asked(), 0, &slots, &text(NODES)).unwrap();
+        let found = report(&asked(), 0, &slots, &text(NODES)).unwrap();
         assert_eq!(found.address.to_string(), "seed:6379", "it was told no address of its own");
         assert!(found.is_well);
     }
@@ -179,18 +179,18 @@ ee 10.0.0.5:6379@16379 master - 0 1 0 connected
     fn a_node_without_a_name_where_names_are_told_is_reached_by_its_address() {
         let slots =
             Value::Array(vec![range(0, 8191, text("?"), "aa"), range(8192, 16_383, text("redis2"), "bb")]);
-        let found = testimony(&asked(), 0, &slots, &text(NODES)).unwrap();
+        let found = report(&asked(), 0, &slots, &text(NODES)).unwrap();
         assert_eq!(found.address.to_string(), "10.0.0.1:6379", "not where another node was asked");
         assert_eq!(found.nodes.len(), 2);
         let unknown = Value::Array(vec![range(0, 16_383, text("?"), "zz")]);
-        testimony(&asked(), 0, &unknown, &text(NODES)).unwrap_err();
+        report(&asked(), 0, &unknown, &text(NODES)).unwrap_err();
     }
 
     #[test]
     fn a_slot_that_nobody_serves_has_no_primary() {
         let slots = Value::Array(vec![range(0, 8191, text("h"), "aa")]);
-        testimony(&asked(), 9000, &slots, &text(NODES)).unwrap_err();
-        testimony(&asked(), 0, &Value::Nil, &text(NODES)).unwrap_err();
-        testimony(&asked(), 0, &slots, &text("zz")).unwrap_err();
+        report(&asked(), 9000, &slots, &text(NODES)).unwrap_err();
+        report(&asked(), 0, &Value::Nil, &text(NODES)).unwrap_err();
+        report(&asked(), 0, &slots, &text("zz")).unwrap_err();
     }
 }

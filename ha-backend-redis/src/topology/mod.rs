@@ -21,10 +21,10 @@ use tokio_util::sync::CancellationToken;
 use crate::config::{Address, RedisConfig, Site};
 use crate::connection::{Dialer, command};
 use crate::error::{Failure, FailureKind};
-use primary::Testimony;
+use primary::Report;
 
 pub(crate) use cluster::slot;
-pub(crate) use primary::Place;
+pub(crate) use primary::Primary;
 
 /// For so long an answer serves others who connect as well.
 const FRESH: Duration = Duration::from_millis(100);
@@ -42,13 +42,13 @@ pub(crate) struct Topology {
     question: Option<Question>,
     /// Those that the URL names.
     named: Vec<Address>,
-    known: Mutex<Known>,
+    known: Mutex<State>,
     asking: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug)]
-struct Known {
-    place: Option<Arc<Place>>,
+struct State {
+    primary: Option<Arc<Primary>>,
     /// When somebody told, last.
     told: Option<Instant>,
     /// When somebody was asked, last.
@@ -63,15 +63,15 @@ struct Known {
 impl Topology {
     /// What `config` says. `key` is one of the keys that are looked for.
     pub(crate) fn new(config: &RedisConfig, key: &str) -> Self {
-        let (question, named, place) = match &config.site {
-            Site::One(address) => (None, Vec::new(), Some(Arc::new(Place::only(address.clone())))),
+        let (question, named, primary) = match &config.site {
+            Site::One(address) => (None, Vec::new(), Some(Arc::new(Primary::only(address.clone())))),
             Site::Sentinel { sentinels, master } => {
                 (Some(Question::Sentinel(master.clone())), sentinels.clone(), None)
             }
             Site::Cluster(nodes) => (Some(Question::Cluster(slot(key))), nodes.clone(), None),
         };
-        let known = Known {
-            place,
+        let known = State {
+            primary,
             told: None,
             asked: None,
             not_before: None,
@@ -82,28 +82,28 @@ impl Topology {
     }
 
     /// Finds the primary, for a new connection. Whoever comes while somebody is asked waits for the same answer.
-    pub(crate) async fn find(&self, dialer: &Dialer) -> Result<Arc<Place>, Failure> {
+    pub(crate) async fn find(&self, dialer: &Dialer) -> Result<Arc<Primary>, Failure> {
         let Some(question) = &self.question else {
-            return lock(&self.known).place.clone().ok_or_else(|| nobody("it has no address"));
+            return lock(&self.known).primary.clone().ok_or_else(|| unknown_primary("it has no address"));
         };
         let since = dialer.runtime.now();
         let _one_at_a_time = self.asking.lock().await;
         let not_before = {
             let known = lock(&self.known);
-            if let Some(place) = known.fresh(since) {
-                return Ok(place);
+            if let Some(primary) = known.fresh(since) {
+                return Ok(primary);
             }
             known.not_before
         };
         if let Some(not_before) = not_before {
             dialer.runtime.sleep_until(not_before).await;
         }
-        let whom = self.whom(dialer);
-        let (all, most) = (whom.len(), whom.len() / 2 + 1);
-        let mut asked = ask(dialer, whom.clone(), question, most).await;
+        let candidates = self.candidates(dialer);
+        let (all, most) = (candidates.len(), candidates.len() / 2 + 1);
+        let mut asked = ask(dialer, candidates.clone(), question, most).await;
         if self.is_older(&asked) {
             // Only if all agree were they told anew.
-            asked = ask(dialer, whom, question, all).await;
+            asked = ask(dialer, candidates, question, all).await;
         }
         let found = self.learn(asked, dialer);
         if found.is_err() {
@@ -113,10 +113,11 @@ impl Topology {
     }
 
     /// Tells whether a connection to `place` could be used. While it cannot, questions come later and later, and not from all processes at once.
-    pub(crate) fn tried(&self, dialer: &Dialer, place: &Arc<Place>, has_worked: bool) {
+    pub(crate) fn tried(&self, dialer: &Dialer, primary: &Arc<Primary>, has_worked: bool) {
         {
             let mut known = lock(&self.known);
-            if self.question.is_none() || known.place.as_ref().is_none_or(|now| !Arc::ptr_eq(now, place)) {
+            if self.question.is_none() || known.primary.as_ref().is_none_or(|now| !Arc::ptr_eq(now, primary))
+            {
                 // Another one is the primary by now.
                 return;
             }
@@ -129,13 +130,13 @@ impl Topology {
     }
 
     /// The URL leads to another server than `place`: all connections to the earlier one end.
-    pub(crate) fn leave(&self, place: &Place) {
+    pub(crate) fn leave(&self, primary: &Primary) {
         let mut known = lock(&self.known);
         // Another session may have found it out as well.
-        if let Some(now) = known.place.as_mut().filter(|now| std::ptr::eq(&***now, place)) {
-            tracing::info!(url = %place.address, "the url leads to another dialer than before");
-            *now = Arc::new(Place::only(place.address.clone()));
-            place.leave();
+        if let Some(now) = known.primary.as_mut().filter(|now| std::ptr::eq(&***now, primary)) {
+            tracing::info!(url = %primary.address, "the url leads to another dialer than before");
+            *now = Arc::new(Primary::only(primary.address.clone()));
+            primary.leave();
         }
     }
 
@@ -151,27 +152,27 @@ impl Topology {
             }
             known.asked = Some(now);
         }
-        let mut whom = self.whom(dialer);
-        whom.truncate(1);
-        let asked = ask(dialer, whom, question, 1).await;
+        let mut candidates = self.candidates(dialer);
+        candidates.truncate(1);
+        let asked = ask(dialer, candidates, question, 1).await;
         if self.hear(&asked) {
             return;
         }
         // Sentinels that were set up anew name another primary without counting a failover. All of them have to agree then.
-        let asked = ask(dialer, self.whom(dialer), question, usize::MAX).await;
-        if let Some(latest) = latest(&asked.testimonies).filter(|_| asked.is_unanimous()) {
+        let asked = ask(dialer, self.candidates(dialer), question, usize::MAX).await;
+        if let Some(latest) = latest(&asked.reports).filter(|_| asked.is_unanimous()) {
             lock(&self.known).adopt(latest);
         }
     }
 
     /// Learns from one answer. False if it names another primary, of no later failover.
-    fn hear(&self, asked: &Asked) -> bool {
+    fn hear(&self, asked: &Reports) -> bool {
         let mut known = lock(&self.known);
-        let (Some(latest), Some(place)) = (latest(&asked.testimonies), &known.place) else { return true };
-        if latest.epoch > place.epoch() {
+        let (Some(latest), Some(primary)) = (latest(&asked.reports), &known.primary) else { return true };
+        if latest.epoch > primary.epoch() {
             known.adopt(latest);
-        } else if latest.name == place.name {
-            place.has_also(latest.replicas);
+        } else if latest.name == primary.name {
+            primary.has_also(latest.replicas);
         } else {
             return false;
         }
@@ -179,26 +180,26 @@ impl Topology {
     }
 
     /// Whether most of those who decide about a failover say now that `place` is the primary and well, and nobody says otherwise.
-    pub(crate) async fn vouch(&self, dialer: &Dialer, place: &Place) -> bool {
+    pub(crate) async fn vouch(&self, dialer: &Dialer, primary: &Primary) -> bool {
         let Some(question) = &self.question else { return false };
-        let whom = self.all();
-        let enough = whom.len();
-        let asked = ask(dialer, whom, question, enough).await;
+        let candidates = self.all();
+        let enough = candidates.len();
+        let asked = ask(dialer, candidates, question, enough).await;
         // A sentinel that was told to begin anew knows no other one, so that it would be all of them.
         let named = if matches!(question, Question::Sentinel(_)) { self.named.len() } else { 0 };
-        let voters = asked.testimonies.iter().map(|one| one.voters).max().unwrap_or(0).max(named);
+        let voters = asked.reports.iter().map(|one| one.voters).max().unwrap_or(0).max(named);
         // Without three primaries a cluster replaces none by itself. An operator, or the service that runs it, does it without
         // asking any of them, so that none can say that it has not happened.
         let is_decided_elsewhere = matches!(question, Question::Cluster(_)) && voters < VOTERS_MIN;
-        let says_so = |one: &&Testimony| one.is_voter && one.is_well && one.name == place.name;
-        let says_otherwise = |one: &Testimony| one.epoch > place.epoch() && one.name != place.name;
-        let is_replaced = asked.testimonies.iter().any(says_otherwise);
-        let vouching: Vec<&Testimony> = asked.testimonies.iter().filter(says_so).collect();
+        let says_so = |one: &&Report| one.is_voter && one.is_well && one.name == primary.name;
+        let says_otherwise = |one: &Report| one.epoch > primary.epoch() && one.name != primary.name;
+        let is_replaced = asked.reports.iter().any(says_otherwise);
+        let vouching: Vec<&Report> = asked.reports.iter().filter(says_so).collect();
         if let Some(replicas) = vouching.iter().map(|one| one.replicas).max()
             && !is_replaced
             && vouching.len() >= voters
         {
-            place.has_only(replicas, dialer.runtime.now());
+            primary.has_only(replicas, dialer.runtime.now());
         }
         !is_replaced && !is_decided_elsewhere && vouching.len() > voters / 2
     }
@@ -209,16 +210,16 @@ impl Topology {
     }
 
     /// Some of those who know, in any order.
-    fn whom(&self, dialer: &Dialer) -> Vec<Address> {
-        let mut whom = self.all();
-        for at in (1..whom.len()).rev() {
+    fn candidates(&self, dialer: &Dialer) -> Vec<Address> {
+        let mut candidates = self.all();
+        for at in (1..candidates.len()).rev() {
             let random = usize::try_from(dialer.runtime.random() >> 32).unwrap_or(0);
-            whom.swap(at, random % (at + 1));
+            candidates.swap(at, random % (at + 1));
         }
         if matches!(self.question, Some(Question::Cluster(_))) {
-            whom.truncate(ASKED_MAX);
+            candidates.truncate(ASKED_MAX);
         }
-        whom
+        candidates
     }
 
     fn pause(&self, dialer: &Dialer) {
@@ -230,19 +231,19 @@ impl Topology {
         }
     }
 
-    fn is_older(&self, asked: &Asked) -> bool {
-        latest(&asked.testimonies).is_some_and(|latest| lock(&self.known).is_older(latest))
+    fn is_older(&self, asked: &Reports) -> bool {
+        latest(&asked.reports).is_some_and(|latest| lock(&self.known).is_older(latest))
     }
 
-    fn learn(&self, asked: Asked, dialer: &Dialer) -> Result<Arc<Place>, Failure> {
+    fn learn(&self, asked: Reports, dialer: &Dialer) -> Result<Arc<Primary>, Failure> {
         let mut known = lock(&self.known);
-        let Some(latest) = latest(&asked.testimonies) else {
+        let Some(latest) = latest(&asked.reports) else {
             // Those that the cluster told of may all be gone.
             known.nodes.clear();
-            return Err(asked.failure.unwrap_or_else(|| nobody("nobody who knows it answers")));
+            return Err(asked.failure.unwrap_or_else(|| unknown_primary("nobody who knows it answers")));
         };
         if known.is_older(latest) && !asked.is_unanimous() {
-            return Err(nobody("those who answer know an earlier one only"));
+            return Err(unknown_primary("those who answer know an earlier one only"));
         }
         let now = dialer.runtime.now();
         (known.told, known.asked) = (Some(now), Some(now));
@@ -250,39 +251,39 @@ impl Topology {
     }
 }
 
-impl Known {
+impl State {
     /// The primary, if somebody has found it out since, or just before.
-    fn fresh(&self, since: Instant) -> Option<Arc<Place>> {
+    fn fresh(&self, since: Instant) -> Option<Arc<Primary>> {
         let told = self.told.filter(|told| *told + FRESH >= since);
-        told.and(self.place.clone())
+        told.and(self.primary.clone())
     }
 
-    fn is_older(&self, testimony: &Testimony) -> bool {
-        self.place.as_ref().is_some_and(|place| testimony.epoch < place.epoch())
+    fn is_older(&self, report: &Report) -> bool {
+        self.primary.as_ref().is_some_and(|primary| report.epoch < primary.epoch())
     }
 
-    fn adopt(&mut self, latest: &Testimony) -> Arc<Place> {
+    fn adopt(&mut self, latest: &Report) -> Arc<Primary> {
         self.nodes.clone_from(&latest.nodes);
-        if let Some(place) = self.place.as_ref().filter(|place| place.name == latest.name) {
-            place.confirm(latest);
-            return Arc::clone(place);
+        if let Some(primary) = self.primary.as_ref().filter(|primary| primary.name == latest.name) {
+            primary.confirm(latest);
+            return Arc::clone(primary);
         }
-        if let Some(before) = &self.place {
+        if let Some(before) = &self.primary {
             tracing::info!(before = %before.address, now = %latest.address, "the primary is another one");
             before.leave();
         }
-        let place = Arc::new(Place::new(latest));
-        self.place = Some(Arc::clone(&place));
-        place
+        let primary = Arc::new(Primary::new(latest));
+        self.primary = Some(Arc::clone(&primary));
+        primary
     }
 }
 
 /// Of those who know of the latest failover the one who knows most replicas: who has just been started knows none.
-fn latest(testimonies: &[Testimony]) -> Option<&Testimony> {
-    testimonies.iter().max_by_key(|one| (one.epoch, one.replicas))
+fn latest(reports: &[Report]) -> Option<&Report> {
+    reports.iter().max_by_key(|one| (one.epoch, one.replicas))
 }
 
-fn nobody(reason: &str) -> Failure {
+fn unknown_primary(reason: &str) -> Failure {
     Failure::new(FailureKind::NotSent, format_args!("the primary is not known: {reason}"))
 }
 
@@ -310,19 +311,18 @@ impl Question {
 
 /// What came of it.
 #[derive(Debug, Default)]
-struct Asked {
-    testimonies: Vec<Testimony>,
+struct Reports {
+    reports: Vec<Report>,
     /// How many were asked.
     count: usize,
     /// Why one of them did not answer.
     failure: Option<Failure>,
 }
 
-impl Asked {
+impl Reports {
     /// Whether all who were asked name the same primary.
     fn is_unanimous(&self) -> bool {
-        self.testimonies.len() == self.count
-            && self.testimonies.windows(2).all(|pair| pair[0].name == pair[1].name)
+        self.reports.len() == self.count && self.reports.windows(2).all(|pair| pair[0].name == pair[1].name)
     }
 }
 
@@ -335,15 +335,17 @@ struct Asker {
 }
 
 /// Asks all of `whom`, until `enough` have answered or the time for it is over.
-async fn ask(dialer: &Dialer, whom: Vec<Address>, question: &Question, enough: usize) -> Asked {
+async fn ask(dialer: &Dialer, candidates: Vec<Address>, question: &Question, enough: usize) -> Reports {
     let security = match dialer.security() {
         Ok(security) => security,
-        Err(failure) => return Asked { count: whom.len(), failure: Some(failure), ..Asked::default() },
+        Err(failure) => {
+            return Reports { count: candidates.len(), failure: Some(failure), ..Reports::default() };
+        }
     };
     let asker = Asker { dialer: dialer.clone(), security, question: question.clone() };
-    let mut asked = Asked { count: whom.len(), ..Asked::default() };
+    let mut asked = Reports { count: candidates.len(), ..Reports::default() };
     let (answers, mut answered) = mpsc::unbounded_channel();
-    for address in whom {
+    for address in candidates {
         let (asker, answers) = (asker.clone(), answers.clone());
         let task = async move {
             // Enough may have answered.
@@ -354,7 +356,7 @@ async fn ask(dialer: &Dialer, whom: Vec<Address>, question: &Question, enough: u
     drop(answers);
     while let Some(answer) = answered.recv().await {
         match answer {
-            Ok(testimony) => asked.testimonies.push(testimony),
+            Ok(report) => asked.reports.push(report),
             Err(failure) => {
                 tracing::debug!(%failure, "cannot ask for the primary");
                 // Being refused says more than silence.
@@ -363,7 +365,7 @@ async fn ask(dialer: &Dialer, whom: Vec<Address>, question: &Question, enough: u
                 }
             }
         }
-        if asked.testimonies.len() >= enough {
+        if asked.reports.len() >= enough {
             break;
         }
     }
@@ -371,11 +373,11 @@ async fn ask(dialer: &Dialer, whom: Vec<Address>, question: &Question, enough: u
 }
 
 impl Asker {
-    async fn ask_in_time(&self, address: &Address) -> Result<Testimony, Failure> {
+    async fn ask_in_time(&self, address: &Address) -> Result<Report, Failure> {
         self.dialer.in_time(address, self.dialer.config.timeout / 2, self.ask(address)).await
     }
 
-    async fn ask(&self, address: &Address) -> Result<Testimony, Failure> {
+    async fn ask(&self, address: &Address) -> Result<Report, Failure> {
         let connection = self.dialer.dial(address, self.security.clone(), CancellationToken::new()).await?;
         let send = |parts: &[&[u8]]| connection.send(command(parts));
         let login = match &self.question {
@@ -397,12 +399,12 @@ impl Asker {
                 Err(failure) => return Err(failure.instead_of_the_primary(address)),
             });
         }
-        let testimony = match (&self.question, &told[..]) {
-            (Question::Sentinel(_), [master, named]) => sentinel::testimony(master, named),
-            (Question::Cluster(slot), [slots, nodes]) => cluster::testimony(address, *slot, slots, nodes),
+        let report = match (&self.question, &told[..]) {
+            (Question::Sentinel(_), [master, named]) => sentinel::report(master, named),
+            (Question::Cluster(slot), [slots, nodes]) => cluster::report(address, *slot, slots, nodes),
             _ => Err("it answers too little"),
         };
-        testimony.map_err(|reason| Failure::new(FailureKind::NotSent, format_args!("{address}: {reason}")))
+        report.map_err(|reason| Failure::new(FailureKind::NotSent, format_args!("{address}: {reason}")))
     }
 }
 

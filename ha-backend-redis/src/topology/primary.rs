@@ -16,7 +16,7 @@ const LEARNED_WITHIN: Duration = Duration::from_secs(30);
 
 /// What a sentinel or a node of a cluster says about the primary.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Testimony {
+pub(crate) struct Report {
     pub(crate) address: Address,
     /// What they call it among themselves: two may reach the same server by different addresses.
     pub(crate) name: String,
@@ -35,7 +35,7 @@ pub(crate) struct Testimony {
 
 /// A server that is the primary, until another one is found.
 #[derive(Debug)]
-pub(crate) struct Place {
+pub(crate) struct Primary {
     pub(crate) address: Address,
     pub(crate) name: String,
     epoch: AtomicU64,
@@ -51,8 +51,8 @@ struct Seen {
     at: Option<Instant>,
 }
 
-impl Place {
-    pub(super) fn new(found: &Testimony) -> Self {
+impl Primary {
+    pub(super) fn new(found: &Report) -> Self {
         Self {
             address: found.address.clone(),
             name: found.name.clone(),
@@ -76,7 +76,7 @@ impl Place {
     }
 
     /// It still is. Some of those who know it may know fewer replicas than there are.
-    pub(super) fn confirm(&self, found: &Testimony) {
+    pub(super) fn confirm(&self, found: &Report) {
         self.epoch.store(found.epoch, Ordering::Release);
         self.has_also(found.replicas);
     }

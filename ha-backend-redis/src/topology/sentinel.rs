@@ -2,7 +2,7 @@
 
 use redis::Value;
 
-use super::primary::Testimony;
+use super::primary::Report;
 use crate::config::{Address, is_host};
 
 /// Reads the answers to `SENTINEL MASTER`, which is a list of names and values, and to `SENTINEL GET-MASTER-ADDR-BY-NAME`,
@@ -10,7 +10,7 @@ use crate::config::{Address, is_host};
 ///
 /// The sentinel that leads a failover counts it as soon as the replica is promoted. Until the other replicas follow the new
 /// primary, which may take minutes, its first answer still has the address of the old one. Its second answer has the new one.
-pub(crate) fn testimony(told: &Value, named: &Value) -> Result<Testimony, &'static str> {
+pub(crate) fn report(told: &Value, named: &Value) -> Result<Report, &'static str> {
     let Value::Array(fields) = told else { return Err("it is no sentinel") };
     let value = |name: &str| {
         fields.chunks_exact(2).find_map(|pair| match pair {
@@ -39,7 +39,7 @@ pub(crate) fn testimony(told: &Value, named: &Value) -> Result<Testimony, &'stat
     let port = port.and_then(|port| port.parse().ok()).filter(|port| *port > 0);
     let port = port.ok_or("it names no port of the primary")?;
     let address = Address::Tcp { host: host.to_owned(), port };
-    Ok(Testimony {
+    Ok(Report {
         name: address.to_string(),
         address,
         epoch,
@@ -54,7 +54,7 @@ pub(crate) fn testimony(told: &Value, named: &Value) -> Result<Testimony, &'stat
 
 #[cfg(test)]
 mod tests {
-    use super::testimony;
+    use super::report;
     use redis::Value;
 
     fn list<'a>(texts: impl IntoIterator<Item = &'a str>) -> Value {
@@ -78,32 +78,32 @@ mod tests {
 
     #[test]
     fn a_sentinel_says_where_the_primary_is_and_how_it_stands() {
-        let found = testimony(&told(&WELL), &list(["::1", "6379"])).unwrap();
+        let found = report(&told(&WELL), &list(["::1", "6379"])).unwrap();
         assert_eq!(found.address.to_string(), "[::1]:6379");
         assert_eq!((found.epoch, found.replicas, found.voters, found.is_well), (7, 2, 5, true));
         let mut down = WELL;
         down[4].1 = "s_down,master";
-        assert!(!testimony(&told(&down), &Value::Nil).unwrap().is_well);
+        assert!(!report(&told(&down), &Value::Nil).unwrap().is_well);
     }
 
     #[test]
     fn the_sentinel_that_leads_a_failover_names_the_next_primary_or_an_earlier_failover() {
         let mut leading = WELL;
         leading[4].1 = "master,failover_in_progress";
-        let found = testimony(&told(&leading), &list(["::2", "6380"])).unwrap();
+        let found = report(&told(&leading), &list(["::2", "6380"])).unwrap();
         assert_eq!((found.address.to_string().as_str(), found.epoch), ("[::2]:6380", 7));
-        let found = testimony(&told(&leading), &Value::Nil).unwrap();
+        let found = report(&told(&leading), &Value::Nil).unwrap();
         assert_eq!((found.address.to_string().as_str(), found.epoch), ("[::1]:6379", 6));
     }
 
     #[test]
     fn what_no_sentinel_says_is_refused() {
-        testimony(&Value::Nil, &Value::Nil).unwrap_err();
-        testimony(&told(&WELL), &list(["::1"])).unwrap_err();
+        report(&Value::Nil, &Value::Nil).unwrap_err();
+        report(&told(&WELL), &list(["::1"])).unwrap_err();
         for (at, value) in [(1, ""), (1, "a\u{1b}[2J"), (2, "0"), (2, "99999"), (5, "x"), (6, "-1")] {
             let mut odd = WELL;
             odd[at].1 = value;
-            testimony(&told(&odd), &Value::Nil).expect_err(&format!("{odd:?}"));
+            report(&told(&odd), &Value::Nil).expect_err(&format!("{odd:?}"));
         }
     }
 }

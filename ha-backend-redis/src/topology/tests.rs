@@ -218,47 +218,47 @@ async fn a_primary_that_all_sentinels_were_told_anew_is_gone_to_without_a_failov
 #[tokio::test]
 async fn most_sentinels_have_to_vouch_for_a_primary_and_none_may_know_better() {
     let (sentinels, dialer, topology) = site().await;
-    let place = topology.find(&dialer).await.unwrap();
-    assert!(topology.vouch(&dialer, &place).await);
+    let primary = topology.find(&dialer).await.unwrap();
+    assert!(topology.vouch(&dialer, &primary).await);
     sentinels[0].is_silent();
-    assert!(topology.vouch(&dialer, &place).await);
+    assert!(topology.vouch(&dialer, &primary).await);
     sentinels[0].says(2, 6, "master");
-    assert!(!topology.vouch(&dialer, &place).await, "it was replaced");
+    assert!(!topology.vouch(&dialer, &primary).await, "it was replaced");
     sentinels[0].is_silent();
     sentinels[1].says(1, 5, "s_down,master");
-    assert!(!topology.vouch(&dialer, &place).await, "one of three");
+    assert!(!topology.vouch(&dialer, &primary).await, "one of three");
     sentinels[1].is_silent();
     sentinels[2].says_with(1, 5, "master", "2", "0");
-    assert!(!topology.vouch(&dialer, &place).await, "it has begun anew, and knows no other one");
+    assert!(!topology.vouch(&dialer, &primary).await, "it has begun anew, and knows no other one");
 }
 
 #[tokio::test]
 async fn a_replica_is_missed_until_every_sentinel_has_forgotten_it() {
     let (sentinels, dialer, topology) = site().await;
-    let place = topology.find(&dialer).await.unwrap();
+    let primary = topology.find(&dialer).await.unwrap();
     // One more than sentinels know of.
-    place.saw_replicas(3, dialer.runtime.now());
+    primary.saw_replicas(3, dialer.runtime.now());
     for (sentinel, left) in sentinels.iter().zip([3, 3, 2]) {
         sentinel.says_with(1, 5, "master", "1", "2");
-        assert!(topology.vouch(&dialer, &place).await);
-        assert_eq!(place.replicas(), left);
+        assert!(topology.vouch(&dialer, &primary).await);
+        assert_eq!(primary.replicas(), left);
     }
     sentinels.iter().for_each(|one| one.says_with(1, 5, "master", "0", "2"));
-    assert!(topology.vouch(&dialer, &place).await);
-    assert_eq!(place.replicas(), 2, "they have just begun anew");
+    assert!(topology.vouch(&dialer, &primary).await);
+    assert_eq!(primary.replicas(), 2, "they have just begun anew");
 }
 
 #[tokio::test]
 async fn a_program_that_followed_for_a_while_is_not_missed_for_ever() {
     let (_sentinels, dialer, topology) = site().await;
-    let place = topology.find(&dialer).await.unwrap();
+    let primary = topology.find(&dialer).await.unwrap();
     let now = dialer.runtime.now();
-    place.saw_replicas(3, now);
-    assert!(topology.vouch(&dialer, &place).await);
-    assert_eq!(place.replicas(), 3, "sentinels may not have heard of a new replica yet");
-    place.saw_replicas(3, now - Duration::from_secs(60));
-    assert!(topology.vouch(&dialer, &place).await);
-    assert_eq!(place.replicas(), 2);
+    primary.saw_replicas(3, now);
+    assert!(topology.vouch(&dialer, &primary).await);
+    assert_eq!(primary.replicas(), 3, "sentinels may not have heard of a new replica yet");
+    primary.saw_replicas(3, now - Duration::from_secs(60));
+    assert!(topology.vouch(&dialer, &primary).await);
+    assert_eq!(primary.replicas(), 2);
 }
 
 /// The only primary of a cluster, which has a replica and says that it is well.
@@ -288,9 +288,9 @@ async fn only_primary() -> u16 {
 async fn the_only_primary_of_a_cluster_does_not_vouch_for_itself() {
     let config = RedisConfig::cluster([("127.0.0.1", only_primary().await)]).unwrap();
     let (dialer, topology) = asking(config);
-    let place = topology.find(&dialer).await.unwrap();
-    assert_eq!(place.replicas(), 1);
-    assert!(!topology.vouch(&dialer, &place).await, "an operator may have let the replica take over");
+    let primary = topology.find(&dialer).await.unwrap();
+    assert_eq!(primary.replicas(), 1);
+    assert!(!topology.vouch(&dialer, &primary).await, "an operator may have let the replica take over");
 }
 
 #[tokio::test]
