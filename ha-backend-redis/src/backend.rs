@@ -1,4 +1,4 @@
-//! The backend of the contract.
+//! The backend: its capabilities, opening a session, and the calls of the contract.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -29,7 +29,8 @@ use crate::topology::{CHECK, Topology};
 
 /// Redis or Valkey as a store: one server, a primary that sentinels watch over, or a cluster.
 ///
-/// All sessions of one value share what is known of the history of the store and of its primary, so a process makes one value for a store.
+/// All sessions of one value share their knowledge of the store's history and of its primary. A
+/// process therefore makes one value for each store.
 #[derive(Clone)]
 pub struct RedisBackend {
     config: Arc<RedisConfig>,
@@ -37,7 +38,7 @@ pub struct RedisBackend {
     namespaces: Arc<Mutex<BTreeMap<Name, Namespace>>>,
 }
 
-/// What all sessions in a namespace know.
+/// What all sessions in a namespace share.
 #[derive(Clone)]
 struct Namespace {
     history: Arc<History>,
@@ -107,11 +108,12 @@ fn capabilities_of(config: &RedisConfig) -> Capabilities {
         capabilities.hold_advice =
             "if this namespace is certainly new, `?first_use=grant` in the url avoids it";
     }
-    // An old primary that is cut off answers as before. Only replicas that have to agree keep it from renewing what others are given meanwhile.
+    // An old primary that is cut off answers as before. Only required acknowledgements keep it from
+    // renewing grants that its successor gives to others.
     capabilities.exclusive_in_failover = match config.site {
-        // Nothing takes the place of a server that is reached by a socket of its machine.
+        // No other server replaces one that is reached by a local socket.
         Site::One(Address::Socket(_)) => true,
-        // Behind one name another server may.
+        // Another server may appear behind the same name.
         Site::One(_) => config.checks_name,
         Site::Sentinel { .. } | Site::Cluster(_) => config.acks == Acks::All,
     };
@@ -177,7 +179,8 @@ async fn open(
         let layout = Layout::new(&config.prefix, &request.namespace);
         let runtime = Arc::clone(&request.runtime);
         let client = Client::new(Arc::clone(config), layout, runtime, Arc::clone(&topology))?;
-        // Each attempt has an id of its own: what became of an earlier one can never be mistaken for this one. It owns nothing, and ends by its ttl.
+        // Each attempt has its own id, so it cannot be confused with an earlier one. An abandoned
+        // session owns nothing, and ends by its ttl.
         let session = SessionInner::new(client, Arc::clone(&history), id(&request)?, request.ttl);
         let failure = match attempt(&session, &request).await {
             Ok(()) => {
@@ -223,8 +226,8 @@ async fn attempt(session: &SessionInner, request: &SessionRequest) -> Result<(),
     Ok(())
 }
 
-/// Ends the sessions of an earlier format whose time is up, also while a replica is missing. No
-/// process of that format may be left to do it.
+/// Ends the expired sessions of an earlier format, also while a replica is missing. There may be no
+/// process of that format left to do it.
 async fn end_dead_sessions(session: &SessionInner) -> Result<(), Failure> {
     let client = &session.client;
     let channel = session.requests.channel(client).await?;
@@ -235,7 +238,7 @@ async fn end_dead_sessions(session: &SessionInner) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Says why the first grants take their time, as soon as that is known.
+/// Logs why the first grants will wait.
 fn warn_of_hold(session: &SessionInner, answer: &Answer, request: &SessionRequest) {
     if answer.hold.is_zero() {
         return;
@@ -256,11 +259,11 @@ fn warn_of_hold(session: &SessionInner, answer: &Answer, request: &SessionReques
     }
 }
 
-/// Finds out in time that the primary is another one, also where nothing fails and nothing is asked for.
+/// Notices a new primary also while the session is idle and no request fails.
 async fn check_primary(session: Arc<SessionInner>) {
     loop {
         let runtime = Arc::clone(session.runtime());
-        // Not all processes at once.
+        // The random delay keeps the processes of a fleet apart.
         let spread = Duration::from_micros(runtime.random() % CHECK_SPREAD_MICROS);
         tokio::select! {
             biased;
@@ -271,14 +274,14 @@ async fn check_primary(session: Arc<SessionInner>) {
     }
 }
 
-/// Finds out now whether this user has the rights that are needed later: a watch could not say so, and a script that is refused
-/// in the middle has done the half of its work.
+/// Checks now that this user has the rights that it needs later. A watch could not report a missing
+/// right, and a script that is denied in the middle has done half of its work.
 async fn check_rights(session: &SessionInner, channel: &Channel) -> Result<(), Failure> {
     let layout = &session.client.layout;
     let stream = layout.stream("-");
     let [state, deadlines, index, stream] =
         [layout.state(), layout.deadlines(), layout.index(), &stream].map(str::as_bytes);
-    // They change nothing.
+    // These commands change nothing.
     let commands = [
         vec![&b"HGET"[..], state, b"-"],
         vec![b"HDEL", state, b"-"],
@@ -294,7 +297,8 @@ async fn check_rights(session: &SessionInner, channel: &Channel) -> Result<(), F
         vec![b"DEL", stream],
     ];
     for failure in session.client.send_all(channel, &commands).await?.into_iter().filter_map(Result::err) {
-        // These say nothing about rights. The script meets them too if they matter, and says more.
+        // These kinds say nothing about rights. If they matter, the script reports them in more
+        // detail.
         if !matches!(failure.kind, FailureKind::Incompatible | FailureKind::Refused | FailureKind::Elsewhere)
         {
             return Err(failure);
@@ -303,7 +307,7 @@ async fn check_rights(session: &SessionInner, channel: &Channel) -> Result<(), F
     Ok(())
 }
 
-/// A server that evicts any key when its memory is full forgets sessions and grants at any time.
+/// Refuses a server that evicts any key when its memory is full: it can forget grants at any time.
 fn refuse_eviction(session: &SessionInner, channel: &Channel) -> Result<(), Failure> {
     let Some(policy) = channel.eviction().filter(|_| !session.config().accepts_eviction) else {
         return Ok(());
@@ -318,7 +322,7 @@ fn refuse_eviction(session: &SessionInner, channel: &Channel) -> Result<(), Fail
     Err(failure.advising("set it to noeviction, or say eviction=accept"))
 }
 
-/// An id that was hardly ever used before. The server refuses one that a session has now.
+/// A random id. The server refuses one that a live session has.
 fn id(request: &SessionRequest) -> Result<SessionId, Error> {
     let (one, other) = (request.runtime.random(), request.runtime.random() >> 32);
     SessionId::parse(&format!("{one:016x}{other:08x}"))

@@ -1,4 +1,4 @@
-//! The primary as one session reaches it: connections that are ready to use, and requests with a timeout.
+//! Requests to the primary: connections that are logged in and checked, and timeouts.
 
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,13 +20,14 @@ use crate::scripts::answer::{Answer, malformed};
 use crate::scripts::{Call, Known, Script};
 use crate::topology::{Primary, Topology};
 
-/// Has no effect. A server refuses it while it starts, and to a user who may not load scripts.
+/// A command without effect. A server refuses it while it starts, and to a user who may not load
+/// scripts.
 const TRIAL: &[&[u8]] = &[b"SCRIPT", b"LOAD", b"return 0"];
 
 /// How long a connection to a starting server is kept. By then its name may lead to another one.
 const STARTING_KEPT: Duration = Duration::from_secs(5);
 
-/// Where the server is, and who asks.
+/// How one session reaches the primary.
 #[derive(Debug)]
 pub(crate) struct Client {
     pub(crate) dialer: Dialer,
@@ -42,7 +43,8 @@ pub(crate) struct Channel {
     transport: Connection,
     info: ServerInfo,
     primary: Arc<Primary>,
-    /// When a script has looked up here what the server is, by its clock in microseconds.
+    /// When a script last checked the server's role on this connection, by its clock in
+    /// microseconds.
     checked: AtomicU64,
     /// How often each script was sent here.
     loads: Mutex<[u32; Script::ALL.len()]>,
@@ -52,11 +54,11 @@ pub(crate) struct Channel {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct ServerInfo {
     is_primary: bool,
-    /// What it calls this run of its program: no other server has the same.
+    /// The id of this run of the server, which no other server has.
     run: String,
     /// How many replicas follow it.
     replicas: usize,
-    /// By which policy it forgets anything when its memory is full; `None` if it does not.
+    /// The policy by which it evicts any key when its memory is full, if it has one.
     eviction: Option<String>,
     /// It applies its settings about replicas also to what scripts write.
     limits_scripts: bool,
@@ -92,7 +94,7 @@ impl Client {
         Ok(Self { dialer: Dialer { config, runtime }, layout, topology, starting: Mutex::default() })
     }
 
-    /// A new connection to whoever is the primary now, ready to use.
+    /// A new connection to the present primary, ready to use.
     pub(crate) async fn connect(&self) -> Result<Channel, Failure> {
         let primary = self.topology.find(&self.dialer).await?;
         let connected = self.connect_to(&primary).await;
@@ -100,17 +102,17 @@ impl Client {
         connected
     }
 
-    /// Leaves a primary that was replaced and does not know it, whenever somebody says so.
+    /// Asks a sentinel or node for the primary, and leaves one that was replaced.
     pub(crate) async fn check_primary(&self) {
         self.topology.check(&self.dialer).await;
     }
 
-    /// Whether `place` is the primary at this moment, and well, to those who decide about it.
+    /// Whether the sentinels or the cluster say now that `primary` is in office and well.
     pub(crate) async fn vouch(&self, primary: &Primary) -> bool {
         self.topology.vouch(&self.dialer, primary).await
     }
 
-    /// How many replicas have to follow the primary that a connection leads to.
+    /// How many replicas have to follow the primary of `channel`.
     pub(crate) fn wanted_replicas(&self, channel: &Channel) -> usize {
         match self.dialer.config.acks {
             Acks::None => 0,
@@ -147,8 +149,8 @@ impl Client {
         Ok(Channel { transport: connection, info, primary: Arc::clone(primary), checked, loads })
     }
 
-    /// Fails while the server that was loading its data still is. It is asked on the same connection:
-    /// new connections of a fleet would take so much of its time that the loading lasts for a ttl.
+    /// Fails while a starting server is still loading its data. The question goes over the kept
+    /// connection: new connections of a fleet would slow the loading down until it lasts a ttl.
     async fn check_started(&self, address: &Address) -> Result<(), Failure> {
         let kept = lock(&self.starting).clone().filter(|(_, until)| self.dialer.runtime.now() < *until);
         if let Some((connection, _)) = kept {
@@ -167,7 +169,7 @@ impl Client {
     /// Logs in, and finds out what the server is, in one round trip.
     async fn greet(&self, connection: &Connection) -> Result<ServerInfo, Failure> {
         let introduced = self.introduce(connection);
-        // A user who may not load scripts is told now, and not after the next restart of the server.
+        // A user who may not load scripts learns it now, and not after the server's next restart.
         let may_load = connection.send(command(TRIAL));
         let info = introduced.await?;
         may_load.await?;
@@ -203,10 +205,11 @@ impl Client {
         }
     }
 
-    /// Whether the URL still leads to the server of `live`, where that is in question.
+    /// Checks that the URL still leads to the server of `channel`.
     ///
-    /// Managed services, proxies and Kubernetes put another primary behind the same name, and the connections to the earlier
-    /// one may stay open. A server that has no replicas is not replaced like that. One that refuses the new connection is there.
+    /// Managed services, proxies and Kubernetes put another primary behind the same name, and
+    /// connections to the earlier one may stay open. A server without replicas is not replaced like
+    /// that. A server that refuses the new connection still counts as present.
     pub(crate) async fn check_name(&self, channel: &Channel, limit: Duration) -> Result<(), Failure> {
         let primary = channel.primary();
         if !self.dialer.config.checks_name || primary.replicas() == 0 {
@@ -236,7 +239,8 @@ impl Client {
 
     /// Whether the server has as many replicas as its `min-replicas-to-write` asks for.
     ///
-    /// Releases before 6.2.7 do not apply that setting to what scripts write. So a command that changes nothing goes beside them.
+    /// Releases before 6.2.7 do not apply that setting to the writes of scripts. So a write command
+    /// without effect goes along.
     pub(crate) async fn check_replicas(&self, channel: &Channel, limit: Duration) -> Result<(), Failure> {
         if channel.info.limits_scripts {
             return Ok(());
@@ -256,10 +260,11 @@ impl Client {
 
     /// Calls a script, and waits for its answer at most for `limit`.
     ///
-    /// A server that lacks the script is sent it, and the caller tries again. If each new connection
-    /// brought all 200 KiB of scripts, a fleet would overload a server that has just restarted.
+    /// A server that lacks the script is sent it, and the caller tries again. If each new
+    /// connection brought all 200 KiB of scripts, a fleet would overload a server that has just
+    /// restarted.
     ///
-    /// Dropped before its end, the call may or may not be done.
+    /// If the future is dropped, the server may or may not run the script.
     pub(crate) async fn call(
         &self,
         channel: &Channel,
@@ -283,7 +288,7 @@ impl Client {
         Ok(answer)
     }
 
-    /// Sends several commands that change nothing. Returns what each is answered.
+    /// Sends several commands without effect, and returns the answer to each.
     pub(crate) async fn send_all(
         &self,
         channel: &Channel,
@@ -311,7 +316,7 @@ impl Client {
         });
         answer.inspect_err(|failure| {
             if failure.breaks_connection() && !failure.lacks_script() {
-                // It may be half open: then it would swallow whatever comes next.
+                // The connection may be half open, and would swallow the next requests.
                 channel.leave();
             }
         })
@@ -319,12 +324,12 @@ impl Client {
 }
 
 impl Channel {
-    /// Where it leads.
+    /// The server that it leads to.
     pub(crate) fn primary(&self) -> &Primary {
         &self.primary
     }
 
-    /// By which policy the server forgets grants when its memory is full; `None` if it does not.
+    /// The policy by which the server evicts any key when its memory is full, if it has one.
     pub(crate) fn eviction(&self) -> Option<&str> {
         self.info.eviction.as_deref()
     }
@@ -339,7 +344,7 @@ impl Channel {
             answered = attempt().await;
         }
         if answered.as_ref().is_err_and(Failure::lacks_script) {
-            // The greeting of the next connection shows why it takes no script.
+            // The greeting of the next connection shows why the server takes no script.
             self.leave();
         }
         answered
@@ -355,13 +360,13 @@ impl Channel {
         }
     }
 
-    /// Nobody uses it any more.
+    /// Ends the connection for all its users.
     pub(crate) fn leave(&self) {
         self.transport.break_off();
     }
 }
 
-/// Ends the first poll of a commit. Unlike tokio's own way to yield it asks nothing of the runtime that may be here.
+/// Ends the first poll of a commit. Unlike tokio's `yield_now` it needs no runtime on this thread.
 async fn yield_to_io_runtime() {
     let mut is_first = true;
     poll_fn(|cx| {
@@ -382,12 +387,13 @@ pub(crate) struct LazyChannel {
 }
 
 impl LazyChannel {
-    /// The connection. All who ask while there is none wait for the same one.
+    /// The connection. Callers that find none wait for the same new one.
     pub(crate) async fn channel(&self, client: &Client) -> Result<Arc<Channel>, Failure> {
         if let Some(channel) = self.current() {
             return Ok(channel);
         }
-        // A commit begins on the thread of its caller, which may have no runtime, or one that is not ours. It goes on where connections belong.
+        // A commit begins on its caller's thread, which may have no runtime or a foreign one. The
+        // connection has to belong to the session's runtime.
         yield_to_io_runtime().await;
         let _one_at_a_time = self.connecting.lock().await;
         if let Some(channel) = self.current() {

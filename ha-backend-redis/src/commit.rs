@@ -1,8 +1,8 @@
 //! The steps of a commit. [`CommitProtocol`] explains why it happens exactly once.
 //!
-//! The epoch is a field of the session's row, and the mark is the number of the operation in a slot.
-//! Fencing is needed on Redis too: a server that was stopped executes what it finds on a connection
-//! that was closed long ago.
+//! The epoch is a field of the session's row, and the mark is the number of the operation in a
+//! slot. Fencing is needed on Redis too: a server that was stopped executes what it finds on a
+//! connection that was closed long ago.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -220,20 +220,26 @@ async fn recall_one(session: &SessionInner, key: &Key, revision: u64) -> Result<
     Ok(read::page(session, "commit", key.collection(), &page, Some(revision)).await?.into_entries().pop())
 }
 
-/// So many guards and operations go in one call, which the server needs about a millisecond for. One transaction may have more.
+/// The most guards and operations in one call; they take the server about a millisecond. A single
+/// transaction may have more.
 const STEPS_MAX: usize = 256;
-/// So many tasks send what waits.
+/// Two calls are under way at most, so the server runs one while this process handles the answer to
+/// the other.
 const BATCH_TASKS_MAX: usize = 2;
 
-/// The transactions of one session that wait for a call.
+/// Batches the transactions of one session.
+///
+/// A transaction that is alone goes out at once. Those that arrive while calls are under way share
+/// the next call, and the server decides each by itself. A task of its own sends a batch, so no
+/// caller depends on another one being polled.
 #[derive(Debug, Default)]
 pub(crate) struct Batcher(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// One is on its way alone.
+    /// A transaction is under way alone.
     is_alone: bool,
-    /// How many tasks send what waits.
+    /// How many tasks send batches.
     tasks: usize,
     waiting: VecDeque<Queued>,
 }
@@ -246,7 +252,7 @@ struct Queued {
     answer: oneshot::Sender<Result<Decided, Failure>>,
 }
 
-/// The only one that is on its way.
+/// Marks a transaction as under way alone, until it is dropped.
 struct Alone<'a>(&'a Batcher);
 
 impl Drop for Alone<'_> {
@@ -255,16 +261,16 @@ impl Drop for Alone<'_> {
     }
 }
 
-/// A task that sends what waits.
+/// A task that sends batches.
 struct BatchTask {
     batcher: Arc<Batcher>,
     session: Arc<SessionInner>,
-    /// Nothing waited any more.
+    /// The task found the queue empty.
     is_done: bool,
 }
 
 impl Drop for BatchTask {
-    /// Ends with its runtime in the middle: who waits is told that nobody sends any more.
+    /// If the task ends early with its runtime, the waiting commits have to learn of it.
     fn drop(&mut self) {
         if !self.is_done {
             drop(self.batcher.abandon());
@@ -273,13 +279,13 @@ impl Drop for BatchTask {
 }
 
 impl BatchTask {
-    /// Sends what waits, until nothing does.
+    /// Sends batches until the queue is empty.
     async fn run(mut self) {
         while let Some(batch) = self.batcher.next() {
             let plans: Vec<_> = batch.iter().map(|queued| (&*queued.plan, queued.slot)).collect();
             let decided = send_batch(&self.session, batch[0].epoch, &plans).await;
             for (queued, decided) in batch.into_iter().zip(decided) {
-                // It may have stopped waiting, with its runtime.
+                // The commit may have been dropped with its runtime.
                 queued.answer.send(decided).ok();
             }
         }
@@ -310,16 +316,16 @@ impl Batcher {
         answered.await.unwrap_or_else(ended)
     }
 
-    /// Lets one go alone, if nothing else is under way.
+    /// Lets a transaction go alone if no other one is under way.
     fn alone(&self) -> Option<Alone<'_>> {
         let mut state = lock(&self.0);
         let is_free = !state.is_alone && state.tasks == 0;
         state.is_alone |= is_free;
-        // Only then is there one to drop, which takes the lock.
+        // The guard is built lazily, since dropping one takes the lock.
         is_free.then(|| Alone(self))
     }
 
-    /// Lets one wait. True if a task has to be started that sends it.
+    /// Queues a transaction. Returns whether the caller has to start a batch task.
     fn put(&self, queued: Queued) -> bool {
         let mut state = lock(&self.0);
         state.waiting.push_back(queued);
@@ -328,7 +334,7 @@ impl Batcher {
         is_needed
     }
 
-    /// Those that go next, together; `None` once nobody waits, which ends the task.
+    /// The next batch; `None` if the queue is empty, which ends the task.
     fn next(&self) -> Option<Vec<Queued>> {
         let mut state = lock(&self.0);
         let (mut batch, mut steps, mut written) = (Vec::new(), 0, BTreeSet::new());
@@ -336,10 +342,12 @@ impl Batcher {
             let changes =
                 || queued.plan.steps().iter().filter(|step| step.is_change()).map(|step| &step.name);
             steps += queued.plan.steps().len();
-            // What is changed is written in the end, in no order.
+            // The script writes all changes at its end, in no order, so each key may change only
+            // once.
             let is_apart = |queued: &Queued| queued.plan.is_apart();
             let fits = steps <= STEPS_MAX && !changes().any(|name| written.contains(name));
-            // A call has one epoch. A copy must go out in the epoch that its commit would fence off.
+            // A call has one epoch. A copy must go out in the epoch that its commit would fence
+            // off.
             let joins =
                 |last: &Queued| fits && last.epoch == queued.epoch && !is_apart(last) && !is_apart(queued);
             if !batch.last().is_none_or(joins) {
@@ -352,7 +360,7 @@ impl Batcher {
         (!batch.is_empty()).then_some(batch)
     }
 
-    /// A task that sends is gone. Returns what nobody will send, if it was the last one.
+    /// Notes that a batch task ended early. The last one returns the transactions that stay unsent.
     fn abandon(&self) -> VecDeque<Queued> {
         let mut state = lock(&self.0);
         state.tasks -= 1;
@@ -374,7 +382,7 @@ async fn send_batch(
     }
 }
 
-/// The call that commits them, if `epoch` is in force.
+/// The call that commits `batch` if the session is in `epoch`.
 fn call(session: &SessionInner, epoch: u64, batch: &[(&Plan, u32)]) -> Call {
     let script = batch.first().map_or(Script::Commit, |(plan, _)| plan.script());
     let mut call = Call::new(script, session.caller());

@@ -1,4 +1,4 @@
-//! What the backend is configured with.
+//! The configuration: where the store is, the options of its URL, and TLS.
 
 use std::fmt;
 use std::num::NonZeroU8;
@@ -54,15 +54,17 @@ pub struct RedisConfig {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Acks {
-    /// None. Where a replica can take over, two sessions may then believe in the same grant for as long as the old primary is cut off and still answers.
+    /// None. Where a replica can take over, two sessions may then believe in the same grant while
+    /// the old primary is cut off and still answers.
     None,
-    /// So many. Fewer than there are leave open which of them takes over.
+    /// This many. If there are more replicas, the one that takes over may lack the renewal.
     AtLeast(NonZeroU8),
-    /// Every replica that could take over. One that does not is excused while most of those who decide about a failover say that the primary is well.
+    /// Every replica that could take over. A silent one is excused while most of the sentinels, or
+    /// of the primaries of a cluster, say that the primary is well.
     All,
 }
 
-/// A user, or the default one, with the password.
+/// A user, or the default user, and the password.
 #[derive(Clone)]
 pub(crate) struct Login {
     pub(crate) user: Option<String>,
@@ -82,7 +84,8 @@ impl Login {
 }
 
 impl RedisConfig {
-    /// The server that listens at `port` of `host`, a name or an address (of IPv6 without brackets).
+    /// The server that listens at `port` of `host`. The host is a name or an address; write IPv6
+    /// without brackets.
     pub fn new(host: impl Into<String>, port: u16) -> Self {
         Self::at(Site::One(Address::Tcp { host: host.into(), port }))
     }
@@ -92,7 +95,8 @@ impl RedisConfig {
         Self::at(Site::One(Address::Socket(path.into())))
     }
 
-    /// The primary that `sentinels`, each a host with its port, call `master`. Name all of them: most have to answer for a failover to be noticed at once.
+    /// The primary that `sentinels`, each a host with its port, call `master`. Name all sentinels:
+    /// the backend notices a failover at once only if most of them answer.
     ///
     /// # Errors
     /// `InvalidInput` if there is none, or the primary has no name.
@@ -102,12 +106,13 @@ impl RedisConfig {
     ) -> Result<Self, Error> {
         let master = master.into();
         if master.is_empty() {
-            return Err(invalid("the sentinels know the primary by a name"));
+            return Err(invalid("the primary needs the name by which the sentinels know it"));
         }
         Ok(Self::at(Site::Sentinel { sentinels: addresses(sentinels)?, master }))
     }
 
-    /// The cluster that `nodes`, each a host with its port, belong to. One that answers is enough; it tells of the others.
+    /// The cluster that `nodes`, each a host with its port, belong to. One node that answers is
+    /// enough, since it names the others.
     ///
     /// # Errors
     /// `InvalidInput` if there is none.
@@ -117,7 +122,7 @@ impl RedisConfig {
 
     fn at(site: Site) -> Self {
         Self {
-            // What a failover forgets is no proof of life; a server that nobody replaces forgets none.
+            // A failover can forget a renewal that no replica has. A single server has no failover.
             acks: if site.has_failover() { Acks::All } else { Acks::None },
             checks_name: matches!(site, Site::One(Address::Tcp { .. })),
             site,
@@ -139,7 +144,7 @@ impl RedisConfig {
         self
     }
 
-    /// The same for the sentinels, which have users of their own.
+    /// The user and the password for the sentinels, which have users of their own.
     ///
     /// # Errors
     /// `InvalidInput` where there are no sentinels.
@@ -165,16 +170,18 @@ impl RedisConfig {
 
     /// How many replicas have to acknowledge a renewal before it counts as a proof of life.
     ///
-    /// With one server [`Acks::None`] says more than the default. By default a server that has replicas may have been replaced
-    /// by one of them behind the same name, as managed services do it, so that a renewal counts only while a new connection
-    /// still leads to the same server. With [`Acks::None`] the answer of a server is enough.
+    /// With one server, [`Acks::None`] differs from the default. A managed service may replace a
+    /// server by its replica behind the same name. So by default a renewal counts only while a new
+    /// connection still leads to the same server, if that server has replicas. With [`Acks::None`]
+    /// the answer of the server is enough.
     ///
     /// # Errors
-    /// `InvalidInput` for [`Acks::All`] with one server: no sentinel says which replicas could take over. Name a number there.
+    /// `InvalidInput` for [`Acks::All`] with one server: no sentinel says which replicas could take
+    /// over. Name a number there.
     pub fn acks(mut self, acks: Acks) -> Result<Self, Error> {
         if acks == Acks::All && !self.site.has_failover() {
             return Err(invalid(
-                "nobody says how many replicas one server has; write their number, such as acks=1, or use redis+sentinel:",
+                "acks=all needs sentinels or a cluster to count the replicas; write a number, such as acks=1, or use redis+sentinel:",
             ));
         }
         self.acks = acks;
@@ -209,33 +216,36 @@ impl RedisConfig {
         Ok(self)
     }
 
-    /// For how long new grants are held back once the server may have forgotten some, at least. As long as the longest ttl that any node uses; by default
-    /// the longest one that the store, or this process, knows.
+    /// The shortest time for which new grants are held back once the server may have forgotten
+    /// some. Set it to the longest ttl of any node. The default is the longest ttl that the store
+    /// or this process knows.
     pub fn recovery_hold(mut self, hold: Duration) -> Self {
         self.hold = hold;
         self
     }
 
-    /// Grants at once in a namespace that is not there, and that this process has not seen before.
+    /// Grants at once in a namespace that does not exist, unless this process has seen it before.
     ///
-    /// Without it the first grants of a new namespace wait for as long as after a loss, since a server that was emptied looks the same as a new one. Who says
-    /// so takes care that nothing empties a server (`FLUSHALL`, a restart without persistence) while services run.
+    /// By default the first grants of a new namespace wait as they do after a loss, since an
+    /// emptied server looks like a new one. Use this only if no server is emptied while services
+    /// run, as by `FLUSHALL` or by a restart without persistence.
     pub fn trust_first_use(mut self) -> Self {
         self.trusts_first_use = true;
         self
     }
 
-    /// Uses a server that evicts any key when its memory is full. It may forget everything at any time, also one key of several.
-    /// That is noticed, and grants are held back then.
+    /// Accepts a server that evicts any key when its memory is full. Such a server may forget some
+    /// or all keys at any time. The backend notices that, and holds grants back.
     pub fn accept_eviction(mut self) -> Self {
         self.accepts_eviction = true;
         self
     }
 
-    /// Uses TLS. Reads the files once, to find out now whether they can be used; sessions read them again when they are opened.
+    /// Uses TLS. Reads the files now to check them, and again for each connection.
     ///
     /// # Errors
-    /// `InvalidInput` for a certificate without its key or a key without its certificate, for a file that cannot be used, and for a socket.
+    /// `InvalidInput` for a certificate without its key or a key without its certificate, for a
+    /// file that cannot be used, and for a socket.
     pub fn tls(mut self, tls: RedisTls) -> Result<Self, Error> {
         if matches!(self.site, Site::One(Address::Socket(_))) {
             return Err(invalid("a socket of this machine has no TLS"));
@@ -245,7 +255,7 @@ impl RedisConfig {
         Ok(self)
     }
 
-    /// Refuses what `new` takes and no server can be reached by.
+    /// Refuses a host that `new` accepts but that cannot be reached.
     pub(crate) fn check(&self) -> Result<(), Error> {
         let addresses: &[Address] = match &self.site {
             Site::One(address) => std::slice::from_ref(address),
@@ -259,7 +269,7 @@ impl RedisConfig {
         if addresses.iter().all(is_host) {
             return Ok(());
         }
-        // It may have a password in it.
+        // The error does not show the host, which may contain a password.
         Err(invalid(
             "a host is a name or an address and nothing else; the user and the password go to `credentials`",
         ))
@@ -283,7 +293,11 @@ impl fmt::Debug for RedisConfig {
 fn addresses<H: Into<String>>(hosts: impl IntoIterator<Item = (H, u16)>) -> Result<Vec<Address>, Error> {
     let tcp = |(host, port): (H, u16)| Address::Tcp { host: host.into(), port };
     let addresses: Vec<_> = hosts.into_iter().map(tcp).collect();
-    if addresses.is_empty() { Err(invalid("there is nobody to ask for the primary")) } else { Ok(addresses) }
+    if addresses.is_empty() {
+        Err(invalid("name at least one sentinel or node to ask for the primary"))
+    } else {
+        Ok(addresses)
+    }
 }
 
 pub(crate) fn invalid(reason: &'static str) -> Error {
@@ -307,10 +321,12 @@ const OPTIONS: &[&str] = &[
 ];
 
 impl RedisConfig {
-    /// What a URL of the scheme `redis:`, `redis+sentinel:`, `redis+cluster:` or `redis+unix:` says; with `rediss` over TLS.
+    /// What a URL of the scheme `redis:`, `redis+sentinel:`, `redis+cluster:` or `redis+unix:`
+    /// says; with `rediss` over TLS.
     ///
     /// # Errors
-    /// `InvalidInput` for another scheme, an unknown option, a value that an option cannot have, and options that make no sense together.
+    /// `InvalidInput` for another scheme, an unknown option, a value that an option cannot have,
+    /// and options that make no sense together.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
         let options = UrlOptions::new(url, OPTIONS)?;
         let mut config = site(url)?;
@@ -371,7 +387,7 @@ fn site(url: &StoreUrl) -> Result<RedisConfig, Error> {
         Scheme::RedisSentinel | Scheme::RedissSentinel => RedisConfig::sentinel(hosts, url.path()),
         Scheme::RedisCluster | Scheme::RedissCluster => RedisConfig::cluster(hosts),
         Scheme::RedisUnix => Ok(RedisConfig::socket(url.path())),
-        _ => Err(invalid("its scheme is none of redis").on(url)),
+        _ => Err(invalid("its scheme is not one of redis").on(url)),
     }
 }
 
@@ -379,7 +395,8 @@ fn userless(url: &StoreUrl) -> Error {
     invalid("a user needs a password; for a password alone leave the user out").on(url)
 }
 
-/// The number of the database: behind the host, or where the name of the primary stands there, an option.
+/// The number of the database: behind the host, or where the name of the primary stands there, an
+/// option.
 fn database(url: &StoreUrl) -> Result<Option<&str>, Error> {
     let behind_host = matches!(url.scheme(), Scheme::Redis | Scheme::Rediss);
     match url.option("db") {
@@ -403,7 +420,8 @@ fn acks_of(text: &str) -> Result<Acks, Error> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RedisTls {
-    /// The certificate authority that signed the server's certificate; otherwise those that the system trusts.
+    /// The certificate authority that signed the server's certificate; otherwise those that the
+    /// system trusts.
     pub ca: Option<PathBuf>,
     /// Our own certificate, where the server asks for one.
     pub certificate: Option<PathBuf>,
@@ -428,25 +446,25 @@ pub(crate) enum Address {
     Socket(PathBuf),
 }
 
-/// Who says which server the primary is.
+/// Who names the primary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Site {
-    /// The URL: it is always the same one.
+    /// The URL names it.
     One(Address),
-    /// These sentinels, who call it by this name.
+    /// These sentinels, which know it by this name.
     Sentinel { sentinels: Vec<Address>, master: String },
-    /// Any node of the cluster; these are known from the beginning.
+    /// Any node of the cluster. These nodes are known from the start.
     Cluster(Vec<Address>),
 }
 
 impl Site {
-    /// Whether the primary can be replaced by a server that we learn of.
+    /// Whether sentinels or a cluster can replace the primary.
     pub(crate) fn has_failover(&self) -> bool {
         !matches!(self, Self::One(_))
     }
 }
 
-/// Whether `host`, as a server tells it, can be one. It is shown in errors and logs.
+/// Whether `host`, as a server reports it, is plausible. It appears in errors and logs.
 pub(crate) fn is_host(host: &str) -> bool {
     !host.is_empty() && host.len() <= 255 && !host.contains(|c: char| c.is_control() || c.is_whitespace())
 }
@@ -454,7 +472,7 @@ pub(crate) fn is_host(host: &str) -> bool {
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            // Somebody has put a user and a password before the host.
+            // The host contains a user and a password by mistake.
             Self::Tcp { host, port } if host.contains('@') => write!(f, "…:{port}"),
             Self::Tcp { host, port } if host.contains(':') => write!(f, "[{host}]:{port}"),
             Self::Tcp { host, port } => write!(f, "{host}:{port}"),

@@ -1,4 +1,4 @@
-//! Why a request has no answer, or an answer that is an error, and what that leaves.
+//! Why a request failed, and what that means for its effect.
 
 use std::fmt;
 
@@ -8,25 +8,25 @@ use ha_core::{Error, ErrorKind};
 /// What became of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FailureKind {
-    /// It was not sent.
+    /// The request was not sent.
     NotSent,
-    /// It was sent, and what became of it is unknown: it may even be done later.
+    /// The request was sent, and its fate is unknown. The server may still apply it.
     Unknown,
-    /// This connection is of no use: its server is not the primary, is loading, or has forgotten the scripts. Nothing was done.
+    /// The server is not the primary, is loading, or lacks the script. Nothing was done.
     Elsewhere,
-    /// The server cannot do it now: it has no memory, no disk, or too few replicas. Nothing was done.
+    /// The server lacks memory, disk or replicas for now. Nothing was done.
     Refused,
-    /// The server does not let this user. Nothing was done.
+    /// The server denies this user. Nothing was done.
     Denied,
-    /// The server does not let this user go on in the middle of a script. A part of it was done.
+    /// The server denied this user a command in the middle of a script. A part of it was done.
     DeniedHalfway,
-    /// The server, or the service that runs it, lacks what is needed. Nothing was done.
+    /// The server, or the service that runs it, lacks a feature. Nothing was done.
     Unsupported,
     /// The server has no such database. Nothing was done.
     Misdirected,
-    /// The keys are those of another program, or of another release. Nothing was done.
+    /// The keys belong to another program or another release. Nothing was done.
     Incompatible,
-    /// An answer that no release of a script gives.
+    /// The server gave an answer that no script gives.
     Corrupt,
 }
 
@@ -36,7 +36,8 @@ pub(crate) struct Failure {
     pub(crate) kind: FailureKind,
     text: String,
     advice: &'static str,
-    /// What of the server's answer is known; `None` if it is no answer, or an unknown one.
+    /// The known code or phrase in the server's error; empty for an unknown error, and `None` if
+    /// the failure is no answer of the server.
     said: Option<&'static str>,
 }
 
@@ -54,10 +55,10 @@ const PLACES: &str = "raise its maxclients, or close connections of others; it i
 /// What scripts answer while sessions of an earlier format are in the namespace.
 const UPGRADE: &str = "UPGRADE";
 
-/// What errors of a server begin with. Redis 6 wraps those of a script in a sentence of its own, where they stand behind a
-/// hyphen.
+/// The codes that errors of a server begin with. Redis 6 wraps the errors of a script in a
+/// sentence, where the code follows a hyphen.
 const CODES: &[KnownError] = &[
-    // First, since it names nodes, and a name can look like another code.
+    // This one comes first, since its text names nodes, and a name can look like another code.
     (
         UPGRADE,
         FailureKind::Refused,
@@ -101,7 +102,7 @@ const CODES: &[KnownError] = &[
     ("WRONGTYPE", FailureKind::Incompatible, KEYS),
 ];
 
-/// What errors without a code of their own have in them, in small letters.
+/// Phrases of errors without a code of their own, in lower case.
 const PHRASES: &[KnownError] = &[
     ("max number of clients reached", FailureKind::NotSent, PLACES),
     ("max number of clients + cluster", FailureKind::NotSent, PLACES),
@@ -124,11 +125,11 @@ const PHRASES: &[KnownError] = &[
     ("unknown redis command", FailureKind::Unsupported, SERVICE),
 ];
 
-/// What errors of commands have in them that a script has called, in small letters.
+/// Phrases that mark an error as raised inside a script, in lower case.
 const WITHIN_SCRIPT: [&str; 4] =
     ["user_script", "error running script", "executing the script", "failure in script"];
 
-/// How much of what a server says is passed on.
+/// How many characters of a server's error are shown.
 const SAID_MAX: usize = 500;
 
 impl Failure {
@@ -143,19 +144,17 @@ impl Failure {
             FailureKind::Unsupported => SERVICE,
             FailureKind::Misdirected => DATABASE,
             FailureKind::Incompatible => KEYS,
-            FailureKind::Corrupt => {
-                "the server answers as no supported one does; look at its release and at the keys"
-            }
+            FailureKind::Corrupt => "no supported server answers like this; check its release and the keys",
         };
         Self { kind, text: text.to_string(), advice, said: None }
     }
 
-    /// The same, with advice of its own.
+    /// Replaces the advice.
     pub(crate) fn advising(self, advice: &'static str) -> Self {
         Self { advice, ..self }
     }
 
-    /// Whether the server itself has said it.
+    /// Whether this is an error reply of the server.
     pub(crate) fn is_answer(&self) -> bool {
         self.said.is_some()
     }
@@ -175,7 +174,7 @@ impl Failure {
         self.said == Some("NOSCRIPT")
     }
 
-    /// What an error reply says.
+    /// Classifies an error reply.
     pub(crate) fn of_reply(text: &str) -> Self {
         let begins = text.split_ascii_whitespace().next().unwrap_or_default();
         let is_said = |code: &str| begins == code || text.contains(&format!("-{code} "));
@@ -185,14 +184,14 @@ impl Failure {
         let Some(&(said, kind, advice)) = known else {
             return Self { said: Some(""), ..Self::new(FailureKind::Corrupt, shown(text)) };
         };
-        // Rights are checked command by command, and Redis takes back nothing.
+        // Redis checks rights command by command, and rolls nothing back.
         let is_halfway = kind == FailureKind::Denied && WITHIN_SCRIPT.iter().any(|part| lower.contains(part));
         let kind = if is_halfway { FailureKind::DeniedHalfway } else { kind };
         Self { kind, text: shown(text), advice, said: Some(said) }
     }
 
-    /// The same, of a login. A server that does not know the command repeats the password in its answer, so the answer is not
-    /// passed on.
+    /// Hides the server's text in the failure of a login. A server that does not know the command
+    /// repeats the password in its answer.
     pub(crate) fn of_login(self) -> Self {
         let (kind, said) = match (self.kind, self.said) {
             (_, None) => return self,
@@ -204,7 +203,7 @@ impl Failure {
         Self { kind, text: format!("the server refuses the login: {said}"), ..self }
     }
 
-    /// The same, with the server and the user in front if it is a matter of the login or of rights.
+    /// Names the user and the server, if the login or a right was denied.
     pub(crate) fn of_user(self, user: &str, server: &impl fmt::Display) -> Self {
         if self.kind != FailureKind::Denied {
             return self;
@@ -212,7 +211,7 @@ impl Failure {
         Self { text: format!("as {user:?} at {server}: {}", self.text), ..self }
     }
 
-    /// The same, of a connection on which no request was sent yet.
+    /// Marks a failure of a connection that has carried no request yet, so nothing is in doubt.
     pub(crate) fn before_any_request(mut self) -> Self {
         if matches!(self.kind, FailureKind::Unknown | FailureKind::Corrupt) {
             self.kind = FailureKind::NotSent;
@@ -220,7 +219,8 @@ impl Failure {
         self
     }
 
-    /// The same, of somebody who was asked for the primary, so that nothing was sent there. It may know better later.
+    /// Marks a failure of a sentinel or node that was asked for the primary. Nothing was sent to
+    /// the primary, and a later attempt may work.
     pub(crate) fn instead_of_the_primary(self, asked: &impl fmt::Display) -> Self {
         let kind = if self.kind == FailureKind::Denied { self.kind } else { FailureKind::NotSent };
         Self { kind, text: format!("{asked} was asked for the primary: {}", self.text), ..self }
@@ -236,7 +236,7 @@ impl Failure {
         matches!(self.kind, FailureKind::Unknown | FailureKind::Elsewhere | FailureKind::NotSent)
     }
 
-    /// Whether it may work later.
+    /// Whether a later attempt may work.
     pub(crate) fn is_transient(&self) -> bool {
         matches!(
             self.kind,
@@ -244,7 +244,7 @@ impl Failure {
         )
     }
 
-    /// The error of `operation`, which was not done.
+    /// The error of `operation`.
     pub(crate) fn into_error(self, operation: &'static str) -> Error {
         let kind = match self.kind {
             FailureKind::NotSent | FailureKind::Unknown | FailureKind::Elsewhere | FailureKind::Refused => {
@@ -260,7 +260,7 @@ impl Failure {
     }
 }
 
-/// What a server says, as it can stand in a line of a log.
+/// Shortens the text of a server, and makes it safe for one line of a log.
 fn shown(text: &str) -> String {
     let mut shown: String =
         text.chars().take(SAID_MAX).map(|c| if c.is_control() { ' ' } else { c }).collect();

@@ -1,4 +1,5 @@
-//! Fuzz targets for the guard with the parser behind it, and for the answers of scripts, sentinels and nodes of a cluster.
+//! Fuzz targets for the guard with the parser behind it, and for the answers of scripts, sentinels
+//! and nodes of a cluster.
 
 use ha_core::fuzz::{self, Random};
 use ha_core::spi::Collection;

@@ -1,23 +1,26 @@
-//! How a namespace is kept on the server.
+//! The layout of a namespace on the server.
 //!
-//! All keys have one hash tag. None has a time to live, so a policy of evicting what expires cannot
-//! touch them. Every script declares the first four. For the namespace `st2` below the prefix `ha`:
+//! All keys have one hash tag. None has a time to live, so a policy that evicts expiring keys
+//! cannot touch them. Every script declares the first four. For the namespace `st2` below the
+//! prefix `ha`:
 //!
 //! ```text
-//! ha:{st2}:state      hash    all that is read by name, so that one command reads and one writes whatever a transaction needs
-//! ha:{st2}:deadlines  zset    session -> when it ends, in microseconds of the server's clock
-//! ha:{st2}:index      zset    all scores 0: what is read in an order
-//! ha:{st2}:mailboxes  zset    mailbox -> when it is deleted, unless its owner asks for it
-//! ha:{st2}:to:<mailbox>  stream  numbered records; x: a revision (16 digits), and what changed
+//! ha:{st2}:state      hash    the fields below; a transaction reads them with one command
+//! ha:{st2}:deadlines  zset    session -> when it ends, in microseconds of the server
+//! ha:{st2}:index      zset    the members below, all with score 0, for ordered reads
+//! ha:{st2}:mailboxes  zset    mailbox -> when it is deleted, unless its owner renews it
+//! ha:{st2}:to:<mailbox>  stream  numbered records; x: a revision (16 digits), the changes
 //!
 //! fields of the state
-//! head                        generation, gate, grace (16 digits each), lineage (54), longest ttl (16), run of the server (40), format, a notice for earlier releases
+//! head                        generation, gate, grace (16 digits each), lineage (54),
+//!                             longest ttl (16), run of the server (40), format,
+//!                             a notice for earlier releases
 //! revision                    the latest
 //! kept                        the index has the member that never goes
 //! s<session>                  epoch, ttl (16 digits each), how many slots it has used (4), node
-//! o<session><slot>            a slot, what the session did last, in case nobody heard: operation, revision (16 digits each)
+//! o<session><slot>            the mark of a commit: operation, revision (16 digits each)
 //! w<place>                    the collection, or an entry of it, is watched
-//! <key>                       an entry: created, modified (16 digits each), owner (24 characters), value
+//! <key>                       an entry: created, modified (16 digits each), owner (24), value
 //!
 //! members of each sorted set
 //! !                           never goes: a key without it was evicted or deleted by itself
@@ -34,21 +37,22 @@
 //! A *mailbox* is named by the id of its session or observer and a serial number (8 hexadecimal
 //! digits). A *watch* is a number (16 digits). Its *target* is a key, or the place of a collection.
 //!
-//! The *key* of an entry is its place and its name. The *place* is the collection: the number of its segments, then each with a byte of length. No two places
-//! meet, and none is the beginning of another. The number is small, so that no key looks like another field.
+//! The *key* of an entry is its place and its name. The *place* encodes the collection: the number
+//! of its segments, then each segment behind a byte of length. No place is the beginning of
+//! another. The number is small, so no key looks like another field.
 //!
-//! The *gate* is the time up to which nothing happens by itself: no session ends, and no hold.
+//! The *gate* is the time before which no session and no hold ends.
 
 use ha_core::spi::{Collection, Key, Name, SessionId};
 
-/// What this release writes and reads.
+/// The format that this release writes and reads.
 pub(crate) const FORMAT: &str = "3";
 
 /// What the id of a record begins with; its number follows. It is a time that never comes. A server
 /// whose clock is behind the last id of a stream counts on from it, so the numbers have no gaps.
 pub(crate) const RECORD_ID: &str = "9000000000000000-";
 
-/// What stands in the place of an owner in a persistent entry. No session is called so.
+/// The owner field of a persistent entry. No session has this id.
 pub(crate) const NO_OWNER: &[u8] = b"------------------------";
 
 /// How long the id of a session is.
@@ -76,17 +80,17 @@ impl Layout {
         &self.keys
     }
 
-    /// The hash with all that is read by name.
+    /// The hash of all fields that are read by name.
     pub(crate) fn state(&self) -> &str {
         &self.keys[0]
     }
 
-    /// When sessions end.
+    /// The sorted set of the deadlines of sessions.
     pub(crate) fn deadlines(&self) -> &str {
         &self.keys[1]
     }
 
-    /// What is read in an order.
+    /// The sorted set of all members that are read in order.
     pub(crate) fn index(&self) -> &str {
         &self.keys[2]
     }
@@ -142,19 +146,21 @@ pub(crate) fn place_bytes(key: &[u8]) -> Option<usize> {
     (at < key.len()).then_some(at)
 }
 
-/// A revision, or a time in microseconds, as scripts know it: texts of one length compare like the numbers.
+/// A revision, or a time in microseconds, as scripts know it. Texts of one length compare like
+/// their numbers.
 pub(crate) fn digits(number: u64) -> String {
     let mut text = Vec::with_capacity(16);
     push_digits(&mut text, number, 16);
     String::from_utf8(text).unwrap_or_default()
 }
 
-/// Appends so many digits, 16 at most: numbers of a script are exact up to 2^53, which has 16. A larger number is all nines.
+/// Appends `count` digits, 16 at most: numbers in Lua are exact up to 2^53, which has 16. A larger
+/// number becomes all nines.
 pub(crate) fn push_digits(text: &mut Vec<u8>, number: u64, count: usize) {
     let (start, mut rest) = (text.len(), number);
     text.resize(start + count, b'0');
     for digit in text[start..].iter_mut().rev() {
-        // A digit.
+        // The remainder is below ten.
         *digit += (rest % 10) as u8;
         rest /= 10;
     }
@@ -163,7 +169,8 @@ pub(crate) fn push_digits(text: &mut Vec<u8>, number: u64, count: usize) {
     }
 }
 
-/// Letters, digits and `-_.` as they are, everything else as `%xx`: no brace of a name ends the hash tag.
+/// Keeps letters, digits and `-_.`, and writes each other byte as `%xx`. So no brace in a name ends
+/// the hash tag.
 fn escape(name: &str) -> String {
     let mut escaped = String::with_capacity(name.len());
     for byte in name.bytes() {

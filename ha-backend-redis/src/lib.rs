@@ -1,5 +1,5 @@
-//! The Redis and Valkey backend of the high-availability toolkit: services on several machines share leaders, locks and members through the server that most of
-//! them have already.
+//! The Redis and Valkey backend of the high-availability toolkit. Services on several machines
+//! share leaders, locks and members through a server that most of them already have.
 //!
 //! Services name it by URL, with the feature `redis` of `ha-toolkit`:
 //!
@@ -24,19 +24,25 @@
 //!
 //! # How it keeps the contract
 //!
-//! * **Each request is a script**, one atomic step on the server, over the keys of the namespace. It checks everything before it writes anything.
-//! * **Sessions have deadlines of our own**, by the clock of the server. The first request after a deadline ends the session, and every idle process has a timer for it.
-//! * **A commit whose answer is lost** is killed first (the epoch of the session is raised, which kills every copy), then looked for, then sent again. So it is done
-//!   once or never, and the caller knows which.
-//! * **A commit reaches only the processes that watch what it changed.** Each session reads a mailbox of its
-//!   own, whose records are numbered, so that a gap shows. After a gap everything is read anew.
-//! * **A server that may have forgotten something** (restarted, replaced, emptied, restored) is noticed by every script: nothing is granted until no holder can believe in a forgotten
-//!   grant, and no session ends by its deadline meanwhile.
+//! * **Each request is a script**: one atomic step on the server, over the keys of the namespace.
+//!   It checks everything before it writes anything.
+//! * **Sessions have deadlines**, by the clock of the server. The first request after a deadline
+//!   ends the session, and each idle process has a timer for it.
+//! * **A commit happens exactly once**, also if its answer is lost: see
+//!   [`CommitProtocol`](ha_core::backend::CommitProtocol).
+//! * **A commit reaches only the processes that watch what it changed.** Each session reads a
+//!   mailbox of its own. The records are numbered, and after a gap the session reads all targets
+//!   again.
+//! * **Each script notices a server that may have forgotten something**: one that was restarted,
+//!   replaced, emptied or restored. The server then grants nothing until no holder can believe in a
+//!   forgotten grant. No session ends by its deadline meanwhile.
 //!
 //! # Not promised
 //!
-//! Redis acknowledges what it can forget. One server keeps its grants apart as long as its clock is slewed and not stepped forwards; a clock that is stepped forwards ends
-//! sessions early. A primary that is cut off from its replicas goes on serving the processes that reach it. Fence what matters: see [`ha_core::store`].
+//! Redis can forget what it has acknowledged. One server keeps its grants apart as long as its
+//! clock is not stepped forwards; such a step ends sessions early. A primary that is cut off from
+//! its replicas goes on serving the processes that reach it. Fence what matters: see
+//! [`ha_core::store`].
 
 // The modules are layers. Each imports only from the lines above its own:
 //

@@ -1,9 +1,10 @@
-//! Reads the mailbox of a session, for all its watches.
+//! Reads the mailbox of a session and the targets of its watches, and offers each watch as a
+//! stream.
 //!
 //! One connection waits for records. They are numbered, so a gap shows. A mailbox that was emptied
-//! or deleted is merely silent, so the server is asked about it between two waits, unless a renewal
-//! has just done that. After a gap, and in another history, the session makes a new mailbox and
-//! reads every target again. After a broken connection it reads on where it was.
+//! or deleted is merely silent, so the reader checks it between two waits, unless a renewal has
+//! just done that. After a gap, and in a new generation, the session makes a new mailbox and reads
+//! every target again. After a broken connection it reads on where it was.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -52,7 +53,7 @@ pub(crate) async fn read_mailbox(session: Arc<SessionInner>) {
         failures += 1;
         tracing::debug!(session = %session.id(), %failure, "the mailbox cannot be read");
         if failures == 1 {
-            // A connection that breaks is nothing to speak of, if the next one goes on where it was.
+            // One broken connection interrupts no watch, since the next one reads on from there.
             continue;
         }
         if failures == 2 || session.dispatcher.position().is_some() {
@@ -68,7 +69,7 @@ pub(crate) async fn read_mailbox(session: Arc<SessionInner>) {
 
 struct Reader {
     session: Arc<SessionInner>,
-    /// Of the latest attempt to make a mailbox.
+    /// The serial number of the latest attempt to make a mailbox.
     serial: u32,
     /// A reading was answered since the last failure.
     has_read: bool,
@@ -81,7 +82,7 @@ impl Reader {
     async fn on_one_connection(&mut self) -> Result<(), Failure> {
         let session = Arc::clone(&self.session);
         let channel = session.client.connect().await?;
-        // It may lead to another server, whose records do not continue ours.
+        // The connection may lead to another server, whose records do not continue ours.
         self.check(&channel).await?;
         loop {
             let Some(position) = session.dispatcher.position() else {
@@ -117,7 +118,7 @@ impl Reader {
         Ok(())
     }
 
-    /// Asks how the namespace and the mailbox stand, if there is a mailbox.
+    /// Checks the generation and the mailbox, if there is a mailbox.
     async fn check(&self, channel: &Channel) -> Result<(), Failure> {
         let mut call = Call::new(Script::Check, self.session.caller());
         if let Some(upkeep) = self.session.add_upkeep(&mut call) {
@@ -164,7 +165,8 @@ impl Reader {
 /// Slows a reader down that is woken again and again together with many others.
 ///
 /// Waking a process costs the server more than filling its mailbox, and after a pause one answer
-/// has many records. A process that watches a single entry may be next for a lock, and never pauses.
+/// has many records. A process that watches a single entry may be next for a lock, and never
+/// pauses.
 #[derive(Debug, Default)]
 struct Pace {
     /// When the counting began.
@@ -205,7 +207,7 @@ pub(crate) async fn read_target(session: Arc<SessionInner>, id: WatchId) {
             Ok(Taken::Again) => {}
             Ok(Taken::Done) => return,
             Err(failure) => {
-                tracing::debug!(session = %session.id(), %failure, "cannot read what is watched");
+                tracing::debug!(session = %session.id(), %failure, "cannot read the target of a watch");
                 // The reader of the mailbox does not notice a server that only refuses to write.
                 if failure.kind == FailureKind::Refused && !std::mem::replace(&mut was_refused, true) {
                     session.dispatcher.interrupt_one(id);

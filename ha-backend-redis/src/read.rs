@@ -42,7 +42,8 @@ pub(crate) async fn collections(
     Ok(CollectionNames::new(names, next, Revision::new(answer.revision), session.lineage()))
 }
 
-/// What scripts need to know to read a page. A read-back without a bound shows nothing younger than its commit.
+/// Adds the arguments by which a script reads a page. A read-back without a bound shows nothing
+/// newer than its commit.
 pub(crate) fn page_arguments(call: &mut Call, collection: &Collection, page: &Page, revision: Option<u64>) {
     let place = keys::place(collection);
     let (order, bound) = match page.order() {
@@ -61,6 +62,6 @@ pub(crate) fn page_arguments(call: &mut Call, collection: &Collection, page: &Pa
     call.add(order);
     call.add(place);
     call.add(bound);
-    // Whether there are more shows in one more.
+    // One more entry shows whether the collection goes on.
     call.add(page.limit().saturating_add(1).to_string());
 }

@@ -1,8 +1,8 @@
 //! What this process knows of the history of a namespace.
 //!
-//! Redis detects rollbacks on the server. Each request carries the generation and revision that this
-//! process has seen. A server that knows less has forgotten something: it begins a new generation, and
-//! grants nothing for a while. This process only follows what the server reports.
+//! Redis detects rollbacks on the server. Each request carries the generation and revision that
+//! this process has seen. A server that knows less has forgotten something: it begins a new
+//! generation, and grants nothing for a while. This process only follows what the server reports.
 
 use std::sync::Mutex;
 use std::time::Duration;

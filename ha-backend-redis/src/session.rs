@@ -1,4 +1,5 @@
-//! What the parts of one session share.
+//! A session: the state that its tasks share, its renewal, its end, and the expiry of other
+//! sessions.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -26,7 +27,7 @@ const FIRST_EPOCH: u64 = 1;
 
 const RENEW: &str = "renew the session";
 
-/// A connection that has just broken says nothing about the server: it is tried once more on a new one.
+/// A connection that has just broken says nothing about the server, so a renewal tries a new one.
 const RENEW_ATTEMPTS: usize = 2;
 
 const END: &str = "end the session";
@@ -95,15 +96,16 @@ impl SessionInner {
         self.context.end().reason().unwrap_or(reason)
     }
 
-    /// Ends the tasks of a dropped session. Its entries vanish by its ttl, unless it is being closed.
+    /// Ends the tasks of a dropped session. Its entries vanish by its ttl, unless it is being
+    /// closed.
     pub(crate) fn abandon(&self) {
         if !self.is_closing.load(Ordering::Acquire) {
             self.end(EndReason::Closed);
         }
     }
 
-    /// Lets a renewal or a check maintain the mailbox too, if there is one. The dispatcher needs the
-    /// answer.
+    /// Lets a renewal or a check maintain the mailbox too, if there is one. The dispatcher needs
+    /// the answer.
     pub(crate) fn add_upkeep(&self, call: &mut Call) -> Option<Upkeep> {
         let upkeep = self.dispatcher.upkeep()?;
         call.add(keys::mailbox(self.id(), upkeep.position.serial));
@@ -112,13 +114,14 @@ impl SessionInner {
         Some(upkeep)
     }
 
-    /// Calls a script once, on `lane`. Unless the failure says that nothing was done, it may be done or not, or done later.
+    /// Calls a script once. Unless the failure says that nothing was done, the server may have run
+    /// it, or may still run it.
     pub(crate) async fn call(&self, lane: &LazyChannel, call: &Call) -> Result<Answer, Failure> {
         let channel = lane.channel(&self.client).await?;
         self.call_on(&channel, call, self.config().timeout).await
     }
 
-    /// The same on one connection.
+    /// Calls a script once on `channel`, and loads it first if the server lacks it.
     pub(crate) async fn call_on(
         &self,
         channel: &Channel,
@@ -128,7 +131,8 @@ impl SessionInner {
         channel.again_with_script(|| self.call_if_loaded(channel, call, limit)).await
     }
 
-    /// The same without a second try. If the server lacks the script, it has it for the next call.
+    /// Calls a script without a second try. A server that lacks the script has it for the next
+    /// call.
     pub(crate) async fn call_if_loaded(
         &self,
         channel: &Channel,
@@ -138,7 +142,7 @@ impl SessionInner {
         let answer = self.client.call(channel, call, self.history.known(), limit).await?;
         let now = self.now();
         let Some(lineage) = self.history.learn(&answer, now) else {
-            // It may be a primary that was replaced and does not know it.
+            // The server may be a primary that was replaced and does not know it.
             channel.leave();
             let reason = format_args!("the answer is of the older generation {}", answer.generation);
             return Err(Failure::new(FailureKind::Unknown, reason));
@@ -176,9 +180,10 @@ impl SessionInner {
         }
     }
 
-    /// Renews once. All of it is sent after the call, so that the answer proves life from the call on.
+    /// Renews once. Each request is sent after the call began, so the answer proves life from then
+    /// on.
     ///
-    /// A copy that arrives late puts the end of the session off, by a ttl at most, and proves nothing to anybody.
+    /// A copy that arrives late extends the session by a ttl at most, and no process relies on it.
     pub(crate) async fn renew(&self) -> Result<Renewal, Error> {
         let ttl = self.context.require_ttl(RENEW)?;
         let mut call = Call::new(Script::Renew, self.caller()).with(micros(ttl).to_string());
@@ -203,14 +208,19 @@ impl SessionInner {
         }
     }
 
-    /// Calls a script that renews or opens the session. Its answer counts once the replicas have it that it takes.
+    /// Calls a script that renews or opens the session. Its answer counts once enough replicas have
+    /// it.
+    ///
+    /// A renewal that only the primary knows is worthless after a failover: the next primary ends
+    /// the session by what it knows. A promoted replica stops following at that instant, so all
+    /// that it acknowledged was sent before.
     pub(crate) async fn call_acknowledged(
         &self,
         channel: &Channel,
         call: &Call,
         limit: Duration,
     ) -> Result<Answer, Failure> {
-        // All of it is repeated: a `WAIT` covers only what was written before it.
+        // The whole exchange is repeated, since a `WAIT` covers only the writes before it.
         channel.again_with_script(|| self.call_acknowledged_if_loaded(channel, call, limit)).await
     }
 
@@ -222,7 +232,8 @@ impl SessionInner {
     ) -> Result<Answer, Failure> {
         let wanted = self.client.wanted_replicas(channel);
         if wanted == 0 {
-            // Both begin after the renewal was asked for: where the URL led to this server by then, no other one had begun.
+            // All three begin after the call. If the URL still leads to this server, no other
+            // server had taken over by then.
             let (answer, limited, named) = tokio::join!(
                 self.call_if_loaded(channel, call, limit),
                 self.client.check_replicas(channel, limit),
@@ -235,7 +246,7 @@ impl SessionInner {
             }
             return Ok(answer);
         }
-        // Both go out together. The time that replicas get ends before our patience, so that their number is heard.
+        // The commands go out together. `WAIT` gives up before our timeout, so its count arrives.
         let (count, wait) = (wanted.to_string(), (limit / 2).as_millis().max(1).to_string());
         let waiting: [&[u8]; 3] = [b"WAIT", count.as_bytes(), wait.as_bytes()];
         let (limited, answer, acknowledged, replication) = tokio::join!(
@@ -262,12 +273,12 @@ impl SessionInner {
             tracing::debug!(session = %self.id(), acknowledged, wanted, "a replica is missing, and the primary is well");
             return Ok(answer);
         }
-        // It may have been replaced. The next connection goes to whoever is the primary then.
+        // The primary may have been replaced. The next connection looks for the present one.
         channel.leave();
         Err(Failure::new(
             FailureKind::Refused,
             format_args!(
-                "{} has it, and {acknowledged} of the {wanted} replicas that have to: a failover could forget it",
+                "{} has the write, but only {acknowledged} of the {wanted} replicas do: a failover could forget it",
                 channel.primary().address
             ),
         ))
@@ -315,20 +326,23 @@ impl fmt::Debug for SessionInner {
     }
 }
 
-/// How many replicas follow, as `INFO replication` tells. One that is still copying everything does not count.
+/// Counts the replicas in `INFO replication`. One that is still making its first copy does not
+/// count.
 fn online(replication: &str) -> usize {
     replication.lines().filter(|line| line.starts_with("slave") && line.contains("state=online")).count()
 }
 
-/// So much later, by chance, so that not everybody comes at once; the first one does it for all.
+/// Each process delays its check by a random time up to this, since the first check serves them
+/// all.
 const SPREAD_MIN: Duration = Duration::from_millis(8);
-/// When a host dies, its sessions end one after the other, and every process would look for each.
+/// The widest spread. When a host dies, its sessions expire one after the other, and every process
+/// would check for each.
 const SPREAD_MAX: Duration = Duration::from_millis(256);
-/// A look that follows another one within this time doubles the spread. The deadline of a session
-/// that lives is further away than that, from a ttl of half a second on.
+/// A check that follows another one within this time doubles the spread. From a ttl of half a
+/// second on, the deadline of a live session is further away.
 const SOON: Duration = Duration::from_millis(300);
 
-/// When to look next.
+/// When the next session of the namespace expires unless it is renewed.
 #[derive(Debug, Default)]
 pub(crate) struct ExpiryTimer {
     due: Mutex<Option<Instant>>,
@@ -336,7 +350,7 @@ pub(crate) struct ExpiryTimer {
 }
 
 impl ExpiryTimer {
-    /// The server says when.
+    /// Sets the time that the server has reported.
     pub(crate) fn set(&self, due: Option<Instant>) {
         let before = std::mem::replace(&mut *lock(&self.due), due);
         if due.is_some_and(|due| before.is_none_or(|before| due < before)) {
@@ -344,7 +358,7 @@ impl ExpiryTimer {
         }
     }
 
-    /// Somebody else may end as early as that.
+    /// Notes that another session may expire as early as `due`.
     pub(crate) fn not_after(&self, due: Instant) {
         let earliest = lock(&self.due).map_or(due, |before| before.min(due));
         self.set(Some(earliest));
@@ -355,10 +369,10 @@ impl ExpiryTimer {
     }
 }
 
-/// How long a look may be put off.
+/// How long a check may be delayed.
 #[derive(Debug, Default)]
 struct Spread {
-    /// The last look, and the spread for one that follows soon.
+    /// The time of the last check, and the spread for one that follows soon.
     last: Option<(Instant, Duration)>,
 }
 
@@ -372,7 +386,7 @@ impl Spread {
     }
 }
 
-/// Looks whenever a session may be over, until the own one is.
+/// Has the server end other sessions when they expire, until this session is over.
 pub(crate) async fn end_expired_sessions(session: Arc<SessionInner>) {
     let (mut backoff, mut spread) = (Backoff::patient(), Spread::default());
     loop {
@@ -392,7 +406,7 @@ pub(crate) async fn end_expired_sessions(session: Arc<SessionInner>) {
             () = asleep => {}
         }
         if session.expiry.due().is_none_or(|due| due > session.now()) {
-            // It was renewed meanwhile.
+            // The session was renewed meanwhile.
             continue;
         }
         spread.checked(session.now());
@@ -400,16 +414,17 @@ pub(crate) async fn end_expired_sessions(session: Arc<SessionInner>) {
             Ok(true) => backoff = Backoff::patient(),
             Ok(false) => backoff.wait(&*runtime).await,
             Err(failure) => {
-                tracing::debug!(session = %session.id(), %failure, "cannot look whether a session is over");
+                tracing::debug!(session = %session.id(), %failure, "cannot check for expired sessions");
                 backoff.wait(&*runtime).await;
             }
         }
     }
 }
 
-/// Lets the server end the sessions whose time is up. Whether it has.
+/// Has the server end the expired sessions, and returns whether it did.
 ///
-/// A primary that misses a replica does not do it by itself: it may have been replaced, and they may live on elsewhere. Then those are asked who decide about that.
+/// A primary that misses a replica refuses: it may have been replaced, and the sessions may live on
+/// at its successor. The sentinels or the cluster then have to vouch for it.
 async fn check_expiry(session: &SessionInner, backoff: &mut Backoff) -> Result<bool, Failure> {
     let is_done = || session.expiry.due().is_none_or(|due| due > session.now());
     let call = Call::new(Script::Check, None);
@@ -417,7 +432,7 @@ async fn check_expiry(session: &SessionInner, backoff: &mut Backoff) -> Result<b
     if is_done() {
         return Ok(true);
     }
-    // One who asks is enough; not all should do it at once.
+    // One process is enough to ask them, so each waits for a random time first.
     backoff.wait(&**session.runtime()).await;
     let channel = session.requests.channel(&session.client).await?;
     session.call_on(&channel, &call, session.config().timeout).await?;

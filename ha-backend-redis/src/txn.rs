@@ -1,4 +1,5 @@
-//! A transaction of the contract as the script knows it, and what the script's answer means for it.
+//! Translates a transaction into the arguments of a script, and the script's answer back. A take is
+//! chosen on the server, in `scripts/take.lua`.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,7 +17,7 @@ use crate::read::page_arguments;
 use crate::scripts::answer::{PageFound, digits, entry, malformed, name};
 use crate::scripts::{Call, Script};
 
-/// A transaction on its way.
+/// A translated transaction.
 #[derive(Debug)]
 pub(crate) struct Plan {
     txn: Txn,
@@ -24,34 +25,34 @@ pub(crate) struct Plan {
     /// Guards, and then operations.
     steps: Vec<Step>,
     guards: usize,
-    /// The server has refused a call that it was in, perhaps for the sake of another one.
+    /// The server has refused a call with this transaction, perhaps because of another one in it.
     was_refused: AtomicBool,
 }
 
-/// What an answer decided.
+/// What the server decided about one transaction.
 #[derive(Debug)]
 pub(crate) enum Decided {
     Done(Done),
     /// These guards were not satisfied.
     Refused(Vec<Key>),
-    /// Nothing was done: another epoch is in force.
+    /// Nothing was done: the session is in this other epoch.
     Fenced(u64),
-    /// Nothing was done: nothing is granted for now.
+    /// Nothing was done: grants are held back.
     Held,
-    /// Nothing was done: it was asked for in an earlier history, as whoever answers has learned.
+    /// Nothing was done: the transaction was decided in an earlier generation.
     Outdated,
     /// Nothing was done: the session is over.
     Over,
 }
 
-/// What was done.
+/// A transaction that was applied.
 #[derive(Debug)]
 pub(crate) struct Done {
     /// The revision of the transaction.
     pub(crate) revision: u64,
     /// What the server has chosen.
     pub(crate) taken: Chosen,
-    /// What was read back, and as of which revision; `None` if that cannot be read.
+    /// The pages that were read back, and their revision; `None` if they cannot be parsed.
     pub(crate) reads: Option<(u64, Vec<PageFound>)>,
 }
 
@@ -59,7 +60,7 @@ pub(crate) struct Done {
 #[derive(Debug)]
 pub(crate) struct Step {
     key: Key,
-    /// The key as the server has it, and how much of it is the place.
+    /// The stored key. `place` is the length of its place.
     pub(crate) name: Vec<u8>,
     place: usize,
     condition: Condition,
@@ -68,20 +69,20 @@ pub(crate) struct Step {
     told: Notice,
 }
 
-/// With more changes in one collection, its watchers are only told that there were many, and read it.
+/// With more changes in one collection, its watchers only learn that there were many, and read it.
 const TOLD_MAX: usize = 16;
 
-/// How watchers are told of a change, as the script knows it.
+/// How the script notifies watchers of a change.
 #[derive(Clone, Copy, Debug)]
 enum Notice {
     ByItself = 0,
-    /// With it, that there were many in its collection.
+    /// The first of many changes in its collection: watchers learn only that there were many.
     AsMany = 16,
-    /// It is another one of these.
+    /// A further one of those many changes.
     Not = 32,
 }
 
-/// What has to be so, as the script knows it.
+/// The condition of a step, by its code in the script.
 #[derive(Clone, Copy, Debug)]
 enum Condition {
     Absent = 0,
@@ -90,7 +91,7 @@ enum Condition {
     Unchanged = 3,
 }
 
-/// Whether the short way serves a transaction: see `plain.lua`.
+/// Whether the fast path can serve a transaction: see `plain.lua`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Shape {
     Unusual = 0,
@@ -100,7 +101,7 @@ enum Shape {
     Delete = 2,
 }
 
-/// What is done, as the script knows it.
+/// The change of a step, by its code in the script.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Change {
     None = 0,
@@ -149,13 +150,14 @@ impl Plan {
         !self.txn.operations().is_empty() || self.txn.choice().is_some()
     }
 
-    /// Whether it has to be alone in its call. What it takes is looked up, and what others in the call have written is not there
-    /// yet. A server without memory refuses a call as a whole if anything in it is new, so what was refused is tried alone.
+    /// Whether it has to be alone in its call. A take reads the store, where the writes of others
+    /// in the call are still missing. A server without memory refuses a whole call if any part adds
+    /// data, so a refused transaction is retried alone.
     pub(crate) fn is_apart(&self) -> bool {
         self.txn.choice().is_some() || self.was_refused.load(Ordering::Relaxed)
     }
 
-    /// The server has refused the call that it was in.
+    /// Notes that the server has refused its call.
     pub(crate) fn refused(&self) {
         self.was_refused.store(true, Ordering::Relaxed);
     }
@@ -183,7 +185,7 @@ impl Plan {
         }
     }
 
-    /// Adds it to a call. `field` tells which argument a key is.
+    /// Adds it to a call. `field` returns which argument holds the key of a step.
     pub(crate) fn add_to(&self, call: &mut Call, slot: u32, mut field: impl FnMut(&Step) -> usize) {
         let (operations, reads) = (self.txn.operations().len(), self.txn.reads().len());
         let values = self.txn.operations().iter().filter_map(value).count();
@@ -217,7 +219,7 @@ impl Plan {
         keys
     }
 
-    /// Whether what stands in the slot is this operation: then it was done at that revision.
+    /// The revision at which it was applied, if `mark` names its operation.
     pub(crate) fn applied_at(&self, mark: Option<(u64, u64)>) -> Option<u64> {
         mark.filter(|(operation, _)| *operation == self.operation).map(|(_, revision)| revision)
     }
@@ -226,7 +228,7 @@ impl Plan {
         self.txn.reads()
     }
 
-    /// For each operation, and then each that was `taken`, its new stamp, once it is done at `revision`.
+    /// The new stamp for each operation and then for each of `taken`, after a commit at `revision`.
     pub(crate) fn stamps(&self, taken: &[Operation], revision: u64) -> Vec<Option<Stamp>> {
         let revision = Revision::new(revision);
         let new = |key: &Key, created| Some(Stamp::new(key.clone(), created, revision, bytes::Bytes::new()));
@@ -240,7 +242,7 @@ impl Plan {
 }
 
 impl Done {
-    /// What was read back, of the history that `lineage` tells of.
+    /// Takes the read-backs, as listings of `lineage`.
     pub(crate) fn listings(&mut self, lineage: Lineage) -> Option<Vec<Listing>> {
         let (revision, pages) = self.reads.take()?;
         let revision = Revision::new(revision);
@@ -288,7 +290,7 @@ impl Step {
         self.change != Change::None
     }
 
-    /// As the script knows it; see there.
+    /// Appends the step in the format that `commit.lua` describes.
     fn write(&self, line: &mut Vec<u8>, field: usize) {
         let revisions = self.stamp.as_ref().map(|stamp| (stamp.created(), stamp.modified()));
         let (created, modified) =
@@ -300,7 +302,7 @@ impl Step {
     }
 }
 
-/// A number that is not larger than this anywhere where it counts.
+/// A count or an index in two bytes. The limits of a transaction keep it in range.
 fn short(number: usize) -> [u8; 2] {
     u16::try_from(number).unwrap_or(u16::MAX).to_be_bytes()
 }
@@ -313,14 +315,14 @@ fn value(operation: &Operation) -> Option<&bytes::Bytes> {
     }
 }
 
-/// What is written about the worker has to be as it was left.
+/// The guards of a take: the worker's tally and entry have to be unchanged.
 fn take_guards(take: &Take) -> Vec<Guard> {
     let Wanted { entry, announcement, tally, tally_stamp, .. } = take.wanted();
     let tally = tally_stamp.map_or(Guard::Absent(tally), Guard::Unchanged);
     std::iter::once(tally).chain(announcement.map(|_| Guard::Unchanged(entry))).collect()
 }
 
-/// Says what is wanted: the last arguments of a call.
+/// Adds what the worker wants, as the last arguments of a call.
 fn add_take(call: &mut Call, take: &Take) {
     let wanted = take.wanted();
     let place = |of: &Collection| keys::place(of).len().to_string();
@@ -350,22 +352,22 @@ fn add_take(call: &mut Call, take: &Take) {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Chosen {
     pub(crate) operations: Vec<Operation>,
-    /// The items that were taken, as they are.
+    /// The items that were taken, as they are stored.
     pub(crate) items: Vec<Entry>,
 }
 
 impl Chosen {
-    /// What is read back of it, as of `revision`.
+    /// The read-back of the taken `items` at `revision`.
     pub(crate) fn listing(items: Vec<Entry>, revision: Revision, lineage: Lineage) -> Option<Listing> {
         (!items.is_empty()).then(|| Listing::new(items, false, revision, lineage))
     }
 }
 
-/// What was done, from the answer: the items that the record names, and then every operation.
+/// Parses what a take did: the items that its record names, and then each operation.
 pub(crate) fn parse_taken(chosen: &[Value], take: &Take) -> Result<Chosen, Failure> {
     let Some((items, operations)) = chosen.split_first() else { return Ok(Chosen::default()) };
     let wanted = take.wanted();
-    // As the script numbers them.
+    // The script numbers the collections in this order.
     let collections = [
         &wanted.ready,
         &wanted.later,
@@ -382,7 +384,7 @@ pub(crate) fn parse_taken(chosen: &[Value], take: &Take) -> Result<Chosen, Failu
     taken.ok_or_else(|| malformed("it does not say what was taken"))
 }
 
-/// What the record names, which is one of the operations.
+/// The keys of the items that the take's record names. The record is among `operations`.
 pub(crate) fn named(operations: &[Operation], take: &Take) -> Vec<Key> {
     let record = operations.iter().find_map(|operation| match operation {
         Operation::Create { key, value, .. } if key == take.record() => Some(take.named(value)),
@@ -391,7 +393,7 @@ pub(crate) fn named(operations: &[Operation], take: &Take) -> Vec<Key> {
     record.unwrap_or_default()
 }
 
-/// The entries at `keys`, of which some may not be there.
+/// The entries at `keys`; missing ones are left out.
 fn items_in(entries: &Value, keys: &[Key]) -> Option<Vec<Entry>> {
     let Value::Array(entries) = entries else { return None };
     let read = |(key, stored): (&Key, &Value)| match stored {
@@ -404,7 +406,7 @@ fn items_in(entries: &Value, keys: &[Key]) -> Option<Vec<Entry>> {
         .then(|| keys.iter().zip(entries).filter_map(read).collect::<Result<_, _>>().ok())?
 }
 
-/// An operation: of which collection, the key, the entry before, and the new value.
+/// Parses an operation: its collection, its key, the previous entry, and the new value.
 fn operation(parts: &[Value], collections: &[&Collection]) -> Option<Operation> {
     let [Value::BulkString(number), Value::BulkString(key), before, value] = parts else { return None };
     let collection = collections.get(usize::try_from(digits(number).ok()?).ok()?)?;

@@ -1,9 +1,10 @@
-//! The watches of one session: what each has still to be told.
+//! Dispatches changes and snapshots to the watches of one session.
 //!
-//! Two sources meet here. The mailbox tells what changes, in order; a reading tells how a target
-//! stands. A reading counts if it has listed the watch for the present mailbox. Newer changes that
-//! overtook it are added, and older ones that arrive later are left out. So a view never goes back,
-//! nothing is missed between the two, and a reading of what changes all the time comes to an end.
+//! Two sources meet here. The mailbox reports changes in order, and a reading reports the state of
+//! a target. A reading counts if it has listed the watch for the present mailbox. The dispatcher
+//! adds newer changes that overtook it, and leaves out older ones that arrive later. So a view
+//! never goes back, no change falls between the two, and the reading of a busy target comes to an
+//! end.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -17,10 +18,10 @@ use tokio::sync::Notify;
 use crate::keys;
 use crate::scripts::answer::{Changed, Kept, Record};
 
-/// So much that goes by during a reading is kept. With more, the target is read again.
+/// How many changes that overtake a reading are kept. With more, the target is read again.
 const OVERTAKING_MAX: usize = 4_096;
 
-/// So many closed watches are taken off by one request. Each takes the server up to four commands.
+/// How many closed watches one request removes. Each costs the server up to four commands.
 const CLOSED_MAX: usize = 256;
 
 /// The number of a watch in its session, never used again.
@@ -38,10 +39,10 @@ pub(crate) struct WatchDispatcher {
 struct State {
     watches: BTreeMap<WatchId, Watch>,
     opened: WatchId,
-    /// By place, and by name where one entry is watched.
+    /// The watches by place, and by name where one entry is watched.
     by_target: BTreeMap<TargetKey, Vec<WatchId>>,
     lineage: Lineage,
-    /// `None` until the reader has made one, and after a gap.
+    /// `None` until the reader has made a mailbox, and after a gap.
     mailbox: Option<Mailbox>,
     is_over: bool,
 }
@@ -63,7 +64,7 @@ pub(crate) struct Position {
     pub(crate) checked: Instant,
 }
 
-/// What a renewal or a look tells the server about the mailbox.
+/// What a renewal or a check tells the server about the mailbox.
 #[derive(Debug)]
 pub(crate) struct Upkeep {
     pub(crate) position: Position,
@@ -75,9 +76,9 @@ pub(crate) struct Upkeep {
 pub(crate) struct Reading {
     pub(crate) id: WatchId,
     pub(crate) target: Arc<WatchTarget>,
-    /// Of the mailbox.
+    /// The serial number of the mailbox.
     pub(crate) serial: u32,
-    /// Other watches, which the same request takes off.
+    /// Closed watches that the same request removes.
     pub(crate) closed: Vec<WatchId>,
 }
 
@@ -87,13 +88,13 @@ type TargetKey = (Vec<u8>, Option<Name>);
 struct Watch {
     target: Arc<WatchTarget>,
     target_key: TargetKey,
-    /// Some task reads how the target stands.
+    /// A task is reading the target.
     is_reading: bool,
-    /// What has been told or will be, contains everything up to this revision.
+    /// The last snapshot contains all changes up to this revision.
     complete: u64,
-    /// What went by while the target was being read.
+    /// The changes that arrived while the target was being read.
     overtaking: Vec<(u64, Change)>,
-    /// The last change that went by and could not be kept.
+    /// The revision of the last such change that could not be kept.
     missed: u64,
     buffer: WatchBuffer,
 }
@@ -101,14 +102,14 @@ struct Watch {
 /// What became of a reading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Taken {
-    /// The watch has it, or there is no such watch any more.
+    /// The watch has its snapshot, or has ended.
     Done,
-    /// It is older than what went by, or its mailbox is gone: it has to be read again.
+    /// The reading is older than a missed change, or its mailbox is gone. It has to be repeated.
     Again,
 }
 
 impl WatchDispatcher {
-    /// Opens a watch. True if its target is to be read now; otherwise that is done once there is a mailbox.
+    /// Opens a watch. The flag says to read its target now; otherwise the next mailbox has it read.
     pub(crate) fn open(&self, target: WatchTarget) -> (WatchId, bool) {
         let mut state = lock(&self.state);
         state.opened += 1;
@@ -157,7 +158,7 @@ impl WatchDispatcher {
         wake(watches.into_values().filter_map(|mut watch| watch.buffer.take_waker()));
     }
 
-    /// The next item of a watch; `None` once it has ended. The flag says whether its target has to be read.
+    /// The next event of a watch; `None` once it has ended. The flag says to read its target.
     pub(crate) fn poll(&self, id: WatchId, waker: &Waker) -> (Poll<Option<WatchEvent>>, bool) {
         let mut state = lock(&self.state);
         let has_mailbox = state.mailbox.is_some();
@@ -176,8 +177,8 @@ impl WatchDispatcher {
         (Poll::Pending, to_read)
     }
 
-    /// What an answer belongs to. A generation that is newer than the one before is told to every watch, and everything is to be read anew: the task that
-    /// reads the mailbox begins again by it.
+    /// Notes the lineage of an answer. A newer generation is a discontinuity for every watch, and
+    /// makes the reader begin a new mailbox.
     pub(crate) fn set_lineage(&self, lineage: Lineage) {
         let wakers: Vec<Waker> = {
             let mut state = lock(&self.state);
@@ -202,7 +203,7 @@ impl WatchDispatcher {
         if state.lineage.generation() != generation {
             return Vec::new();
         }
-        // The first record makes the stream, and tells nothing.
+        // The first record only creates the stream.
         let position = Position { serial, read: 1, checked: now };
         state.mailbox = Some(Mailbox { position, closed: BTreeSet::new() });
         let mut to_read = Vec::new();
@@ -228,7 +229,7 @@ impl WatchDispatcher {
         Some(Upkeep { position: *position, closed: closed.iter().copied().take(CLOSED_MAX).collect() })
     }
 
-    /// Takes the server's answer to that.
+    /// Notes the server's answer to an [`Upkeep`].
     pub(crate) fn kept(&self, upkeep: &Upkeep, kept: Kept, now: Instant) {
         if kept == Kept::Gone {
             return self.lose(upkeep.position.serial);
@@ -264,7 +265,7 @@ impl WatchDispatcher {
         }
     }
 
-    /// Nobody knows what happens now.
+    /// Interrupts all watches, since the mailbox cannot be read.
     pub(crate) fn interrupt(&self) {
         let wakers = {
             let mut state = lock(&self.state);
@@ -299,12 +300,12 @@ impl WatchDispatcher {
         Some(Reading { id, target: Arc::clone(&watch.target), serial: mailbox.position.serial, closed })
     }
 
-    /// A reading has no answer, so another request has to take its closed watches off.
+    /// A reading failed, so another request has to remove its closed watches.
     pub(crate) fn failed(&self, reading: Reading) {
         lock(&self.state).unlist(reading.closed);
     }
 
-    /// How the target of a watch stood at `revision`.
+    /// Delivers the state of a target at `revision`.
     pub(crate) fn put(
         &self,
         reading: &Reading,
@@ -335,7 +336,8 @@ impl WatchDispatcher {
         Taken::Done
     }
 
-    /// Tells the watches of a record of a mailbox. One that does not continue the record before ends the mailbox.
+    /// Passes a record on to the watches. A record that does not follow the previous one ends the
+    /// mailbox.
     pub(crate) fn dispatch(&self, serial: u32, record: &Record) {
         let revision = record.revision;
         let (wakers, unreadable) = {
@@ -357,7 +359,7 @@ impl WatchDispatcher {
             (told, unreadable)
         };
         if unreadable {
-            tracing::error!(revision, "the mailbox tells of an entry that nobody could have written");
+            tracing::error!(revision, "the mailbox reports a malformed entry");
         }
         wake(wakers);
     }
@@ -374,14 +376,14 @@ impl State {
         self.mailbox.as_mut().filter(|mailbox| mailbox.position.serial == serial)
     }
 
-    /// Has later requests take these watches off. A new mailbox begins without any.
+    /// Has later requests remove these watches. A new mailbox begins without any.
     fn unlist(&mut self, ids: impl IntoIterator<Item = WatchId>) {
         if let Some(mailbox) = &mut self.mailbox {
             mailbox.closed.extend(ids);
         }
     }
 
-    /// Does something to every watch. Returns who is to be woken.
+    /// Applies `act` to every watch, and returns the wakers of their consumers.
     fn for_each(&mut self, mut act: impl FnMut(&mut Watch)) -> Vec<Waker> {
         let watches = self.watches.values_mut();
         watches
@@ -392,7 +394,7 @@ impl State {
             .collect()
     }
 
-    /// Notes one change for all whom it concerns. False if it makes no sense.
+    /// Notes one change for each watch that it concerns. Returns `false` if it is malformed.
     fn note(&mut self, change: &Changed, revision: u64, told: &mut Vec<Waker>) -> bool {
         let mut makes_sense = true;
         for name in [None, Some(change.name.clone())] {
@@ -410,7 +412,7 @@ impl State {
         makes_sense
     }
 
-    /// Whoever watches anything in a place has to read it.
+    /// Makes each watch in a place read its target again.
     fn crowd(&mut self, place: &[u8], revision: u64, told: &mut Vec<Waker>) {
         let targets = self.by_target.range((place.to_vec(), None)..).take_while(|((at, _), _)| at == place);
         for id in targets.flat_map(|(_, ids)| ids) {
@@ -422,7 +424,7 @@ impl State {
 
     fn remove(&mut self, id: WatchId) -> Option<Watch> {
         let watch = self.watches.remove(&id)?;
-        // Otherwise its task does that: a renewal could overtake the request that lists the watch.
+        // Otherwise its task does this: a renewal could overtake the request that lists the watch.
         if !watch.is_reading {
             self.unlist([id]);
         }
@@ -437,14 +439,14 @@ impl State {
 }
 
 impl Watch {
-    /// Whatever was read and told before does not count any more.
+    /// Drops the unread changes, since a new snapshot replaces them.
     fn begin_reading(&mut self) {
         self.buffer.want_snapshot();
         self.overtaking.clear();
         self.missed = 0;
     }
 
-    /// A change that the mailbox tells; `None` if it is too long for the mailbox.
+    /// Notes a change from the mailbox; `None` stands for one that was too long to send.
     fn note(&mut self, change: Option<Change>, revision: u64, lineage: Lineage) {
         match change {
             Some(change) if self.is_reading && self.overtaking.len() < OVERTAKING_MAX => {
@@ -467,7 +469,7 @@ fn collection(target: &WatchTarget) -> Option<&Collection> {
     }
 }
 
-/// Wakes outside of the lock: waking can run code that uses the hub.
+/// Call it without the lock: waking can run code that uses the dispatcher.
 fn wake(wakers: impl IntoIterator<Item = Waker>) {
     wakers.into_iter().for_each(Waker::wake);
 }

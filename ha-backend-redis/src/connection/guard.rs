@@ -1,8 +1,9 @@
 //! The stream below the crate `redis`, which limits what a server can make this process do.
 //!
 //! By itself the crate reads a reply of any size, and discards a reply that no command asked for.
-//! The guard follows the framing of RESP2 in both directions, and builds no values. The crate's parser
-//! never sees the end of a line that the guard refuses, so it cannot allocate or recurse for it.
+//! The guard follows the framing of RESP2 in both directions, and builds no values. The crate's
+//! parser never sees the end of a line that the guard refuses, so it cannot allocate or recurse for
+//! it.
 
 use std::io;
 use std::pin::Pin;
@@ -13,8 +14,8 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::error::{Failure, FailureKind};
 
-/// The memory that the value of one reply may take: as much as a collection of half a million locks.
-/// The crate also buffers a text until it is complete.
+/// The memory that the value of one reply may take: as much as a collection of half a million
+/// locks. The crate also buffers a text until it is complete.
 pub(super) const REPLY_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The memory that each element of a list takes, however short it is.
 const ELEMENT_BYTES: usize = size_of::<redis::Value>() + 24;

@@ -1,10 +1,11 @@
 //! One connection to a server, on the crate `redis`.
 //!
 //! The crate encodes commands, parses replies and pairs the two. It gets our own stream, behind a
-//! [`Guard`], and our task polls its driver. Any fault ends the connection for good: the fate of the
-//! commands on it is unknown, so it is never used again.
+//! [`Guard`], and our task polls its driver. Any fault ends the connection for good: the fate of
+//! the commands on it is unknown, so it is never used again.
 //!
-//! The crate's `ConnectionManager` and `Script` are not used, since they reconnect or resend unasked.
+//! The crate's `ConnectionManager` and `Script` are not used, since they reconnect or resend
+//! unasked.
 
 mod guard;
 #[cfg(test)]
@@ -57,7 +58,8 @@ impl Connection {
         let cause = Arc::default();
         // The crate sends no greeting. The backend logs in by itself, in one round trip.
         let info = RedisConnectionInfo::default().set_skip_set_lib_name();
-        // The crate's timeout needs a runtime on the calling thread, and leaves the connection open.
+        // The crate's timeout needs a runtime on the calling thread, and leaves the connection
+        // open.
         let config =
             AsyncConnectionConfig::new().set_response_timeout(None).set_pipeline_buffer_size(QUEUE_MAX);
         let stream = Guard::new(stream, Arc::clone(&cause));
@@ -145,13 +147,14 @@ pub(crate) fn command(parts: &[&[u8]]) -> Cmd {
     command
 }
 
-/// Both directions.
+/// A stream that reads and writes: TCP, TLS, or a Unix socket.
 pub(crate) trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
 
-/// After so long without a word the system asks the other side whether it is there, and again after each pause. Routers and
-/// load balancers forget a connection that is silent for some minutes, and the next request would be lost on it.
+/// TCP keepalive begins after this silence, and repeats after each pause. Routers and load
+/// balancers forget a connection that is silent for minutes, and the next request would be lost on
+/// it.
 const SILENCE: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_secs(10);
 
@@ -201,7 +204,8 @@ impl Dialer {
 
 /// Connects, without a time limit of its own.
 ///
-/// A name may lead to several servers, of which one is the primary. `random` says which of them is tried first.
+/// A name may lead to several servers, of which one is the primary. `random` chooses the first to
+/// try.
 async fn connect(
     address: &Address,
     security: Option<&TlsClient>,
@@ -223,7 +227,8 @@ async fn connect(
     }
 }
 
-/// Lets one of `places` be the first, by chance. The system sorts them by how well they are reached, so IPv6 and IPv4 stay apart.
+/// Puts a random address first. The system sorts addresses by reachability, so its preferred family
+/// stays in front.
 fn rotate(addresses: &mut [SocketAddr], random: u64) {
     let is_v4 = addresses.first().is_some_and(SocketAddr::is_ipv4);
     let alike = addresses.iter().take_while(|address| address.is_ipv4() == is_v4).count();

@@ -1,4 +1,5 @@
-//! What a script answers: one text, whose parts have fixed lengths or say theirs.
+//! Parses what scripts write for this process: their answers, and the records of a mailbox. Each is
+//! one text, whose parts have a fixed length or announce theirs.
 
 use std::time::Duration;
 
@@ -15,42 +16,42 @@ pub(crate) enum Status {
     Done,
     /// The session is over.
     Lost,
-    /// The epoch in force is another one.
+    /// The session is in another epoch.
     Fenced,
-    /// A session has this id.
+    /// A session with this id exists already.
     Taken,
     /// The mailbox is gone.
     Gone,
 }
 
-/// What a renewal or a look says of the caller's mailbox.
+/// What a renewal or a check reports about the caller's mailbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kept {
-    /// It stays, and its closed watches are taken off.
+    /// The mailbox stays, and the server has removed its closed watches.
     Done,
-    /// It is there, and the server refuses to write.
+    /// The mailbox exists, but the server refuses to write.
     Refused,
     Gone,
 }
 
-/// An answer.
+/// The answer of a script.
 #[derive(Clone, Debug)]
 pub(crate) struct Answer {
     pub(crate) status: Status,
-    /// When it was given, by the clock of the server in microseconds.
+    /// The time of the server, in microseconds.
     pub(crate) now: u64,
     pub(crate) generation: u64,
-    /// For how long nothing is granted, from the instant of the answer on.
+    /// How long the server still holds grants back.
     pub(crate) hold: Duration,
     pub(crate) revision: u64,
-    /// In how long the next session ends, if it is not renewed, or a hold.
+    /// The time until the next session expires, or until the hold ends.
     pub(crate) next_over: Option<Duration>,
     pub(crate) rest: Cursor,
-    /// What was chosen by the script, if it was asked to.
+    /// What a take has chosen.
     pub(crate) chosen: Vec<Value>,
 }
 
-/// The gate of a namespace in which nothing will happen by itself.
+/// The gate of a namespace in which no session or hold is due to end.
 const NEVER: u64 = 9_999_999_999_999_999;
 
 impl Answer {
@@ -59,7 +60,7 @@ impl Answer {
             Value::BulkString(text) => (text, Vec::new()),
             Value::Array(parts) => match <[_; 2]>::try_from(parts) {
                 Ok([Value::BulkString(text), Value::Array(chosen)]) => (text, chosen),
-                _ => return Err(malformed("it is a list of something else")),
+                _ => return Err(malformed("its list has other elements")),
             },
             _ => return Err(malformed("it is no text")),
         };
@@ -70,7 +71,7 @@ impl Answer {
             Some(b'F') => Status::Fenced,
             Some(b'T') => Status::Taken,
             Some(b'G') => Status::Gone,
-            _ => return Err(malformed("it does not say how it ended")),
+            _ => return Err(malformed("it has no status")),
         };
         let (now, revision) = (rest.number(16)?, rest.number(16)?);
         let (generation, gate, grace) = (rest.number(16)?, rest.number(16)?, rest.number(16)?);
@@ -83,13 +84,13 @@ impl Answer {
         Ok(Self { status, now, generation, hold, revision, next_over, rest, chosen })
     }
 
-    /// How many replicas follow the server, as a renewal tells.
+    /// How many replicas follow the server, in the answer to a renewal.
     pub(crate) fn replicas(&self) -> usize {
         let told = std::str::from_utf8(&self.rest.0).ok();
         told.and_then(|told| told.split_once("connected_slaves:")?.1.parse().ok()).unwrap_or(0)
     }
 
-    /// What became of the mailbox, as a renewal or a look tells.
+    /// The state of the mailbox, in the answer to a renewal or a check.
     pub(crate) fn kept(&self) -> Kept {
         match self.rest.0.first() {
             Some(b'K') => Kept::Done,
@@ -98,17 +99,17 @@ impl Answer {
         }
     }
 
-    /// Whether the session that was opened is the first one of its namespace, as far as the server knows.
+    /// Whether the new session is the first of its namespace, as far as the server knows.
     pub(crate) fn is_first_use(&self) -> bool {
         &self.rest.0[..] == b"new"
     }
 
-    /// The epoch in force.
+    /// The present epoch of the session.
     pub(crate) fn epoch(&self) -> Result<u64, Failure> {
         self.rest.clone().number(16)
     }
 
-    /// What stands in a slot: an operation and the revision at which it was done.
+    /// The mark in a slot: an operation, and the revision at which it was applied.
     pub(crate) fn mark(&self) -> Result<Option<(u64, u64)>, Failure> {
         let mut rest = self.rest.clone();
         if rest.is_empty() {
@@ -117,7 +118,7 @@ impl Answer {
         Ok(Some((rest.number(16)?, rest.number(16)?)))
     }
 
-    /// The names that were found of collections, and where to go on.
+    /// A page of names of collections, and the cursor of the next page.
     pub(crate) fn names(&self) -> Result<(Vec<Name>, Option<NextPage>), Failure> {
         let mut rest = self.rest.clone();
         let length = rest.kind().ok_or_else(too_short)?;
@@ -155,7 +156,7 @@ impl PageFound {
     }
 }
 
-/// What is left of a text.
+/// The unread rest of a text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Cursor(pub(crate) Bytes);
 
@@ -171,7 +172,7 @@ impl Cursor {
         Some(kind)
     }
 
-    /// A number of so many digits.
+    /// A number of `length` digits.
     pub(crate) fn number(&mut self, length: usize) -> Result<u64, Failure> {
         let number = digits(self.0.get(..length).ok_or_else(too_short)?)?;
         self.0.advance(length);
@@ -198,13 +199,13 @@ fn too_short() -> Failure {
     malformed("it ends too early")
 }
 
-/// A name as the server has it.
+/// Parses a stored name.
 pub(crate) fn name(bytes: &[u8]) -> Result<Name, Failure> {
     let text = std::str::from_utf8(bytes).map_err(|_invalid| malformed("a name is not UTF-8"))?;
     Name::parse(text).map_err(|_invalid| malformed("a name is empty or too long"))
 }
 
-/// An entry as the server has it.
+/// Parses a stored entry.
 pub(crate) fn entry(collection: &Collection, name: Name, stored: &Bytes) -> Result<Entry, Failure> {
     if stored.len() < 32 + SESSION_BYTES {
         return Err(malformed("an entry is too short"));
@@ -223,7 +224,7 @@ pub(crate) fn entry(collection: &Collection, name: Name, stored: &Bytes) -> Resu
     Ok(Entry::new(stamp, stored.slice(32 + SESSION_BYTES..), owner))
 }
 
-/// The stamp of what was created and modified then.
+/// The stamp of an entry with these revisions.
 pub(crate) fn stamp(collection: &Collection, name: Name, created: u64, modified: u64) -> Stamp {
     Stamp::new(collection.key(name), Revision::new(created), Revision::new(modified), Bytes::new())
 }
@@ -237,25 +238,25 @@ pub(crate) fn digits(text: &[u8]) -> Result<u64, Failure> {
     number.filter(|_| !text.is_empty()).ok_or_else(|| malformed("a number has other characters than digits"))
 }
 
-/// An answer that no script gives.
+/// The failure for an answer that no script gives.
 pub(crate) fn malformed(reason: &str) -> Failure {
-    Failure::new(FailureKind::Corrupt, format_args!("the answer makes no sense: {reason}"))
+    Failure::new(FailureKind::Corrupt, format_args!("the answer is malformed: {reason}"))
 }
 
-/// A record of a mailbox.
+/// A record of a mailbox: what one step changed among the watched targets.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Record {
-    /// One more than that of the record before, unless some are missing.
+    /// One more than the number of the previous record, unless records are missing.
     pub(crate) number: u64,
     pub(crate) revision: u64,
     pub(crate) changes: Vec<Changed>,
-    /// The places of collections of which too much was changed to be told.
+    /// The places of collections with too many changes to list.
     pub(crate) crowded: Vec<Vec<u8>>,
-    /// A session was opened that may end as soon as this.
+    /// A session was opened that may expire after this time.
     pub(crate) opened: Option<Duration>,
-    /// Many other mailboxes got the same.
+    /// Many other mailboxes got the same record.
     pub(crate) is_broadcast: bool,
-    /// The session that reads it is over.
+    /// The session that reads this mailbox is over.
     pub(crate) ends_session: bool,
     /// A new history began.
     pub(crate) begins_history: bool,
@@ -271,16 +272,16 @@ pub(crate) struct Changed {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum What {
-    /// It is stored like this.
+    /// The entry, as it is stored.
     Put(Bytes),
-    /// It was written, and is too long for the mailbox.
+    /// The entry was written, and is too long for the mailbox.
     Long,
-    /// The incarnation that was created then is gone.
+    /// The incarnation with this revision of creation is gone.
     Removed(u64),
 }
 
 impl Changed {
-    /// The change as those see it who watch `collection`; `None` if the entry has to be read.
+    /// The change as a watcher of `collection` sees it; `None` if the entry has to be read.
     pub(crate) fn to(&self, collection: Option<&Collection>) -> Result<Option<Change>, Failure> {
         let Some(collection) = collection else { return Ok(None) };
         let name = self.name.clone();
@@ -293,7 +294,7 @@ impl Changed {
 }
 
 impl Record {
-    /// The records of an answer to `XREAD` on one stream. None if there was nothing to tell.
+    /// The records in an answer to `XREAD` on one stream; none if the wait timed out.
     pub(crate) fn parse_all(reply: Value) -> Result<Vec<Self>, Failure> {
         let streams = match reply {
             Value::Nil => return Ok(Vec::new()),
@@ -337,13 +338,13 @@ impl Record {
             b'R' => self.changed(&rest.sized()?, What::Long)?,
             b'D' => self.changed(&rest.sized()?, What::Removed(rest.number(16)?))?,
             b'M' => self.crowded.push(rest.sized()?.to_vec()),
-            _ => return Err(malformed("the mailbox tells of something unknown")),
+            _ => return Err(malformed("a record has an unknown part")),
         }
         Ok(())
     }
 
     fn changed(&mut self, key: &[u8], what: What) -> Result<(), Failure> {
-        let at = place_bytes(key).ok_or_else(|| malformed("the mailbox tells of a key that is none"))?;
+        let at = place_bytes(key).ok_or_else(|| malformed("a record has a malformed key"))?;
         let (place, found) = key.split_at(at);
         self.changes.push(Changed { place: place.to_vec(), name: name(found)?, what });
         Ok(())

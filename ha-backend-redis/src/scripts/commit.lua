@@ -1,19 +1,24 @@
--- A commit, and the steps that resolve or undo it. Each section is a part of a script; see `mod.rs`.
+-- A commit, and the steps that resolve or undo it. Each section is a part of a script; see
+-- `mod.rs`.
 
 --- commit
--- A transaction: all guards, then all operations, then what is read back. Or several of one session, one after the other: each is decided by
--- itself, sees what those before it did, and has a revision of its own. They are written together in the end.
+-- Commits one or more transactions of a session: for each its guards, its operations, and its
+-- read-backs. Each is decided by itself, sees the earlier ones, and has its own revision. All
+-- writes happen together at the end.
 --
--- Each is a line and its further arguments. The line: slot (4 digits), operation (16 digits), how many guards, operations, reads and further arguments there are (2 bytes each),
--- whether it grants (1 byte), the history in which it was asked for (16 digits), whether it is plain (1 byte, see `plain.lua`), and then guards and operations, 38 bytes each: condition, operation, key (2 bytes: which argument), length of its
--- place (2 bytes), created and modified (16 digits each).
+-- A transaction is a line and further arguments. The line has: slot (4 digits); operation (16
+-- digits); the counts of guards, operations, reads and further arguments (2 bytes each); whether it
+-- grants (1 byte); its generation (16 digits); its shape (1 byte, see `plain.lua`). Guards and
+-- operations follow, 38 bytes each: condition, operation, the index of the key's argument (2
+-- bytes), the length of its place (2 bytes), created and modified (16 digits each).
 local row = state[3]
 if not row then return answer('L') end
 if take() ~= sub(row, 1, 16) then return answer('F', sub(row, 1, 16)) end
 
 local ABSENT, HELD, UNCHANGED = 0, 2, 3
 local KEEP, OWN, UPDATE, DELETE = 1, 2, 3, 4
--- Added to operations that are some of many in their place: watchers are only told that much was changed there, with the first of them.
+-- Added to the operations of a place with many changes. With the first of them, watchers learn only
+-- that much has changed there.
 local CROWDED, SILENT = 16, 32
 -- Looked up for each of many steps.
 local byte = string.byte
@@ -21,7 +26,7 @@ local session = sub(ARGV[3], 2)
 local slots, used = 'o' .. session, sub(row, 33, 36)
 local generation = sub(head, 1, 16)
 
--- The indices of the guards that are not satisfied, of operations too; `nil` if all are.
+-- The indices of the failed guards, including those that operations imply; `nil` if all hold.
 local function refused(line, count)
     local failed
     for number = 0, count - 1 do
@@ -29,7 +34,7 @@ local function refused(line, count)
         local condition, _, high, low = byte(line, at, at + 3)
         local entry, is_satisfied = state[high * 256 + low]
         if condition == UNCHANGED then
-            -- To find it there is faster than to cut it out.
+            -- A search is faster than cutting out a substring.
             is_satisfied = entry and find(line, sub(entry, 1, 32), at + 6, true) == at + 6
         elseif condition == HELD then
             is_satisfied = entry and find(line, sub(entry, 1, 16), at + 6, true) == at + 6
@@ -45,11 +50,11 @@ local function refused(line, count)
     return failed and failed .. '.'
 end
 
--- What is written in the end: fields of the state, members of the index, and what watchers are told.
+-- The final writes: fields of the state, members of the index, and the changes for watchers.
 local fields, added, changes = {'revision', revision}, {'ZADD', INDEX}, {}
 local gone, removed, reading
 local is_changed, told
--- What the script answers; the first place is for how that begins.
+-- The parts of the answer. The first is reserved for its head.
 local results = {''}
 
 for number = 1, tonumber(take()) do
@@ -60,7 +65,7 @@ for number = 1, tonumber(take()) do
     taken = taken + further
     local asked, result = sub(line, 30, 45)
     if asked ~= NEVER and asked < generation then
-        -- Its guards do not tell: what they ask for may have been brought back.
+        -- Its guards prove nothing: a rollback may have restored what they compare.
         result = 'O'
     elseif is_holding and is_granting == 1 then
         result = 'H'
@@ -138,7 +143,8 @@ if is_changed then
         call(unpack(gone))
         call(unpack(removed))
     elseif not added[3] and not told then
-        -- Nothing is new, so that a server without memory has to take it: it does behind a deletion, also of nothing.
+        -- The commit adds nothing, so a full server must accept it. Redis does so after a deletion,
+        -- also of a missing field.
         call('HDEL', STATE, '-')
     end
     call('HSET', STATE, unpack(fields))
@@ -158,7 +164,7 @@ local text = concat(results)
 return choose and {text, told or {}} or text
 
 --- fence
--- Kills all commits of a session that were sent with a smaller epoch and have not been done.
+-- Raises the epoch of a session, so that its unapplied commits of earlier epochs are rejected.
 local row, epoch = state[3], take()
 if not row then return answer('L') end
 if sub(row, 1, 16) > epoch then return answer('F', sub(row, 1, 16)) end
@@ -167,12 +173,12 @@ call('HSET', STATE, ARGV[3], epoch .. sub(row, 17))
 return answer('K')
 
 --- find
--- What stands in a slot of a session.
+-- Reads the mark in a slot of a session.
 if not state[3] then return answer('L') end
 return answer('K', call('HGET', STATE, 'o' .. sub(ARGV[3], 2) .. take()))
 
 --- undo
--- Deletes incarnations that the session created and that nobody was told of.
+-- Deletes incarnations that a dropped commit of the session created.
 if not state[3] then return answer('L') end
 local changes, entries = {}, {}
 for _ = 1, tonumber(take()) do

@@ -36,7 +36,8 @@ local function unlist(mailbox, watch)
     end
 end
 
--- Adds a record of the present revision to a mailbox. One that misses a record gets no later change.
+-- Adds a record of the present revision to a mailbox. One that misses a record gets no later
+-- change.
 local function send(mailbox, text)
     local id = redis.pcall('XADD', stream_of(mailbox), 'NOMKSTREAM', 'MAXLEN', '~', '1024', '*', 'x', revision .. text)
     if type(id) ~= 'string' then unlist(mailbox) end
@@ -64,8 +65,8 @@ local function address(changes)
     end
     if not watched then return end
 
-    -- Watchers read a longer entry themselves. They read a collection if its changes are longer than
-    -- the second limit, and all copies together longer than the third.
+    -- Watchers read a longer entry themselves. They read a collection if its changes are longer
+    -- than the second limit, and all copies together longer than the third.
     local ENTRY_BYTES, TEXT_BYTES, COPIES_BYTES = 4096, 8192, 65536
     -- So many watchers of a collection are told that they are many, and may read less often.
     local MANY = 32

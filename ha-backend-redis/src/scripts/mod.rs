@@ -15,8 +15,8 @@ use crate::keys::{self, FORMAT, Layout, RECORD_ID, digits, push_digits};
 /// How long one reading of a mailbox waits for records.
 pub(crate) const MAILBOX_WAIT: Duration = Duration::from_secs(3);
 
-/// A new session with a shorter ttl is announced to all mailboxes. Other sessions need no word:
-/// each process learns the next deadline from some answer within two waits.
+/// A new session with a shorter ttl is announced to all mailboxes. Other sessions need no
+/// announcement: each process learns the next deadline from some answer within two waits.
 const ANNOUNCED_TTL: Duration = Duration::from_secs(2 * MAILBOX_WAIT.as_secs() + 1);
 
 /// A script.
@@ -46,7 +46,7 @@ const SESSION: &str = include_str!("session.lua");
 const WATCH: &str = include_str!("watch.lua");
 const READ: &str = include_str!("read.lua");
 const COMMIT: &str = include_str!("commit.lua");
-/// In the place of what chooses.
+/// Stands in for `take.lua` in a commit without a take.
 const WITHOUT_TAKE: &str = "local choose, take_chosen";
 
 impl Script {
@@ -80,7 +80,7 @@ impl Script {
         &NAMES[self.index()]
     }
 
-    /// Joins its parts. Comments and indentation are left out: the server keeps the text.
+    /// Joins its parts. Comments and indentation are left out, since the server keeps the text.
     fn assemble(self) -> String {
         let (upkeep, page) = (section(WATCH, "upkeep"), section(READ, "page"));
         let commit = section(COMMIT, "commit");
@@ -125,45 +125,47 @@ fn section(file: &'static str, name: &str) -> &'static str {
     found.expect("each section that a script names is in its file")
 }
 
-/// For how long it need not be looked up again whether the server was a replica for a while, for a plain commit, in microseconds.
+/// For how many microseconds a plain commit may rely on the last check of the server's role.
 const CHECKED_FOR: u64 = 100_000;
 
-/// What every script is told of what this process knows.
+/// What this process knows, and tells every script.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Known {
     pub(crate) generation: u64,
     pub(crate) revision: u64,
     /// For how long a forgotten holder may go on believing in its grant, in microseconds.
     pub(crate) hold: u64,
-    /// How many replicas have to follow the primary before it ends a session whose time is up.
+    /// How many replicas have to follow the primary before it ends an expired session.
     pub(crate) replicas: usize,
-    /// When it was [looked up](Self::is_checked_by) on this connection what the server is, by its clock.
+    /// When a script last [checked](Self::is_checked_by) the server's role on this connection, by
+    /// the server's clock.
     pub(crate) checked: u64,
 }
 
 impl Known {
-    /// Whether a script that was told this has looked up at `now`, by the clock of the server, that it still is the primary that it was.
+    /// Whether a script that got this has checked the server's role at `now`, by the server's
+    /// clock.
     pub(crate) fn is_checked_by(&self, now: u64) -> bool {
         now.checked_sub(self.checked).is_none_or(|age| age >= CHECKED_FOR)
     }
 }
 
-/// A call of a script, without what is known when it is sent.
+/// A call of a script. [`Known`] is added when it is sent.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     script: Script,
     /// The fields of the state that it reads. The first is the row of the session that calls.
     fields: Cmd,
     arguments: Cmd,
-    /// Sessions whose time is up are ended also while replicas are missing.
+    /// The server ends expired sessions also while replicas are missing.
     pub(crate) excuses_replicas: bool,
 }
 
 impl Call {
-    /// Where the field that is added next will be among the arguments of the script, if it is the first of this number.
+    /// The index of the first field among the arguments of a script.
     const FIRST_FIELD: usize = 3;
 
-    /// A call by this session; an observer is nobody.
+    /// A call by `session`; `None` for an observer.
     pub(crate) fn new(script: Script, session: Option<&SessionId>) -> Self {
         let (fields, arguments) = (Cmd::new(), Cmd::new());
         let mut call = Self { script, fields, arguments, excuses_replicas: false };
@@ -175,24 +177,25 @@ impl Call {
         self.script
     }
 
-    /// Ends sessions whose time is up also while replicas are missing: somebody has vouched for the primary.
+    /// Ends expired sessions also while replicas are missing. The sentinels or the cluster must
+    /// have vouched for the primary.
     pub(crate) fn excusing_replicas(mut self) -> Self {
         self.excuses_replicas = true;
         self
     }
 
-    /// One more field of the state that the script reads. Returns which argument it is.
+    /// Adds a field of the state for the script to read. Returns its index among the arguments.
     pub(crate) fn read(&mut self, field: &[u8]) -> usize {
         self.fields.write_arg(field);
         self.fields.args_iter().len() + Self::FIRST_FIELD - 1
     }
 
-    /// One more argument.
+    /// Adds an argument.
     pub(crate) fn add(&mut self, argument: impl AsRef<[u8]>) {
         self.arguments.write_arg(argument.as_ref());
     }
 
-    /// The same, with one more argument.
+    /// Returns the call with one more argument.
     pub(crate) fn with(mut self, argument: impl AsRef<[u8]>) -> Self {
         self.add(argument);
         self
@@ -228,7 +231,7 @@ impl Call {
     }
 }
 
-/// As many microseconds as last for `ttl`, and not a part of one less.
+/// `ttl` in microseconds, rounded up.
 pub(crate) fn micros(ttl: Duration) -> u64 {
     u64::try_from(ttl.as_nanos().div_ceil(1_000)).unwrap_or(u64::MAX)
 }

@@ -1,20 +1,23 @@
--- Transactions that are plain: a session creates an entry of its own where there is no other one and reads back what is there, or it deletes one. So locks are taken and released that nobody else
--- wants. Does the same as `commit.lua`, which says what is where in a line, but without what that needs for everything else that may be asked: two thirds of the time for one, four fifths
--- for many. If anything is unusual it has written nothing, and what comes behind does it all.
+-- The fast path for plain transactions: a session creates an entry in an empty collection and reads
+-- it back, or deletes an entry. Uncontended locks are taken and released this way. The effect is
+-- that of `commit.lua`, which describes the arguments. On anything unusual this path has written
+-- nothing, and the full script follows.
 --
--- One thing is not looked up here: whether the server was a replica for a while. That was found out on this connection a moment ago, and ADR 16 says why it is enough.
+-- This path does not check whether the server was a replica for a while. A script checked that on
+-- this connection a moment ago, and ADR 16 says why that is enough.
 local CREATE = 1
 repeat
     local row, age = state[3], now - sub(known, 49, 64)
     if not head or not row or find(row, ARGV[taken + 1], 1, true) ~= 1 or age < 0 or age >= CHECKED_FOR then break end
     local generation = sub(head, 1, 16)
-    -- Otherwise it is another history, a revision was forgotten, the clock was set back, or something happens by itself.
+    -- Leave on another generation, a forgotten revision, a clock that was set back, or a gate that
+    -- has passed.
     if find(known, generation, 1, true) ~= 1 or sub(known, 17, 32) > revision or now <= revision or now >= sub(head, 17, 32) then break end
 
     local session, used, count, at = sub(ARGV[3], 2), sub(row, 33, 36), ARGV[taken + 2] + 0, taken + 3
     -- The first revision is the time, and each one behind it is one more.
     local result, done, stem, last = now, {now}
-    -- Lists begin with room for what one transaction needs: one that grows is copied.
+    -- The lists start with room for one transaction, since Lua copies a list that grows.
     local fields, marks, creations, deletions = {'revision', nil, nil, nil, nil, nil}, {nil}, 0, 0
     local added, pages, gone, removed, places
     for number = 1, count do
@@ -26,7 +29,8 @@ repeat
         local key, entry = ARGV[field], state[field]
         local place, name = 'A' .. sub(key, 1, length), sub(key, length + 1)
         if number > 1 then
-            -- To write a number takes longer than a short command: mostly only its last digit changes.
+            -- Formatting a number takes longer than a short command, and mostly only the last digit
+            -- changes.
             stem, last = stem or sub(now, 1, 15), (last or string.byte(now, 16)) + 1
             if last > 57 then
                 stem, last = sub(string.format('%016.0f', result + 1), 1, 15), 48
@@ -38,7 +42,8 @@ repeat
         fields[from + 1], fields[from + 2] = 'o' .. session .. slot, sub(line, 5, 20) .. result
         marks[number] = 'w' .. sub(key, 1, length)
         if shape == CREATE then
-            -- The last member up to the end of the collection: of another one, if this one is empty. There is none if the index is gone.
+            -- The last member up to the end of the collection. It belongs to another collection if
+            -- this one is empty, and is missing if the index is gone.
             local nearest = not entry and not (places and places[place])
                 and call('ZREVRANGEBYLEX', INDEX, '(' .. place .. '\255', '-', 'LIMIT', '0', '1')[1]
             if not nearest or find(nearest, place, 1, true) == 1 then count = 0 break end
@@ -70,7 +75,7 @@ repeat
         end
     end
     if count == 0 then break end
-    -- The long way tells watchers.
+    -- Only the full script notifies watchers.
     marks = call('HMGET', STATE, unpack(marks))
     for number = 1, count do
         if marks[number] then count = 0 end

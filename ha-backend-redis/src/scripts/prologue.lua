@@ -1,13 +1,15 @@
--- What comes before every script: it is refused by anybody but a primary, finds out whether the history of the store still is the one
--- that it was, and ends the sessions whose time is up.
+-- Runs before every script. It refuses any server but a primary, detects a rollback, and ends the
+-- expired sessions.
 --
--- Mostly there is nothing of that to do. Then two texts show it: what the server says of its replication, and the head of the namespace. The head
--- has a gate, the time up to which nothing happens by itself: no session ends, and no hold. Everything else is in the long branch below, which costs nothing
--- while it is not taken. What is rare takes it always (`IS_THOROUGH`), and reckons the gate anew.
+-- Mostly there is nothing to do, and two texts show that: the server's replication info, and the
+-- head of the namespace. The head has a gate, the time before which no session and no hold ends.
+-- All other work is in the long branch below. Rare scripts always take it (`IS_THOROUGH`), and
+-- compute the gate anew.
 --
--- A script checks everything before it writes anything: Redis rolls nothing back. What Redis itself refuses (no memory, read only, too
--- few replicas) it refuses at the first write. Where memory is lacking it refuses only what may take more: so what has to work then, such
--- as a renewal, begins by deleting what it writes anew.
+-- A script checks everything before it writes anything, since Redis rolls nothing back. Redis
+-- itself refuses at the first write: without memory, as a replica, or with too few replicas. A full
+-- server refuses only a first write that may take memory. So a script that has to work then, such
+-- as a renewal, begins with a deletion.
 local NEVER, ALWAYS = '0000000000000000', '9999999999999999'
 local NO_OWNER = '------------------------'
 
@@ -25,7 +27,8 @@ local function advance()
     if now > revision then
         revision, stem = now, nil
     elseif last < 57 then
-        -- To write a number takes longer than a short command: mostly only its last digit changes.
+        -- Formatting a number takes longer than a short command, and mostly only the last digit
+        -- changes.
         stem = stem or sub(revision, 1, 15)
         revision = stem .. string.char(last + 1)
     else
@@ -53,19 +56,21 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
     if stored_format ~= format and not is_earlier then return redis.error_reply('LAYOUT ' .. sub(head, 159)) end
     -- A release that refuses a format shows the rest of the head in its error.
     local NOTICE = ' (a newer release has upgraded this namespace: upgrade this process, and keep its prefix)'
-    -- What somebody else has put there is not ours to delete. A state of ours has a head.
+    -- The keys of another program must not be deleted. Our own state has a head.
     for at, expected in ipairs({head and 'hash' or 'none', 'zset', 'zset', 'zset'}) do
         local found = call('TYPE', KEYS[at]).ok
         if found ~= 'none' and found ~= expected then return redis.error_reply('LAYOUT ' .. found .. ' in ' .. KEYS[at]) end
     end
-    -- After so many deletions a script leaves further sessions whose time is up to the next one.
+    -- After this many deletions a script leaves further expired sessions to the next one.
     local REAPED_MAX = 512
-    -- For how long a forgotten holder may believe in its grant, where neither the store nor the caller, an observer, knows of any ttl.
+    -- How long a forgotten holder may believe in its grant, if the caller is an observer and the
+    -- store knows no ttl.
     local USUAL_TTL = 10000000
-    -- When the member of the deadlines is due that never goes: the largest number that is exact.
+    -- The deadline of the permanent member: the largest exact number.
     local FAR = '9007199254740991'
 
-    -- The index alone is gone. A namespace of the first release has no such member, and does not say that it has one.
+    -- Detects that the index alone is gone. A namespace of the first release lacks both the
+    -- permanent member and the field `kept`.
     local is_kept = head and call('ZSCORE', INDEX, KEPT)
     local is_whole = head and (is_kept or not call('HGET', STATE, 'kept'))
 
@@ -78,7 +83,7 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         longest, run = tonumber(sub(head, 103, 118)), sub(head, 119, 158)
     end
     local known_lineage = head and sub(head, 49, 102)
-    -- Some services hide what the server calls its history. Then another server is another history.
+    -- Some services hide the replication id. Then each run of a server counts as another history.
     local is_other = head and not find(lineage, 'master_replid:%w')
         and string.match(call('INFO', 'server'), 'run_id:(%w+)') ~= string.match(run, '%w+')
 
@@ -103,15 +108,15 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         changes[last + 1], changes[last + 2], changes[last + 3] = sub(key, 1, place), key, created
     end
 
-    -- Ends a session. Returns how much it owned; nothing of a session that is not there. Begins with a deletion, which is possible
-    -- also without memory.
+    -- Ends a session, and returns how many entries it owned; 0 for an unknown session. It begins
+    -- with a deletion, which a full server accepts.
     function finish(session)
         call('ZREM', DEADLINES, session)
         local row = call('HGET', STATE, 's' .. session)
-        -- It is over, or an administrator has mistyped it.
+        -- The session is over, or an operator has mistyped its id.
         if not row then return 0 end
         call('HDEL', STATE, 's' .. session)
-        -- Its slots, where its latest operations stand.
+        -- Its slots hold the marks of its latest operations.
         for slot = 1, tonumber(sub(row, 33, 36)) do
             call('HDEL', STATE, 'o' .. session .. string.format('%04d', slot))
         end
@@ -152,7 +157,8 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         end
     end
 
-    -- Nobody knows what was forgotten: until `ends` nothing is granted and no session ends by its deadline.
+    -- Begins a generation after a possible loss. Until `ends` nothing is granted, and no session
+    -- ends by its deadline.
     local function begin_history(ends)
         generation = advance()
         grace = ends
@@ -183,26 +189,30 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         local is_restarted = runs ~= string.match(run, '%w*')
         longest, run = math.max(longest, hold), runs
         local believed = longest > 0 and longest or USUAL_TTL
-        -- What this process has seen of the history is never given out again.
+        -- No revision that the caller has seen is given out again.
         if known_revision > revision then revision = known_revision end
         if known_generation > revision then revision = known_generation end
         if not is_whole then
-            -- Used for the first time, or emptied. The rest of a namespace without its head or its index has no meaning.
-            -- The mailboxes stay until they are due: their readers have to hear of the new history.
+            -- Used for the first time, or emptied. The rest of a namespace without its head or its
+            -- index has no meaning. The mailboxes stay until they are due: their readers have to
+            -- hear of the new history.
             call('DEL', STATE, DEADLINES, INDEX)
             is_kept = false
             local is_first = not head and trusts_first_use and known_generation == NEVER
             begin_history(is_first and 0 or clock + believed)
         elseif is_continued and not is_restarted and not has_followed then
-            -- The first replica has come, or the last one is long gone: the server took another name for the same history.
+            -- The first replica has come, or the last one is long gone. The server took a new id
+            -- for the same history.
         elseif is_continued and is_restarted and not has_followed and not find(server, '_mode:cluster', 1, true) then
-            -- Restarted: a renewal that is forgotten was answered before the start. In a cluster the namespace may have come from another node, which answered until then.
+            -- The server restarted, so each forgotten renewal was answered before its start. That
+            -- does not hold in a cluster, where the namespace may have come from another node.
             begin_history(clock - uptime * 1000000 + believed)
         else
             begin_history(clock + believed)
         end
     end
-    -- The clock was set back: nobody believes in a forgotten grant for longer than this.
+    -- If the clock was set back, this bounds the hold: no holder believes in a forgotten grant for
+    -- longer.
     grace = math.min(grace, clock + math.max(longest, hold, USUAL_TTL))
     is_holding = clock < grace
 
@@ -215,8 +225,9 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
     local far = call('ZSCORE', DEADLINES, KEPT)
     if far ~= FAR then
         call('ZREM', DEADLINES, '-')
-        -- Processes of the first release take it for a session whose deadline is too late, and in the end for one that is over.
-        -- So it may be missing though nothing else is. If more is missing, sessions that own something begin a ttl anew.
+        -- Processes of the first release take the permanent member for a session, and end it in
+        -- time. So it may be the only loss. If more is missing, each session that owns an entry
+        -- gets a new ttl.
         local after = '[O0'
         while not far do
             local member = call('ZRANGEBYLEX', INDEX, after, '(P', 'LIMIT', '0', '1')[1]
@@ -229,8 +240,8 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         call('ZADD', DEADLINES, FAR, KEPT)
     end
 
-    -- Whether so many replicas as there should be have been heard of within a second or two. A primary that was replaced loses the one that took its place,
-    -- and must not end sessions that go on there.
+    -- Whether enough replicas were heard within a second or two. A replaced primary loses its
+    -- successor as a replica, and must not end sessions that live on there.
     local function is_followed()
         local count = 0
         for line in string.gmatch(replication, 'slave%d+:[^\r\n]+') do
@@ -240,7 +251,8 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         return count >= replicas
     end
 
-    -- While a process of format 2 lives, it ends the dead sessions itself: the others wait for its log.
+    -- While a process of format 2 lives, it ends the dead sessions itself: the others wait for its
+    -- log.
     local living = is_earlier and call('ZRANGEBYSCORE', DEADLINES, '(' .. now, '(' .. FAR, 'LIMIT', '0', '1')[1]
     if not is_holding and not living then
         local budget = REAPED_MAX
@@ -272,7 +284,7 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         local session = sub(ARGV[3], 2)
         local deadline = call('ZSCORE', DEADLINES, session)
         if not deadline then
-            -- Nobody has ended it: that would have taken its row.
+            -- The session has not ended, since that deletes its row.
             deadline = digits(clock + tonumber(sub(state[3], 17, 32)))
             call('ZREM', DEADLINES, '-')
             call('ZADD', DEADLINES, deadline, session)
@@ -283,7 +295,8 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
     end
 end
 
--- The answer of every script is one text: how it ended, what time it is, how the store stands, and what is particular.
+-- The answer of every script is one text: its status, the time, the state of the store, and its own
+-- result.
 local function answer(status, particular)
     return status .. now .. revision .. sub(head, 1, 48) .. (particular or '')
 end

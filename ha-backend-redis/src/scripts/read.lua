@@ -1,10 +1,10 @@
 -- The scripts that only read. Each section is a part of a script; see `mod.rs`.
 
 --- page
--- What the script has written, by its key: often it is all that there is in its collection.
+-- The entries that this script has written, by key. Often one is all that its collection has.
 local fresh = {}
 
--- How long names and entries are, as a page says it: many are as long as others.
+-- Caches the formatted lengths of names and entries, since many are equal.
 local lengths = {}
 local function show(pages, name, entry)
     local both, count = #name * 1000000 + #entry, #pages
@@ -13,8 +13,9 @@ local function show(pages, name, entry)
     pages[count + 1], pages[count + 2], pages[count + 3] = text, name, entry
 end
 
--- Reads a page of entries and adds it to `pages`: whether there are more, how many, and then each with its name before it. Of the newest ones those of revision `latest` at most. What is looked
--- for is one more than the page has; it is a text, since Redis takes as long for a number as for the rest of a command.
+-- Adds a page to `pages`: whether there are more entries, their count, and each behind its name.
+-- The order `newest` stops at revision `latest`. `wanted` is one more than the page holds. It is a
+-- text, since Redis takes as long to convert a number as for the rest of a command.
 local function read(pages, order, place, bound, wanted, latest)
     if order == 'key' then
         local entry = call('HGET', STATE, place .. bound)
@@ -70,12 +71,14 @@ page[1] = answer('K')
 return concat(page)
 
 --- names
--- Finds what follows some segments in the names of collections. The index has the collections with as many segments side by side, so that each name takes one search, however much is below it. One that
--- collections of several lengths have is told with the shortest of them.
+-- Finds the segments that follow a prefix in the names of collections. The index sorts collections
+-- by their number of segments, so each name costs one search, however much lies below it. A name
+-- that occurs at several lengths is reported with the shortest.
 if not state[3] and ARGV[3] ~= 's' then return answer('L') end
 local beginning, shortest, after, wanted = take(), tonumber(take()), take(), tonumber(take())
 
--- The first segment, with the byte of its length, that follows the beginning in collections of so many segments, between two texts.
+-- The first segment between `from` and `to` that follows the prefix, in collections of `count`
+-- segments. It includes its byte of length.
 local function search(count, from, to)
     local start = 'N' .. string.char(count) .. beginning
     local member = call('ZRANGEBYLEX', INDEX, '[' .. start .. from, '(' .. start .. to .. '\255', 'LIMIT', '0', '1')[1]
@@ -83,7 +86,7 @@ local function search(count, from, to)
     return member and sub(member, at, at + string.byte(member, at))
 end
 
--- Where to go on is a number of segments, and from where.
+-- The cursor is a number of segments and a position.
 local names, next, from = {}, '', sub(after, 2)
 for count = math.max(shortest, string.byte(after) or 0), 4 do
     local segment = search(count, from, '')

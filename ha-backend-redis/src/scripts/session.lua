@@ -8,23 +8,24 @@ if state[3] then return answer('T') end
 call('HSET', STATE, 's' .. session, digits(1) .. digits(ttl) .. '0000' .. node, 'revision', advance())
 local deadline = digits(tonumber(now) + ttl)
 call('ZADD', DEADLINES, deadline, session)
--- It may be over before the other processes ask again, so they are told when to look. Unless they
--- look earlier anyway: at the gate, or at the end of a hold, when the gate is zero.
+-- The session may expire before the other processes ask again, so they are told when to check. That
+-- is needless if they check earlier anyway: at the gate, or at the end of a hold, when the gate is
+-- zero.
 if ttl < ANNOUNCED_TTL and deadline < sub(head, 17, 32) then broadcast('S' .. digits(ttl)) end
 settle(ttl)
 return answer('K', is_new and 'new')
 
 --- renew
--- A proof of life. No deadline comes earlier by it, not even when the clock of the server was set back.
+-- Renews a session. Its deadline never moves back, even if the server's clock does.
 if not state[3] then return answer('L') end
 local session, ttl, clock = sub(ARGV[3], 2), tonumber(take()), tonumber(now)
--- Later by something in any case: replicas acknowledge what is written, not what was said.
+-- The deadline always changes, since replicas acknowledge only a real write.
 local deadline = math.max(tonumber(call('ZSCORE', DEADLINES, session)) + 1, clock + ttl)
--- A deletion first, which a server without memory takes. It deletes nothing: a server that refuses the next command would
--- otherwise leave the session without a deadline.
+-- A full server accepts writes after a deletion. This one deletes nothing: if the server refused
+-- the next command, the session would be left without a deadline.
 call('ZREM', DEADLINES, '-')
 call('ZADD', DEADLINES, digits(deadline), session)
--- A clock that was set back would keep the dead alive.
+-- A clock that was set back would keep dead sessions alive.
 local latest = digits(clock + math.max(tonumber(sub(head, 103, 118)), ttl))
 for _, late in ipairs(call('ZRANGEBYSCORE', DEADLINES, '(' .. latest, '+inf', 'LIMIT', 0, 100)) do
     if late ~= KEPT then call('ZADD', DEADLINES, latest, late) end
@@ -33,7 +34,8 @@ settle()
 return answer('K', upkeep() .. (string.match(replication, 'connected_slaves:%d+') or ''))
 
 --- check
--- How the store stands, and the caller's mailbox. What comes before has ended the sessions that were due.
+-- Reports the state of the store and of the caller's mailbox. The prologue has ended the expired
+-- sessions.
 if not state[3] and ARGV[3] ~= 's' then return answer('L') end
 return answer('K', upkeep())
 

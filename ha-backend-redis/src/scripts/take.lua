@@ -1,16 +1,18 @@
--- What a worker takes of a work-set. Says again what `Take::plan` of the contract says; `Wanted` describes there what the values and names say. A transaction with a take is alone in its
--- call, so that what is read here is all that there is, and its last arguments are what is wanted.
+-- Chooses what a worker takes of a work-set, as `Take::plan` of the contract does. `Wanted`
+-- describes the values and names there. A transaction with a take is alone in its call, so no
+-- unwritten change is missing here. Its last arguments say what is wanted.
 --
--- The server does nothing else meanwhile, so each step that is done for every item counts: the ids go from list to list as they stand there.
+-- The server does nothing else meanwhile, so the work for each item is kept small: ids are copied
+-- between lists in their stored form.
 local byte, char, floor = string.byte, string.char, math.floor
 -- The collections, as the caller knows them.
 local READY, LATER, RECORDS, TALLIES, WORKERS = '0', '1', '2', '3', '4'
 -- Where the owner of an entry begins, and its value.
 local OWNER, VALUE = 33, 57
--- So many lists are looked at together: mostly the first one has all that is wanted.
+-- How many lists are read at once. Mostly the first one has enough items.
 local LISTS = 4
 
--- The number at a place of a text, and where it ends.
+-- Decodes the varint at `at`. Returns it, and the position behind it.
 local function number(text, at)
     local value, scale = byte(text, at) or 0, 128
     at = at + 1
@@ -23,13 +25,14 @@ local function number(text, at)
     return value, at
 end
 
--- The same for a number to be written.
+-- Encodes a varint.
 local function encoded(value)
     if value < 128 then return char(value) end
     return char(value % 128 + 128) .. encoded(floor(value / 128))
 end
 
--- How long the payloads are that a list names, where its ids begin, and how many there are. One that cannot be read names nothing.
+-- Returns the size of a list's payloads, the position of its ids, and their count. A malformed list
+-- counts as empty.
 local function listed(entry)
     if byte(entry, VALUE) ~= 1 then return 0, VALUE, 0 end
     local bytes, at = number(entry, VALUE + 1)
@@ -71,7 +74,7 @@ local function add_ready(found, place, items_max, lists_max, takes_suspect)
     end
 end
 
--- Adds the first lists of what was put off and is due. False if the worker has to sort them first.
+-- Adds the first delayed lists that are due. Returns false if the worker has to sort them first.
 local function add_due(found, place, now, lists_max, is_sorted)
     local behind = '(N' .. place .. string.format('%06x%06x.', floor(now / 0x1000000), now % 0x1000000)
     local keys = call('ZRANGEBYLEX', INDEX, '[N' .. place, behind, 'LIMIT', 0, lists_max + 1)
@@ -92,10 +95,11 @@ local function is_before(a, b)
     return a.at < b.at
 end
 
--- What is to be done, and how long the places of the collections are. `nil` if nothing is.
+-- Returns the operations, and the lengths of the places of their collections; `nil` if there are
+-- none.
 --
--- The caller is told the items as they are, in the order of the record. Then for each operation its collection, its key, the entry before (`false` if there is none), and the new value (`false`
--- for a deletion).
+-- The caller gets the stored items, in the order of the record. Each operation follows: its
+-- collection, its key, the previous entry (or `false`), and the new value (`false` for a deletion).
 local function choose()
     local ready, later, items, record, record_place, entry, entry_place, announcement, tally, tally_place, counts, items_max, operations_max, bytes_max, now,
         later_max, is_sorted, takes_suspect = unpack(ARGV, #ARGV - 17)

@@ -1,7 +1,7 @@
 -- The scripts behind watches. Each section is a part of a script; see `mod.rs`.
 
 --- upkeep
--- What a process does for its own mailbox, and for those whose owners are gone.
+-- A process maintains its own mailbox, and deletes those whose owners are gone.
 
 -- Deletes a mailbox. A stream that is out of reach stays due, and is deleted later.
 local function discard(mailbox)
@@ -17,8 +17,9 @@ local function prolong(mailbox)
     for _, due in ipairs(call('ZRANGEBYSCORE', MAILBOXES, '-inf', now, 'LIMIT', '0', '16')) do discard(due) end
 end
 
--- Takes the caller's mailbox, the number of the last record that it has read, and its closed watches.
--- Returns `K` if all is done, `R` if the server refuses to write, and `G` if the mailbox is gone.
+-- Takes the caller's mailbox, the number of the last record that it has read, and its closed
+-- watches. Returns `K` if all is done, `R` if the server refuses to write, and `G` if the mailbox
+-- is gone.
 local function upkeep()
     local mailbox, read, closed = take(), take(), take()
     if not mailbox or not call('ZSCORE', INDEX, 'V' .. mailbox) then return 'G' end
@@ -36,8 +37,8 @@ local function upkeep()
 end
 
 --- listen
--- Makes a mailbox in the place of the caller's earlier one. Each attempt has a larger serial number,
--- so a request that arrives late changes nothing.
+-- Makes a mailbox in the place of the caller's earlier one. Each attempt has a larger serial
+-- number, so a request that arrives late changes nothing.
 if not state[3] and ARGV[3] ~= 's' then return answer('L') end
 local mailbox = take()
 local earlier = mailbox_of(sub(mailbox, 1, 24))

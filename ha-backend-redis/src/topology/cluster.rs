@@ -9,7 +9,7 @@ use crate::config::{Address, is_host};
 
 const SLOTS: u16 = 16_384;
 
-/// The slot of a key: of what stands between its first brace and the next one, if that is anything.
+/// The slot of a key. The text between its first `{` and the next `}` decides, unless it is empty.
 pub(crate) fn slot(key: &str) -> u16 {
     let tag = key.split_once('{').and_then(|(_, rest)| rest.split_once('}')).map(|(tag, _)| tag);
     let hashed = tag.filter(|tag| !tag.is_empty()).unwrap_or(key);
@@ -21,7 +21,8 @@ pub(crate) fn slot(key: &str) -> u16 {
     crc % SLOTS
 }
 
-/// Reads what `asked` answers to `CLUSTER SLOTS`, which says how nodes are reached, and to `CLUSTER NODES`, which says how they are.
+/// Parses the answers of `asked`: `CLUSTER SLOTS` has the addresses of the nodes, and
+/// `CLUSTER NODES` their states.
 pub(crate) fn report(
     asked: &Address,
     slot: u16,
@@ -73,10 +74,10 @@ impl Range {
         let text = |text: &[u8]| String::from_utf8(text.to_vec()).ok();
         let id = text(id)?;
         let host = match (host, asked) {
-            // It has no name where names are preferred.
+            // The cluster announces names, and this node has none.
             (Value::BulkString(host), _) if &host[..] == b"?" => nodes.get(&*id)?.host()?.to_owned(),
             (Value::BulkString(host), _) if !host.is_empty() => text(host)?,
-            // A node that was told no address of its own is where it was found.
+            // A node without an announced address is on the host that was asked.
             (_, Address::Tcp { host, .. }) => host.clone(),
             _ => return None,
         };
@@ -90,7 +91,7 @@ impl Range {
     }
 }
 
-/// A line about one node: id, address, flags, whose replica it is, two times, epoch, link, slots.
+/// A line of `CLUSTER NODES`: id, address, flags, its primary, two times, epoch, link, slots.
 struct Node<'a> {
     id: &'a str,
     address: &'a str,
@@ -104,7 +105,7 @@ impl<'a> Node<'a> {
     fn parse(line: &'a str) -> Option<Self> {
         let fields: Vec<&str> = line.split(' ').collect();
         let [id, address, flags, master, _, _, epoch, _, slots @ ..] = &fields[..] else { return None };
-        // A slot in brackets is on its way.
+        // A slot in brackets is being moved.
         let has_slots = slots.iter().any(|slot| !slot.is_empty() && !slot.starts_with('['));
         Some(Self { id, address, flags, master, epoch: epoch.parse().ok()?, has_slots })
     }

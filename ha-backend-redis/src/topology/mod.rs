@@ -1,8 +1,12 @@
-//! Which server is the primary of a namespace.
+//! Finds the primary of a namespace.
 //!
-//! Nobody is asked where the URL names it. Otherwise those who know are asked before each new connection: the sentinels, or the nodes of the cluster. They learn of a failover one after the other, and
-//! each counts failovers by its epoch. So several are asked at once, the one with the latest epoch is right, and a process never goes back to an earlier one. What all sessions of a process know
-//! is one thing: once one of them has learned of another primary, the connections of all to the old one end.
+//! A URL with one server names it. Otherwise the process asks the sentinels or the nodes of the
+//! cluster before each new connection. They learn of a failover one after the other, and each
+//! counts failovers by an epoch. So the process asks several at once, believes the latest epoch,
+//! and goes back to an earlier one only if all agree.
+//!
+//! All sessions of a process share this knowledge. Once one of them learns of a new primary, the
+//! connections of all to the old one end.
 
 pub(crate) mod cluster;
 mod primary;
@@ -26,21 +30,21 @@ use primary::Report;
 pub(crate) use cluster::slot;
 pub(crate) use primary::Primary;
 
-/// For so long an answer serves others who connect as well.
+/// For this long an answer also serves other sessions that connect.
 const FRESH: Duration = Duration::from_millis(100);
-/// So often somebody is asked whether the primary is still the same, while nothing fails.
+/// How often a sentinel or node is asked for the primary while no request fails.
 pub(crate) const CHECK: Duration = Duration::from_secs(3);
-/// So many nodes of a cluster are asked at once.
+/// How many nodes of a cluster are asked at once.
 const ASKED_MAX: usize = 5;
 
-/// With so many primaries a cluster decides by itself who takes the place of one.
+/// A cluster needs this many primaries to replace one by itself.
 const VOTERS_MIN: usize = 3;
 
 /// What a process knows about the servers of a namespace.
 #[derive(Debug)]
 pub(crate) struct Topology {
     question: Option<Question>,
-    /// Those that the URL names.
+    /// The sentinels or nodes in the URL.
     named: Vec<Address>,
     known: Mutex<State>,
     asking: tokio::sync::Mutex<()>,
@@ -49,19 +53,19 @@ pub(crate) struct Topology {
 #[derive(Debug)]
 struct State {
     primary: Option<Arc<Primary>>,
-    /// When somebody told, last.
+    /// When the last answer arrived.
     told: Option<Instant>,
-    /// When somebody was asked, last.
+    /// When the last question was sent.
     asked: Option<Instant>,
-    /// Nobody is asked again before.
+    /// No question is sent before this time.
     not_before: Option<Instant>,
     pauses: Backoff,
-    /// The nodes of a cluster, as it tells.
+    /// The nodes that the cluster has reported.
     nodes: Vec<Address>,
 }
 
 impl Topology {
-    /// What `config` says. `key` is one of the keys that are looked for.
+    /// The topology that `config` names. `key` is any key of the namespace.
     pub(crate) fn new(config: &RedisConfig, key: &str) -> Self {
         let (question, named, primary) = match &config.site {
             Site::One(address) => (None, Vec::new(), Some(Arc::new(Primary::only(address.clone())))),
@@ -81,7 +85,7 @@ impl Topology {
         Self { question, named, known: Mutex::new(known), asking: tokio::sync::Mutex::default() }
     }
 
-    /// Finds the primary, for a new connection. Whoever comes while somebody is asked waits for the same answer.
+    /// Finds the primary for a new connection. Concurrent callers share one answer.
     pub(crate) async fn find(&self, dialer: &Dialer) -> Result<Arc<Primary>, Failure> {
         let Some(question) = &self.question else {
             return lock(&self.known).primary.clone().ok_or_else(|| unknown_primary("it has no address"));
@@ -102,7 +106,7 @@ impl Topology {
         let (all, most) = (candidates.len(), candidates.len() / 2 + 1);
         let mut asked = ask(dialer, candidates.clone(), question, most).await;
         if self.is_older(&asked) {
-            // Only if all agree were they told anew.
+            // An earlier epoch counts only if all agree, as after a new setup.
             asked = ask(dialer, candidates, question, all).await;
         }
         let found = self.learn(asked, dialer);
@@ -112,13 +116,14 @@ impl Topology {
         found
     }
 
-    /// Tells whether a connection to `place` could be used. While it cannot, questions come later and later, and not from all processes at once.
+    /// Notes whether a connection to `primary` worked. While none does, the pauses between
+    /// questions grow, and differ among processes.
     pub(crate) fn tried(&self, dialer: &Dialer, primary: &Arc<Primary>, has_worked: bool) {
         {
             let mut known = lock(&self.known);
             if self.question.is_none() || known.primary.as_ref().is_none_or(|now| !Arc::ptr_eq(now, primary))
             {
-                // Another one is the primary by now.
+                // The primary is another one by now.
                 return;
             }
             if has_worked {
@@ -129,10 +134,10 @@ impl Topology {
         self.pause(dialer);
     }
 
-    /// The URL leads to another server than `place`: all connections to the earlier one end.
+    /// Ends all connections to `primary`, since the URL leads to another server now.
     pub(crate) fn leave(&self, primary: &Primary) {
         let mut known = lock(&self.known);
-        // Another session may have found it out as well.
+        // Another session may have noticed it first.
         if let Some(now) = known.primary.as_mut().filter(|now| std::ptr::eq(&***now, primary)) {
             tracing::info!(url = %primary.address, "the url leads to another dialer than before");
             *now = Arc::new(Primary::only(primary.address.clone()));
@@ -140,14 +145,15 @@ impl Topology {
         }
     }
 
-    /// Asks one of those who know, by chance, whether the primary is another one now. An old one may go on answering.
+    /// Asks a random sentinel or node whether the primary has changed. An old primary may go on
+    /// answering.
     pub(crate) async fn check(&self, dialer: &Dialer) {
         let Some(question) = &self.question else { return };
         {
             let mut known = lock(&self.known);
             let now = dialer.runtime.now();
             if known.asked.is_some_and(|asked| now < asked + CHECK / 2) {
-                // Another session of this process has done it.
+                // Another session of this process has just asked.
                 return;
             }
             known.asked = Some(now);
@@ -158,14 +164,15 @@ impl Topology {
         if self.hear(&asked) {
             return;
         }
-        // Sentinels that were set up anew name another primary without counting a failover. All of them have to agree then.
+        // Sentinels that were set up anew name another primary without a later epoch. All of them
+        // have to agree then.
         let asked = ask(dialer, self.candidates(dialer), question, usize::MAX).await;
         if let Some(latest) = latest(&asked.reports).filter(|_| asked.is_unanimous()) {
             lock(&self.known).adopt(latest);
         }
     }
 
-    /// Learns from one answer. False if it names another primary, of no later failover.
+    /// Learns from one answer. Returns `false` if it names another primary without a later epoch.
     fn hear(&self, asked: &Reports) -> bool {
         let mut known = lock(&self.known);
         let (Some(latest), Some(primary)) = (latest(&asked.reports), &known.primary) else { return true };
@@ -179,17 +186,18 @@ impl Topology {
         true
     }
 
-    /// Whether most of those who decide about a failover say now that `place` is the primary and well, and nobody says otherwise.
+    /// Whether most voters on a failover say now that `primary` is in office and well, and none
+    /// knows a successor.
     pub(crate) async fn vouch(&self, dialer: &Dialer, primary: &Primary) -> bool {
         let Some(question) = &self.question else { return false };
         let candidates = self.all();
         let enough = candidates.len();
         let asked = ask(dialer, candidates, question, enough).await;
-        // A sentinel that was told to begin anew knows no other one, so that it would be all of them.
+        // A sentinel that was reset knows no other one, and would be a majority by itself.
         let named = if matches!(question, Question::Sentinel(_)) { self.named.len() } else { 0 };
         let voters = asked.reports.iter().map(|one| one.voters).max().unwrap_or(0).max(named);
-        // Without three primaries a cluster replaces none by itself. An operator, or the service that runs it, does it without
-        // asking any of them, so that none can say that it has not happened.
+        // A cluster with fewer than three primaries has no automatic failover. An operator or a
+        // managed service replaces a primary without a vote, so no node can rule that out.
         let is_decided_elsewhere = matches!(question, Question::Cluster(_)) && voters < VOTERS_MIN;
         let says_so = |one: &&Report| one.is_voter && one.is_well && one.name == primary.name;
         let says_otherwise = |one: &Report| one.epoch > primary.epoch() && one.name != primary.name;
@@ -209,7 +217,7 @@ impl Topology {
         if nodes.is_empty() { self.named.clone() } else { nodes }
     }
 
-    /// Some of those who know, in any order.
+    /// The sentinels or nodes to ask, in random order.
     fn candidates(&self, dialer: &Dialer) -> Vec<Address> {
         let mut candidates = self.all();
         for at in (1..candidates.len()).rev() {
@@ -238,12 +246,12 @@ impl Topology {
     fn learn(&self, asked: Reports, dialer: &Dialer) -> Result<Arc<Primary>, Failure> {
         let mut known = lock(&self.known);
         let Some(latest) = latest(&asked.reports) else {
-            // Those that the cluster told of may all be gone.
+            // The nodes that the cluster reported may all be gone.
             known.nodes.clear();
-            return Err(asked.failure.unwrap_or_else(|| unknown_primary("nobody who knows it answers")));
+            return Err(asked.failure.unwrap_or_else(|| unknown_primary("no sentinel or node answers")));
         };
         if known.is_older(latest) && !asked.is_unanimous() {
-            return Err(unknown_primary("those who answer know an earlier one only"));
+            return Err(unknown_primary("the sentinels or nodes that answer know only an earlier one"));
         }
         let now = dialer.runtime.now();
         (known.told, known.asked) = (Some(now), Some(now));
@@ -252,7 +260,7 @@ impl Topology {
 }
 
 impl State {
-    /// The primary, if somebody has found it out since, or just before.
+    /// The primary, if an answer named it after `since` or just before.
     fn fresh(&self, since: Instant) -> Option<Arc<Primary>> {
         let told = self.told.filter(|told| *told + FRESH >= since);
         told.and(self.primary.clone())
@@ -278,7 +286,8 @@ impl State {
     }
 }
 
-/// Of those who know of the latest failover the one who knows most replicas: who has just been started knows none.
+/// The report with the latest epoch, and among those with the most replicas: a sentinel that has
+/// just started knows none.
 fn latest(reports: &[Report]) -> Option<&Report> {
     reports.iter().max_by_key(|one| (one.epoch, one.replicas))
 }
@@ -287,10 +296,10 @@ fn unknown_primary(reason: &str) -> Failure {
     Failure::new(FailureKind::NotSent, format_args!("the primary is not known: {reason}"))
 }
 
-/// What is to be found out.
+/// A question about the primary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Question {
-    /// Who the primary of this name is.
+    /// Which server is the primary of this name.
     Sentinel(String),
     /// Which node has this slot.
     Cluster(u16),
@@ -299,7 +308,7 @@ enum Question {
 impl Question {
     fn commands(&self) -> Vec<Vec<&[u8]>> {
         match self {
-            // In this order: an address is never older than the epoch that is told with it.
+            // In this order the address is never older than the epoch that comes with it.
             Self::Sentinel(master) => vec![
                 vec![b"SENTINEL", b"MASTER", master.as_bytes()],
                 vec![b"SENTINEL", b"GET-MASTER-ADDR-BY-NAME", master.as_bytes()],
@@ -309,24 +318,24 @@ impl Question {
     }
 }
 
-/// What came of it.
+/// The answers to one question.
 #[derive(Debug, Default)]
 struct Reports {
     reports: Vec<Report>,
-    /// How many were asked.
+    /// How many sentinels or nodes were asked.
     count: usize,
     /// Why one of them did not answer.
     failure: Option<Failure>,
 }
 
 impl Reports {
-    /// Whether all who were asked name the same primary.
+    /// Whether all of them answered, and name the same primary.
     fn is_unanimous(&self) -> bool {
         self.reports.len() == self.count && self.reports.windows(2).all(|pair| pair[0].name == pair[1].name)
     }
 }
 
-/// Whoever asks.
+/// Asks one sentinel or node.
 #[derive(Clone)]
 struct Asker {
     dialer: Dialer,
@@ -334,7 +343,7 @@ struct Asker {
     question: Question,
 }
 
-/// Asks all of `whom`, until `enough` have answered or the time for it is over.
+/// Asks all `candidates` at once, until `enough` have answered or the time is over.
 async fn ask(dialer: &Dialer, candidates: Vec<Address>, question: &Question, enough: usize) -> Reports {
     let security = match dialer.security() {
         Ok(security) => security,
@@ -348,7 +357,7 @@ async fn ask(dialer: &Dialer, candidates: Vec<Address>, question: &Question, eno
     for address in candidates {
         let (asker, answers) = (asker.clone(), answers.clone());
         let task = async move {
-            // Enough may have answered.
+            // The receiver is gone once enough have answered.
             answers.send(asker.ask_in_time(&address).await).ok();
         };
         dialer.runtime.spawn("redis-ask", Box::pin(task));
@@ -359,7 +368,7 @@ async fn ask(dialer: &Dialer, candidates: Vec<Address>, question: &Question, eno
             Ok(report) => asked.reports.push(report),
             Err(failure) => {
                 tracing::debug!(%failure, "cannot ask for the primary");
-                // Being refused says more than silence.
+                // A refusal says more than silence.
                 if asked.failure.is_none() || !failure.is_transient() {
                     asked.failure = Some(failure);
                 }
@@ -384,7 +393,7 @@ impl Asker {
             Question::Sentinel(_) => &self.dialer.config.sentinel_login,
             Question::Cluster(_) => &self.dialer.config.login,
         };
-        // All of it goes out before anything is answered.
+        // All commands go out before the first answer is awaited.
         let logged_in = login.as_ref().map(|login| send(&login.command()));
         let answers: Vec<_> = self.question.commands().iter().map(|parts| send(parts)).collect();
         if let Some(logged_in) = logged_in {
@@ -394,7 +403,7 @@ impl Asker {
         for answer in answers {
             told.push(match answer.await {
                 Ok(reply) => reply,
-                // The user may lack the right to one of two questions to a sentinel.
+                // The user may lack the right to the second question.
                 Err(failure) if failure.kind == FailureKind::Denied && !told.is_empty() => Value::Nil,
                 Err(failure) => return Err(failure.instead_of_the_primary(address)),
             });

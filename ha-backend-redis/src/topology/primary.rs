@@ -1,4 +1,4 @@
-//! The primary, as somebody told.
+//! What this process knows about one primary.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -10,26 +10,26 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::Address;
 
-/// Sentinels learn of a replica from its primary, which they ask every ten seconds. One that none of them knows after this
-/// was no replica that could take over, but a program that followed for a while, such as a backup.
+/// Sentinels learn of replicas from the primary every ten seconds. A follower that none of them
+/// knows after this time cannot take over: it is a program such as a backup.
 const LEARNED_WITHIN: Duration = Duration::from_secs(30);
 
 /// What a sentinel or a node of a cluster says about the primary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Report {
     pub(crate) address: Address,
-    /// What they call it among themselves: two may reach the same server by different addresses.
+    /// Its name among the sentinels or nodes, which may reach it by different addresses.
     pub(crate) name: String,
     /// Grows with each failover.
     pub(crate) epoch: u64,
-    /// It does not seem to be down, and nobody replaces it.
+    /// It does not seem to be down, and no failover is under way.
     pub(crate) is_well: bool,
-    /// How many replicas it has that could take its place.
+    /// How many of its replicas could take over.
     pub(crate) replicas: usize,
-    /// Who says so has a vote when the primary is to be replaced; so many have one.
+    /// Whether the reporter has a vote on a failover. `voters` counts those that have one.
     pub(crate) is_voter: bool,
     pub(crate) voters: usize,
-    /// Whom to ask the next time, if not those that the URL names.
+    /// The nodes to ask next time, instead of those in the URL.
     pub(crate) nodes: Vec<Address>,
 }
 
@@ -44,7 +44,7 @@ pub(crate) struct Primary {
     replaced: CancellationToken,
 }
 
-/// The most that followed it at one time, and when so many did last.
+/// The largest number of followers that was seen, and when it was last seen.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     count: usize,
@@ -63,7 +63,7 @@ impl Primary {
         }
     }
 
-    /// The one that the URL names.
+    /// The server that the URL names.
     pub(super) fn only(address: Address) -> Self {
         Self {
             name: address.to_string(),
@@ -75,20 +75,21 @@ impl Primary {
         }
     }
 
-    /// It still is. Some of those who know it may know fewer replicas than there are.
+    /// Notes a report that confirms this primary. The reporter may know too few replicas.
     pub(super) fn confirm(&self, found: &Report) {
         self.epoch.store(found.epoch, Ordering::Release);
         self.has_also(found.replicas);
     }
 
-    /// Somebody knows so many replicas.
+    /// Notes that one reporter knows this many replicas.
     pub(super) fn has_also(&self, replicas: usize) {
         self.replicas.fetch_max(replicas, Ordering::AcqRel);
     }
 
-    /// Nobody who decides about a failover knows more replicas than these. Those that they have forgotten were removed, and what was seen to follow is so many fewer.
+    /// Notes that no voter knows more than `replicas`. The others were removed, so the count of
+    /// seen followers falls by as many.
     ///
-    /// Right after sentinels were told to begin anew they know none; so one is always missed.
+    /// Sentinels know no replica right after a reset, so at least one is always expected.
     pub(super) fn has_only(&self, replicas: usize, now: Instant) {
         let replicas = replicas.max(1);
         let before = self.replicas.fetch_min(replicas, Ordering::AcqRel);
@@ -103,12 +104,13 @@ impl Primary {
         self.epoch.load(Ordering::Acquire)
     }
 
-    /// How many have to acknowledge something, so that whoever could take its place is among them.
+    /// How many replicas have to acknowledge a write, so that any successor is among them.
     pub(crate) fn replicas(&self) -> usize {
         self.replicas.load(Ordering::Acquire).max(lock(&self.seen).count)
     }
 
-    /// So many follow it. There may be more than those that could take its place: programs that copy changes elsewhere follow and acknowledge like replicas.
+    /// Notes the present number of followers. Not all can take over: programs that copy changes
+    /// elsewhere follow and acknowledge like replicas.
     pub(crate) fn saw_replicas(&self, count: usize, now: Instant) {
         let mut seen = lock(&self.seen);
         if count >= seen.count {
@@ -116,12 +118,13 @@ impl Primary {
         }
     }
 
-    /// Another one is the primary: all connections to this one end, and nothing that is learned from the other one is told to it.
+    /// Ends all connections to this server, so that it never hears what was learned from its
+    /// successor.
     pub(super) fn leave(&self) {
         self.replaced.cancel();
     }
 
-    /// What ends a connection, and ends with the place.
+    /// The token of a new connection. It is cancelled when this primary is replaced.
     pub(crate) fn connection(&self) -> CancellationToken {
         self.replaced.child_token()
     }

@@ -5,11 +5,12 @@ use redis::Value;
 use super::primary::Report;
 use crate::config::{Address, is_host};
 
-/// Reads the answers to `SENTINEL MASTER`, which is a list of names and values, and to `SENTINEL GET-MASTER-ADDR-BY-NAME`,
-/// which is `Nil` if the user has no right to it.
+/// Parses the answers to `SENTINEL MASTER`, a list of names and values, and to
+/// `SENTINEL GET-MASTER-ADDR-BY-NAME`, which is `Nil` if the user has no right to it.
 ///
-/// The sentinel that leads a failover counts it as soon as the replica is promoted. Until the other replicas follow the new
-/// primary, which may take minutes, its first answer still has the address of the old one. Its second answer has the new one.
+/// The sentinel that leads a failover counts it as soon as the replica is promoted. Until the other
+/// replicas follow the new primary, which may take minutes, its first answer still has the address
+/// of the old one. Its second answer has the new one.
 pub(crate) fn report(told: &Value, named: &Value) -> Result<Report, &'static str> {
     let Value::Array(fields) = told else { return Err("it is no sentinel") };
     let value = |name: &str| {
@@ -43,7 +44,7 @@ pub(crate) fn report(told: &Value, named: &Value) -> Result<Report, &'static str
         name: address.to_string(),
         address,
         epoch,
-        // Anything more says that it is down, or being replaced.
+        // Any further flag means that it is down, or being replaced.
         is_well: flags == "master",
         replicas: count("num-slaves").ok_or("it does not count the replicas")?,
         is_voter: true,

@@ -13,7 +13,7 @@ use crate::connection::Dialer;
 use crate::error::{Failure, FailureKind};
 use crate::keys::Layout;
 
-/// A sentinel that says what a test lets it say, or nothing.
+/// A sentinel whose answers a test chooses.
 struct Sentinel {
     port: u16,
     says: Arc<Mutex<Option<Says>>>,
@@ -85,8 +85,8 @@ impl Sentinel {
         *self.says.lock().unwrap() = Some(Says { master: list(fields.as_flattened()), named });
     }
 
-    /// It has promoted the server at `port` in that failover, and waits until the other replicas follow it. `tells_name` is
-    /// false for a user without the right to the second question.
+    /// It has promoted the server at `port` in that failover, and waits until the other replicas
+    /// follow it. `tells_name` is false for a user without the right to the second question.
     fn leads(&self, port: u16, epoch: u64, tells_name: bool) {
         self.says(1, epoch, "master,failover_in_progress");
         let named = if tells_name {
@@ -112,7 +112,7 @@ async fn site() -> ([Sentinel; 3], Dialer, Arc<Topology>) {
     (sentinels, dialer, topology)
 }
 
-/// A process that asks those whom `config` names.
+/// A process that asks the sentinels or nodes of `config`.
 fn asking(config: RedisConfig) -> (Dialer, Arc<Topology>) {
     let config = Arc::new(config.timeout(Duration::from_millis(400)).unwrap());
     let layout = Layout::new("ha", &Name::parse("n").unwrap());
