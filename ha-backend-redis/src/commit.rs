@@ -462,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_is_alone_goes_at_once_and_others_go_together_in_few_calls() {
+    fn a_lone_transaction_goes_at_once_and_others_share_few_calls() {
         let batcher = Batcher::default();
         let alone = batcher.alone();
         assert!(alone.is_some() && batcher.alone().is_none());
@@ -478,7 +478,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waits_is_told_when_all_are_gone_who_could_send() {
+    fn a_queued_commit_learns_that_the_last_batch_task_has_ended() {
         let batcher = Batcher::default();
         let (answer, mut answered) = oneshot::channel();
         assert!(batcher.put(queued("a")) && batcher.put(Queued { answer, ..queued("b") }));

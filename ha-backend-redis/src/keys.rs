@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn all_keys_of_a_namespace_have_one_hash_tag_whatever_its_name() {
+    fn all_keys_of_a_namespace_have_one_hash_tag_with_any_name() {
         let layout = Layout::new("ha", &Name::parse("a}{b%ä").unwrap());
         for key in layout.keys() {
             assert!(key.starts_with("ha:{a%7d%7bb%25%c3%a4}:"), "{key}");

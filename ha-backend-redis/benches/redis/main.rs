@@ -1,4 +1,5 @@
-//! How fast the recipes are on Redis, beside scripts of the client library alone on the same server in the same run: see [`ha_conformance::figures`].
+//! How fast the recipes are on Redis, beside scripts of the client library alone on the same server
+//! in the same run: see [`ha_conformance::figures`].
 
 mod raw;
 

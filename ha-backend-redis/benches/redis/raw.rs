@@ -51,13 +51,14 @@ impl figures::Raw for Raw {
         let first: String =
             Script::new(ACQUIRE).key(&places).key(last).arg(&self.me).invoke_async(&mut connection).await?;
         if first != self.me {
-            return Err(failed("take a lock that nobody else wants"));
+            return Err(failed("take an uncontended lock"));
         }
         let () = Script::new(RELEASE).key(places).arg(&self.me).invoke_async(&mut connection).await?;
         Ok(())
     }
 
-    /// Waits for the one token that there is, and puts it back. Whoever dies with it takes it along.
+    /// Waits for the one token that there is, and puts it back. A process that dies with the token
+    /// loses it for all.
     async fn contended_pair(&self, queue: &str) -> Result<(), Failure> {
         let (mut connection, turn) = (self.connection.clone(), format!("raw:{queue}:turn"));
         let _: (String, String) = connection.blpop(&turn, 0.0).await?;
@@ -91,7 +92,7 @@ impl figures::Raw for Raw {
                 .await?;
             Ok::<_, Failure>(())
         };
-        // Whoever is next waits before it is woken.
+        // The next client waits before it is woken.
         tokio::try_join!(biased; created, deleted)?;
         Ok(())
     }
@@ -117,7 +118,7 @@ impl figures::Raw for Raw {
             }
             let written: u32 = call.invoke_async(&mut self.connection.clone()).await?;
             if written == 0 {
-                return Err(failed("write items that nobody else writes"));
+                return Err(failed("write items that no other client writes"));
             }
         }
         Ok(())

@@ -188,7 +188,7 @@ ee 10.0.0.5:6379@16379 master - 0 1 0 connected
     }
 
     #[test]
-    fn a_slot_that_nobody_serves_has_no_primary() {
+    fn a_slot_that_no_node_serves_has_no_primary() {
         let slots = Value::Array(vec![range(0, 8191, text("h"), "aa")]);
         report(&asked(), 9000, &slots, &text(NODES)).unwrap_err();
         report(&asked(), 0, &Value::Nil, &text(NODES)).unwrap_err();

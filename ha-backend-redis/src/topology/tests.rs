@@ -135,7 +135,7 @@ async fn port(topology: &Topology, dialer: &Dialer) -> Result<String, Failure> {
 }
 
 #[tokio::test]
-async fn the_latest_failover_counts_and_the_old_primary_is_left_by_everybody() {
+async fn the_latest_failover_counts_and_the_old_primary_is_left_by_all_sessions() {
     let (sentinels, dialer, topology) = site().await;
     let before = topology.find(&dialer).await.unwrap();
     let connection = before.connection();
@@ -294,7 +294,7 @@ async fn the_only_primary_of_a_cluster_does_not_vouch_for_itself() {
 }
 
 #[tokio::test]
-async fn all_who_connect_at_once_ask_once() {
+async fn sessions_that_connect_at_once_share_one_question() {
     let (sentinels, dialer, topology) = site().await;
     let dialer = Arc::new(dialer);
     let finding = (0..20).map(|_| {

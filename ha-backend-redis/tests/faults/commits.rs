@@ -153,7 +153,7 @@ fn late_takes() {
         // By then the copy has arrived.
         tokio::time::sleep(LATE * 3 / 2).await;
         let claims = work.claim(10).await.unwrap();
-        assert_eq!(claims.len(), 10, "the rest was taken for nobody");
+        assert_eq!(claims.len(), 10, "the rest was taken for no worker");
         for claim in claims {
             assert!(claim.complete(&()).await.unwrap().is_applied());
         }

@@ -1,7 +1,9 @@
-//! What each deployment gives while something breaks: every cell of the table in the README of this crate is a test, also where two hold the same thing.
+//! What each deployment gives while something breaks: every cell of the table in the README of this
+//! crate is a test, also where two hold the same thing.
 //!
-//! In each of them one process holds a lock, and another one waits for it. The holder hears only what the old primary says, or nothing at all; the other one is well. So the next grant comes as early as it
-//! ever does, and the belief of the first holder ends as late as it ever does.
+//! In each of them one process holds a lock, and another one waits for it. The holder hears only
+//! what the old primary says, or nothing at all; the other one is well. So the next grant comes as
+//! early as it ever does, and the belief of the first holder ends as late as it ever does.
 
 use std::time::Duration;
 
@@ -57,11 +59,13 @@ struct Column {
     length: Length,
 }
 
-/// For how long two may hold the same thing: in words, and at most. Without a bound it is until the old primary is not cut off any more.
+/// For how long two may hold the same thing: in words, and at most. Without a bound it is until the
+/// old primary is not cut off any more.
 type Length = (&'static str, Option<Duration>);
 
 const NEVER: Length = ("", None);
-/// Sentinels tell an old primary after some ten seconds what it is, and its last renewal is good for a ttl.
+/// Sentinels tell an old primary after some ten seconds what it is, and its last renewal is good
+/// for a ttl.
 const UNTIL_TOLD: Length = ("some 10 s, and a ttl", Some(Duration::from_secs(25)));
 const UP_TO_A_TTL: Length = ("the step, up to a ttl", Some(TTL));
 
@@ -89,7 +93,7 @@ const fn column(blow: Blow, says: &'static str, overlapping: &'static [Setup], l
 
 /// How far clocks are stepped forwards, in milliseconds: beyond the end of every session.
 const STEP: i64 = 15_000;
-/// How far they are stepped back: nobody would wait for so long.
+/// How far they are stepped back: no waiter would wait for so long.
 const STEP_BACK: i64 = 3_600_000;
 
 /// How often an overlap is to be shown, on a machine that may be too busy for it.
@@ -155,7 +159,8 @@ impl Cell {
         assert!(is_shown, "each time the first holder had given up");
     }
 
-    /// False if an overlap was to be shown, and the servers took longer to replace the primary than the first holder believes.
+    /// False if an overlap was to be shown, and the servers took longer to replace the primary than
+    /// the first holder believes.
     fn attempt(self) -> bool {
         let servers = site::start(self.setup.deployment(), self.builder());
         let (scene, ways) =
@@ -175,7 +180,7 @@ impl Cell {
         self.leave(&ways, &servers, primary);
         self.strike(&servers, primary);
         if self.blow == Blow::Emptied {
-            // Nobody has a place in the queue any more, and the waiting one is to be the next.
+            // The queue has no entry left, and the waiter is to be next.
             first.wait_for("told of its loss", 1, LONG, is_loss);
             ways.servers.iter().for_each(hold);
         }
@@ -218,7 +223,7 @@ impl Cell {
         ways.sentinels.iter().for_each(Proxy::cut);
         let is_heard = match self.blow {
             Blow::Killed | Blow::Forwards | Blow::Back => false,
-            // Nobody takes its place: it has to be the holder that is missing.
+            // No server replaces it, so the holder has to be the one that is missing.
             Blow::Frozen | Blow::Replaced => self.setup != Setup::One,
             Blow::Emptied | Blow::CutOff => true,
         };
@@ -279,7 +284,8 @@ impl Cell {
         }
     }
 
-    /// Judges by all invariants. Where two may hold the same thing, the one about that has to find it, and the resource that they write to has to refuse the first one.
+    /// Judges by all invariants. Where two may hold the same thing, the one about that has to find
+    /// it, and the resource that they write to has to refuse the first one.
     fn judge(self, scene: &Scene) {
         let mut bounds = TESTBED.bounds();
         bounds.exclusive_in_time = !self.overlaps;
@@ -300,7 +306,8 @@ impl Cell {
     }
 }
 
-/// One server that is cut off from everybody but the holder: nobody takes its place, and the others wait.
+/// One server that is cut off from all processes but the holder. No server replaces it, and the
+/// others wait.
 fn alone() {
     let servers = site::start(Topology::One, Redis::builder());
     let (scene, ways) = (TESTBED.scene_at(servers.url()), Ways::to(&servers, |_| Fate::Pass));

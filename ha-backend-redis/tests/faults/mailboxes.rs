@@ -1,4 +1,5 @@
-//! Mailboxes: whom a commit reaches, and what a watch shows when its mailbox or its requests are lost.
+//! Mailboxes: whom a commit reaches, and what a watch shows when its mailbox or its requests are
+//! lost.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -250,7 +251,8 @@ fn some_key(number: usize) -> Key {
     collection.key(Name::parse(["a", "ab", "b", "ä"][number % 4]).unwrap())
 }
 
-/// Three sessions open and close watches while a fourth one writes. Some of their requests are late.
+/// Three sessions open and close watches while a fourth one writes. Some of their requests are
+/// late.
 fn random_steps(has_losses: bool) {
     on_one_server(async |servers, server, writer| {
         let count = Arc::new(AtomicUsize::new(0));

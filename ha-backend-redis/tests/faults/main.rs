@@ -1,6 +1,7 @@
 //! What only real servers can do: die, freeze, be replaced, forget, and have a wrong clock.
 //!
-//! Each test has servers of its own. Holders are processes of their own, and their histories go through the checkers of the suite.
+//! Each test has servers of its own. Holders are processes of their own, and their histories go
+//! through the checkers of the suite.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
 mod commits;

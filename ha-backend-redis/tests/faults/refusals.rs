@@ -1,4 +1,5 @@
-//! Servers that refuse: for want of memory, since they are replicas, or since nobody has logged in. What is refused was not done, and holders keep what they have.
+//! Servers that refuse: they lack memory, are replicas, or demand a login. A refused request has no
+//! effect, and holders keep their grants.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -123,7 +124,7 @@ fn read_only() {
     site::runtime().block_on(async {
         let node = node(&servers.url(), "node").await;
         let guard = node.mutex("m").unwrap().acquire().await.unwrap();
-        // Of nobody who is there.
+        // No session has this id.
         server.tell(&["REPLICAOF", "127.0.0.1", "1"]);
         let waiting = node.mutex("other").unwrap();
         let waiting = tokio::spawn(async move { waiting.acquire().await });
@@ -151,7 +152,7 @@ fn locked() {
             Coordinator::builder(connect(&servers.url())).namespace(site::NAMESPACE).node("stranger");
         let denied = refused(stranger.connect_timeout(TTL).connect().await.map(drop), ErrorKind::Denied);
         assert!(!denied.to_string().contains("secret"), "{denied}");
-        // Whoever is connected stays so.
+        // Open connections stay open.
         tokio::time::sleep(TTL).await;
         assert!(guard.is_valid());
         guard.release().await.unwrap();
@@ -234,7 +235,7 @@ fn foreign() {
                 Coordinator::builder(connect(&servers.url())).namespace(site::NAMESPACE).node("node");
             let error = refused(builder.connect().await.map(drop), ErrorKind::Incompatible);
             assert!(error.to_string().contains(&theirs), "{error}");
-            assert_eq!(server.tell(&["DEL", &theirs]), ["1"], "what somebody else had there is gone");
+            assert_eq!(server.tell(&["DEL", &theirs]), ["1"], "the key of the other program is gone");
         }
         node(&servers.url(), "node").await.shutdown(Duration::from_secs(10)).await.unwrap();
     });

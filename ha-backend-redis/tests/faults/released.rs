@@ -173,7 +173,7 @@ fn load(server: &Member, dump: Dump) {
         }
         if command[2] == b"head" {
             let head = &mut command[3];
-            // Whatever is due is looked for at once.
+            // The next script checks for expired sessions at once.
             head[16..32].fill(b'0');
             head[48..102].copy_from_slice(history.as_bytes());
             head[118..158].copy_from_slice(value("run_id").as_bytes());

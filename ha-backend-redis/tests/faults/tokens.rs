@@ -60,9 +60,10 @@ fn seen() {
                 }
             }
         };
-        let hold = tokio::time::timeout(LONG, told).await.expect("nobody says that the server has forgotten");
+        let hold =
+            tokio::time::timeout(LONG, told).await.expect("no event says that the server has forgotten");
         assert!(hold > Duration::ZERO, "the next grant does not wait");
-        // Whoever comes first tells the server, and then everybody is given larger ones.
+        // The first process tells the server, and then all processes get larger tokens.
         let after = [token(&node).await, token(&other).await];
         assert!(after.iter().all(|after| *after > before), "{after:?} after {before:?}");
         for node in [node, other] {
@@ -94,7 +95,7 @@ fn behind() {
 fn forgotten() {
     let servers = site::start(Topology::Sentinels, Redis::builder());
     let primary = servers.primary_of(NAMESPACE);
-    // They lead to the primary also while nobody else reaches it.
+    // They lead to the primary also while no other process reaches it.
     let ways = Ways::to(&servers, |_| Fate::Pass);
     site::runtime().block_on(async {
         let node = |url: String, name| async move {

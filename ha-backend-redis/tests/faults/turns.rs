@@ -15,7 +15,8 @@ pub(crate) const TESTS: &[Test] = &[
     ("turns::nobody_overlaps_while_a_cluster_replaces_primaries", cluster),
 ];
 
-/// How often servers are asked to replace a primary as planned, and how often it is looked whether they have before they are asked again: after six seconds, when any plan has been given up.
+/// How often a test asks for a planned failover, and how often it checks before it asks again. That
+/// is after six seconds, when the servers have given up any earlier plan.
 const ASKED: usize = 10;
 const LOOKED: usize = 300;
 
@@ -27,7 +28,8 @@ fn cluster() {
     replaced(Topology::Cluster);
 }
 
-/// Kills the primary, then freezes the next one, which goes on once it was replaced, and has the third one replaced as planned.
+/// Kills the primary, then freezes the next one, which goes on once it was replaced, and has the
+/// third one replaced as planned.
 fn replaced(topology: Topology) {
     let servers = site::start(topology, Redis::builder());
     let scene = TESTBED.scene_at(servers.url());
@@ -67,7 +69,8 @@ fn replaced(topology: Topology) {
     scene.judge(&TESTBED.bounds());
 }
 
-/// Has a replica take the place of the primary that serves the namespace, and waits until it has. Servers that are too slow for their plan give it up without a word, so they are asked again.
+/// Has a replica take the place of the primary that serves the namespace, and waits until it has.
+/// Servers that are too slow for their plan give it up without a word, so they are asked again.
 pub(crate) fn fail_over(servers: &Servers) {
     let before = servers.primary_of(site::NAMESPACE).address();
     let is_replaced = || {

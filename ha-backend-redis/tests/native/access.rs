@@ -1,4 +1,5 @@
-//! The ways to a server that a user has: with the least rights, through a socket, and with certificates.
+//! The ways to a server that a user has: with the least rights, through a socket, and with
+//! certificates.
 
 use std::sync::Arc;
 use std::time::Duration;

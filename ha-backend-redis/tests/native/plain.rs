@@ -1,4 +1,5 @@
-//! The short way that plain transactions go: it leaves on the server what the long one does, and is taken only as long as that is safe.
+//! The fast path of plain transactions. It leaves the same state as the full script, and is taken
+//! only while that is safe.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -46,7 +47,7 @@ fn place(lock: &str) -> Key {
     queue(lock).key(Name::parse("place").unwrap())
 }
 
-/// Takes a lock that nobody else wants, as its queue does.
+/// Takes an uncontended lock, as its queue does.
 fn take(lock: &str, lineage: Lineage) -> Txn {
     let txn = Txn::new().create_owned(place(lock), lock.to_owned(), Naming::Unique);
     txn.read_back(queue(lock), Page::newest(2)).asked_in(lineage)
@@ -60,7 +61,8 @@ fn looks(server: &Member) -> usize {
     calls.and_then(|rest| rest.split(',').next()).map_or(0, |calls| calls.parse().unwrap())
 }
 
-/// Takes and releases locks, alone and several at once, and lets `also` add to each transaction. The lock `kept` is not released.
+/// Takes and releases locks, alone and several at once, and lets `also` add to each transaction.
+/// The lock `kept` is not released.
 async fn use_locks(session: &dyn Session, lineage: Lineage, kept: &str, also: fn(Txn) -> Txn) {
     let take = async |lock| {
         let done = session.commit(also(take(lock, lineage))).await.unwrap().committed().unwrap();
@@ -79,7 +81,8 @@ async fn use_locks(session: &dyn Session, lineage: Lineage, kept: &str, also: fn
     tokio::join!(release(c), release(d), release(e), take(kept));
 }
 
-/// What the server has in a namespace: revisions are counted from the first one, and the session has no name.
+/// What the server has in a namespace: revisions are counted from the first one, and the session
+/// has no name.
 fn stored(server: &Member, namespace: &str, session: &dyn Session) -> Vec<String> {
     let ask = |command: &[&str]| -> Vec<String> {
         let texts = server.tell(command);
@@ -101,7 +104,8 @@ fn stored(server: &Member, namespace: &str, session: &dyn Session) -> Vec<String
     all
 }
 
-/// The times in microseconds in a text. They have 16 digits, as other numbers beside them, which begin with zeros.
+/// The times in microseconds in a text. They have 16 digits, as other numbers beside them, which
+/// begin with zeros.
 fn numbers(text: &str) -> Vec<String> {
     let (bytes, mut at, mut found) = (text.as_bytes(), 0, Vec::new());
     while let Some(next) = bytes.get(at..at + 16) {
@@ -199,7 +203,7 @@ async fn a_replica_has_no_say_and_one_that_was_a_replica_is_found_out_in_a_momen
     for lock in ["a", "b"] {
         session.commit(take(lock, lineage)).await.unwrap().committed().unwrap();
     }
-    // Nobody listens there, so that it keeps what it has.
+    // No server listens there, so the replica keeps its data.
     server.tell(&["REPLICAOF", "127.0.0.1", "1"]);
     let mut refused = session.commit(take("c", lineage));
     let answered = tokio::time::timeout(Duration::from_millis(300), &mut refused).await;

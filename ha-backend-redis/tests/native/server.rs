@@ -252,7 +252,7 @@ async fn a_server_that_was_a_replica_between_two_requests_is_another_history_and
     let server = redis.server(0);
     let session = open(&RedisBackend::new(config(&redis).trust_first_use())).await.unwrap();
     let before = session.commit(own("a", "")).await.unwrap().committed().unwrap();
-    // Nobody listens there, so that it keeps what it has.
+    // No server listens there, so the replica keeps its data.
     server.tell(&["REPLICAOF", "127.0.0.1", "1"]);
     server.tell(&["REPLICAOF", "NO", "ONE"]);
     let error = session.commit(own("b", "")).await.unwrap_err();

@@ -1,7 +1,8 @@
 //! A server that forgets what it acknowledged last, in one namespace.
 //!
-//! What is kept is a copy of the keys. Going back to it is one script, which ends with the beginning of the scripts of the backend: the server notices as it does when somebody comes by who has seen more. Only how long
-//! it holds grants back after that is said by the case.
+//! What is kept is a copy of the keys. Going back to it is one script, which ends with the
+//! beginning of the scripts of the backend: the server notices as it does when a process that has
+//! seen more calls it. Only how long it holds grants back after that is said by the case.
 
 use std::time::Duration;
 

@@ -1,7 +1,8 @@
-//! A way to a server on which single commands are lost, answered to nobody, or late.
+//! A way to a server on which single commands are lost, lose their answers, or are late.
 //!
-//! The protocol answers in order, so that nothing can be lost *within* a connection: what loses a command or an answer loses all that follows on the same one, as
-//! a broken network does. A command that is late is passed on even if its sender has long given the connection up.
+//! The protocol answers in order, so that nothing can be lost *within* a connection: what loses a
+//! command or an answer loses all that follows on the same one, as a broken network does. A command
+//! that is late is passed on even if its sender has long given the connection up.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
@@ -58,7 +59,8 @@ pub(crate) struct Gateway {
 
 type Decide = Arc<dyn Fn(Kind) -> Fate + Send + Sync>;
 
-/// What stands for what in answers: addresses, each as long as the one in its place. An answer that tells of them comes in one piece.
+/// What stands for what in answers: addresses, each as long as the one in its place. An answer that
+/// tells of them comes in one piece.
 pub(crate) type Renames = Vec<(String, String)>;
 
 /// The scripts that were loaded through this way, by their names.

@@ -52,7 +52,8 @@ impl Servers {
         url(kind, members.iter().map(Member::address))
     }
 
-    /// Those that a node finds a way to: where sentinels say who serves, the first one is enough until somebody breaks something.
+    /// Those that a node finds a way to: where sentinels say who serves, the first one is enough
+    /// until a test injects a fault.
     fn reached(&self) -> &[Member] {
         match self {
             Self::Watched(redis) => &redis.servers()[..1],
@@ -70,7 +71,7 @@ impl Servers {
     }
 }
 
-/// The ways of one node: to servers, and to whoever tells which of them serves.
+/// The ways of one node: to servers, and to the sentinels or nodes that name the primary.
 #[derive(Debug)]
 pub(crate) struct Ways {
     /// What the node connects to, in front of the gateways.
@@ -119,7 +120,7 @@ pub(crate) fn connect(url: &str) -> Arc<dyn Backend> {
     Arc::new(RedisBackend::new(RedisConfig::from_url(&StoreUrl::parse(url).unwrap()).unwrap()))
 }
 
-/// Each test has a namespace of its own that nobody has used before.
+/// Each test has an unused namespace of its own.
 fn url(kind: &str, hosts: impl Iterator<Item = SocketAddr>) -> String {
     let hosts: Vec<String> = hosts.map(|host| host.to_string()).collect();
     let primary = if kind == "redis+sentinel" { Redis::MASTER } else { "" };

@@ -1,4 +1,5 @@
-//! Promotions by hand: what the next primary makes of a history that it may have forgotten a part of.
+//! Promotions by hand: what the next primary makes of a history that it may have forgotten a part
+//! of.
 
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("topology::lineage", te
 
 const TTL: Duration = Duration::from_secs(2);
 
-/// Lets `one` follow `other`, or nobody.
+/// Lets `one` follow `other`, or no server.
 fn follow(one: &Member, other: Option<&Member>) {
     let (ip, port) = match other {
         Some(other) => (other.address().ip().to_string(), other.address().port().to_string()),
@@ -35,7 +36,7 @@ async fn a_replica_that_takes_over_begins_another_history_and_holds_grants_back(
     let before = lineage(&old).await;
     same_data(first, second).await;
     let refused = open(&RedisBackend::new(config(second)), TTL).await.unwrap_err();
-    assert_eq!(refused.kind(), ErrorKind::Unavailable, "a replica serves nobody: {refused}");
+    assert_eq!(refused.kind(), ErrorKind::Unavailable, "a replica serves no session: {refused}");
 
     follow(second, None);
     let new = open(&RedisBackend::new(config(second).trust_first_use()), TTL).await.unwrap();

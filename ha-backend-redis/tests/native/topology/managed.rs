@@ -45,7 +45,7 @@ async fn a_session_follows_its_name_to_the_next_primary_though_its_connections_s
     assert!(after.hold_until().is_some());
     assert_eq!(names(&session).await, ["a"]);
 
-    // Whoever says so is content with any server.
+    // With this option any server is accepted.
     service.lead_to(first.address());
     let content = RedisBackend::new(config(&service).acks(Acks::None).unwrap());
     let session = open(&content, TTL).await.unwrap();
@@ -59,7 +59,7 @@ async fn a_renewal_does_not_count_while_the_name_leads_nowhere() {
     let service = Service::start(redis.server(0).address(), |_| None);
     let session = open(&RedisBackend::new(config(&service)), TTL).await.unwrap();
     session.renew().await.unwrap();
-    // Nobody listens there.
+    // No server listens there.
     service.lead_to("127.0.0.1:1".parse().unwrap());
     let error = session.renew().await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Unavailable);

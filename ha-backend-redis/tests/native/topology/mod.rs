@@ -33,7 +33,7 @@ fn key(name: &str) -> Key {
 
 async fn own(session: &Arc<dyn Session>, name: &str) -> Result<Committed, Error> {
     let txn = Txn::new().create_owned(key(name), "", Naming::Reusable);
-    Ok(session.commit(txn).await?.committed().expect("nobody else writes"))
+    Ok(session.commit(txn).await?.committed().expect("no other session writes"))
 }
 
 async fn lineage(session: &Arc<dyn Session>) -> Lineage {

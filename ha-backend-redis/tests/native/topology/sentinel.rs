@@ -43,7 +43,7 @@ async fn a_session_survives_the_primary_that_is_killed_and_the_one_that_stands_s
     redis.server(frozen).stop();
     renewed_after(&session, before.generation()).await;
     redis.server(frozen).resume();
-    // It still believes to be the primary. Nobody goes back to it.
+    // It still believes to be the primary. No process goes back to it.
     let after = lineage(&session).await;
     for _ in 0..20 {
         assert_eq!(lineage(&session).await.generation(), after.generation());

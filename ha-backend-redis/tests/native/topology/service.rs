@@ -1,10 +1,12 @@
-//! A managed service as a test describes it: one address, behind it a real server, and answers of its own to some commands.
+//! A managed service as a test describes it: one address, behind it a real server, and answers of
+//! its own to some commands.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 
-/// The service's own answer to a command, if it has one. The command is in one line, its parts between blanks.
+/// The service's own answer to a command, if it has one. The command is in one line, its parts
+/// between blanks.
 type Answer = Arc<dyn Fn(&str) -> Option<String> + Send + Sync>;
 
 /// A service. Connections last as long as both sides want them.
