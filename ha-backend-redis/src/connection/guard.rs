@@ -137,20 +137,24 @@ impl Framing {
                 }
                 (self.begun, self.cost) = (self.begun + 1, 0);
             }
-            let taken =
-                if self.text > 0 { self.skip_text(bytes) } else { self.read_line(bytes).ok_or(GARBLED)? };
-            *bytes = &bytes[taken..];
+            let taken = if self.text > 0 { self.skip_text(bytes) } else { self.read_line(bytes) };
+            *bytes = &bytes[taken.ok_or(GARBLED)?..];
         }
         Ok(())
     }
 
-    fn skip_text(&mut self, bytes: &[u8]) -> usize {
-        let skipped = self.text.min(bytes.len());
+    /// Returns how many of `bytes` belong to the present text; `None` if its line end is missing.
+    fn skip_text(&mut self, bytes: &[u8]) -> Option<usize> {
+        let skipped = match (self.text, bytes) {
+            (3.., _) => bytes.len().min(self.text - 2),
+            (2, [b'\r', ..]) | (1, [b'\n', ..]) => 1,
+            _ => return None,
+        };
         self.text -= skipped;
         if self.text == 0 {
             self.end_element();
         }
-        skipped
+        Some(skipped)
     }
 
     /// Returns how many of `bytes` belong to the present line; `None` if that line is refused.
@@ -174,9 +178,12 @@ impl Framing {
     /// Charges all that `line` announces, before the parser can make room for it.
     fn begin_element(&mut self, line: &[u8]) -> Option<()> {
         let [kind, rest @ .., b'\r', b'\n'] = line else { return None };
-        let size = || str::from_utf8(rest).ok()?.parse::<usize>().ok();
+        // The parser would refuse a malformed line too, but may wait for further bytes first.
+        let rest = str::from_utf8(rest).ok()?;
+        let size = || rest.parse::<usize>().ok();
         match (kind, rest) {
-            (b'+' | b'-' | b':', _) | (b'$' | b'*', b"-1") | (b'*', b"0") => {
+            (b':', _) if rest.parse::<i64>().is_err() => return None,
+            (b'+' | b'-' | b':', _) | (b'$' | b'*', "-1") | (b'*', "0") => {
                 self.charge(rest.len())?;
                 self.end_element();
             }
