@@ -161,7 +161,9 @@ impl Framing {
     fn read_line(&mut self, bytes: &[u8]) -> Option<usize> {
         let end = bytes.iter().position(|byte| *byte == b'\n');
         let piece = end.map_or(bytes, |end| &bytes[..=end]);
-        if self.line.len() + piece.len() > LINE_BYTES_MAX {
+        // RESP3, which the backend never asks for, has further kinds.
+        let is_known = b"+-:$*".contains(self.line.first().or(piece.first())?);
+        if !is_known || self.line.len() + piece.len() > LINE_BYTES_MAX {
             return None;
         }
         if end.is_none() {
@@ -193,7 +195,6 @@ impl Framing {
                 self.charge(count.checked_mul(ELEMENT_BYTES)?)?;
                 self.lists.push(count);
             }
-            // This includes all of RESP3, which the backend never asks for.
             _ => return None,
         }
         Some(())
