@@ -62,8 +62,8 @@ const ASKED: usize = 8;
 /// Sends `wire` through the guard and the parser in pieces of `size`, without a runtime. Returns
 /// the replies, and whether the rest was refused.
 pub(crate) fn replay(wire: &[u8], size: usize) -> (Vec<Value>, bool) {
-    let client = Replay { wire: io::Cursor::new(wire.to_vec()), size, was_asked: false };
-    let (connection, mut driver) = Connection::new(Box::new(client), CancellationToken::new());
+    let server = Replay { wire: io::Cursor::new(wire.to_vec()), size, was_asked: false };
+    let (connection, mut driver) = Connection::new(Box::new(server), CancellationToken::new());
     let replies = [(); ASKED].map(|()| connection.request(ping()));
     let mut cx = Context::from_waker(Waker::noop());
     assert!((0..3).any(|_| driver.as_mut().poll(&mut cx).is_ready()), "the connection does not end");
@@ -78,8 +78,8 @@ pub(crate) fn replay(wire: &[u8], size: usize) -> (Vec<Value>, bool) {
 /// How many bytes of the reply `wire` the guard lets through, and why it fails then.
 async fn admitted(wire: Vec<u8>) -> (u64, String) {
     let cause = Arc::default();
-    let client = Replay { wire: io::Cursor::new(wire), size: 4_096, was_asked: false };
-    let mut guard = Guard::new(client, Arc::clone(&cause));
+    let server = Replay { wire: io::Cursor::new(wire), size: 4_096, was_asked: false };
+    let mut guard = Guard::new(server, Arc::clone(&cause));
     guard.write_all(&ping().get_packed_command()).await.unwrap();
     let (mut count, mut room) = (0, vec![0; 4_096]);
     while let Ok(read) = guard.read(&mut room).await {
@@ -111,7 +111,7 @@ async fn echo(stream: DuplexStream) {
 #[tokio::test]
 async fn threads_without_a_runtime_get_their_own_replies_however_little_the_socket_takes() {
     let (ours, theirs) = duplex(50);
-    let client = tokio::spawn(echo(theirs));
+    let server = tokio::spawn(echo(theirs));
     let connection = Arc::new(start(ours));
     let threads = [0, 1, 2, 3].map(|thread| {
         let connection = Arc::clone(&connection);
@@ -127,7 +127,7 @@ async fn threads_without_a_runtime_get_their_own_replies_however_little_the_sock
         }
     }
     connection.break_off();
-    client.await.unwrap();
+    server.await.unwrap();
     assert_eq!(connection.send(ping()).await.unwrap_err().kind, FailureKind::NotSent);
 }
 
