@@ -109,8 +109,7 @@ impl Reader {
     async fn listen(&mut self, channel: &Channel) -> Result<(), Failure> {
         self.serial = self.serial.wrapping_add(1);
         let session = &self.session;
-        let call =
-            Call::new(Script::Listen, session.caller()).with(keys::mailbox(&session.id(), self.serial));
+        let call = Call::new(Script::Listen, session.caller()).with(keys::mailbox(session.id(), self.serial));
         let answer = self.ask(channel, &call).await?;
         for id in session.dispatcher.begin_mailbox(answer.generation, self.serial, session.now()) {
             session.context.spawn("redis-target", read_target(Arc::clone(session), id));
@@ -142,7 +141,7 @@ impl Reader {
 
     async fn read(&self, channel: &Channel, position: Position) -> Result<Vec<Record>, Failure> {
         let client = &self.session.client;
-        let stream = client.layout.stream(&keys::mailbox(&self.session.id(), position.serial));
+        let stream = client.layout.stream(&keys::mailbox(self.session.id(), position.serial));
         let (wait, after) = (MAILBOX_WAIT.as_millis().to_string(), format!("{RECORD_ID}{}", position.read));
         let parts =
             ["XREAD", "COUNT", RECORDS, "BLOCK", &wait, "STREAMS", &stream, &after].map(str::as_bytes);
@@ -226,7 +225,7 @@ async fn put_target(session: &SessionInner, reading: &Reading) -> Result<Taken, 
         _ => return Ok(Taken::Done),
     };
     let call = Call::new(Script::Watch, session.caller())
-        .with(keys::mailbox(&session.id(), reading.serial))
+        .with(keys::mailbox(session.id(), reading.serial))
         .with(digits(reading.id))
         .with(keys::place(collection))
         .with(name)

@@ -99,13 +99,13 @@ impl Script {
             Self::Names => (false, &[section(READ, "names")]),
             Self::End => (true, &[upkeep, section(SESSION, "end")]),
         };
-        let short_way = if self == Self::Commit { PLAIN } else { "" };
+        let fast_path = if self == Self::Commit { PLAIN } else { "" };
         let mut source = format!(
             "-- {self:?}\nlocal IS_THOROUGH, CHECKED_FOR, ANNOUNCED_TTL, RECORD_ID = \
              {is_thorough}, {CHECKED_FOR}, {}, '{RECORD_ID}'\n",
             micros(ANNOUNCED_TTL)
         );
-        for part in [BEGIN, short_way, MAILBOX, PROLOGUE].iter().chain(parts) {
+        for part in [BEGIN, fast_path, MAILBOX, PROLOGUE].iter().chain(parts) {
             for line in part.lines().map(str::trim_start).filter(|line| !line.starts_with("--")) {
                 source.extend([line, "\n"]);
             }

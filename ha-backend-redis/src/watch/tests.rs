@@ -42,7 +42,7 @@ fn now() -> Instant {
     Instant::from_start(Duration::ZERO)
 }
 
-/// A hub that reads mailbox 1 in generation 5, with a watch of the collection that is being read.
+/// A dispatcher on mailbox 1 in generation 5, with a watch whose collection is being read.
 fn followed() -> (WatchDispatcher, WatchId) {
     let dispatcher = WatchDispatcher::default();
     dispatcher.set_lineage(Lineage::new(5));
