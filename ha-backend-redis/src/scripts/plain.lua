@@ -3,6 +3,9 @@
 -- that of `commit.lua`, which describes the arguments. On anything unusual this path has written
 -- nothing, and the full script follows.
 --
+-- Gain: without it an uncontended mutex takes 1.25 times as long, and 64 at once 1.1 times (test
+-- profile).
+--
 -- This path does not check whether the server was a replica for a while. A script checked that on
 -- this connection a moment ago, and ADR 16 says why that is enough.
 local CREATE = 1

@@ -6,6 +6,9 @@
 -- All other work is in the long branch below. Rare scripts always take it (`IS_THOROUGH`), and
 -- compute the gate anew.
 --
+-- Gain: if commits always take the long branch, an uncontended mutex without `plain.lua` takes 1.4
+-- times as long (test profile).
+--
 -- A script checks everything before it writes anything, since Redis rolls nothing back. Redis
 -- itself refuses at the first write: without memory, as a replica, or with too few replicas. A full
 -- server refuses only a first write that may take memory. So a script that has to work then, such

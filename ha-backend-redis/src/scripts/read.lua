@@ -1,6 +1,9 @@
 -- The scripts that only read. Each section is a part of a script; see `mod.rs`.
 
 --- page
+-- Gain of the two caches below, with the shortcut in `advance`: without them a page of 500 entries
+-- takes 1.2 times as long, and 64 mutexes without `plain.lua` 1.1 times (test profile).
+
 -- The entries that this script has written, by key. Often one is all that its collection has.
 local fresh = {}
 
