@@ -78,11 +78,12 @@ impl Done {
     fn publish(self, shared: &Shared) {
         let Effects { audience, ended } = self.effects;
         shared.bells.ring(&audience);
-        for (job, failed) in self.jobs {
-            job.answer(failed);
-        }
+        // Before the answers: a process may exit as soon as its session is closed.
         for number in ended {
             life::remove(&shared.folder, number);
+        }
+        for (job, failed) in self.jobs {
+            job.answer(failed);
         }
         if audience.is_everyone || shared.hub.wants_any(&audience.topics) {
             shared.inbox.committed();
