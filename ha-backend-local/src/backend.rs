@@ -4,6 +4,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use ha_core::backend::check_ttl;
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind, Ttl};
 
@@ -50,7 +51,7 @@ impl Backend for LocalBackend {
     }
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        check_ttl(request.ttl)?;
+        check_ttl(capabilities(), request.ttl)?;
         let site = Site::get(&self.config)?;
         let session = match request.ttl {
             Some(ttl) => open_session(site, request, ttl).await?,
@@ -126,14 +127,4 @@ pub(crate) fn capabilities() -> &'static Capabilities {
         capabilities
     });
     &CAPABILITIES
-}
-
-fn check_ttl(ttl: Option<Duration>) -> Result<(), Error> {
-    let Capabilities { ttl_min, ttl_max, .. } = capabilities();
-    match ttl {
-        Some(ttl) if ttl < *ttl_min || ttl > *ttl_max => Err(Error::new(ErrorKind::InvalidInput, OPEN)
-            .on(format_args!("with a ttl of {ttl:?}"))
-            .because(format_args!("a local store takes a ttl of {ttl_min:?} to {ttl_max:?}"))),
-        _ => Ok(()),
-    }
 }

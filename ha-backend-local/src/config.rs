@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use ha_core::backend::UrlOptions;
 use ha_core::{Error, ErrorKind, StoreUrl};
 
 /// How long a request waits for the file when it is not said.
@@ -43,17 +44,10 @@ impl LocalConfig {
         if url.scheme() != ha_core::Scheme::Local {
             return Err(invalid("a local store has a url such as local:///var/lib/ha.db").on(url));
         }
-        url.reject_unknown(&["timeout", "synchronous"])?;
-        let mut config = Self::new(url.path());
-        if let Some(timeout) = url.duration("timeout")? {
-            config = config.timeout(timeout)?;
-        }
-        match url.option("synchronous") {
-            None | Some("normal") => {}
-            Some("full") => config = config.durability(Durability::Full),
-            Some(_) => return Err(invalid("synchronous is normal or full").on(url)),
-        }
-        Ok(config)
+        let options = UrlOptions::new(url, &["timeout", "synchronous"])?;
+        let durabilities = [("normal", Durability::Normal), ("full", Durability::Full)];
+        let durability = options.choice("synchronous", &durabilities)?.unwrap_or_default();
+        Self::new(url.path()).durability(durability).timeout(options.duration("timeout")?.unwrap_or(TIMEOUT))
     }
 
     /// How long a request may wait for a process that is in the middle of a transaction.

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 
+use ha_core::backend::lock;
 use ha_core::spi::{Change, Entry, Lineage, Name, Revision, WatchEvent, WatchTarget};
 
 use crate::bell::Topic;
 use crate::keys::Place;
-use crate::sync::lock;
 
 /// How many entries with untold changes a watch remembers. With more it is sent a snapshot instead.
 const UNTOLD_MAX: usize = 1_024;

@@ -4,10 +4,10 @@ use std::io;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::sync::Mutex;
 
+use ha_core::backend::lock;
 use rustix::event::{EventfdFlags, eventfd};
 
 use crate::reader::Reader;
-use crate::sync::lock;
 
 /// A question: runs on the thread of the reader.
 pub(crate) type Question = Box<dyn FnOnce(&mut Reader) + Send>;

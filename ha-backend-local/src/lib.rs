@@ -62,7 +62,6 @@ mod schema;
 mod session;
 mod site;
 mod step;
-mod sync;
 mod watch;
 mod writer;
 

@@ -15,11 +15,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
+use ha_core::backend::lock;
+
 use crate::access;
 use crate::clock::{MachineClock, Moment};
 use crate::filesystem::{BLOCK, keep_in_place};
 use crate::keys::Number;
-use crate::sync::lock;
 
 /// What the name of such a file begins with.
 const PREFIX: &str = "session-";

@@ -1,13 +1,11 @@
 //! What waits for the write lock of the database, and those who wait for it to be done.
 
 use std::collections::VecDeque;
-use std::future::{Future, poll_fn};
-use std::pin::{Pin, pin};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
-use std::task::Poll;
 use std::time::Duration;
 
-use ha_core::runtime::{BoxFuture, Runtime};
+use ha_core::backend::lock;
+use ha_core::runtime::{Runtime, within};
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
@@ -15,7 +13,6 @@ use crate::awake::awake;
 use crate::clock::MachineClock;
 use crate::error::Failure;
 use crate::step::Step;
-use crate::sync::lock;
 
 /// A step that waits to be done, or was done and waits for the commit of its batch.
 pub(crate) trait Job: Send {
@@ -201,27 +198,15 @@ impl<T> Answer<T> {
         if let Some(answer) = awake(self.queue.clock, || self.receiver.try_recv().ok()) {
             return answer;
         }
-        let mut alarm: Option<BoxFuture<'static, ()>> = Some(runtime.sleep_until(runtime.now() + patience));
-        let answered = poll_fn(|cx| {
-            if let Poll::Ready(answer) = Pin::new(&mut self.receiver).poll(cx) {
-                return Poll::Ready(Some(answer));
-            }
-            if let Some(sleep) = &mut alarm
-                && sleep.as_mut().poll(cx).is_ready()
-            {
-                alarm = None;
-                if self.queue.withdraw(self.id) {
-                    return Poll::Ready(None);
-                }
-            }
-            Poll::Pending
-        });
-        match pin!(answered).await {
-            Some(Ok(answer)) => answer,
-            Some(Err(_gone)) => Err(Error::new(ErrorKind::Unavailable, self.operation)
-                .because("the thread of the local store has ended; open a new session")),
-            None => Err(explain()),
-        }
+        let answer = match within(runtime, patience, &mut self.receiver).await {
+            Some(answer) => answer,
+            None if self.queue.withdraw(self.id) => return Err(explain()),
+            None => (&mut self.receiver).await,
+        };
+        answer.unwrap_or_else(|_gone| {
+            Err(Error::new(ErrorKind::Unavailable, self.operation)
+                .because("the thread of the local store has ended; open a new session"))
+        })
     }
 
     /// Waits for the answer at most `patience`; the job is done all the same.
@@ -231,12 +216,8 @@ impl<T> Answer<T> {
         patience: Duration,
         explain: impl FnOnce() -> Error,
     ) -> Result<T, Error> {
-        let mut alarm = runtime.sleep_until(runtime.now() + patience);
-        let answered = poll_fn(|cx| match Pin::new(&mut self.receiver).poll(cx) {
-            Poll::Ready(answer) => Poll::Ready(answer.ok()),
-            Poll::Pending => alarm.as_mut().poll(cx).map(|()| None),
-        });
-        pin!(answered).await.unwrap_or_else(|| Err(explain()))
+        let answer = within(runtime, patience, &mut self.receiver).await;
+        answer.and_then(Result::ok).unwrap_or_else(|| Err(explain()))
     }
 }
 

@@ -1,13 +1,12 @@
 //! The session of the contract.
 
-use std::future::Future;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use ha_core::runtime::Runtime;
+use ha_core::runtime::{Runtime, within};
 use ha_core::spi::{
     Collection, CollectionNames, CollectionPage, Lineage, Listing, Name, Operation, Outcome, Page, Renewal,
     Revision, Session, SessionId, Stamp, Txn, WatchStream, WatchTarget,
@@ -300,19 +299,5 @@ fn renew(
             Ok((renewed, reader.last_lineage()))
         }
         Err(failure) => Err(failure),
-    }
-}
-
-/// The result of `future`, if it is there after at most `patience`.
-pub(crate) async fn within<T>(
-    runtime: &dyn Runtime,
-    patience: Duration,
-    future: impl Future<Output = T>,
-) -> Option<T> {
-    let alarm = runtime.sleep_until(runtime.now() + patience);
-    tokio::select! {
-        biased;
-        result = future => Some(result),
-        () = alarm => None,
     }
 }

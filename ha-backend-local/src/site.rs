@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
+use ha_core::backend::lock;
 use ha_core::runtime::{ForkGuard, LocalProcesses, Process, Processes};
 use ha_core::{Error, ErrorKind};
 
@@ -23,7 +24,6 @@ use crate::keys::Number;
 use crate::life::Boot;
 use crate::mark::Inodes;
 use crate::queue::{Queue, Refusal};
-use crate::sync::lock;
 use crate::{peers, reader, writer};
 
 const OPEN: &str = "open the local store";
