@@ -2,16 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
-use std::task::{Poll, Waker};
+use std::task::Waker;
 
-use ha_core::backend::lock;
-use ha_core::spi::{Change, Entry, Lineage, Name, Revision, WatchEvent, WatchTarget};
+use ha_core::backend::{Polled, WatchBuffer, lock};
+use ha_core::spi::{Change, Entry, Lineage, Name, Revision, WatchTarget};
 
 use crate::bell::Topic;
 use crate::keys::Place;
-
-/// How many entries with untold changes a watch remembers. With more it is sent a snapshot instead.
-const UNTOLD_MAX: usize = 1_024;
 
 /// The number of a watch in this process, never used again.
 pub(crate) type WatchId = u64;
@@ -26,28 +23,12 @@ pub(crate) struct Standing {
     pub(crate) lineage: Lineage,
 }
 
-/// What a watch has to be told next.
-#[derive(Debug)]
-enum Untold {
-    /// A snapshot that is to be read.
-    Wanted,
-    /// So much that it was forgotten: a snapshot is read once somebody asks.
-    TooMuch,
-    /// The state of the whole target.
-    Snapshot(BTreeMap<Name, Entry>, Standing),
-    /// The latest change of each entry; often none.
-    Changes(BTreeMap<Name, Change>, Option<Standing>),
-}
-
 #[derive(Debug)]
 struct Watch {
     holder: Holder,
     target: Arc<WatchTarget>,
     place: Place,
-    untold: Untold,
-    /// The store cannot be read: to be said once.
-    interrupted: bool,
-    waker: Option<Waker>,
+    buffer: WatchBuffer,
 }
 
 /// The watches of the sessions of this process.
@@ -79,7 +60,7 @@ impl Hub {
             *state.topics.entry(topic).or_default() += 1;
         }
         let target = Arc::new(target);
-        let watch = Watch { holder, target, place, untold: Untold::Wanted, interrupted: false, waker: None };
+        let watch = Watch { holder, target, place, buffer: WatchBuffer::default() };
         state.watches.insert(id, watch);
         id
     }
@@ -101,30 +82,9 @@ impl Hub {
         wake(wakers);
     }
 
-    /// The next item of a watch; `None` once it has ended. The flag says whether a snapshot has to be read for it.
-    pub(crate) fn poll(&self, id: WatchId, waker: &Waker) -> (Poll<Option<WatchEvent>>, bool) {
-        let mut state = lock(&self.state);
-        let Some(watch) = state.watches.get_mut(&id) else { return (Poll::Ready(None), false) };
-        if std::mem::take(&mut watch.interrupted) {
-            return (Poll::Ready(Some(WatchEvent::Interrupted)), false);
-        }
-        let nothing = Untold::Changes(BTreeMap::new(), None);
-        match std::mem::replace(&mut watch.untold, nothing) {
-            Untold::Snapshot(entries, Standing { revision, lineage }) => {
-                let entries = entries.into_values().collect();
-                (Poll::Ready(Some(WatchEvent::Snapshot { entries, revision, lineage })), false)
-            }
-            Untold::Changes(changes, Some(Standing { revision, lineage })) if !changes.is_empty() => {
-                let changes = changes.into_values().collect();
-                (Poll::Ready(Some(WatchEvent::Changed { changes, revision, lineage })), false)
-            }
-            untold => {
-                let forgotten = matches!(untold, Untold::TooMuch);
-                watch.untold = if forgotten { Untold::Wanted } else { untold };
-                watch.waker = Some(waker.clone());
-                (Poll::Pending, forgotten)
-            }
-        }
+    /// Takes the next event of a watch. Without one it keeps `waker`.
+    pub(crate) fn poll(&self, id: WatchId, waker: &Waker) -> Polled {
+        lock(&self.state).watches.get_mut(&id).map_or(Polled::Ended, |watch| watch.buffer.poll(waker))
     }
 
     /// The watch that was opened last.
@@ -154,7 +114,7 @@ impl Hub {
     pub(crate) fn wanted(&self, newest: WatchId) -> Vec<(WatchId, Place, Arc<WatchTarget>)> {
         let state = lock(&self.state);
         let known = state.watches.range(..=newest);
-        let wanted = known.filter(|(_, watch)| matches!(watch.untold, Untold::Wanted));
+        let wanted = known.filter(|(_, watch)| watch.buffer.wants_snapshot());
         wanted.map(|(id, watch)| (*id, watch.place.clone(), Arc::clone(&watch.target))).collect()
     }
 
@@ -163,9 +123,8 @@ impl Hub {
         let waker = {
             let mut state = lock(&self.state);
             let Some(watch) = state.watches.get_mut(&id) else { return };
-            let entries = entries.into_iter().map(|entry| (entry.key().name().clone(), entry)).collect();
-            watch.untold = Untold::Snapshot(entries, standing);
-            watch.waker.take()
+            watch.buffer.snapshot(entries, standing.revision, standing.lineage);
+            watch.buffer.take_waker()
         };
         wake(waker);
     }
@@ -198,7 +157,7 @@ impl Hub {
         let mut is_any = false;
         for id in there.flat_map(|(_, ids)| ids) {
             if let Some(watch) = watches.get_mut(id) {
-                watch.untold = Untold::Wanted;
+                watch.buffer.want_snapshot();
                 is_any = true;
             }
         }
@@ -211,9 +170,12 @@ impl Hub {
             let mut state = lock(&self.state);
             let mut told = Vec::new();
             for watch in state.watches.values_mut() {
-                watch.untold = Untold::Wanted;
-                watch.interrupted |= say_so;
-                told.extend(watch.waker.take());
+                if say_so {
+                    watch.buffer.interrupt();
+                } else {
+                    watch.buffer.want_snapshot();
+                }
+                told.extend(watch.buffer.take_waker());
             }
             told
         };
@@ -240,13 +202,13 @@ impl State {
         let concerned: Vec<WatchId> = self.concerned(place, name).collect();
         for id in concerned {
             let Some(watch) = self.watches.get_mut(&id) else { continue };
-            watch.untold.note(name, change, standing);
-            told.extend(watch.waker.take());
+            watch.buffer.changed([change.clone()], standing.revision, standing.lineage);
+            told.extend(watch.buffer.take_waker());
         }
     }
 
     fn remove(&mut self, id: WatchId) -> Option<Waker> {
-        let watch = self.watches.remove(&id)?;
+        let mut watch = self.watches.remove(&id)?;
         let spot = spot(&watch.place, &watch.target);
         if let Some(ids) = self.by_target.get_mut(&spot) {
             ids.retain(|other| *other != id);
@@ -262,31 +224,7 @@ impl State {
                 self.has_other_topics = true;
             }
         }
-        watch.waker
-    }
-}
-
-impl Untold {
-    /// Remembers a change, in the place of an earlier one of the same entry: a `Put` shows by its `created` that the incarnation before it
-    /// vanished.
-    fn note(&mut self, name: &Name, change: &Change, standing: Standing) {
-        match self {
-            Self::Wanted | Self::TooMuch => {}
-            Self::Snapshot(entries, stands) => {
-                *stands = standing;
-                match change {
-                    Change::Put(entry) => drop(entries.insert(name.clone(), entry.clone())),
-                    _ => drop(entries.remove(name)),
-                }
-            }
-            Self::Changes(changes, stands) => {
-                *stands = Some(standing);
-                changes.insert(name.clone(), change.clone());
-                if changes.len() > UNTOLD_MAX {
-                    *self = Self::TooMuch;
-                }
-            }
-        }
+        watch.buffer.take_waker()
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use futures_core::Stream;
+use ha_core::backend::Polled;
 use ha_core::spi::{WatchEvent, WatchTarget};
 
 use crate::hub::WatchId;
@@ -41,11 +42,15 @@ impl Stream for Watch {
 
     fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
         let shared = &self.site.shared;
-        let (item, wanted) = shared.hub.poll(self.id, cx.waker());
-        if wanted {
-            shared.inbox.want();
+        match shared.hub.poll(self.id, cx.waker()) {
+            Polled::Event(event) => Poll::Ready(Some(event)),
+            Polled::Ended => Poll::Ready(None),
+            Polled::Pending => Poll::Pending,
+            Polled::SnapshotNeeded => {
+                shared.inbox.want();
+                Poll::Pending
+            }
         }
-        item
     }
 }
 
