@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use ha_core::backend::check_ttl;
+use ha_core::backend::{CheckedSession, SessionContext, check_ttl};
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind, Ttl};
 
@@ -57,7 +57,7 @@ impl Backend for LocalBackend {
             Some(ttl) => open_session(site, request, ttl).await?,
             None => open_observer(site, request).await?,
         };
-        Ok(Arc::new(session))
+        Ok(Arc::new(CheckedSession::new(Arc::new(session))))
     }
 }
 
@@ -95,10 +95,8 @@ async fn open_session(
     let answer = shared.queue.submit(OPEN, opening, Some(Arc::new(unwanted)))?;
     let (number, life) =
         answer.within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN)).await?;
-    let (holder, over) = shared.add_holder(Some(number));
-    let lease = Some(Lease { number, ttl, life });
-    let SessionRequest { namespace, runtime, .. } = request;
-    Ok(LocalSession { site, id: number.id()?, namespace, runtime, holder, over, lease })
+    let context = SessionContext::new(number.id()?, Some(ttl), request.runtime);
+    Ok(LocalSession::new(site, capabilities(), context, request.namespace, Some(Lease { number, life })))
 }
 
 /// Opens an observer: of its existence nobody else learns.
@@ -107,15 +105,14 @@ async fn open_observer(site: Arc<Site>, request: SessionRequest) -> Result<Local
     // Also finds out whether the store can be used.
     let answer = shared.queue.submit(OPEN, |_| Ok(()), None)?;
     answer.within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN)).await?;
-    let (holder, over) = shared.add_holder(None);
     let random = (request.runtime.random(), request.runtime.random());
     let id = SessionId::parse(&format!("o{:016x}{:016x}", random.0, random.1))?;
-    let SessionRequest { namespace, runtime, .. } = request;
-    Ok(LocalSession { site, id, namespace, runtime, holder, over, lease: None })
+    let context = SessionContext::new(id, None, request.runtime);
+    Ok(LocalSession::new(site, capabilities(), context, request.namespace, None))
 }
 
 /// What every local store can do.
-pub(crate) fn capabilities() -> &'static Capabilities {
+fn capabilities() -> &'static Capabilities {
     static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
         let mut capabilities = Capabilities::new("local", Scope::Processes);
         capabilities.lists_collections = true;

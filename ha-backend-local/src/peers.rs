@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use ha_core::backend::EndReason;
 use ha_core::runtime::{LocalProcesses, Process, Processes};
 use rusqlite::Connection;
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
@@ -151,7 +152,7 @@ impl Peers {
         for (holder, number) in self.shared.own_sessions() {
             // What was opened since cannot be here yet.
             if number.0 <= revision && !self.sessions.contains_key(&number) {
-                self.shared.end_holder(holder);
+                self.shared.end_holder(holder, EndReason::Lost);
             }
         }
         Ok(())

@@ -2,20 +2,17 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
-use async_trait::async_trait;
-use ha_core::runtime::{Runtime, within};
+use ha_core::backend::{EndReason, SessionContext, SessionProtocol};
+use ha_core::runtime::within;
 use ha_core::spi::{
-    Collection, CollectionNames, CollectionPage, Lineage, Listing, Name, Operation, Outcome, Page, Renewal,
-    Revision, Session, SessionId, Stamp, Txn, WatchStream, WatchTarget,
+    Capabilities, Collection, CollectionNames, CollectionPage, Lineage, Listing, Name, Operation, Outcome,
+    Page, Renewal, Revision, SessionId, Stamp, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use rusqlite::Connection;
 use tokio::sync::oneshot;
 
-use crate::backend::capabilities;
 use crate::clock::Moment;
 use crate::error::{Failure, is_busy};
 use crate::hub::Holder;
@@ -28,51 +25,60 @@ use crate::site::{Shared, Site};
 use crate::step::{Step, is_alive, lost};
 use crate::watch::Watch;
 
-const RENEW: &str = "renew session";
+const RENEW: &str = "renew the session";
 const COMMIT: &str = "commit";
 const LIST: &str = "list";
 const END: &str = "end another session";
-const CLOSE: &str = "close session";
+const CLOSE: &str = "close the session";
 
 /// A session or observer on a local store.
 #[derive(Debug)]
 pub(crate) struct LocalSession {
-    pub(crate) site: Arc<Site>,
-    pub(crate) id: SessionId,
+    site: Arc<Site>,
+    capabilities: &'static Capabilities,
+    context: Arc<SessionContext>,
     pub(crate) namespace: Name,
-    pub(crate) runtime: Arc<dyn Runtime>,
     pub(crate) holder: Holder,
-    /// It was seen to be over. Final.
-    pub(crate) over: Arc<AtomicBool>,
-    pub(crate) lease: Option<Lease>,
+    lease: Option<Lease>,
 }
 
 /// What a session has and an observer has not.
 #[derive(Clone, Debug)]
 pub(crate) struct Lease {
     pub(crate) number: Number,
-    pub(crate) ttl: Duration,
     pub(crate) life: Arc<Life>,
 }
 
 impl LocalSession {
-    fn lease(&self, operation: &'static str) -> Result<&Lease, Error> {
-        let lease = self.lease.as_ref().ok_or_else(|| {
-            Error::new(ErrorKind::Unsupported, operation)
-                .because("an observer reads and watches only; open a session with a ttl")
-        })?;
-        if self.is_over() { Err(self.gone(operation)) } else { Ok(lease) }
+    /// Registers a session that the store has opened, or an observer if there is no `lease`.
+    pub(crate) fn new(
+        site: Arc<Site>,
+        capabilities: &'static Capabilities,
+        context: SessionContext,
+        namespace: Name,
+        lease: Option<Lease>,
+    ) -> Self {
+        let context = Arc::new(context);
+        let holder = site.shared.add_holder(lease.as_ref().map(|lease| lease.number), &context);
+        Self { site, capabilities, context, namespace, holder, lease }
     }
 
-    /// Whether it was seen to be over, or belongs to the parent of this process.
+    fn lease(&self) -> &Lease {
+        self.lease.as_ref().expect("`CheckedSession` lets no observer renew, commit or end a session")
+    }
+
+    /// Whether the session has ended, or belongs to the parent of this process.
     pub(crate) fn is_over(&self) -> bool {
-        self.over.load(Ordering::Acquire) || self.site.shared.is_inherited()
+        self.site.shared.is_inherited() || self.context.end().reason().is_some()
     }
 
+    /// The error of an `operation` that found the session or its store over.
     fn gone(&self, operation: &'static str) -> Error {
         self.site.shared.explain_end(match &self.lease {
-            Some(lease) => lost(lease.number, operation),
-            None => Error::new(ErrorKind::Closed, operation).because("this observer was closed"),
+            Some(lease) if self.context.end().reason() != Some(EndReason::Closed) => {
+                lost(lease.number, operation)
+            }
+            _ => EndReason::Closed.error(operation),
         })
     }
 
@@ -87,7 +93,7 @@ impl LocalSession {
         let answer = shared.queue.submit(operation, run, unwanted);
         let explain = || shared.explain_waiting(operation);
         let result = match answer {
-            Ok(answer) => answer.within(&*self.runtime, shared.config.timeout, explain).await,
+            Ok(answer) => answer.within(&**self.context.runtime(), shared.config.timeout, explain).await,
             Err(error) => Err(error),
         };
         self.note(operation, result)
@@ -106,7 +112,7 @@ impl LocalSession {
         if !shared.inbox.ask(question) {
             return Err(self.gone(operation));
         }
-        let waited = within(&*self.runtime, shared.config.timeout, receiver).await;
+        let waited = within(&**self.context.runtime(), shared.config.timeout, receiver).await;
         let result = match waited {
             Some(Ok(result)) => result.map_err(|failure| failure.into_error(operation, &shared.config.path)),
             Some(Err(_gone)) => Err(self.gone(operation)),
@@ -139,7 +145,7 @@ impl LocalSession {
     fn note<T>(&self, operation: &'static str, result: Result<T, Error>) -> Result<T, Error> {
         if let Err(error) = &result {
             if error.kind() == ErrorKind::SessionLost {
-                self.site.shared.end_holder(self.holder);
+                self.site.shared.end_holder(self.holder, EndReason::Lost);
             } else if self.is_over() {
                 return Err(self.gone(operation));
             }
@@ -176,19 +182,22 @@ impl LocalSession {
     }
 }
 
-#[async_trait]
-impl Session for LocalSession {
-    fn id(&self) -> &SessionId {
-        &self.id
+impl SessionProtocol for LocalSession {
+    fn context(&self) -> &SessionContext {
+        &self.context
     }
 
-    fn ttl(&self) -> Option<Duration> {
-        self.lease.as_ref().map(|lease| lease.ttl)
+    fn capabilities(&self) -> &Capabilities {
+        self.capabilities
     }
 
-    async fn renew(&self) -> Result<Renewal, Error> {
-        let Lease { number, ttl, life } = self.lease(RENEW)?.clone();
-        let deadline = self.site.shared.clock.now() + ttl;
+    fn check(self: &Arc<Self>, operation: &'static str) -> Result<(), Error> {
+        if self.is_over() { Err(self.gone(operation)) } else { Ok(()) }
+    }
+
+    async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
+        let Lease { number, life } = self.lease().clone();
+        let deadline = self.site.shared.clock.now() + self.context.require_ttl(RENEW)?;
         let shared = Arc::clone(&self.site.shared);
         let (renewed, lineage) =
             self.read(RENEW, move |reader| renew(reader, &shared, &life, number, deadline)).await?;
@@ -198,18 +207,14 @@ impl Session for LocalSession {
         Ok(Renewal::new(lineage))
     }
 
-    async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
-        let number = self.lease(COMMIT)?.number;
-        txn.check(capabilities())?;
+    async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
+        let number = self.lease().number;
         let (namespace, undo) = (self.namespace.clone(), self.undo(&txn));
         let run = move |step: &mut Step<'_>| step.commit(number, &namespace, &txn);
         self.write(COMMIT, run, Some(undo)).await
     }
 
-    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        if self.is_over() {
-            return Err(self.gone(LIST));
-        }
+    async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
         let (place, collection) = (Place::of(&self.namespace, collection), collection.clone());
         self.look(move |connection, revision, lineage| {
             let (entries, more) = rows::page(connection, &place, &collection, &page)?;
@@ -218,10 +223,7 @@ impl Session for LocalSession {
         .await
     }
 
-    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
-        if self.is_over() {
-            return Err(self.gone(LIST));
-        }
+    async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
         let namespace = self.namespace.clone();
         self.look(move |connection, revision, lineage| {
             let (names, next) = rows::segments(connection, &namespace, &page)?;
@@ -230,12 +232,12 @@ impl Session for LocalSession {
         .await
     }
 
-    fn watch(&self, target: WatchTarget) -> WatchStream {
+    fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
         WatchStream::new(Watch::open(Arc::clone(&self.site), self, target))
     }
 
-    async fn end(&self, other: &SessionId) -> Result<(), Error> {
-        let own = self.lease(END)?.number;
+    async fn end_other(self: &Arc<Self>, other: &SessionId) -> Result<(), Error> {
+        let own = self.lease().number;
         let number = Number::parse(other).ok_or_else(|| {
             Error::new(ErrorKind::InvalidInput, END)
                 .on(other)
@@ -248,23 +250,22 @@ impl Session for LocalSession {
         self.write(END, run, None).await
     }
 
-    async fn close(&self) -> Result<(), Error> {
+    async fn close(self: &Arc<Self>) -> Result<(), Error> {
         let shared = &self.site.shared;
         let was_over = self.is_over();
-        shared.end_holder(self.holder);
-        self.over.store(true, Ordering::Release);
+        shared.end_holder(self.holder, EndReason::Closed);
         let Some(Lease { number, .. }) = self.lease.clone().filter(|_| !was_over) else { return Ok(()) };
         let answer = shared.queue.submit(CLOSE, move |step| step.end_session(number), None);
         // A store that is over has no sessions.
         let Ok(answer) = answer else { return Ok(()) };
-        answer.or_later(&*self.runtime, shared.config.timeout, || shared.explain_waiting(CLOSE)).await
+        answer
+            .or_later(&**self.context.runtime(), shared.config.timeout, || shared.explain_waiting(CLOSE))
+            .await
     }
-}
 
-impl Drop for LocalSession {
     /// An observer leaves nothing; a session ends by its ttl.
-    fn drop(&mut self) {
-        self.site.shared.end_holder(self.holder);
+    fn dropped(self: &Arc<Self>) {
+        self.site.shared.end_holder(self.holder, EndReason::Closed);
     }
 }
 

@@ -5,10 +5,10 @@ use std::ffi::OsString;
 use std::fs;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
-use ha_core::backend::lock;
+use ha_core::backend::{EndReason, SessionContext, lock};
 use ha_core::runtime::{ForkGuard, LocalProcesses, Process, Processes};
 use ha_core::{Error, ErrorKind};
 
@@ -57,7 +57,7 @@ pub(crate) struct Shared {
 #[derive(Debug)]
 struct HolderState {
     number: Option<Number>,
-    over: Arc<AtomicBool>,
+    context: Arc<SessionContext>,
 }
 
 /// Tells the stores of this process apart: a name in a folder. A folder that is mounted twice has two paths, and the locks of a process do not exclude itself.
@@ -191,19 +191,23 @@ impl Shared {
         self.process.boot.as_deref().unwrap_or_default()
     }
 
-    /// Adds a session or observer of this process. The flag is set once it is over.
-    pub(crate) fn add_holder(&self, number: Option<Number>) -> (Holder, Arc<AtomicBool>) {
+    /// Registers a session or an observer, so that it ends with the store.
+    pub(crate) fn add_holder(&self, number: Option<Number>, context: &Arc<SessionContext>) -> Holder {
         let holder = self.holders_opened.fetch_add(1, Ordering::Relaxed);
-        let over = Arc::new(AtomicBool::new(self.is_over()));
-        lock(&self.holders).insert(holder, HolderState { number, over: Arc::clone(&over) });
-        (holder, over)
+        lock(&self.holders).insert(holder, HolderState { number, context: Arc::clone(context) });
+        // Checked after the insertion, which a concurrent `end` may have missed.
+        if self.is_over() {
+            self.end_holder(holder, EndReason::Lost);
+        }
+        holder
     }
 
-    /// A session or observer of this process is over: its watches end.
-    pub(crate) fn end_holder(&self, holder: Holder) {
-        if let Some(state) = lock(&self.holders).remove(&holder) {
-            state.over.store(true, Ordering::Release);
-        }
+    /// Ends a session or an observer of this process, and its watches.
+    pub(crate) fn end_holder(&self, holder: Holder, reason: EndReason) {
+        let mut holders = lock(&self.holders);
+        // Under the lock: a concurrent call must not return before the end is visible.
+        let ended = holders.remove(&holder).inspect(|state| _ = state.context.end().set(reason));
+        drop((holders, ended));
         self.hub.close_all_of(holder);
     }
 
@@ -239,7 +243,7 @@ impl Shared {
         tracing::warn!(store = %self.config.path.display(), reason = refusal.reason, "the local store is given up");
         self.queue.refuse(refusal);
         let holders: Vec<Holder> = lock(&self.holders).keys().copied().collect();
-        holders.into_iter().for_each(|holder| self.end_holder(holder));
+        holders.into_iter().for_each(|holder| self.end_holder(holder, EndReason::Lost));
         self.inbox.stop();
     }
 
