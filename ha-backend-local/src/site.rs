@@ -139,8 +139,10 @@ impl Site {
 impl Drop for Site {
     /// Lets the threads end: nobody can ask them any more.
     fn drop(&mut self) {
-        self.shared.queue.stop();
-        self.shared.inbox.stop();
+        if !self.shared.is_inherited() {
+            self.shared.queue.stop();
+            self.shared.inbox.stop();
+        }
     }
 }
 
@@ -204,6 +206,9 @@ impl Shared {
 
     /// Ends a session or an observer of this process, and its watches.
     pub(crate) fn end_holder(&self, holder: Holder, reason: EndReason) {
+        if self.is_inherited() {
+            return;
+        }
         let mut holders = lock(&self.holders);
         // Under the lock: a concurrent call must not return before the end is visible.
         let ended = holders.remove(&holder).inspect(|state| _ = state.context.end().set(reason));

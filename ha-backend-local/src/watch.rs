@@ -17,23 +17,33 @@ use crate::site::Site;
 #[derive(Debug)]
 pub(crate) struct Watch {
     site: Arc<Site>,
-    id: WatchId,
+    /// `None` if the session was over before the watch began.
+    id: Option<WatchId>,
 }
 
 impl Watch {
     /// Watches `target` for `session`.
     pub(crate) fn open(site: Arc<Site>, session: &LocalSession, target: WatchTarget) -> Self {
+        if session.is_over() {
+            return Self { site, id: None };
+        }
         let place = match &target {
             WatchTarget::Entry(key) => Place::of(&session.namespace, key.collection()),
             WatchTarget::Collection(collection) => Place::of(&session.namespace, collection),
             _ => Place::from_bytes(Vec::new()),
         };
         let id = site.shared.hub.open(session.holder, target, place);
+        // The session may have ended since the first check, and missed this watch.
         if session.is_over() {
             site.shared.hub.close(id);
         }
         site.shared.inbox.want();
-        Self { site, id }
+        Self { site, id: Some(id) }
+    }
+
+    /// The id of the watch, unless the dispatcher belongs to the parent of this process.
+    fn id(&self) -> Option<WatchId> {
+        self.id.filter(|_| !self.site.shared.is_inherited())
     }
 }
 
@@ -42,7 +52,7 @@ impl Stream for Watch {
 
     fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
         let shared = &self.site.shared;
-        match shared.hub.poll(self.id, cx.waker()) {
+        match self.id().map_or(Polled::Ended, |id| shared.hub.poll(id, cx.waker())) {
             Polled::Event(event) => Poll::Ready(Some(event)),
             Polled::Ended => Poll::Ready(None),
             Polled::Pending => Poll::Pending,
@@ -56,6 +66,8 @@ impl Stream for Watch {
 
 impl Drop for Watch {
     fn drop(&mut self) {
-        self.site.shared.hub.close(self.id);
+        if let Some(id) = self.id() {
+            self.site.shared.hub.close(id);
+        }
     }
 }
