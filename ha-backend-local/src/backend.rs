@@ -9,9 +9,8 @@ use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequ
 use ha_core::{Error, ErrorKind, Ttl};
 
 use crate::config::LocalConfig;
-use crate::keys::Number;
+use crate::keys::{self, Number};
 use crate::life::Life;
-use crate::peers;
 use crate::session::{Lease, LocalSession};
 use crate::site::Site;
 use crate::step::Step;
@@ -71,7 +70,7 @@ async fn open_session(
     let deadline = shared.clock.now() + ttl;
     let nanos = i64::try_from(ttl.as_nanos()).unwrap_or(i64::MAX);
     let (node, for_step) = (request.node.clone(), Arc::clone(&shared));
-    let process = peers::text_of(&shared, request.on_behalf_of.as_ref());
+    let process = keys::text_of(&shared.process_text, request.on_behalf_of.as_ref());
     let opening = move |step: &mut Step<'_>| {
         let number = step.next_number();
         // Its file comes first: without one it would not be seen to live.

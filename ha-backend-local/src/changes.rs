@@ -10,8 +10,7 @@ use rusqlite::{Connection, params};
 
 use crate::bell::{Audience, Topic};
 use crate::error::Failure;
-use crate::keys::Place;
-use crate::rows;
+use crate::keys::{self, Place};
 
 /// How many changes of one commit in one collection are listed one by one.
 const LISTED_MAX: usize = 16;
@@ -53,7 +52,7 @@ impl Changes {
             if name == CROWD {
                 changes.crowds.insert(place);
             } else {
-                changes.entries.insert((place, rows::name_of(&name)?), row.get(2)?);
+                changes.entries.insert((place, keys::name_of(&name)?), row.get(2)?);
             }
         }
         Ok(Some(changes))
@@ -82,7 +81,7 @@ pub(crate) fn note_all(
         for operation in operations {
             let created = match operation {
                 Operation::Update { stamp, .. } | Operation::Delete { stamp } => {
-                    rows::signed(stamp.created())
+                    keys::signed(stamp.created())
                 }
                 _ => revision,
             };

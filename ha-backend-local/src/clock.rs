@@ -96,6 +96,19 @@ pub(crate) fn wall_nanos() -> u64 {
     seconds.saturating_mul(1_000_000_000).saturating_add(u64::try_from(time.tv_nsec).unwrap_or(0))
 }
 
+/// The boot of the machine, as files name it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Boot(pub(crate) [u8; 16]);
+
+impl Boot {
+    /// The boot with this id, such as `3f1c…-…`: 32 hexadecimal digits.
+    pub(crate) fn parse(id: &str) -> Option<Self> {
+        let digits: String = id.chars().filter(char::is_ascii_hexdigit).collect();
+        let number = u128::from_str_radix(&digits, 16).ok().filter(|_| digits.len() == 32)?;
+        Some(Self(number.to_be_bytes()))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::{MachineClock, Moment};

@@ -8,8 +8,12 @@
 //! 02 6861 05 5F6861 05 6E6F646573 05 626F782D31 | identity | 1867542298624001 | 6a2b1c0000001
 //! ```
 
-use ha_core::Error;
-use ha_core::spi::{Collection, Name, SessionId};
+use bytes::Bytes;
+use ha_core::runtime::Process;
+use ha_core::spi::{Collection, Key, Name, Revision, SessionId, Stamp};
+use ha_core::{Error, ErrorKind};
+
+use crate::error::Failure;
 
 /// Where the entries of one collection of one namespace are.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,6 +73,58 @@ impl Number {
     /// The number as ids and file names have it.
     pub(crate) fn text(self) -> String {
         format!("{:x}", self.0)
+    }
+}
+
+/// A name as the file has it.
+pub(crate) fn name_of(bytes: &[u8]) -> Result<Name, Failure> {
+    let corrupt = |reason: &str| {
+        Failure::Refused(Error::new(ErrorKind::Corrupt, "read the local store").because(reason))
+    };
+    let text = std::str::from_utf8(bytes).map_err(|_invalid| corrupt("a name in it is not UTF-8"))?;
+    Name::parse(text).map_err(|_invalid| corrupt("a name in it is empty or too long"))
+}
+
+/// The stamp of what was created and modified then.
+pub(crate) fn stamp(key: Key, created: i64, modified: i64) -> Stamp {
+    Stamp::new(key, revision(created), revision(modified), Bytes::new())
+}
+
+/// A revision as the file has it.
+pub(crate) fn revision(number: i64) -> Revision {
+    Revision::new(number.cast_unsigned())
+}
+
+/// A revision as the file has it; one that no file has is later than all.
+pub(crate) fn signed(revision: Revision) -> i64 {
+    i64::try_from(revision.as_u64()).unwrap_or(i64::MAX)
+}
+
+/// A process as its sessions name it. Releases without topics pass over the additional field.
+pub(crate) fn describe(process: &Process) -> serde_json::Result<String> {
+    let mut fields: serde_json::Map<_, _> = serde_json::from_value(serde_json::to_value(process)?)?;
+    fields.insert("topics".into(), true.into());
+    serde_json::to_string(&fields)
+}
+
+/// What the row of a session says of its process.
+///
+/// With a served process it is a list of both. A release that expects one process cannot read that,
+/// and waits for the deadline.
+pub(crate) fn text_of(own: &str, served: Option<&Process>) -> String {
+    match served {
+        Some(served) => {
+            format!("[{own},{}]", serde_json::to_string(served).unwrap_or_default())
+        }
+        None => own.to_owned(),
+    }
+}
+
+/// The process that has a session, and the one that it serves.
+pub(crate) fn processes_of(text: &str) -> Option<(Process, Option<Process>)> {
+    match serde_json::from_str::<[Process; 2]>(text) {
+        Ok([process, served]) => Some((process, Some(served))),
+        Err(_no_list) => Some((serde_json::from_str(text).ok()?, None)),
     }
 }
 

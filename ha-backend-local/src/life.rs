@@ -18,7 +18,7 @@ use std::time::{Duration, SystemTime};
 use ha_core::backend::lock;
 
 use crate::access;
-use crate::clock::{MachineClock, Moment};
+use crate::clock::{Boot, MachineClock, Moment};
 use crate::filesystem::{BLOCK, keep_in_place};
 use crate::keys::Number;
 
@@ -30,19 +30,6 @@ const BYTES: usize = 40;
 /// The same with the ttl behind it, which is written once.
 const BYTES_WITH_TTL: usize = BYTES + 8;
 const MAGIC: u64 = u64::from_le_bytes(*b"ha life\x01");
-
-/// The boot of the machine, as files name it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Boot([u8; 16]);
-
-impl Boot {
-    /// The boot with this id, such as `3f1c…-…`: 32 hexadecimal digits.
-    pub(crate) fn parse(id: &str) -> Option<Self> {
-        let digits: String = id.chars().filter(char::is_ascii_hexdigit).collect();
-        let number = u128::from_str_radix(&digits, 16).ok().filter(|_| digits.len() == 32)?;
-        Some(Self(number.to_be_bytes()))
-    }
-}
 
 /// What another process can see of a session's life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -17,7 +17,7 @@ use rustix::process::{Pid, PidfdFlags, pidfd_open};
 
 use crate::clock::Moment;
 use crate::error::Failure;
-use crate::keys::Number;
+use crate::keys::{Number, processes_of};
 use crate::life::{self, Sign};
 use crate::site::Shared;
 use crate::step::Step;
@@ -78,41 +78,6 @@ struct Peer {
 impl Peer {
     fn is_over(&self) -> bool {
         self.is_dead.get() && self.served.as_ref().is_none_or(|served| LocalProcesses::new().is_gone(served))
-    }
-}
-
-/// A process as its sessions name it. Releases without topics pass over the additional field.
-pub(crate) fn describe(process: &Process) -> serde_json::Result<String> {
-    let mut fields: serde_json::Map<_, _> = serde_json::from_value(serde_json::to_value(process)?)?;
-    fields.insert("topics".into(), true.into());
-    serde_json::to_string(&fields)
-}
-
-/// Whether the process of some session hears only the common bell.
-pub(crate) fn is_any_without_topics(connection: &Connection) -> rusqlite::Result<bool> {
-    connection
-        .prepare_cached(r#"SELECT 1 FROM sessions WHERE instr(process, '"topics":true') = 0"#)?
-        .exists([])
-}
-
-/// What the row of a session says of its process.
-///
-/// With a served process it is a list of both. A release that expects one process cannot read that,
-/// and waits for the deadline.
-pub(crate) fn text_of(shared: &Shared, served: Option<&Process>) -> String {
-    match served {
-        Some(served) => {
-            format!("[{},{}]", shared.process_text, serde_json::to_string(served).unwrap_or_default())
-        }
-        None => shared.process_text.clone(),
-    }
-}
-
-/// The process that has a session, and the one that it serves.
-fn processes_of(text: &str) -> Option<(Process, Option<Process>)> {
-    match serde_json::from_str::<[Process; 2]>(text) {
-        Ok([process, served]) => Some((process, Some(served))),
-        Err(_no_list) => Some((serde_json::from_str(text).ok()?, None)),
     }
 }
 

@@ -14,6 +14,7 @@ use crate::clock::Moment;
 use crate::connection;
 use crate::error::Failure;
 use crate::hub::{Standing, WatchId};
+use crate::keys;
 use crate::peers::Peers;
 use crate::rows;
 use crate::schema::State;
@@ -209,7 +210,7 @@ impl Reader {
             return Ok(false);
         }
         let standing =
-            Standing { revision: rows::revision(state.revision), lineage: state.lineage(shared.clock, now) };
+            Standing { revision: keys::revision(state.revision), lineage: state.lineage(shared.clock, now) };
         if self.seen.is_none_or(|seen| seen.membership != state.membership) {
             self.peers.reload(&step, state.revision)?;
         }
@@ -257,7 +258,7 @@ fn tell_changes(shared: &Shared, step: &Connection, since: i64, standing: Standi
         };
         let change = match rows::entry(step, &place, &key)? {
             Some(entry) => Change::Put(entry),
-            None => Change::Removed(rows::stamp(key, created, created)),
+            None => Change::Removed(keys::stamp(key, created, created)),
         };
         told.push((place, name, change));
     }

@@ -1,12 +1,11 @@
 //! Reading entries.
 
-use bytes::Bytes;
-use ha_core::spi::{Collection, CollectionPage, Cursor, Entry, Key, Name, Order, Page, Revision, Stamp};
+use ha_core::spi::{Collection, CollectionPage, Cursor, Entry, Key, Name, Order, Page};
 use ha_core::{Error, ErrorKind};
 use rusqlite::{Connection, OptionalExtension, Row, params};
 
 use crate::error::Failure;
-use crate::keys::{Number, Place};
+use crate::keys::{Number, Place, name_of, signed, stamp};
 
 /// What guards compare, without the value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -151,28 +150,4 @@ fn read(row: &Row<'_>, collection: &Collection) -> Result<Entry, Failure> {
     let value: Vec<u8> = row.get(4)?;
     let owner = owner.map(|number| Number(number).id()).transpose()?;
     Ok(Entry::new(stamp(collection.key(name), created, modified), value.into(), owner))
-}
-
-/// A name as the file has it.
-pub(crate) fn name_of(bytes: &[u8]) -> Result<Name, Failure> {
-    let corrupt = |reason: &str| {
-        Failure::Refused(Error::new(ErrorKind::Corrupt, "read the local store").because(reason))
-    };
-    let text = std::str::from_utf8(bytes).map_err(|_invalid| corrupt("a name in it is not UTF-8"))?;
-    Name::parse(text).map_err(|_invalid| corrupt("a name in it is empty or too long"))
-}
-
-/// The stamp of what was created and modified then.
-pub(crate) fn stamp(key: Key, created: i64, modified: i64) -> Stamp {
-    Stamp::new(key, revision(created), revision(modified), Bytes::new())
-}
-
-/// A revision as the file has it.
-pub(crate) fn revision(number: i64) -> Revision {
-    Revision::new(number.cast_unsigned())
-}
-
-/// A revision as the file has it; one that no file has is later than all.
-pub(crate) fn signed(revision: Revision) -> i64 {
-    i64::try_from(revision.as_u64()).unwrap_or(i64::MAX)
 }

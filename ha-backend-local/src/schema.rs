@@ -1,13 +1,11 @@
 //! What is in the file: created once, checked each time, told of each new boot.
 
+use ha_core::spi::Lineage;
+use ha_core::{Error, ErrorKind};
 use rusqlite::{Connection, OptionalExtension, TransactionBehavior, params};
 
-use ha_core::{Error, ErrorKind};
-
-use crate::clock::{MachineClock, Moment, wall_nanos};
+use crate::clock::{Boot, MachineClock, Moment, wall_nanos};
 use crate::error::Failure;
-use crate::life::Boot;
-use ha_core::spi::Lineage;
 
 /// `hadb`: tells our files from those of other programs.
 const APPLICATION: i32 = i32::from_be_bytes(*b"hadb");

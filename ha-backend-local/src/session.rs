@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 use crate::clock::Moment;
 use crate::error::{Failure, is_busy};
 use crate::hub::Holder;
-use crate::keys::{Number, Place};
+use crate::keys::{self, Number, Place};
 use crate::life::{Life, Renewed};
 use crate::queue::Unwanted;
 use crate::reader::Reader;
@@ -135,7 +135,7 @@ impl LocalSession {
                 {
                     return Err(lost(number, LIST).into());
                 }
-                look(connection, rows::revision(state.revision), Reader::lineage(&shared, state))
+                look(connection, keys::revision(state.revision), Reader::lineage(&shared, state))
             })
         };
         self.read(LIST, read).await

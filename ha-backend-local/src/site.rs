@@ -14,17 +14,16 @@ use ha_core::{Error, ErrorKind};
 
 use crate::access;
 use crate::bell::Bells;
-use crate::clock::MachineClock;
+use crate::clock::{Boot, MachineClock};
 use crate::config::LocalConfig;
 use crate::filesystem::{refuse_network, refuse_second_path};
 use crate::gate::Gate;
 use crate::hub::{Holder, Hub};
 use crate::inbox::Inbox;
-use crate::keys::Number;
-use crate::life::Boot;
+use crate::keys::{self, Number};
 use crate::mark::Inodes;
 use crate::queue::{Queue, Refusal};
-use crate::{peers, reader, writer};
+use crate::{reader, writer};
 
 const OPEN: &str = "open the local store";
 
@@ -157,7 +156,7 @@ impl Shared {
             Error::new(ErrorKind::Unsupported, OPEN)
                 .because("the boot of this machine has no id in /proc/sys/kernel/random/boot_id")
         })?;
-        let process_text = peers::describe(&process).map_err(|error| {
+        let process_text = keys::describe(&process).map_err(|error| {
             Error::new(ErrorKind::Unsupported, OPEN)
                 .because("this process cannot be described")
                 .with_source(error)

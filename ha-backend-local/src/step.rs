@@ -8,11 +8,9 @@ use rusqlite::{Connection, params};
 
 use crate::bell::Audience;
 use crate::changes;
-use crate::clock::{MachineClock, Moment};
+use crate::clock::{Boot, MachineClock, Moment};
 use crate::error::Failure;
-use crate::keys::{Number, Place};
-use crate::life::Boot;
-use crate::peers;
+use crate::keys::{self, Number, Place};
 use crate::rows::{self, Incarnation};
 use crate::schema::{self, State};
 
@@ -67,7 +65,7 @@ impl<'a> Step<'a> {
         self.state.save(self.connection)?;
         let membership = self.state.membership;
         if membership == self.loaded.membership && company.membership != Some(membership) {
-            let has_earlier_release = peers::is_any_without_topics(self.connection)?;
+            let has_earlier_release = is_any_without_topics(self.connection)?;
             *company = Company { membership: Some(membership), has_earlier_release };
         }
         self.effects.audience.is_everyone =
@@ -173,7 +171,7 @@ impl<'a> Step<'a> {
         changes::note_all(self.connection, self.state.revision, namespace, txn, &mut self.effects.audience)?;
         let reads: Result<Vec<_>, _> =
             txn.reads().iter().map(|read| self.read_back(namespace, read)).collect();
-        let revision = rows::revision(self.state.revision);
+        let revision = keys::revision(self.state.revision);
         Ok(Outcome::Committed(Committed::new(revision, stamps, reads?, self.lineage())))
     }
 
@@ -182,7 +180,7 @@ impl<'a> Step<'a> {
         for stamp in stamps {
             let place = Place::of(namespace, stamp.key().collection());
             let found = rows::incarnation(self.connection, &place, stamp.key().name())?;
-            if let Some(found) = found.filter(|found| found.created == rows::signed(stamp.created())) {
+            if let Some(found) = found.filter(|found| found.created == keys::signed(stamp.created())) {
                 self.state.revision += 1;
                 let (revision, name) = (self.state.revision, stamp.key().name());
                 self.delete(&place, name)?;
@@ -249,7 +247,7 @@ impl<'a> Step<'a> {
                         owned.then_some(number.0),
                         &value[..]
                     ])?;
-                Ok(Some(rows::stamp(key.clone(), revision, revision)))
+                Ok(Some(keys::stamp(key.clone(), revision, revision)))
             }
             Operation::Update { stamp, value } => {
                 self.connection
@@ -257,7 +255,7 @@ impl<'a> Step<'a> {
                         "UPDATE entries SET modified = ?3, value = ?4 WHERE place = ?1 AND name = ?2",
                     )?
                     .execute(params![place.as_bytes(), name.as_str().as_bytes(), revision, &value[..]])?;
-                Ok(Some(rows::stamp(stamp.key().clone(), rows::signed(stamp.created()), revision)))
+                Ok(Some(keys::stamp(stamp.key().clone(), keys::signed(stamp.created()), revision)))
             }
             Operation::Delete { .. } => {
                 self.delete(&place, name)?;
@@ -277,7 +275,7 @@ impl<'a> Step<'a> {
     fn read_back(&self, namespace: &Name, read: &ReadBack) -> Result<Listing, Failure> {
         let place = Place::of(namespace, &read.collection);
         let (entries, more) = rows::page(self.connection, &place, &read.collection, &read.page)?;
-        Ok(Listing::new(entries, more, rows::revision(self.state.revision), self.lineage()))
+        Ok(Listing::new(entries, more, keys::revision(self.state.revision), self.lineage()))
     }
 }
 
@@ -290,12 +288,12 @@ fn is_present(found: Option<Incarnation>, _: Option<&Stamp>) -> bool {
 }
 
 fn is_held(found: Option<Incarnation>, stamp: Option<&Stamp>) -> bool {
-    found.zip(stamp).is_some_and(|(found, stamp)| found.created == rows::signed(stamp.created()))
+    found.zip(stamp).is_some_and(|(found, stamp)| found.created == keys::signed(stamp.created()))
 }
 
 fn is_unchanged(found: Option<Incarnation>, stamp: Option<&Stamp>) -> bool {
     is_held(found, stamp)
-        && found.zip(stamp).is_some_and(|(found, stamp)| found.modified == rows::signed(stamp.modified()))
+        && found.zip(stamp).is_some_and(|(found, stamp)| found.modified == keys::signed(stamp.modified()))
 }
 
 /// Whether the session `number` is alive.
@@ -315,4 +313,11 @@ fn unknown_part() -> Failure {
         Error::new(ErrorKind::Unsupported, "commit")
             .because("the transaction has a part that this release of the backend does not know"),
     )
+}
+
+/// Whether the process of some session hears only the common bell.
+fn is_any_without_topics(connection: &Connection) -> rusqlite::Result<bool> {
+    connection
+        .prepare_cached(r#"SELECT 1 FROM sessions WHERE instr(process, '"topics":true') = 0"#)?
+        .exists([])
 }
