@@ -7,7 +7,7 @@ use std::time::Duration;
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, UTIME_NOW, utimensat};
 
 use crate::clock::{Moment, wall_nanos};
-use crate::site::{Shared, beside};
+use crate::site::beside;
 
 /// How old a file gets. The usual cleaners begin at ten days.
 const OLD: Duration = Duration::from_secs(60 * 60);
@@ -20,20 +20,15 @@ pub(crate) struct Age {
 
 impl Age {
     /// Renews the times of what was not written for long. Called often, and does something once an hour.
-    pub(crate) fn keep_young(&mut self, shared: &Shared) {
-        let now = shared.clock.now();
+    pub(crate) fn keep_young(&mut self, now: Moment, database: &Path, folder: &Path) {
         if now < self.next {
             return;
         }
         self.next = now + OLD;
-        let database = ["", "-wal", "-shm"].map(|suffix| beside(&shared.config.path, suffix));
-        let others = ["gate", "bell", "mark"].map(|name| shared.folder.join(name));
-        database
-            .iter()
-            .chain(&others)
-            .chain([&shared.folder])
-            .filter(|path| is_old(path))
-            .for_each(|path| touch(path));
+        let database = ["", "-wal", "-shm"].map(|suffix| beside(database, suffix));
+        let others = ["gate", "bell", "mark"].map(|name| folder.join(name));
+        let all = database.iter().chain(&others).map(|path| path.as_path()).chain([folder]);
+        all.filter(|path| is_old(path)).for_each(touch);
     }
 }
 

@@ -5,10 +5,12 @@
 //! moved inside the gate, where no process can add to it.
 
 use std::fs;
+use std::path::Path;
 
 use rusqlite::Connection;
 
-use crate::site::{Shared, beside};
+use crate::gate::Gate;
+use crate::site::beside;
 
 /// After how many batches the log is moved into the database in any case.
 const EVERY: u32 = 256;
@@ -37,16 +39,16 @@ impl Checkpoints {
     }
 
     /// Called after each batch, outside of the gate.
-    pub(crate) fn after_batch(&mut self, shared: &Shared, connection: &Connection) {
+    pub(crate) fn after_batch(&mut self, path: &Path, gate: &Gate, connection: &Connection) {
         self.batches = self.batches.wrapping_add(1);
-        let has_grown = self.batches.is_multiple_of(LOOK_EVERY) && file_length(shared) > self.length;
+        let has_grown = self.batches.is_multiple_of(LOOK_EVERY) && file_length(path) > self.length;
         if !has_grown && !self.batches.is_multiple_of(EVERY) {
             return;
         }
         // The larger part, in the way of no other process. It is refused while another one does the same.
         let Some(log) = checkpoint(connection, "PRAGMA wal_checkpoint(PASSIVE)") else { return };
-        self.length = file_length(shared).max(LONG);
-        if log > LONG && !begin_anew(shared, connection) {
+        self.length = file_length(path).max(LONG);
+        if log > LONG && !begin_anew(gate, connection) {
             // A program that reads for a long time keeps the log as it is, and each attempt keeps all writers waiting.
             self.length = self.length.saturating_mul(2);
         }
@@ -54,8 +56,8 @@ impl Checkpoints {
 }
 
 /// Moves what was committed meanwhile, so that the next commit begins the log anew. Whether that worked.
-fn begin_anew(shared: &Shared, connection: &Connection) -> bool {
-    let Ok(_inside) = shared.gate.enter() else { return false };
+fn begin_anew(gate: &Gate, connection: &Connection) -> bool {
+    let Ok(_inside) = gate.enter() else { return false };
     checkpoint(connection, "PRAGMA wal_checkpoint(RESTART)").is_some()
 }
 
@@ -66,6 +68,6 @@ fn checkpoint(connection: &Connection, pragma: &str) -> Option<u64> {
     (was_busy == 0).then(|| u64::try_from(frames).unwrap_or(0) * FRAME)
 }
 
-fn file_length(shared: &Shared) -> u64 {
-    fs::metadata(beside(&shared.config.path, "-wal")).map_or(0, |found| found.len())
+fn file_length(path: &Path) -> u64 {
+    fs::metadata(beside(path, "-wal")).map_or(0, |found| found.len())
 }

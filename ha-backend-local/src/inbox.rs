@@ -7,10 +7,10 @@ use std::sync::Mutex;
 use ha_core::backend::lock;
 use rustix::event::{EventfdFlags, eventfd};
 
-use crate::reader::Reader;
+use crate::rows::ReadConnection;
 
 /// A question: runs on the thread of the reader.
-pub(crate) type Question = Box<dyn FnOnce(&mut Reader) + Send>;
+pub(crate) type Question = Box<dyn FnOnce(&mut ReadConnection) + Send>;
 
 /// What the thread of the reader finds when it wakes up.
 #[derive(Default)]

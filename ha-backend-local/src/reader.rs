@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::spi::{Change, Lineage, WatchTarget};
+use ha_core::spi::{Change, WatchTarget};
 use rusqlite::{Connection, OpenFlags};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
@@ -16,7 +16,7 @@ use crate::error::Failure;
 use crate::hub::{Standing, WatchId};
 use crate::keys;
 use crate::peers::Peers;
-use crate::rows;
+use crate::rows::{self, ReadConnection};
 use crate::schema::State;
 use crate::site::Shared;
 
@@ -42,11 +42,10 @@ const BUSY_WAIT: Duration = Duration::from_millis(20);
 
 /// The reader: what it has seen so far.
 #[derive(Debug)]
-pub(crate) struct Reader {
+struct Reader {
     shared: Arc<Shared>,
-    connection: Connection,
+    database: ReadConnection,
     ear: Ear,
-    seen: Option<State>,
     /// When the watches were last told all that there was.
     caught_up: Moment,
     peers: Peers,
@@ -67,9 +66,8 @@ pub(crate) fn serve(shared: &Arc<Shared>) {
     let shared = Arc::clone(shared);
     let mut reader = Reader {
         shared,
-        connection,
+        database: ReadConnection { connection, seen: None },
         ear,
-        seen: None,
         caught_up: Moment::default(),
         peers,
         age: Age::default(),
@@ -114,7 +112,7 @@ impl Reader {
             return false;
         }
         for question in found.questions {
-            question(self);
+            question(&mut self.database);
         }
         // A watch that is opened from now on waits for the next look: its bell may not be heard
         // yet, and it may have to show more than what is read here.
@@ -135,7 +133,7 @@ impl Reader {
             self.calm = (self.calm * 2).clamp(CALM_MIN, CALM_MAX);
         }
         self.peers.end_those_over();
-        self.age.keep_young(&self.shared);
+        self.age.keep_young(self.shared.clock.now(), &self.shared.config.path, &self.shared.folder);
         true
     }
 
@@ -155,28 +153,6 @@ impl Reader {
         sources.extend(self.peers.descriptors().map(|peer| PollFd::from_borrowed_fd(peer, PollFlags::IN)));
         let ready = wait(sources, Some(longest));
         self.peers.note_deaths(ready.get(bells..).unwrap_or_default());
-    }
-
-    /// Answers from one state of the database.
-    pub(crate) fn read<T>(
-        &mut self,
-        read: impl FnOnce(&Connection, &State) -> Result<T, Failure>,
-    ) -> Result<T, Failure> {
-        let step = self.connection.transaction()?;
-        let state = State::load(&step)?;
-        let answer = read(&step, &state)?;
-        step.commit()?;
-        Ok(answer)
-    }
-
-    /// What the latest state that could be read belongs to.
-    pub(crate) fn last_lineage(&self) -> Lineage {
-        self.seen.map_or_else(Lineage::default, |state| Self::lineage(&self.shared, &state))
-    }
-
-    /// What answers from `state` belong to.
-    pub(crate) fn lineage(shared: &Shared, state: &State) -> Lineage {
-        state.lineage(shared.clock, shared.clock.now())
     }
 
     /// Finds out what has changed, and tells those who want to know. Whether there were any.
@@ -199,23 +175,24 @@ impl Reader {
 
     fn try_look(&mut self, newest: WatchId, has_cause: bool) -> Result<bool, Failure> {
         let shared = Arc::clone(&self.shared);
-        let step = self.connection.transaction()?;
+        let step = self.database.connection.transaction()?;
         let state = State::load(&step)?;
         let now = shared.clock.now();
         let is_only_busy = |seen: State| {
             seen.membership == state.membership && state.revision - seen.revision > CHANGES_MAX as i64
         };
-        if !has_cause && self.seen.is_some_and(is_only_busy) && now < self.caught_up + CATCH_UP_EVERY {
+        if !has_cause && self.database.seen.is_some_and(is_only_busy) && now < self.caught_up + CATCH_UP_EVERY
+        {
             // Others commit fast, and none has rung for this process.
             return Ok(false);
         }
         let standing =
-            Standing { revision: keys::revision(state.revision), lineage: state.lineage(shared.clock, now) };
-        if self.seen.is_none_or(|seen| seen.membership != state.membership) {
+            Standing { revision: keys::revision(state.revision), lineage: state.lineage(shared.clock) };
+        if self.database.seen.is_none_or(|seen| seen.membership != state.membership) {
             self.peers.reload(&step, state.revision)?;
         }
         let mut told = false;
-        match self.seen {
+        match self.database.seen {
             Some(seen) if seen.revision == state.revision => {}
             Some(seen) if seen.revision >= state.trimmed => {
                 told = tell_changes(&shared, &step, seen.revision, standing)?;
@@ -231,7 +208,7 @@ impl Reader {
             shared.hub.put_snapshot(watch, entries, standing);
         }
         step.commit()?;
-        (self.seen, self.caught_up) = (Some(state), now);
+        (self.database.seen, self.caught_up) = (Some(state), now);
         Ok(told)
     }
 }

@@ -6,6 +6,29 @@ use rusqlite::{Connection, OptionalExtension, Row, params};
 
 use crate::error::Failure;
 use crate::keys::{Number, Place, name_of, signed, stamp};
+use crate::schema::State;
+
+/// The connection of the reader thread.
+#[derive(Debug)]
+pub(crate) struct ReadConnection {
+    pub(crate) connection: Connection,
+    /// The state that the watches were last brought up to.
+    pub(crate) seen: Option<State>,
+}
+
+impl ReadConnection {
+    /// Answers from one state of the database.
+    pub(crate) fn read<T>(
+        &mut self,
+        read: impl FnOnce(&Connection, &State) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        let step = self.connection.transaction()?;
+        let state = State::load(&step)?;
+        let answer = read(&step, &state)?;
+        step.commit()?;
+        Ok(answer)
+    }
+}
 
 /// What guards compare, without the value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -96,9 +96,13 @@ impl State {
     }
 
     /// What answers of `now` belong to. No session outlives a boot or its file, so that none ever sees another history.
-    pub(crate) fn lineage(&self, clock: MachineClock, now: Moment) -> Lineage {
+    pub(crate) fn lineage(&self, clock: MachineClock) -> Lineage {
         let lineage = Lineage::default();
-        if self.is_holding(now) { lineage.held_until(clock.instant(self.hold_until)) } else { lineage }
+        if self.is_holding(clock.now()) {
+            lineage.held_until(clock.instant(self.hold_until))
+        } else {
+            lineage
+        }
     }
 }
 

@@ -19,8 +19,7 @@ use crate::hub::Holder;
 use crate::keys::{self, Number, Place};
 use crate::life::{Life, Renewed};
 use crate::queue::Unwanted;
-use crate::reader::Reader;
-use crate::rows;
+use crate::rows::{self, ReadConnection};
 use crate::site::{Shared, Site};
 use crate::step::{Step, is_alive, lost};
 use crate::watch::Watch;
@@ -103,12 +102,12 @@ impl LocalSession {
     async fn read<T: Send + 'static>(
         &self,
         operation: &'static str,
-        read: impl FnOnce(&mut Reader) -> Result<T, Failure> + Send + 'static,
+        read: impl FnOnce(&mut ReadConnection) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Error> {
         let shared = &self.site.shared;
         let (answer, receiver) = oneshot::channel();
         // Whoever asked may have stopped waiting.
-        let question = Box::new(move |reader: &mut Reader| drop(answer.send(read(reader))));
+        let question = Box::new(move |reader: &mut ReadConnection| drop(answer.send(read(reader))));
         if !shared.inbox.ask(question) {
             return Err(self.gone(operation));
         }
@@ -127,15 +126,15 @@ impl LocalSession {
         look: impl FnOnce(&Connection, Revision, Lineage) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Error> {
         let number = self.lease.as_ref().map(|lease| lease.number);
-        let shared = Arc::clone(&self.site.shared);
-        let read = move |reader: &mut Reader| {
+        let clock = self.site.shared.clock;
+        let read = move |reader: &mut ReadConnection| {
             reader.read(|connection, state| {
                 if let Some(number) = number
                     && !is_alive(connection, number)?
                 {
                     return Err(lost(number, LIST).into());
                 }
-                look(connection, keys::revision(state.revision), Reader::lineage(&shared, state))
+                look(connection, keys::revision(state.revision), state.lineage(clock))
             })
         };
         self.read(LIST, read).await
@@ -271,7 +270,7 @@ impl SessionProtocol for LocalSession {
 
 /// Renews on the thread of the reader: the proof first, then whether it counts.
 fn renew(
-    reader: &mut Reader,
+    reader: &mut ReadConnection,
     shared: &Shared,
     life: &Life,
     number: Number,
@@ -288,7 +287,7 @@ fn renew(
     let renewed = renewed.map_err(fail)?;
     let checked = reader.read(|connection, state| {
         if is_alive(connection, number)? {
-            Ok(Reader::lineage(shared, state))
+            Ok(state.lineage(shared.clock))
         } else {
             Err(lost(number, RENEW).into())
         }
@@ -297,7 +296,7 @@ fn renew(
         Ok(lineage) => Ok((renewed, lineage)),
         // A process that was stopped while it repairs the log keeps everybody from reading, and nobody can have ended the session meanwhile.
         Err(Failure::Database(error)) if is_busy(&error) && renewed == Renewed::InTime => {
-            Ok((renewed, reader.last_lineage()))
+            Ok((renewed, reader.seen.map(|state| state.lineage(shared.clock)).unwrap_or_default()))
         }
         Err(failure) => Err(failure),
     }

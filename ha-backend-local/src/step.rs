@@ -84,7 +84,7 @@ impl<'a> Step<'a> {
     }
 
     fn lineage(&self) -> Lineage {
-        self.state.lineage(self.clock, self.now())
+        self.state.lineage(self.clock)
     }
 
     /// The id by which the store knows the present boot.

@@ -58,7 +58,7 @@ pub(crate) fn serve(shared: &Arc<Shared>) {
         let done = batch(shared, &mut connection, &mut company);
         drop(inside);
         done.publish(shared);
-        checkpoints.after_batch(shared, &connection);
+        checkpoints.after_batch(&shared.config.path, &shared.gate, &connection);
     }
     if shared.is_over() {
         return;
