@@ -13,7 +13,8 @@ use rustix::fs::OFlags;
 use rustix::io::Errno;
 use rustix::process::geteuid;
 
-use crate::site::folder_of;
+use crate::error::OPEN;
+use crate::files::folder_of;
 
 /// What to do about a link among the files of a store.
 pub(crate) const LINK: &str =
@@ -90,7 +91,7 @@ pub(crate) fn refuse_foreign(path: &Path, companion: Option<&Path>) -> Result<()
     if !is_open || is_known {
         return Ok(());
     }
-    Err(Error::new(ErrorKind::Denied, "open the local store").on(path.display()).because(format_args!(
+    Err(Error::new(ErrorKind::Denied, OPEN).on(path.display()).because(format_args!(
         "user {found} created it in a folder where everybody may create files, and could lead this process to \
          other files; choose a folder of the service's own"
     )))

@@ -1,21 +1,41 @@
 //! The backend of the contract.
 
-use std::sync::{Arc, LazyLock};
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::sync::{Arc, LazyLock, Mutex, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use ha_core::backend::{CheckedSession, SessionContext, check_ttl};
+use ha_core::backend::{CheckedSession, SessionContext, check_ttl, lock};
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind, Ttl};
+use rusqlite::{Connection, OpenFlags};
 
-use crate::config::LocalConfig;
+use crate::access;
+use crate::config::{Durability, LocalConfig};
+use crate::connection;
+use crate::error::{Failure, OPEN};
+use crate::files::{beside, canonical, folder_of, refused};
+use crate::filesystem::keep_in_place;
 use crate::keys::{self, Number};
-use crate::life::Life;
+use crate::life::{self, Life};
+use crate::mark::{Inodes, Mark};
+use crate::peers;
+use crate::queue::Refusal;
+use crate::reader;
+use crate::schema::{self, Found, Legacy, State};
 use crate::session::{Lease, LocalSession};
-use crate::site::Site;
+use crate::site::{FORKED, Shared, Site};
 use crate::step::Step;
+use crate::writer;
 
-const OPEN: &str = "open a session";
+const OPEN_SESSION: &str = "open a session";
+
+/// How long to wait for programs that write without passing the gate, before looking whether anybody still wants to write.
+const BUSY_WAIT: Duration = Duration::from_millis(50);
 
 /// A file as a store for the processes of one machine.
 ///
@@ -38,7 +58,7 @@ impl LocalBackend {
     /// # Errors
     /// `Denied`, `InvalidInput`, `Unavailable`: the store cannot be opened; nothing is known about it.
     pub fn writer(&self) -> Result<Option<u32>, Error> {
-        let site = Site::get(&self.config)?;
+        let site = open_store(&self.config)?;
         Ok(site.shared.gate.occupant().map(|process| u32::try_from(process).unwrap_or(0)))
     }
 }
@@ -51,7 +71,7 @@ impl Backend for LocalBackend {
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         check_ttl(capabilities(), request.ttl)?;
-        let site = Site::get(&self.config)?;
+        let site = open_store(&self.config)?;
         let session = match request.ttl {
             Some(ttl) => open_session(site, request, ttl).await?,
             None => open_observer(site, request).await?,
@@ -76,9 +96,11 @@ async fn open_session(
         // Its file comes first: without one it would not be seen to live.
         let boot = step.boot()?;
         let life = Life::create(&for_step.folder, boot, number, deadline, ttl).map_err(|error| {
-            Error::new(ErrorKind::Unavailable, OPEN).on(for_step.folder.display()).because(format_args!(
-                "{error}; this user must be able to create files there, and the disk must have room"
-            ))
+            Error::new(ErrorKind::Unavailable, OPEN_SESSION).on(for_step.folder.display()).because(
+                format_args!(
+                    "{error}; this user must be able to create files there, and the disk must have room"
+                ),
+            )
         })?;
         step.open_session(&node, nanos, &process)?;
         Ok((number, Arc::new(life)))
@@ -91,9 +113,10 @@ async fn open_session(
             None,
         ));
     };
-    let answer = shared.queue.submit(OPEN, opening, Some(Arc::new(unwanted)))?;
-    let (number, life) =
-        answer.within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN)).await?;
+    let answer = shared.queue.submit(OPEN_SESSION, opening, Some(Arc::new(unwanted)))?;
+    let (number, life) = answer
+        .within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN_SESSION))
+        .await?;
     let context = SessionContext::new(number.id()?, Some(ttl), request.runtime);
     Ok(LocalSession::new(site, capabilities(), context, request.namespace, Some(Lease { number, life })))
 }
@@ -102,8 +125,8 @@ async fn open_session(
 async fn open_observer(site: Arc<Site>, request: SessionRequest) -> Result<LocalSession, Error> {
     let shared = Arc::clone(&site.shared);
     // Also finds out whether the store can be used.
-    let answer = shared.queue.submit(OPEN, |_| Ok(()), None)?;
-    answer.within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN)).await?;
+    let answer = shared.queue.submit(OPEN_SESSION, |_| Ok(()), None)?;
+    answer.within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN_SESSION)).await?;
     let random = (request.runtime.random(), request.runtime.random());
     let id = SessionId::parse(&format!("o{:016x}{:016x}", random.0, random.1))?;
     let context = SessionContext::new(id, None, request.runtime);
@@ -123,4 +146,252 @@ fn capabilities() -> &'static Capabilities {
         capabilities
     });
     &CAPABILITIES
+}
+
+/// Tells the stores of this process apart: a name in a folder. A folder that is mounted twice has two paths, and the locks of a process do not exclude itself.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Spot {
+    device: u64,
+    folder: u64,
+    name: OsString,
+}
+
+impl Spot {
+    /// The spot of the file at `path`, which is there or can be created.
+    fn of(path: &Path) -> Result<Self, Error> {
+        let folder = fs::metadata(folder_of(path)).map_err(|error| refused(path, &error))?;
+        let name = path.file_name().unwrap_or_default().to_owned();
+        Ok(Self { device: folder.dev(), folder: folder.ino(), name })
+    }
+}
+
+/// A store that this process has used. Its threads keep what they share until they have closed the database.
+#[derive(Debug)]
+struct Known {
+    site: Weak<Site>,
+    shared: Weak<Shared>,
+}
+
+/// The store that `config` names. All who use it in this process share it.
+fn open_store(config: &LocalConfig) -> Result<Arc<Site>, Error> {
+    static SITES: Mutex<BTreeMap<Spot, Known>> = Mutex::new(BTreeMap::new());
+    let path = canonical(&config.path)?;
+    let spot = Spot::of(&path)?;
+    let mut sites = lock(&SITES);
+    sites.retain(|_, known| known.shared.strong_count() > 0);
+    if sites.get(&spot).and_then(|known| known.shared.upgrade()).is_some_and(|it| it.is_inherited()) {
+        return Err(Error::new(ErrorKind::Unsupported, OPEN).on(path.display()).because(FORKED));
+    }
+    if let Some(site) = sites.get(&spot).and_then(|known| known.site.upgrade()) {
+        if site.shared.is_moved() {
+            site.shared.end_moved();
+        }
+        if !site.shared.is_over() {
+            return Ok(site);
+        }
+    }
+    let site = Arc::new(start_threads(LocalConfig { path, ..config.clone() })?);
+    let known = Known { site: Arc::downgrade(&site), shared: Arc::downgrade(&site.shared) };
+    sites.insert(spot, known);
+    Ok(site)
+}
+
+fn start_threads(config: LocalConfig) -> Result<Site, Error> {
+    let shared = Arc::new(Shared::prepare(config)?);
+    let spawn = |name: &str, run: fn(&Arc<Shared>)| {
+        let shared = Arc::clone(&shared);
+        let thread = std::thread::Builder::new().name(name.into()).spawn(move || run(&shared));
+        thread.map(drop).map_err(|error| {
+            Error::new(ErrorKind::Unavailable, OPEN)
+                .because(format_args!("no thread for it: {error}; check the limits"))
+        })
+    };
+    let site = Site { shared: Arc::clone(&shared) };
+    spawn("ha-local-write", write)?;
+    spawn("ha-local-read", reader::serve)?;
+    Ok(site)
+}
+
+/// Runs the writer thread, which opens the database first.
+fn write(shared: &Arc<Shared>) {
+    match open(shared) {
+        Ok(connection) => writer::serve(shared, connection),
+        Err(error) => shared.end(&Refusal::of(&error)),
+    }
+}
+
+/// Opens the database as the only one of this process group that does so now.
+fn open(shared: &Shared) -> Result<Connection, Error> {
+    let path = &shared.config.path;
+    let fail = |error: rusqlite::Error| Failure::Database(error).into_error(OPEN, path);
+    let _inside = shared.gate.enter().map_err(|error| {
+        Error::new(ErrorKind::Unavailable, OPEN)
+            .on(path.display())
+            .because(format_args!("its folder takes no locks: {error}; choose a local disk"))
+    })?;
+    refuse_read_only(path)?;
+    let before = Inodes::look(path).map_err(|error| unreadable(shared, &error))?;
+    let mark = Mark::read(&shared.folder).map_err(|error| unreadable(shared, &error))?;
+    refuse_torn(path, mark, before)?;
+    create_files(path, before).map_err(|error| unreadable(shared, &error))?;
+    let mut connection = connection::open(path, OpenFlags::SQLITE_OPEN_CREATE).map_err(fail)?;
+    connection.busy_timeout(shared.config.timeout).map_err(fail)?;
+    let found = schema::look(&connection, shared.boot_text())
+        .map_err(|failure| failure.into_error(OPEN, path).on(path.display()))?;
+    prepare(shared, &mut connection, found, mark, before)
+        .map_err(|failure| failure.into_error(OPEN, path))?;
+    connection.busy_timeout(BUSY_WAIT).map_err(fail)?;
+    share(shared);
+    remember(shared, &connection, mark, before).map_err(|failure| failure.into_error(OPEN, path))?;
+    Ok(connection)
+}
+
+/// Refuses a file that this user cannot write, before SQLite makes files beside it that nobody can write either.
+fn refuse_read_only(path: &Path) -> Result<(), Error> {
+    match rustix::fs::access(path, rustix::fs::Access::WRITE_OK) {
+        Ok(()) | Err(rustix::io::Errno::NOENT) => Ok(()),
+        Err(error) => Err(Error::new(ErrorKind::Denied, OPEN)
+            .on(path.display())
+            .because(format_args!("{error}; change its owner or its mode, so that this user can write it"))),
+    }
+}
+
+/// Creates what SQLite would create otherwise, the database first: without one the rest looks like that of another store.
+///
+/// SQLite writes to the index of its log through memory. Where a copy-on-write file system finds no room for that, the kernel ends the process (SIGBUS).
+fn create_files(path: &Path, before: Inodes) -> std::io::Result<()> {
+    let create = |path: &Path| access::options().write(true).create_new(true).open(path);
+    if before.database == 0 {
+        access::keep_readers_out(&create(path)?)?;
+    }
+    if !before.has_index() {
+        let index = create(&beside(path, "-shm"))?;
+        keep_in_place(&index);
+        access::share(&index, path);
+    }
+    Ok(())
+}
+
+/// Gives what is beside the database to those who may write that.
+fn share(shared: &Shared) {
+    let path = &shared.config.path;
+    if access::has_readers(path) {
+        tracing::warn!(
+            store = %path.display(),
+            "users who may not write the local store can read it, and keep everybody from committing by a lock; use `chmod` on it and on its -wal and -shm"
+        );
+    }
+    shared.gate.share(path);
+    shared.bells.share(path);
+    for other in [&shared.folder, &shared.folder.join("mark")] {
+        if let Ok(file) = access::options().read(true).open(other) {
+            access::share(&file, path);
+        }
+    }
+}
+
+/// Makes the file a store of this boot. What that changes survives a loss of power: revisions are counted on from it.
+fn prepare(
+    shared: &Shared,
+    connection: &mut Connection,
+    found: Found,
+    mark: Mark,
+    before: Inodes,
+) -> Result<(), Failure> {
+    let mode: String = connection.query_row("PRAGMA journal_mode = WAL", [], |row| row.get(0))?;
+    if mode != "wal" {
+        return Err(Error::new(ErrorKind::Unsupported, OPEN)
+            .because("its file system has no shared memory for the log of SQLite; choose a local disk")
+            .into());
+    }
+    connection.execute_batch("PRAGMA wal_autocheckpoint = 0; PRAGMA synchronous = FULL")?;
+    let is_same = match found {
+        Found::Current => mark.is_of(before),
+        Found::OtherBoot => mark.is_of(before) && peers::is_any_alive(shared, connection)?,
+        Found::Nothing => false,
+    };
+    let legacy = if is_same { Legacy::default() } else { legacy(shared, mark)? };
+    match found {
+        Found::Nothing => schema::create(connection, shared.boot_text(), legacy)?,
+        Found::OtherBoot if is_same => schema::join(connection)?,
+        Found::OtherBoot => schema::begin_boot(connection, shared.boot_text(), legacy)?,
+        Found::Current if !is_same => schema::replace(connection, legacy)?,
+        // The log has to be there, so that its loss is noticed.
+        Found::Current => connection.execute_batch("BEGIN IMMEDIATE; UPDATE store SET one = 1; COMMIT")?,
+    }
+    if !is_same {
+        connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(()))?;
+        File::open(folder_of(&shared.config.path))
+            .and_then(|folder| folder.sync_all())
+            .map_err(|error| unreadable(shared, &error))?;
+    }
+    if shared.config.durability == Durability::Normal {
+        connection.execute_batch("PRAGMA synchronous = NORMAL")?;
+    }
+    Ok(())
+}
+
+/// Refuses a database beside the log of another one: SQLite would take that for its own.
+fn refuse_torn(path: &Path, mark: Mark, found: Inodes) -> Result<(), Error> {
+    if !mark.is_torn_by(found) {
+        return Ok(());
+    }
+    let reason = "the file was moved, deleted or replaced, and the -wal or -shm beside it belongs to the one before; \
+        do the same with these two";
+    Err(Error::new(ErrorKind::Unavailable, OPEN).on(path.display()).because(reason))
+}
+
+/// What the store that was at the path before leaves: its sessions may still believe in their grants. Files of sessions of earlier boots are removed.
+fn legacy(shared: &Shared, mark: Mark) -> Result<Legacy, Error> {
+    let unreadable = |error| unreadable(shared, &error);
+    // Whoever dies on the way leaves files that the mark does not know.
+    Mark { revision: mark.revision, ..Mark::default() }.write(&shared.folder).map_err(unreadable)?;
+    let latest = life::latest_deadline(&shared.folder, shared.boot, shared.clock).map_err(unreadable)?;
+    Ok(Legacy { hold_until: latest.unwrap_or_default(), revision: mark.revision })
+}
+
+/// Remembers which files are used, here and for whoever opens others at the same path.
+fn remember(shared: &Shared, connection: &Connection, mark: Mark, before: Inodes) -> Result<(), Failure> {
+    let path = &shared.config.path;
+    let files = Inodes::look(path).map_err(|error| unreadable(shared, &error))?;
+    let is_moved = before.database != 0 && before.database != files.database;
+    if is_moved || !files.are_complete() {
+        return Err(Error::new(ErrorKind::Unavailable, OPEN)
+            .on(path.display())
+            .because("it was moved while it was being opened; try again")
+            .into());
+    }
+    if files != mark.files {
+        let revision = State::load(connection)?.revision;
+        Mark { files, revision }.write(&shared.folder).map_err(|error| unreadable(shared, &error))?;
+    }
+    shared.remember_files();
+    Ok(())
+}
+
+fn unreadable(shared: &Shared, error: &std::io::Error) -> Error {
+    let advice = if access::is_link(error) {
+        access::LINK
+    } else {
+        "this user must be able to create and delete files there"
+    };
+    Error::new(ErrorKind::Denied, OPEN).on(shared.folder.display()).because(format_args!("{error}; {advice}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Spot;
+    use ha_conformance::servers::Folder;
+
+    #[test]
+    fn a_store_is_the_same_by_each_path_to_its_folder() {
+        let folder = Folder::new("spot");
+        let (one, two) = (folder.path().join("one"), folder.path().join("two"));
+        std::fs::create_dir(&one).unwrap();
+        std::os::unix::fs::symlink(&one, &two).unwrap();
+        let spot = |path: std::path::PathBuf| Spot::of(&path).unwrap();
+        assert_eq!(spot(one.join("ha.db")), spot(two.join("ha.db")));
+        assert!(spot(one.join("ha.db")) != spot(one.join("other.db")));
+        assert!(spot(one.join("ha.db")) != spot(folder.path().join("ha.db")));
+    }
 }

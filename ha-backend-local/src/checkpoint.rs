@@ -9,8 +9,8 @@ use std::path::Path;
 
 use rusqlite::Connection;
 
+use crate::files::beside;
 use crate::gate::Gate;
-use crate::site::beside;
 
 /// After how many batches the log is moved into the database in any case.
 const EVERY: u32 = 256;

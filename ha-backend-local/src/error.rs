@@ -5,6 +5,9 @@ use std::path::Path;
 use ha_core::{Error, ErrorKind};
 use rusqlite::ErrorCode;
 
+/// The operation that errors name while a store is being opened.
+pub(crate) const OPEN: &str = "open the local store";
+
 /// Why a step on the database was not done. Nothing of it was.
 #[derive(Debug)]
 pub(crate) enum Failure {

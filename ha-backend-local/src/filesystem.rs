@@ -12,9 +12,8 @@ use std::path::Path;
 use ha_core::{Error, ErrorKind};
 use rustix::fs::{IFlags, Mode, OFlags, ioctl_getflags, ioctl_setflags};
 
-use crate::site::folder_of;
-
-const OPEN: &str = "open the local store";
+use crate::error::OPEN;
+use crate::files::folder_of;
 
 /// Types of file systems, as `statfs` tells them, that other machines may write to at the same time.
 const NETWORK: &[(u64, &str)] = &[

@@ -37,7 +37,6 @@
 //! two stores of one, for at most a ttl. A file restored from a backup during one boot goes back to old revisions; see the README.
 
 mod access;
-mod age;
 mod awake;
 mod backend;
 mod bell;
@@ -47,6 +46,7 @@ mod clock;
 mod config;
 mod connection;
 mod error;
+mod files;
 mod filesystem;
 mod gate;
 mod hub;

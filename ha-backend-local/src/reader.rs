@@ -7,12 +7,12 @@ use ha_core::spi::{Change, WatchTarget};
 use rusqlite::{Connection, OpenFlags};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
-use crate::age::Age;
 use crate::bell::Ear;
 use crate::changes::Changes;
 use crate::clock::Moment;
 use crate::connection;
 use crate::error::Failure;
+use crate::files::Age;
 use crate::hub::{Standing, WatchId};
 use crate::keys;
 use crate::peers::Peers;

@@ -5,7 +5,7 @@ use ha_core::{Error, ErrorKind};
 use rusqlite::{Connection, OptionalExtension, TransactionBehavior, params};
 
 use crate::clock::{Boot, MachineClock, Moment, wall_nanos};
-use crate::error::Failure;
+use crate::error::{Failure, OPEN};
 
 /// `hadb`: tells our files from those of other programs.
 const APPLICATION: i32 = i32::from_be_bytes(*b"hadb");
@@ -140,7 +140,7 @@ pub(crate) fn look(connection: &Connection, boot: &str) -> Result<Found, Failure
     match same {
         Some(true) => Ok(Found::Current),
         Some(false) => Ok(Found::OtherBoot),
-        None => Err(Error::new(ErrorKind::Corrupt, "open the local store")
+        None => Err(Error::new(ErrorKind::Corrupt, OPEN)
             .because("it lacks its first row; restore it from a backup")
             .into()),
     }
@@ -219,5 +219,5 @@ pub(crate) fn join(connection: &Connection) -> Result<(), Failure> {
 }
 
 fn incompatible(reason: &str) -> Error {
-    Error::new(ErrorKind::Incompatible, "open the local store").because(reason)
+    Error::new(ErrorKind::Incompatible, OPEN).because(reason)
 }

@@ -1,12 +1,11 @@
 //! A store as this process uses it: one writer and one reader for all of its sessions.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::fs;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use ha_core::backend::{EndReason, SessionContext, lock};
 use ha_core::runtime::{ForkGuard, LocalProcesses, Process, Processes};
@@ -16,6 +15,8 @@ use crate::access;
 use crate::bell::Bells;
 use crate::clock::{Boot, MachineClock};
 use crate::config::LocalConfig;
+use crate::error::OPEN;
+use crate::files::{beside, folder_of, refused};
 use crate::filesystem::{refuse_network, refuse_second_path};
 use crate::gate::Gate;
 use crate::hub::{Holder, Hub};
@@ -23,9 +24,6 @@ use crate::inbox::Inbox;
 use crate::keys::{self, Number};
 use crate::mark::Inodes;
 use crate::queue::{Queue, Refusal};
-use crate::{reader, writer};
-
-const OPEN: &str = "open the local store";
 
 /// What the sessions, the writer and the reader of one store share.
 #[derive(Debug)]
@@ -59,80 +57,14 @@ struct HolderState {
     context: Arc<SessionContext>,
 }
 
-/// Tells the stores of this process apart: a name in a folder. A folder that is mounted twice has two paths, and the locks of a process do not exclude itself.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Spot {
-    device: u64,
-    folder: u64,
-    name: OsString,
-}
-
-impl Spot {
-    /// The spot of the file at `path`, which is there or can be created.
-    fn of(path: &Path) -> Result<Self, Error> {
-        let folder = fs::metadata(folder_of(path)).map_err(|error| refused(path, &error))?;
-        let name = path.file_name().unwrap_or_default().to_owned();
-        Ok(Self { device: folder.dev(), folder: folder.ino(), name })
-    }
-}
-
-/// A store that this process has used. Its threads keep what they share until they have closed the database.
-#[derive(Debug)]
-struct Known {
-    site: Weak<Site>,
-    shared: Weak<Shared>,
-}
-
 /// Why a child cannot go on where its parent was.
-const FORKED: &str = "this process was forked from one that uses the store, and has neither its threads nor its locks; \
+pub(crate) const FORKED: &str = "this process was forked from one that uses the store, and has neither its threads nor its locks; \
     connect after the fork, or let the child execute a program of its own";
 
 /// Keeps the threads of a store running.
 #[derive(Debug)]
 pub(crate) struct Site {
     pub(crate) shared: Arc<Shared>,
-}
-
-impl Site {
-    /// The store that `config` names. All who use it in this process share it.
-    pub(crate) fn get(config: &LocalConfig) -> Result<Arc<Self>, Error> {
-        static SITES: Mutex<BTreeMap<Spot, Known>> = Mutex::new(BTreeMap::new());
-        let path = canonical(&config.path)?;
-        let spot = Spot::of(&path)?;
-        let mut sites = lock(&SITES);
-        sites.retain(|_, known| known.shared.strong_count() > 0);
-        if sites.get(&spot).and_then(|known| known.shared.upgrade()).is_some_and(|it| it.is_inherited()) {
-            return Err(Error::new(ErrorKind::Unsupported, OPEN).on(path.display()).because(FORKED));
-        }
-        if let Some(site) = sites.get(&spot).and_then(|known| known.site.upgrade()) {
-            if site.shared.is_moved() {
-                site.shared.end_moved();
-            }
-            if !site.shared.is_over() {
-                return Ok(site);
-            }
-        }
-        let site = Arc::new(Self::start(LocalConfig { path, ..config.clone() })?);
-        let known = Known { site: Arc::downgrade(&site), shared: Arc::downgrade(&site.shared) };
-        sites.insert(spot, known);
-        Ok(site)
-    }
-
-    fn start(config: LocalConfig) -> Result<Self, Error> {
-        let shared = Arc::new(Shared::prepare(config)?);
-        let spawn = |name: &str, run: fn(&Arc<Shared>)| {
-            let shared = Arc::clone(&shared);
-            let thread = std::thread::Builder::new().name(name.into()).spawn(move || run(&shared));
-            thread.map(drop).map_err(|error| {
-                Error::new(ErrorKind::Unavailable, OPEN)
-                    .because(format_args!("no thread for it: {error}; check the limits"))
-            })
-        };
-        let site = Self { shared: Arc::clone(&shared) };
-        spawn("ha-local-write", writer::serve)?;
-        spawn("ha-local-read", reader::serve)?;
-        Ok(site)
-    }
 }
 
 impl Drop for Site {
@@ -146,7 +78,8 @@ impl Drop for Site {
 }
 
 impl Shared {
-    fn prepare(config: LocalConfig) -> Result<Self, Error> {
+    /// Checks the location of the store, and opens the files beside the database.
+    pub(crate) fn prepare(config: LocalConfig) -> Result<Self, Error> {
         let at = |error: std::io::Error| refused(&config.path, &error);
         refuse_network(folder_of(&config.path))?;
         refuse_second_path(&config.path)?;
@@ -300,62 +233,5 @@ impl Shared {
     fn look_at_files(&self) -> Option<(Inodes, u64)> {
         let files = Inodes::look(&self.config.path).ok().filter(|files| files.are_complete())?;
         Some((files, fs::metadata(self.folder.join("gate")).ok()?.ino()))
-    }
-}
-
-/// The path of a file or folder that belongs to the one at `path`.
-pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(suffix);
-    name.into()
-}
-
-/// The folder that the file at `path`, which is not relative, is in.
-pub(crate) fn folder_of(path: &Path) -> &Path {
-    path.parent().unwrap_or(Path::new("/"))
-}
-
-/// One path for each file, whatever links lead to it.
-fn canonical(path: &Path) -> Result<PathBuf, Error> {
-    access::refuse_foreign_links(path)?;
-    if let Ok(path) = fs::canonicalize(path) {
-        return Ok(path);
-    }
-    let invalid = |reason: &str| Error::new(ErrorKind::InvalidInput, OPEN).on(path.display()).because(reason);
-    let name = path.file_name().ok_or_else(|| invalid("it names no file"))?;
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let parent = fs::canonicalize(parent).map_err(|error| refused(path, &error))?;
-    Ok(parent.join(name))
-}
-
-fn refused(path: &Path, error: &std::io::Error) -> Error {
-    let (kind, advice) = match error.kind() {
-        _ if access::is_link(error) => (ErrorKind::Denied, access::LINK),
-        std::io::ErrorKind::PermissionDenied | std::io::ErrorKind::ReadOnlyFilesystem => {
-            (ErrorKind::Denied, "this user must be able to create and write files in its folder")
-        }
-        std::io::ErrorKind::NotFound => {
-            (ErrorKind::InvalidInput, "create its folder, or choose another path")
-        }
-        _ => (ErrorKind::Unavailable, "look at the folder and at the limits of this process"),
-    };
-    Error::new(kind, OPEN).on(path.display()).because(format_args!("{error}; {advice}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Spot;
-    use ha_conformance::servers::Folder;
-
-    #[test]
-    fn a_store_is_the_same_by_each_path_to_its_folder() {
-        let folder = Folder::new("spot");
-        let (one, two) = (folder.path().join("one"), folder.path().join("two"));
-        std::fs::create_dir(&one).unwrap();
-        std::os::unix::fs::symlink(&one, &two).unwrap();
-        let spot = |path: std::path::PathBuf| Spot::of(&path).unwrap();
-        assert_eq!(spot(one.join("ha.db")), spot(two.join("ha.db")));
-        assert!(spot(one.join("ha.db")) != spot(one.join("other.db")));
-        assert!(spot(one.join("ha.db")) != spot(folder.path().join("ha.db")));
     }
 }

@@ -1,0 +1,89 @@
+//! The files of a store: their paths, and keeping them from the cleaners of `/tmp`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use ha_core::{Error, ErrorKind};
+use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, UTIME_NOW, utimensat};
+
+use crate::access;
+use crate::clock::{Moment, wall_nanos};
+use crate::error::OPEN;
+
+/// The path of a file or folder that belongs to the one at `path`.
+pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(suffix);
+    name.into()
+}
+
+/// The folder that the file at `path`, which is not relative, is in.
+pub(crate) fn folder_of(path: &Path) -> &Path {
+    path.parent().unwrap_or(Path::new("/"))
+}
+
+/// One path for each file, whatever links lead to it.
+pub(crate) fn canonical(path: &Path) -> Result<PathBuf, Error> {
+    access::refuse_foreign_links(path)?;
+    if let Ok(path) = fs::canonicalize(path) {
+        return Ok(path);
+    }
+    let invalid = |reason: &str| Error::new(ErrorKind::InvalidInput, OPEN).on(path.display()).because(reason);
+    let name = path.file_name().ok_or_else(|| invalid("it names no file"))?;
+    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let parent = fs::canonicalize(parent).map_err(|error| refused(path, &error))?;
+    Ok(parent.join(name))
+}
+
+pub(crate) fn refused(path: &Path, error: &std::io::Error) -> Error {
+    let (kind, advice) = match error.kind() {
+        _ if access::is_link(error) => (ErrorKind::Denied, access::LINK),
+        std::io::ErrorKind::PermissionDenied | std::io::ErrorKind::ReadOnlyFilesystem => {
+            (ErrorKind::Denied, "this user must be able to create and write files in its folder")
+        }
+        std::io::ErrorKind::NotFound => {
+            (ErrorKind::InvalidInput, "create its folder, or choose another path")
+        }
+        _ => (ErrorKind::Unavailable, "look at the folder and at the limits of this process"),
+    };
+    Error::new(kind, OPEN).on(path.display()).because(format_args!("{error}; {advice}"))
+}
+
+/// How old a file gets. The usual cleaners begin at ten days.
+const OLD: Duration = Duration::from_secs(60 * 60);
+
+/// Looks after the files of one store.
+#[derive(Debug, Default)]
+pub(crate) struct Age {
+    next: Moment,
+}
+
+impl Age {
+    /// Renews the times of what was not written for long. Called often, and does something once an hour.
+    pub(crate) fn keep_young(&mut self, now: Moment, database: &Path, folder: &Path) {
+        if now < self.next {
+            return;
+        }
+        self.next = now + OLD;
+        let database = ["", "-wal", "-shm"].map(|suffix| beside(database, suffix));
+        let others = ["gate", "bell", "mark"].map(|name| folder.join(name));
+        let all = database.iter().chain(&others).map(PathBuf::as_path).chain([folder]);
+        all.filter(|path| is_old(path)).for_each(touch);
+    }
+}
+
+fn is_old(path: &Path) -> bool {
+    let written = fs::symlink_metadata(path).and_then(|found| found.modified()).ok();
+    let written = written.and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok());
+    written.is_some_and(|written| written + OLD < Duration::from_nanos(wall_nanos()))
+}
+
+/// By its path: to open a file of the database and close it again would take the locks of SQLite away.
+fn touch(path: &Path) {
+    let now = Timespec { tv_sec: 0, tv_nsec: UTIME_NOW };
+    let times = Timestamps { last_access: now, last_modification: now };
+    if let Err(error) = utimensat(CWD, path, &times, AtFlags::SYMLINK_NOFOLLOW) {
+        tracing::debug!(path = %path.display(), %error, "cannot renew the time of a file of the local store");
+    }
+}
