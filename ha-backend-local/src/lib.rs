@@ -37,11 +37,9 @@
 //! two stores of one, for at most a ttl. A file restored from a backup during one boot goes back to old revisions; see the README.
 
 mod access;
-mod awake;
 mod backend;
 mod bell;
 mod changes;
-mod checkpoint;
 mod clock;
 mod config;
 mod connection;
@@ -50,7 +48,6 @@ mod files;
 mod filesystem;
 mod gate;
 mod hub;
-mod inbox;
 mod keys;
 mod life;
 mod mark;
@@ -62,7 +59,6 @@ mod schema;
 mod session;
 mod site;
 mod step;
-mod watch;
 mod writer;
 
 pub use backend::LocalBackend;

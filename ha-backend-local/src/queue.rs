@@ -1,17 +1,20 @@
 //! What waits for the write lock of the database, and those who wait for it to be done.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
+use std::{hint, io, thread};
 
 use ha_core::backend::lock;
 use ha_core::runtime::{Runtime, within};
 use ha_core::{Error, ErrorKind};
+use rustix::event::{EventfdFlags, eventfd};
 use tokio::sync::oneshot;
 
-use crate::awake::awake;
 use crate::clock::MachineClock;
 use crate::error::Failure;
+use crate::rows::ReadConnection;
 use crate::step::Step;
 
 /// A step that waits to be done, or was done and waits for the commit of its batch.
@@ -228,5 +231,140 @@ impl<T> Drop for Answer<T> {
         if let (Some(unwanted), Ok(Ok(result))) = (&self.unwanted, self.receiver.try_recv()) {
             unwanted(result);
         }
+    }
+}
+
+/// A question: runs on the thread of the reader.
+pub(crate) type Question = Box<dyn FnOnce(&mut ReadConnection) + Send>;
+
+/// What the thread of the reader finds when it wakes up.
+#[derive(Default)]
+pub(crate) struct Found {
+    pub(crate) questions: Vec<Question>,
+    /// This process has committed something.
+    pub(crate) committed: bool,
+    /// Some watch wants a snapshot.
+    pub(crate) wanted: bool,
+    /// Nobody asks any more.
+    pub(crate) stopped: bool,
+}
+
+/// Questions, and the descriptor that wakes whoever answers them.
+pub(crate) struct Inbox {
+    found: Mutex<Found>,
+    event: OwnedFd,
+}
+
+impl std::fmt::Debug for Inbox {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Inbox").field("questions", &lock(&self.found).questions.len()).finish_non_exhaustive()
+    }
+}
+
+impl Inbox {
+    /// An empty one.
+    pub(crate) fn new() -> io::Result<Self> {
+        let event = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
+        Ok(Self { found: Mutex::default(), event })
+    }
+
+    /// Asks the reader. False if there is none any more.
+    pub(crate) fn ask(&self, question: Question) -> bool {
+        {
+            let mut found = lock(&self.found);
+            if found.stopped {
+                return false;
+            }
+            found.questions.push(question);
+        }
+        self.wake();
+        true
+    }
+
+    /// This process has committed something.
+    pub(crate) fn committed(&self) {
+        lock(&self.found).committed = true;
+        self.wake();
+    }
+
+    /// Some watch wants a snapshot.
+    pub(crate) fn want(&self) {
+        lock(&self.found).wanted = true;
+        self.wake();
+    }
+
+    /// Lets the reader end.
+    pub(crate) fn stop(&self) {
+        lock(&self.found).stopped = true;
+        self.wake();
+    }
+
+    /// What becomes readable when there is something.
+    pub(crate) fn descriptor(&self) -> BorrowedFd<'_> {
+        self.event.as_fd()
+    }
+
+    /// Whether nobody asks any more.
+    pub(crate) fn is_stopped(&self) -> bool {
+        lock(&self.found).stopped
+    }
+
+    /// Takes what is there.
+    pub(crate) fn take(&self) -> Found {
+        self.quiet();
+        let mut found = lock(&self.found);
+        let stopped = found.stopped;
+        Found { stopped, ..std::mem::replace(&mut *found, Found { stopped, ..Found::default() }) }
+    }
+
+    /// Lets the descriptor be readable no more until something else comes.
+    pub(crate) fn quiet(&self) {
+        // Nothing to read is fine.
+        rustix::io::read(&self.event, &mut [0; 8]).ok();
+    }
+
+    fn wake(&self) {
+        // It is full when it was written 2^64 times without being read, and wakes then too.
+        rustix::io::write(&self.event, &1_u64.to_ne_bytes()).ok();
+    }
+}
+
+/// About what a commit takes. A thread of an async runtime waits so as well, so it is no more than that.
+const MOMENT: Duration = Duration::from_micros(60);
+
+/// What `look` finds within a moment. Looks once where there is no other processor that could bring it meanwhile.
+fn awake<T>(clock: MachineClock, mut look: impl FnMut() -> Option<T>) -> Option<T> {
+    let until = clock.now() + MOMENT;
+    loop {
+        let found = look();
+        if found.is_some() || !has_others() || clock.now() >= until {
+            return found;
+        }
+        (0..16).for_each(|_| hint::spin_loop());
+    }
+}
+
+fn has_others() -> bool {
+    static PROCESSORS: OnceLock<usize> = OnceLock::new();
+    *PROCESSORS.get_or_init(|| thread::available_parallelism().map_or(1, usize::from)) > 1
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{MOMENT, awake};
+    use crate::clock::MachineClock;
+
+    #[test]
+    fn what_is_there_is_found_at_once_and_what_does_not_come_is_not_waited_for() {
+        let clock = MachineClock::find().unwrap();
+        let mut looks = 0;
+        let mut look = |enough: u32| {
+            looks += 1;
+            (looks >= enough).then_some(looks)
+        };
+        assert_eq!(awake(clock, || look(1)), Some(1));
+        let started = clock.now();
+        assert_eq!(awake(clock, || look(u32::MAX)), None);
+        assert!(super::has_others() == (started.until(clock.now()) >= MOMENT));
     }
 }

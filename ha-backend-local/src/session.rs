@@ -1,13 +1,16 @@
 //! The session of the contract.
 
 use std::io;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 
-use ha_core::backend::{EndReason, SessionContext, SessionProtocol};
+use futures_core::Stream;
+use ha_core::backend::{EndReason, Polled, SessionContext, SessionProtocol};
 use ha_core::runtime::within;
 use ha_core::spi::{
     Capabilities, Collection, CollectionNames, CollectionPage, Lineage, Listing, Name, Operation, Outcome,
-    Page, Renewal, Revision, SessionId, Stamp, Txn, WatchStream, WatchTarget,
+    Page, Renewal, Revision, SessionId, Stamp, Txn, WatchEvent, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use rusqlite::Connection;
@@ -15,14 +18,13 @@ use tokio::sync::oneshot;
 
 use crate::clock::Moment;
 use crate::error::{Failure, is_busy};
-use crate::hub::Holder;
+use crate::hub::{Holder, WatchId};
 use crate::keys::{self, Number, Place};
 use crate::life::{Life, Renewed};
 use crate::queue::Unwanted;
 use crate::rows::{self, ReadConnection};
 use crate::site::{Shared, Site};
 use crate::step::{Step, is_alive, lost};
-use crate::watch::Watch;
 
 const RENEW: &str = "renew the session";
 const COMMIT: &str = "commit";
@@ -36,8 +38,8 @@ pub(crate) struct LocalSession {
     site: Arc<Site>,
     capabilities: &'static Capabilities,
     context: Arc<SessionContext>,
-    pub(crate) namespace: Name,
-    pub(crate) holder: Holder,
+    namespace: Name,
+    holder: Holder,
     lease: Option<Lease>,
 }
 
@@ -67,7 +69,7 @@ impl LocalSession {
     }
 
     /// Whether the session has ended, or belongs to the parent of this process.
-    pub(crate) fn is_over(&self) -> bool {
+    fn is_over(&self) -> bool {
         self.site.shared.is_inherited() || self.context.end().reason().is_some()
     }
 
@@ -299,5 +301,64 @@ fn renew(
             Ok((renewed, reader.seen.map(|state| state.lineage(shared.clock)).unwrap_or_default()))
         }
         Err(failure) => Err(failure),
+    }
+}
+
+/// A watch of one session.
+#[derive(Debug)]
+struct Watch {
+    site: Arc<Site>,
+    /// `None` if the session was over before the watch began.
+    id: Option<WatchId>,
+}
+
+impl Watch {
+    /// Watches `target` for `session`.
+    fn open(site: Arc<Site>, session: &LocalSession, target: WatchTarget) -> Self {
+        if session.is_over() {
+            return Self { site, id: None };
+        }
+        let place = match &target {
+            WatchTarget::Entry(key) => Place::of(&session.namespace, key.collection()),
+            WatchTarget::Collection(collection) => Place::of(&session.namespace, collection),
+            _ => Place::from_bytes(Vec::new()),
+        };
+        let id = site.shared.hub.open(session.holder, target, place);
+        // The session may have ended since the first check, and missed this watch.
+        if session.is_over() {
+            site.shared.hub.close(id);
+        }
+        site.shared.inbox.want();
+        Self { site, id: Some(id) }
+    }
+
+    /// The id of the watch, unless the dispatcher belongs to the parent of this process.
+    fn id(&self) -> Option<WatchId> {
+        self.id.filter(|_| !self.site.shared.is_inherited())
+    }
+}
+
+impl Stream for Watch {
+    type Item = WatchEvent;
+
+    fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
+        let shared = &self.site.shared;
+        match self.id().map_or(Polled::Ended, |id| shared.hub.poll(id, cx.waker())) {
+            Polled::Event(event) => Poll::Ready(Some(event)),
+            Polled::Ended => Poll::Ready(None),
+            Polled::Pending => Poll::Pending,
+            Polled::SnapshotNeeded => {
+                shared.inbox.want();
+                Poll::Pending
+            }
+        }
+    }
+}
+
+impl Drop for Watch {
+    fn drop(&mut self) {
+        if let Some(id) = self.id() {
+            self.site.shared.hub.close(id);
+        }
     }
 }

@@ -20,10 +20,9 @@ use crate::files::{beside, folder_of, refused};
 use crate::filesystem::{refuse_network, refuse_second_path};
 use crate::gate::Gate;
 use crate::hub::{Holder, Hub};
-use crate::inbox::Inbox;
 use crate::keys::{self, Number};
 use crate::mark::Inodes;
-use crate::queue::{Queue, Refusal};
+use crate::queue::{Inbox, Queue, Refusal};
 
 /// What the sessions, the writer and the reader of one store share.
 #[derive(Debug)]

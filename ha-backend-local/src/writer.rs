@@ -3,7 +3,7 @@
 use ha_core::{Error, ErrorKind};
 use rusqlite::Connection;
 
-use crate::checkpoint::Checkpoints;
+use crate::connection::Checkpoints;
 use crate::error::{Failure, is_busy};
 use crate::life;
 use crate::queue::{Job, Refusal};
