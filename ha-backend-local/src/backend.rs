@@ -14,23 +14,23 @@ use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequ
 use ha_core::{Error, ErrorKind, Ttl};
 use rusqlite::{Connection, OpenFlags};
 
-use crate::access;
+use crate::commit;
 use crate::config::{Durability, LocalConfig};
-use crate::connection;
 use crate::error::{Failure, OPEN};
+use crate::files::access;
+use crate::files::mounts::keep_in_place;
 use crate::files::{beside, canonical, folder_of, refused};
-use crate::filesystem::keep_in_place;
 use crate::keys::{self, Number};
-use crate::life::{self, Life};
-use crate::mark::{Inodes, Mark};
-use crate::peers;
+use crate::liveness;
+use crate::liveness::deadline::{self, Life};
 use crate::queue::Refusal;
 use crate::reader;
-use crate::schema::{self, Found, Legacy, State};
+use crate::rollback::{Inodes, Mark};
 use crate::session::{Lease, LocalSession};
-use crate::site::{FORKED, Shared, Site};
-use crate::step::Step;
-use crate::writer;
+use crate::shared::{FORKED, Shared, Site};
+use crate::sqlite;
+use crate::sqlite::schema::{self, Found, Legacy, State};
+use crate::txn::Step;
 
 const OPEN_SESSION: &str = "open a session";
 
@@ -215,7 +215,7 @@ fn start_threads(config: LocalConfig) -> Result<Site, Error> {
 /// Runs the writer thread, which opens the database first.
 fn write(shared: &Arc<Shared>) {
     match open(shared) {
-        Ok(connection) => writer::serve(shared, connection),
+        Ok(connection) => commit::serve(shared, connection),
         Err(error) => shared.end(&Refusal::of(&error)),
     }
 }
@@ -234,7 +234,7 @@ fn open(shared: &Shared) -> Result<Connection, Error> {
     let mark = Mark::read(&shared.folder).map_err(|error| unreadable(shared, &error))?;
     refuse_torn(path, mark, before)?;
     create_files(path, before).map_err(|error| unreadable(shared, &error))?;
-    let mut connection = connection::open(path, OpenFlags::SQLITE_OPEN_CREATE).map_err(fail)?;
+    let mut connection = sqlite::open(path, OpenFlags::SQLITE_OPEN_CREATE).map_err(fail)?;
     connection.busy_timeout(shared.config.timeout).map_err(fail)?;
     let found = schema::look(&connection, shared.boot_text())
         .map_err(|failure| failure.into_error(OPEN, path).on(path.display()))?;
@@ -307,7 +307,7 @@ fn prepare(
     connection.execute_batch("PRAGMA wal_autocheckpoint = 0; PRAGMA synchronous = FULL")?;
     let is_same = match found {
         Found::Current => mark.is_of(before),
-        Found::OtherBoot => mark.is_of(before) && peers::is_any_alive(shared, connection)?,
+        Found::OtherBoot => mark.is_of(before) && liveness::is_any_alive(shared, connection)?,
         Found::Nothing => false,
     };
     let legacy = if is_same { Legacy::default() } else { legacy(shared, mark)? };
@@ -346,7 +346,7 @@ fn legacy(shared: &Shared, mark: Mark) -> Result<Legacy, Error> {
     let unreadable = |error| unreadable(shared, &error);
     // Whoever dies on the way leaves files that the mark does not know.
     Mark { revision: mark.revision, ..Mark::default() }.write(&shared.folder).map_err(unreadable)?;
-    let latest = life::latest_deadline(&shared.folder, shared.boot, shared.clock).map_err(unreadable)?;
+    let latest = deadline::latest_deadline(&shared.folder, shared.boot, shared.clock).map_err(unreadable)?;
     Ok(Legacy { hold_until: latest.unwrap_or_default(), revision: mark.revision })
 }
 

@@ -13,7 +13,7 @@ use rustix::fs::{FlockOperation, fcntl_lock};
 use rustix::io::Errno;
 use rustix::process::{Flock, FlockOffsetType, FlockType, fcntl_getlk};
 
-use crate::access;
+use crate::files::access;
 
 /// How long to wait when the kernel sees a circle of processes that wait for each other.
 const CIRCLE: Duration = Duration::from_millis(1);

@@ -36,30 +36,25 @@
 //! Nothing holds between machines. Network file systems are refused, as far as their types are known. To delete the file *and* the folder beside it while processes use it makes
 //! two stores of one, for at most a ttl. A file restored from a backup during one boot goes back to old revisions; see the README.
 
-mod access;
 mod backend;
-mod bell;
-mod changes;
 mod clock;
+mod commit;
 mod config;
-mod connection;
 mod error;
 mod files;
-mod filesystem;
 mod gate;
-mod hub;
 mod keys;
-mod life;
-mod mark;
-mod peers;
+mod liveness;
+mod notify;
 mod queue;
+mod read;
 mod reader;
-mod rows;
-mod schema;
+mod rollback;
 mod session;
-mod site;
-mod step;
-mod writer;
+mod shared;
+mod sqlite;
+mod txn;
+mod watch;
 
 pub use backend::LocalBackend;
 pub use config::{Durability, LocalConfig};

@@ -14,8 +14,8 @@ use tokio::sync::oneshot;
 
 use crate::clock::MachineClock;
 use crate::error::Failure;
-use crate::rows::ReadConnection;
-use crate::step::Step;
+use crate::read::ReadConnection;
+use crate::txn::Step;
 
 /// A step that waits to be done, or was done and waits for the commit of its batch.
 pub(crate) trait Job: Send {

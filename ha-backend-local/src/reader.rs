@@ -7,18 +7,18 @@ use ha_core::spi::{Change, WatchTarget};
 use rusqlite::{Connection, OpenFlags};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
-use crate::bell::Ear;
-use crate::changes::Changes;
 use crate::clock::Moment;
-use crate::connection;
 use crate::error::Failure;
 use crate::files::Age;
-use crate::hub::{Standing, WatchId};
 use crate::keys;
-use crate::peers::Peers;
-use crate::rows::{self, ReadConnection};
-use crate::schema::State;
-use crate::site::Shared;
+use crate::liveness::Peers;
+use crate::notify::Ear;
+use crate::read::{self, ReadConnection};
+use crate::shared::Shared;
+use crate::sqlite;
+use crate::sqlite::changes::Changes;
+use crate::sqlite::schema::State;
+use crate::watch::{Standing, WatchId};
 
 /// How many changes are looked up one by one. With more, each watch is given a snapshot.
 const CHANGES_MAX: usize = 2_048;
@@ -84,7 +84,7 @@ fn open(shared: &Shared) -> Option<Connection> {
         let woken = [PollFd::from_borrowed_fd(shared.inbox.descriptor(), PollFlags::IN)];
         wait(woken, None);
         if shared.is_ready() {
-            let opened = connection::open(&shared.config.path, OpenFlags::empty()).and_then(|connection| {
+            let opened = sqlite::open(&shared.config.path, OpenFlags::empty()).and_then(|connection| {
                 connection.busy_timeout(BUSY_WAIT)?;
                 Ok(connection)
             });
@@ -201,8 +201,8 @@ impl Reader {
         }
         for (watch, place, target) in shared.hub.wanted(newest) {
             let entries = match &*target {
-                WatchTarget::Entry(key) => rows::entry(&step, &place, key)?.into_iter().collect(),
-                WatchTarget::Collection(collection) => rows::all(&step, &place, collection)?,
+                WatchTarget::Entry(key) => read::entry(&step, &place, key)?.into_iter().collect(),
+                WatchTarget::Collection(collection) => read::all(&step, &place, collection)?,
                 _ => Vec::new(),
             };
             shared.hub.put_snapshot(watch, entries, standing);
@@ -233,7 +233,7 @@ fn tell_changes(shared: &Shared, step: &Connection, since: i64, standing: Standi
             WatchTarget::Collection(collection) => collection.key(name.clone()),
             _ => continue,
         };
-        let change = match rows::entry(step, &place, &key)? {
+        let change = match read::entry(step, &place, &key)? {
             Some(entry) => Change::Put(entry),
             None => Change::Removed(keys::stamp(key, created, created)),
         };

@@ -18,13 +18,13 @@ use tokio::sync::oneshot;
 
 use crate::clock::Moment;
 use crate::error::{Failure, is_busy};
-use crate::hub::{Holder, WatchId};
 use crate::keys::{self, Number, Place};
-use crate::life::{Life, Renewed};
+use crate::liveness::deadline::{Life, Renewed};
 use crate::queue::Unwanted;
-use crate::rows::{self, ReadConnection};
-use crate::site::{Shared, Site};
-use crate::step::{Step, is_alive, lost};
+use crate::read::{self, ReadConnection};
+use crate::shared::{Shared, Site};
+use crate::txn::{Step, is_alive, lost};
+use crate::watch::{Holder, WatchId};
 
 const RENEW: &str = "renew the session";
 const COMMIT: &str = "commit";
@@ -218,7 +218,7 @@ impl SessionProtocol for LocalSession {
     async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
         let (place, collection) = (Place::of(&self.namespace, collection), collection.clone());
         self.look(move |connection, revision, lineage| {
-            let (entries, more) = rows::page(connection, &place, &collection, &page)?;
+            let (entries, more) = read::page(connection, &place, &collection, &page)?;
             Ok(Listing::new(entries, more, revision, lineage))
         })
         .await
@@ -227,7 +227,7 @@ impl SessionProtocol for LocalSession {
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
         let namespace = self.namespace.clone();
         self.look(move |connection, revision, lineage| {
-            let (names, next) = rows::segments(connection, &namespace, &page)?;
+            let (names, next) = read::segments(connection, &namespace, &page)?;
             Ok(CollectionNames::new(names, next, revision, lineage))
         })
         .await

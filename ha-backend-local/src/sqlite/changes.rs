@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use ha_core::spi::{Collection, Name, Operation, Txn};
 use rusqlite::{Connection, params};
 
-use crate::bell::{Audience, Topic};
 use crate::error::Failure;
 use crate::keys::{self, Place};
+use crate::notify::{Audience, Topic};
 
 /// How many changes of one commit in one collection are listed one by one.
 const LISTED_MAX: usize = 16;

@@ -6,13 +6,13 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use rusqlite::{Connection, params};
 
-use crate::bell::Audience;
-use crate::changes;
 use crate::clock::{Boot, MachineClock, Moment};
 use crate::error::Failure;
 use crate::keys::{self, Number, Place};
-use crate::rows::{self, Incarnation};
-use crate::schema::{self, State};
+use crate::notify::Audience;
+use crate::read::{self, Incarnation};
+use crate::sqlite::changes;
+use crate::sqlite::schema::{self, State};
 
 /// How many revisions back changes stay listed. Who is further behind reads everything anew.
 const LISTED: i64 = 4_096;
@@ -179,7 +179,7 @@ impl<'a> Step<'a> {
     pub(crate) fn undo(&mut self, namespace: &Name, stamps: &[Stamp]) -> Result<(), Failure> {
         for stamp in stamps {
             let place = Place::of(namespace, stamp.key().collection());
-            let found = rows::incarnation(self.connection, &place, stamp.key().name())?;
+            let found = read::incarnation(self.connection, &place, stamp.key().name())?;
             if let Some(found) = found.filter(|found| found.created == keys::signed(stamp.created())) {
                 self.state.revision += 1;
                 let (revision, name) = (self.state.revision, stamp.key().name());
@@ -202,7 +202,7 @@ impl<'a> Step<'a> {
         let mut check =
             |key: &Key, holds: fn(Option<Incarnation>, Option<&Stamp>) -> bool, stamp: Option<&Stamp>| {
                 let place = Place::of(namespace, key.collection());
-                let found = rows::incarnation(self.connection, &place, key.name())?;
+                let found = read::incarnation(self.connection, &place, key.name())?;
                 if !holds(found, stamp) && !failed.contains(key) {
                     failed.push(key.clone());
                 }
@@ -274,7 +274,7 @@ impl<'a> Step<'a> {
 
     fn read_back(&self, namespace: &Name, read: &ReadBack) -> Result<Listing, Failure> {
         let place = Place::of(namespace, &read.collection);
-        let (entries, more) = rows::page(self.connection, &place, &read.collection, &read.page)?;
+        let (entries, more) = read::page(self.connection, &place, &read.collection, &read.page)?;
         Ok(Listing::new(entries, more, keys::revision(self.state.revision), self.lineage()))
     }
 }

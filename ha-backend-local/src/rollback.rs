@@ -9,7 +9,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use crate::access;
+use crate::files::access;
 use crate::files::beside;
 
 /// The inodes of the database, of its log and of the index of its log; zero is none. Nobody else has one as long as somebody uses the file.

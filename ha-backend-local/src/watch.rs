@@ -7,8 +7,8 @@ use std::task::Waker;
 use ha_core::backend::{Polled, WatchBuffer, lock};
 use ha_core::spi::{Change, Entry, Lineage, Name, Revision, WatchTarget};
 
-use crate::bell::Topic;
 use crate::keys::Place;
+use crate::notify::Topic;
 
 /// The number of a watch in this process, never used again.
 pub(crate) type WatchId = u64;

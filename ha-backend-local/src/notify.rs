@@ -22,8 +22,8 @@ use rustix::fs::inotify::{self, CreateFlags, ReadFlags, WatchFlags};
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
 
-use crate::access;
-use crate::filesystem::{BLOCK, keep_in_place};
+use crate::files::access;
+use crate::files::mounts::{BLOCK, keep_in_place};
 use crate::keys::Place;
 
 /// How often to look where the bells are heard.

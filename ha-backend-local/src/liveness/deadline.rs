@@ -17,9 +17,9 @@ use std::time::{Duration, SystemTime};
 
 use ha_core::backend::lock;
 
-use crate::access;
 use crate::clock::{Boot, MachineClock, Moment};
-use crate::filesystem::{BLOCK, keep_in_place};
+use crate::files::access;
+use crate::files::mounts::{BLOCK, keep_in_place};
 use crate::keys::Number;
 
 /// What the name of such a file begins with.

@@ -11,18 +11,18 @@ use ha_core::backend::{EndReason, SessionContext, lock};
 use ha_core::runtime::{ForkGuard, LocalProcesses, Process, Processes};
 use ha_core::{Error, ErrorKind};
 
-use crate::access;
-use crate::bell::Bells;
 use crate::clock::{Boot, MachineClock};
 use crate::config::LocalConfig;
 use crate::error::OPEN;
+use crate::files::access;
+use crate::files::mounts::{refuse_network, refuse_second_path};
 use crate::files::{beside, folder_of, refused};
-use crate::filesystem::{refuse_network, refuse_second_path};
 use crate::gate::Gate;
-use crate::hub::{Holder, Hub};
 use crate::keys::{self, Number};
-use crate::mark::Inodes;
+use crate::notify::Bells;
 use crate::queue::{Inbox, Queue, Refusal};
+use crate::rollback::Inodes;
+use crate::watch::{Holder, Hub};
 
 /// What the sessions, the writer and the reader of one store share.
 #[derive(Debug)]

@@ -1,5 +1,8 @@
 //! The files of a store: their paths, and keeping them from the cleaners of `/tmp`.
 
+pub(crate) mod access;
+pub(crate) mod mounts;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -7,7 +10,6 @@ use std::time::Duration;
 use ha_core::{Error, ErrorKind};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, UTIME_NOW, utimensat};
 
-use crate::access;
 use crate::clock::{Moment, wall_nanos};
 use crate::error::OPEN;
 

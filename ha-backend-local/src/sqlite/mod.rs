@@ -1,5 +1,8 @@
 //! How the writer and the reader use SQLite.
 
+pub(crate) mod changes;
+pub(crate) mod schema;
+
 use std::fs;
 use std::path::Path;
 

@@ -3,6 +3,8 @@
 //! The kernel tells of a death at once (a pidfd becomes readable), whatever the process has left behind. It cannot tell about processes of
 //! other pid namespaces, nor where this process may open no more descriptors: there the deadline decides.
 
+pub(crate) mod deadline;
+
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -18,9 +20,9 @@ use rustix::process::{Pid, PidfdFlags, pidfd_open};
 use crate::clock::Moment;
 use crate::error::Failure;
 use crate::keys::{Number, processes_of};
-use crate::life::{self, Sign};
-use crate::site::Shared;
-use crate::step::Step;
+use crate::liveness::deadline::Sign;
+use crate::shared::Shared;
+use crate::txn::Step;
 
 /// A session that could not be ended when it was due is looked at again after this time.
 const AGAIN: Duration = Duration::from_millis(100);
@@ -54,8 +56,8 @@ pub(crate) fn is_any_alive(shared: &Shared, connection: &Connection) -> Result<b
     while let Some(row) = rows.next()? {
         let ttl = Duration::from_nanos(row.get::<_, i64>(1)?.cast_unsigned());
         let before = shared.clock.now();
-        let is_alive = match life::look(&shared.folder, Number(row.get(0)?)) {
-            Sign::Deadline(deadline) => life::is_renewed(deadline, ttl, before, shared.clock),
+        let is_alive = match deadline::look(&shared.folder, Number(row.get(0)?)) {
+            Sign::Deadline(deadline) => deadline::is_renewed(deadline, ttl, before, shared.clock),
             Sign::Written(_) => true,
             Sign::Nothing => false,
         };
@@ -223,7 +225,7 @@ impl Due {
     /// The deadline, as far as this process can know. A session whose file shows none may have been renewed just before, so it is given its whole ttl,
     /// and again each time that the file is written.
     fn deadline(&mut self, shared: &Shared) -> Moment {
-        let sign = life::look(&shared.folder, self.number);
+        let sign = deadline::look(&shared.folder, self.number);
         if let Sign::Deadline(deadline) = sign {
             self.vague = None;
             return deadline;

@@ -3,12 +3,12 @@
 use ha_core::{Error, ErrorKind};
 use rusqlite::Connection;
 
-use crate::connection::Checkpoints;
 use crate::error::{Failure, is_busy};
-use crate::life;
+use crate::liveness::deadline;
 use crate::queue::{Job, Refusal};
-use crate::site::Shared;
-use crate::step::{Company, Effects, Step};
+use crate::shared::Shared;
+use crate::sqlite::Checkpoints;
+use crate::txn::{Company, Effects, Step};
 
 const COMMIT: &str = "commit";
 
@@ -59,7 +59,7 @@ impl Done {
         shared.bells.ring(&audience);
         // Before the answers: a process may exit as soon as its session is closed.
         for number in ended {
-            life::remove(&shared.folder, number);
+            deadline::remove(&shared.folder, number);
         }
         for (job, failed) in self.jobs {
             job.answer(failed);

@@ -6,7 +6,7 @@ use rusqlite::{Connection, OptionalExtension, Row, params};
 
 use crate::error::Failure;
 use crate::keys::{Number, Place, name_of, signed, stamp};
-use crate::schema::State;
+use crate::sqlite::schema::State;
 
 /// The connection of the reader thread.
 #[derive(Debug)]
