@@ -20,17 +20,17 @@ use crate::error::{Failure, OPEN};
 use crate::files::access;
 use crate::files::mounts::keep_in_place;
 use crate::files::{beside, canonical, folder_of, refused};
-use crate::keys::{self, Number};
+use crate::keys::{self, SessionNumber};
 use crate::liveness;
-use crate::liveness::deadline::{self, Life};
+use crate::liveness::deadline::{self, DeadlineFile};
 use crate::queue::Refusal;
 use crate::reader;
 use crate::rollback::{Inodes, Mark};
 use crate::session::{Lease, LocalSession};
-use crate::shared::{FORKED, Shared, Site};
+use crate::shared::{FORKED, Shared, Store};
 use crate::sqlite;
-use crate::sqlite::schema::{self, Found, Legacy, State};
-use crate::txn::Step;
+use crate::sqlite::schema::{self, Contents, Predecessor, State};
+use crate::txn::WriteTxn;
 
 const OPEN_SESSION: &str = "open a session";
 
@@ -58,8 +58,8 @@ impl LocalBackend {
     /// # Errors
     /// `Denied`, `InvalidInput`, `Unavailable`: the store cannot be opened; nothing is known about it.
     pub fn writer(&self) -> Result<Option<u32>, Error> {
-        let site = open_store(&self.config)?;
-        Ok(site.shared.gate.occupant().map(|process| u32::try_from(process).unwrap_or(0)))
+        let store = open_store(&self.config)?;
+        Ok(store.shared.gate.occupant().map(|process| u32::try_from(process).unwrap_or(0)))
     }
 }
 
@@ -71,10 +71,10 @@ impl Backend for LocalBackend {
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         check_ttl(capabilities(), request.ttl)?;
-        let site = open_store(&self.config)?;
+        let store = open_store(&self.config)?;
         let session = match request.ttl {
-            Some(ttl) => open_session(site, request, ttl).await?,
-            None => open_observer(site, request).await?,
+            Some(ttl) => open_session(store, request, ttl).await?,
+            None => open_observer(store, request).await?,
         };
         Ok(Arc::new(CheckedSession::new(Arc::new(session))))
     }
@@ -82,55 +82,55 @@ impl Backend for LocalBackend {
 
 /// Opens a session: the deadline counts from now, before anything is waited for.
 async fn open_session(
-    site: Arc<Site>,
+    store: Arc<Store>,
     request: SessionRequest,
     ttl: Duration,
 ) -> Result<LocalSession, Error> {
-    let shared = Arc::clone(&site.shared);
+    let shared = Arc::clone(&store.shared);
     let deadline = shared.clock.now() + ttl;
     let nanos = i64::try_from(ttl.as_nanos()).unwrap_or(i64::MAX);
-    let (node, for_step) = (request.node.clone(), Arc::clone(&shared));
+    let (node, for_job) = (request.node.clone(), Arc::clone(&shared));
     let process = keys::text_of(&shared.process_text, request.on_behalf_of.as_ref());
-    let opening = move |step: &mut Step<'_>| {
-        let number = step.next_number();
+    let opening = move |transaction: &mut WriteTxn<'_>| {
+        let number = transaction.next_number();
         // Its file comes first: without one it would not be seen to live.
-        let boot = step.boot()?;
-        let life = Life::create(&for_step.folder, boot, number, deadline, ttl).map_err(|error| {
-            Error::new(ErrorKind::Unavailable, OPEN_SESSION).on(for_step.folder.display()).because(
+        let boot = transaction.boot()?;
+        let file = DeadlineFile::create(&for_job.folder, boot, number, deadline, ttl).map_err(|error| {
+            Error::new(ErrorKind::Unavailable, OPEN_SESSION).on(for_job.folder.display()).because(
                 format_args!(
                     "{error}; this user must be able to create files there, and the disk must have room"
                 ),
             )
         })?;
-        step.open_session(&node, nanos, &process)?;
-        Ok((number, Arc::new(life)))
+        transaction.open_session(&node, nanos, &process)?;
+        Ok((number, Arc::new(file)))
     };
-    let for_unwanted = Arc::clone(&shared);
-    let unwanted = move |(number, _life): (Number, Arc<Life>)| {
-        drop(for_unwanted.queue.submit(
+    let for_close = Arc::clone(&shared);
+    let on_abandoned = move |(number, _file): (SessionNumber, Arc<DeadlineFile>)| {
+        drop(for_close.writes.submit(
             "close a session that nobody waited for",
-            move |step| step.end_session(number),
+            move |transaction| transaction.end_session(number),
             None,
         ));
     };
-    let answer = shared.queue.submit(OPEN_SESSION, opening, Some(Arc::new(unwanted)))?;
-    let (number, life) = answer
+    let answer = shared.writes.submit(OPEN_SESSION, opening, Some(Arc::new(on_abandoned)))?;
+    let (number, file) = answer
         .within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN_SESSION))
         .await?;
     let context = SessionContext::new(number.id()?, Some(ttl), request.runtime);
-    Ok(LocalSession::new(site, capabilities(), context, request.namespace, Some(Lease { number, life })))
+    Ok(LocalSession::new(store, capabilities(), context, request.namespace, Some(Lease { number, file })))
 }
 
 /// Opens an observer: of its existence nobody else learns.
-async fn open_observer(site: Arc<Site>, request: SessionRequest) -> Result<LocalSession, Error> {
-    let shared = Arc::clone(&site.shared);
+async fn open_observer(store: Arc<Store>, request: SessionRequest) -> Result<LocalSession, Error> {
+    let shared = Arc::clone(&store.shared);
     // Also finds out whether the store can be used.
-    let answer = shared.queue.submit(OPEN_SESSION, |_| Ok(()), None)?;
+    let answer = shared.writes.submit(OPEN_SESSION, |_| Ok(()), None)?;
     answer.within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN_SESSION)).await?;
     let random = (request.runtime.random(), request.runtime.random());
     let id = SessionId::parse(&format!("o{:016x}{:016x}", random.0, random.1))?;
     let context = SessionContext::new(id, None, request.runtime);
-    Ok(LocalSession::new(site, capabilities(), context, request.namespace, None))
+    Ok(LocalSession::new(store, capabilities(), context, request.namespace, None))
 }
 
 /// What every local store can do.
@@ -150,13 +150,13 @@ fn capabilities() -> &'static Capabilities {
 
 /// Tells the stores of this process apart: a name in a folder. A folder that is mounted twice has two paths, and the locks of a process do not exclude itself.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Spot {
+struct StoreId {
     device: u64,
     folder: u64,
     name: OsString,
 }
 
-impl Spot {
+impl StoreId {
     /// The spot of the file at `path`, which is there or can be created.
     fn of(path: &Path) -> Result<Self, Error> {
         let folder = fs::metadata(folder_of(path)).map_err(|error| refused(path, &error))?;
@@ -167,36 +167,36 @@ impl Spot {
 
 /// A store that this process has used. Its threads keep what they share until they have closed the database.
 #[derive(Debug)]
-struct Known {
-    site: Weak<Site>,
+struct KnownStore {
+    store: Weak<Store>,
     shared: Weak<Shared>,
 }
 
 /// The store that `config` names. All who use it in this process share it.
-fn open_store(config: &LocalConfig) -> Result<Arc<Site>, Error> {
-    static SITES: Mutex<BTreeMap<Spot, Known>> = Mutex::new(BTreeMap::new());
+fn open_store(config: &LocalConfig) -> Result<Arc<Store>, Error> {
+    static STORES: Mutex<BTreeMap<StoreId, KnownStore>> = Mutex::new(BTreeMap::new());
     let path = canonical(&config.path)?;
-    let spot = Spot::of(&path)?;
-    let mut sites = lock(&SITES);
-    sites.retain(|_, known| known.shared.strong_count() > 0);
-    if sites.get(&spot).and_then(|known| known.shared.upgrade()).is_some_and(|it| it.is_inherited()) {
+    let store_id = StoreId::of(&path)?;
+    let mut stores = lock(&STORES);
+    stores.retain(|_, known| known.shared.strong_count() > 0);
+    if stores.get(&store_id).and_then(|known| known.shared.upgrade()).is_some_and(|it| it.is_inherited()) {
         return Err(Error::new(ErrorKind::Unsupported, OPEN).on(path.display()).because(FORKED));
     }
-    if let Some(site) = sites.get(&spot).and_then(|known| known.site.upgrade()) {
-        if site.shared.is_moved() {
-            site.shared.end_moved();
+    if let Some(store) = stores.get(&store_id).and_then(|known| known.store.upgrade()) {
+        if store.shared.is_moved() {
+            store.shared.end_moved();
         }
-        if !site.shared.is_over() {
-            return Ok(site);
+        if !store.shared.is_over() {
+            return Ok(store);
         }
     }
-    let site = Arc::new(start_threads(LocalConfig { path, ..config.clone() })?);
-    let known = Known { site: Arc::downgrade(&site), shared: Arc::downgrade(&site.shared) };
-    sites.insert(spot, known);
-    Ok(site)
+    let store = Arc::new(start_threads(LocalConfig { path, ..config.clone() })?);
+    let known = KnownStore { store: Arc::downgrade(&store), shared: Arc::downgrade(&store.shared) };
+    stores.insert(store_id, known);
+    Ok(store)
 }
 
-fn start_threads(config: LocalConfig) -> Result<Site, Error> {
+fn start_threads(config: LocalConfig) -> Result<Store, Error> {
     let shared = Arc::new(Shared::prepare(config)?);
     let spawn = |name: &str, run: fn(&Arc<Shared>)| {
         let shared = Arc::clone(&shared);
@@ -206,22 +206,22 @@ fn start_threads(config: LocalConfig) -> Result<Site, Error> {
                 .because(format_args!("no thread for it: {error}; check the limits"))
         })
     };
-    let site = Site { shared: Arc::clone(&shared) };
+    let store = Store { shared: Arc::clone(&shared) };
     spawn("ha-local-write", write)?;
     spawn("ha-local-read", reader::serve)?;
-    Ok(site)
+    Ok(store)
 }
 
 /// Runs the writer thread, which opens the database first.
 fn write(shared: &Arc<Shared>) {
-    match open(shared) {
+    match open_database(shared) {
         Ok(connection) => commit::serve(shared, connection),
         Err(error) => shared.end(&Refusal::of(&error)),
     }
 }
 
 /// Opens the database as the only one of this process group that does so now.
-fn open(shared: &Shared) -> Result<Connection, Error> {
+fn open_database(shared: &Shared) -> Result<Connection, Error> {
     let path = &shared.config.path;
     let fail = |error: rusqlite::Error| Failure::Database(error).into_error(OPEN, path);
     let _inside = shared.gate.enter().map_err(|error| {
@@ -230,13 +230,13 @@ fn open(shared: &Shared) -> Result<Connection, Error> {
             .because(format_args!("its folder takes no locks: {error}; choose a local disk"))
     })?;
     refuse_read_only(path)?;
-    let before = Inodes::look(path).map_err(|error| unreadable(shared, &error))?;
+    let before = Inodes::at(path).map_err(|error| unreadable(shared, &error))?;
     let mark = Mark::read(&shared.folder).map_err(|error| unreadable(shared, &error))?;
     refuse_torn(path, mark, before)?;
     create_files(path, before).map_err(|error| unreadable(shared, &error))?;
     let mut connection = sqlite::open(path, OpenFlags::SQLITE_OPEN_CREATE).map_err(fail)?;
     connection.busy_timeout(shared.config.timeout).map_err(fail)?;
-    let found = schema::look(&connection, shared.boot_text())
+    let found = schema::inspect(&connection, shared.boot_text())
         .map_err(|failure| failure.into_error(OPEN, path).on(path.display()))?;
     prepare(shared, &mut connection, found, mark, before)
         .map_err(|failure| failure.into_error(OPEN, path))?;
@@ -282,7 +282,7 @@ fn share(shared: &Shared) {
         );
     }
     shared.gate.share(path);
-    shared.bells.share(path);
+    shared.notifier.share(path);
     for other in [&shared.folder, &shared.folder.join("mark")] {
         if let Ok(file) = access::options().read(true).open(other) {
             access::share(&file, path);
@@ -294,7 +294,7 @@ fn share(shared: &Shared) {
 fn prepare(
     shared: &Shared,
     connection: &mut Connection,
-    found: Found,
+    found: Contents,
     mark: Mark,
     before: Inodes,
 ) -> Result<(), Failure> {
@@ -306,18 +306,18 @@ fn prepare(
     }
     connection.execute_batch("PRAGMA wal_autocheckpoint = 0; PRAGMA synchronous = FULL")?;
     let is_same = match found {
-        Found::Current => mark.is_of(before),
-        Found::OtherBoot => mark.is_of(before) && liveness::is_any_alive(shared, connection)?,
-        Found::Nothing => false,
+        Contents::Current => mark.is_of(before),
+        Contents::OtherBoot => mark.is_of(before) && liveness::is_any_alive(shared, connection)?,
+        Contents::Nothing => false,
     };
-    let legacy = if is_same { Legacy::default() } else { legacy(shared, mark)? };
+    let predecessor = if is_same { Predecessor::default() } else { predecessor(shared, mark)? };
     match found {
-        Found::Nothing => schema::create(connection, shared.boot_text(), legacy)?,
-        Found::OtherBoot if is_same => schema::join(connection)?,
-        Found::OtherBoot => schema::begin_boot(connection, shared.boot_text(), legacy)?,
-        Found::Current if !is_same => schema::replace(connection, legacy)?,
+        Contents::Nothing => schema::create(connection, shared.boot_text(), predecessor)?,
+        Contents::OtherBoot if is_same => schema::join(connection)?,
+        Contents::OtherBoot => schema::begin_boot(connection, shared.boot_text(), predecessor)?,
+        Contents::Current if !is_same => schema::replace(connection, predecessor)?,
         // The log has to be there, so that its loss is noticed.
-        Found::Current => connection.execute_batch("BEGIN IMMEDIATE; UPDATE store SET one = 1; COMMIT")?,
+        Contents::Current => connection.execute_batch("BEGIN IMMEDIATE; UPDATE store SET one = 1; COMMIT")?,
     }
     if !is_same {
         connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(()))?;
@@ -342,18 +342,18 @@ fn refuse_torn(path: &Path, mark: Mark, found: Inodes) -> Result<(), Error> {
 }
 
 /// What the store that was at the path before leaves: its sessions may still believe in their grants. Files of sessions of earlier boots are removed.
-fn legacy(shared: &Shared, mark: Mark) -> Result<Legacy, Error> {
+fn predecessor(shared: &Shared, mark: Mark) -> Result<Predecessor, Error> {
     let unreadable = |error| unreadable(shared, &error);
     // Whoever dies on the way leaves files that the mark does not know.
     Mark { revision: mark.revision, ..Mark::default() }.write(&shared.folder).map_err(unreadable)?;
     let latest = deadline::latest_deadline(&shared.folder, shared.boot, shared.clock).map_err(unreadable)?;
-    Ok(Legacy { hold_until: latest.unwrap_or_default(), revision: mark.revision })
+    Ok(Predecessor { hold_until: latest.unwrap_or_default(), revision: mark.revision })
 }
 
 /// Remembers which files are used, here and for whoever opens others at the same path.
 fn remember(shared: &Shared, connection: &Connection, mark: Mark, before: Inodes) -> Result<(), Failure> {
     let path = &shared.config.path;
-    let files = Inodes::look(path).map_err(|error| unreadable(shared, &error))?;
+    let files = Inodes::at(path).map_err(|error| unreadable(shared, &error))?;
     let is_moved = before.database != 0 && before.database != files.database;
     if is_moved || !files.are_complete() {
         return Err(Error::new(ErrorKind::Unavailable, OPEN)
@@ -380,7 +380,7 @@ fn unreadable(shared: &Shared, error: &std::io::Error) -> Error {
 
 #[cfg(test)]
 mod tests {
-    use super::Spot;
+    use super::StoreId;
     use ha_conformance::servers::Folder;
 
     #[test]
@@ -389,9 +389,9 @@ mod tests {
         let (one, two) = (folder.path().join("one"), folder.path().join("two"));
         std::fs::create_dir(&one).unwrap();
         std::os::unix::fs::symlink(&one, &two).unwrap();
-        let spot = |path: std::path::PathBuf| Spot::of(&path).unwrap();
-        assert_eq!(spot(one.join("ha.db")), spot(two.join("ha.db")));
-        assert!(spot(one.join("ha.db")) != spot(one.join("other.db")));
-        assert!(spot(one.join("ha.db")) != spot(folder.path().join("ha.db")));
+        let store_id = |path: std::path::PathBuf| StoreId::of(&path).unwrap();
+        assert_eq!(store_id(one.join("ha.db")), store_id(two.join("ha.db")));
+        assert!(store_id(one.join("ha.db")) != store_id(one.join("other.db")));
+        assert!(store_id(one.join("ha.db")) != store_id(folder.path().join("ha.db")));
     }
 }

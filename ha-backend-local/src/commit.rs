@@ -8,7 +8,7 @@ use crate::liveness::deadline;
 use crate::queue::{Job, Refusal};
 use crate::shared::Shared;
 use crate::sqlite::Checkpoints;
-use crate::txn::{Company, Effects, Step};
+use crate::txn::{EarlierReleases, Effects, WriteTxn};
 
 const COMMIT: &str = "commit";
 
@@ -17,16 +17,16 @@ const BATCH_MAX: usize = 128;
 
 /// Serves the queue until nobody can fill it any more.
 pub(crate) fn serve(shared: &Shared, mut connection: Connection) {
-    shared.inbox.want();
-    let (mut checkpoints, mut company) = (Checkpoints::new(), Company::default());
-    while shared.queue.wait() {
+    shared.reads.want();
+    let (mut checkpoints, mut releases) = (Checkpoints::new(), EarlierReleases::default());
+    while shared.writes.wait() {
         let inside = match shared.gate.enter() {
             Ok(inside) => inside,
             // The kernel has no memory for a lock. Nothing is done, and nobody's session ends for it.
             Err(error) => {
                 let reason = format_args!("no lock for it: {error}; look at the memory of this machine");
                 let error = Error::new(ErrorKind::Unavailable, COMMIT).because(reason);
-                refuse(shared.queue.take(BATCH_MAX), &error).publish(shared);
+                refuse(shared.writes.take(BATCH_MAX), &error).publish(shared);
                 continue;
             }
         };
@@ -34,7 +34,7 @@ pub(crate) fn serve(shared: &Shared, mut connection: Connection) {
         if shared.is_moved() {
             return shared.end_moved();
         }
-        let done = batch(shared, &mut connection, &mut company);
+        let done = batch(shared, &mut connection, &mut releases);
         drop(inside);
         done.publish(shared);
         checkpoints.after_batch(&shared.config.path, &shared.gate, &connection);
@@ -55,8 +55,8 @@ struct Done {
 
 impl Done {
     fn publish(self, shared: &Shared) {
-        let Effects { audience, ended } = self.effects;
-        shared.bells.ring(&audience);
+        let Effects { recipients, ended } = self.effects;
+        shared.notifier.ring(&recipients);
         // Before the answers: a process may exit as soon as its session is closed.
         for number in ended {
             deadline::remove(&shared.folder, number);
@@ -64,20 +64,20 @@ impl Done {
         for (job, failed) in self.jobs {
             job.answer(failed);
         }
-        if audience.is_everyone || shared.hub.wants_any(&audience.topics) {
-            shared.inbox.committed();
+        if recipients.is_everyone || shared.dispatcher.wants_any(&recipients.topics) {
+            shared.reads.committed();
         }
     }
 }
 
 /// Does what waits, in one transaction; each step on its own if that fails.
-fn batch(shared: &Shared, connection: &mut Connection, company: &mut Company) -> Done {
+fn batch(shared: &Shared, connection: &mut Connection, releases: &mut EarlierReleases) -> Done {
     let mut jobs = match begin(connection) {
-        Ok(()) => shared.queue.take(BATCH_MAX),
+        Ok(()) => shared.writes.take(BATCH_MAX),
         Err(error) if is_busy(&error) => return Done::default(),
-        Err(error) => return refuse(shared.queue.take(BATCH_MAX), &failed(shared, error)),
+        Err(error) => return refuse(shared.writes.take(BATCH_MAX), &failed(shared, error)),
     };
-    match attempt(shared, connection, &mut jobs, company) {
+    match attempt(shared, connection, &mut jobs, releases) {
         Ok(effects) => {
             let jobs = jobs.into_iter().map(|job| (job, None)).collect();
             return Done { jobs, effects };
@@ -88,10 +88,10 @@ fn batch(shared: &Shared, connection: &mut Connection, company: &mut Company) ->
     let mut all = Done::default();
     for job in jobs {
         let mut alone = vec![job];
-        let done = begin(connection).and_then(|()| attempt(shared, connection, &mut alone, company));
+        let done = begin(connection).and_then(|()| attempt(shared, connection, &mut alone, releases));
         match done {
-            Ok(Effects { audience, ended }) => {
-                all.effects.audience.add(audience);
+            Ok(Effects { recipients, ended }) => {
+                all.effects.recipients.add(recipients);
                 all.effects.ended.extend(ended);
                 all.jobs.extend(alone.into_iter().map(|job| (job, None)));
             }
@@ -110,9 +110,9 @@ fn attempt(
     shared: &Shared,
     connection: &Connection,
     jobs: &mut [Box<dyn Job>],
-    company: &mut Company,
+    releases: &mut EarlierReleases,
 ) -> rusqlite::Result<Effects> {
-    let done = run(shared, connection, jobs, company);
+    let done = run(shared, connection, jobs, releases);
     // SQLite has rolled back by itself after some errors.
     if done.is_err() && !connection.is_autocommit() {
         connection.execute_batch("ROLLBACK")?;
@@ -124,11 +124,11 @@ fn run(
     shared: &Shared,
     connection: &Connection,
     jobs: &mut [Box<dyn Job>],
-    company: &mut Company,
+    releases: &mut EarlierReleases,
 ) -> rusqlite::Result<Effects> {
-    let mut step = Step::begin(connection, shared.clock)?;
-    jobs.iter_mut().try_for_each(|job| job.run(&mut step))?;
-    let done = step.end(company)?;
+    let mut transaction = WriteTxn::begin(connection, shared.clock)?;
+    jobs.iter_mut().try_for_each(|job| job.run(&mut transaction))?;
+    let done = transaction.end(releases)?;
     connection.prepare_cached("COMMIT")?.execute([])?;
     Ok(done)
 }

@@ -36,7 +36,7 @@ impl Failure {
             Self::Refused(error) => return error,
             Self::Database(error) => error,
         };
-        let (kind, advice) = judge(error.sqlite_error_code());
+        let (kind, advice) = classify(error.sqlite_error_code());
         Error::new(kind, operation)
             .on(format_args!("in {}", path.display()))
             .because(format_args!("{error}; {advice}"))
@@ -50,7 +50,7 @@ pub(crate) fn is_busy(error: &rusqlite::Error) -> bool {
 }
 
 /// What an error means, and what to do about it.
-fn judge(code: Option<ErrorCode>) -> (ErrorKind, &'static str) {
+fn classify(code: Option<ErrorCode>) -> (ErrorKind, &'static str) {
     match code {
         Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked | ErrorCode::FileLockingProtocolFailed) => {
             (ErrorKind::Unavailable, "another program uses the file; end its transaction")
@@ -83,7 +83,7 @@ fn judge(code: Option<ErrorCode>) -> (ErrorKind, &'static str) {
 
 #[cfg(test)]
 mod tests {
-    use super::{Failure, judge};
+    use super::{Failure, classify};
     use ha_core::{Effect, ErrorKind};
     use rusqlite::ErrorCode;
     use std::path::Path;
@@ -103,9 +103,9 @@ mod tests {
             (ErrorCode::ConstraintViolation, ErrorKind::Corrupt),
             (ErrorCode::TooBig, ErrorKind::TooLarge),
         ] {
-            assert_eq!(judge(Some(code)).0, kind, "{code:?}");
+            assert_eq!(classify(Some(code)).0, kind, "{code:?}");
         }
-        assert_eq!(judge(None).0, ErrorKind::Corrupt);
+        assert_eq!(classify(None).0, ErrorKind::Corrupt);
     }
 
     #[test]

@@ -25,7 +25,7 @@ pub(crate) struct Gate(File);
 /// The gate is ours until this is dropped.
 #[derive(Debug)]
 #[must_use = "the gate closes behind us when this is dropped"]
-pub(crate) struct Inside<'a>(&'a Gate);
+pub(crate) struct GateGuard<'a>(&'a Gate);
 
 impl Gate {
     /// Finds the gate, or builds it.
@@ -41,14 +41,14 @@ impl Gate {
     }
 
     /// Waits, however long it takes, until no other process is inside.
-    pub(crate) fn enter(&self) -> io::Result<Inside<'_>> {
+    pub(crate) fn enter(&self) -> io::Result<GateGuard<'_>> {
         loop {
             match fcntl_lock(&self.0, FlockOperation::LockExclusive) {
                 Err(Errno::INTR) => {}
                 // The kernel sees processes, not threads: two that share two stores can seem to wait for each other in a circle. A thread that is inside waits for no gate, so
                 // the circle opens by itself.
                 Err(Errno::DEADLK) => thread::sleep(CIRCLE),
-                result => return Ok(result.map(|()| Inside(self))?),
+                result => return Ok(result.map(|()| GateGuard(self))?),
             }
         }
     }
@@ -67,7 +67,7 @@ impl Gate {
     }
 }
 
-impl Drop for Inside<'_> {
+impl Drop for GateGuard<'_> {
     fn drop(&mut self) {
         if let Err(error) = fcntl_lock(&self.0.0, FlockOperation::Unlock) {
             tracing::error!(%error, "cannot leave the gate of the local store: no other process can write");

@@ -56,9 +56,9 @@ impl Place {
 
 /// The number of a session: the revision at which it was opened, so that it never repeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Number(pub(crate) i64);
+pub(crate) struct SessionNumber(pub(crate) i64);
 
-impl Number {
+impl SessionNumber {
     /// The number of the session `id`; `None` if no store of this kind ever gave it.
     pub(crate) fn parse(id: &SessionId) -> Option<Self> {
         let number = i64::from_str_radix(id.as_str(), 16).ok()?;
@@ -130,7 +130,7 @@ pub(crate) fn processes_of(text: &str) -> Option<(Process, Option<Process>)> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Number, Place};
+    use super::{Place, SessionNumber};
     use ha_core::spi::{Collection, Name, SessionId};
 
     fn place(namespace: &str, segments: &[&str]) -> Place {
@@ -165,10 +165,10 @@ mod tests {
 
     #[test]
     fn only_ids_that_were_given_are_numbers() {
-        let number = Number(1_867_542_298_624_001);
-        assert_eq!(Number::parse(&number.id().unwrap()), Some(number));
+        let number = SessionNumber(1_867_542_298_624_001);
+        assert_eq!(SessionNumber::parse(&number.id().unwrap()), Some(number));
         for text in ["0A", "A", "00a", "zz", "ffffffffffffffffff"] {
-            assert_eq!(Number::parse(&SessionId::parse(text).unwrap()), None, "{text}");
+            assert_eq!(SessionNumber::parse(&SessionId::parse(text).unwrap()), None, "{text}");
         }
     }
 }

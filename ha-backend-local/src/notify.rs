@@ -27,10 +27,10 @@ use crate::files::mounts::{BLOCK, keep_in_place};
 use crate::keys::Place;
 
 /// How often to look where the bells are heard.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How often to look where they are not.
-const LOOK_OFTEN: Duration = Duration::from_millis(6);
+const POLL_INTERVAL_FAST: Duration = Duration::from_millis(6);
 
 /// Names a bell. Targets share topics by a hash, which bounds the number of files.
 ///
@@ -49,7 +49,7 @@ impl Topic {
     }
 
     /// So many changes in a collection that they are not told one by one.
-    pub(crate) fn of_crowd(place: &Place) -> Self {
+    pub(crate) fn of_bulk(place: &Place) -> Self {
         Self::of(place, Self::PER_COLLECTION + 1)
     }
 
@@ -77,12 +77,12 @@ fn hash(bytes: &[u8]) -> u64 {
 
 /// Who has to hear of some commits.
 #[derive(Debug, Default)]
-pub(crate) struct Audience {
+pub(crate) struct Recipients {
     pub(crate) topics: BTreeSet<Topic>,
     pub(crate) is_everyone: bool,
 }
 
-impl Audience {
+impl Recipients {
     pub(crate) fn add(&mut self, other: Self) {
         self.topics.extend(other.topics);
         self.is_everyone |= other.is_everyone;
@@ -91,12 +91,12 @@ impl Audience {
 
 /// The bells, as a writer rings them.
 #[derive(Debug)]
-pub(crate) struct Bells {
+pub(crate) struct Notifier {
     folder: PathBuf,
     common: File,
 }
 
-impl Bells {
+impl Notifier {
     /// Creates the common bell, unless it is there.
     pub(crate) fn open(folder: &Path) -> io::Result<Self> {
         let common = access::options().write(true).create(true).truncate(false).open(common(folder))?;
@@ -113,8 +113,8 @@ impl Bells {
     }
 
     /// Works on a full disk too: no bell grows.
-    pub(crate) fn ring(&self, audience: &Audience) {
-        if !audience.is_everyone && audience.topics.iter().all(|topic| self.ring_topic(*topic)) {
+    pub(crate) fn ring(&self, recipients: &Recipients) {
+        if !recipients.is_everyone && recipients.topics.iter().all(|topic| self.ring_topic(*topic)) {
             return;
         }
         if let Err(error) = self.common.write_all_at(b"!", 0) {
@@ -131,7 +131,7 @@ impl Bells {
 
 /// The bells, as the reader hears them.
 #[derive(Debug)]
-pub(crate) struct Ear {
+pub(crate) struct Listener {
     folder: PathBuf,
     instance: Option<OwnedFd>,
     /// The topics that are heard, each with the number of its watch.
@@ -143,7 +143,7 @@ pub(crate) struct Ear {
     has_warned: bool,
 }
 
-impl Ear {
+impl Listener {
     /// Begins to listen to the common bell.
     pub(crate) fn open(folder: &Path) -> Self {
         let listen = || {
@@ -152,7 +152,7 @@ impl Ear {
             Ok::<_, Errno>(instance)
         };
         let instance = listen().inspect_err(|error| {
-            tracing::warn!(%error, "no inotify for the local store, so it is looked at every {LOOK_OFTEN:?}; raise \
+            tracing::warn!(%error, "no inotify for the local store, so it is looked at every {POLL_INTERVAL_FAST:?}; raise \
                 fs.inotify.max_user_instances");
         });
         let (heard, missing, replaced) = Default::default();
@@ -213,7 +213,7 @@ impl Ear {
                 Err(error) => {
                     self.has_warned = true;
                     tracing::warn!(%error, "cannot listen to a bell of the local store, so it is looked at every \
-                        {LOOK_OFTEN:?}; look at fs.inotify.max_user_watches, and at the disk");
+                        {POLL_INTERVAL_FAST:?}; look at fs.inotify.max_user_watches, and at the disk");
                     return true;
                 }
             }
@@ -227,8 +227,8 @@ impl Ear {
     }
 
     /// How long to sleep at the most without having heard anything.
-    pub(crate) fn look_every(&self) -> Duration {
-        if self.instance.is_some() && self.missing.is_empty() { LOOK_EVERY } else { LOOK_OFTEN }
+    pub(crate) fn poll_interval(&self) -> Duration {
+        if self.instance.is_some() && self.missing.is_empty() { POLL_INTERVAL } else { POLL_INTERVAL_FAST }
     }
 }
 
@@ -263,60 +263,60 @@ fn common(folder: &Path) -> PathBuf {
 mod tests {
     use ha_conformance::servers::Folder;
 
-    use super::{Audience, Bells, Ear, Topic};
+    use super::{Listener, Notifier, Recipients, Topic};
     use crate::keys::Place;
 
-    fn only(topic: Topic) -> Audience {
-        Audience { topics: [topic].into(), is_everyone: false }
+    fn only(topic: Topic) -> Recipients {
+        Recipients { topics: [topic].into(), is_everyone: false }
     }
 
-    fn listening(folder: &Folder, topic: Topic) -> Ear {
-        let mut ear = Ear::open(folder.path());
-        ear.want([topic].into());
-        assert!(!ear.take());
-        ear
+    fn listening(folder: &Folder, topic: Topic) -> Listener {
+        let mut listener = Listener::open(folder.path());
+        listener.want([topic].into());
+        assert!(!listener.take());
+        listener
     }
 
     #[test]
     fn a_topic_is_heard_by_its_listeners_and_the_common_bell_by_all() {
         let folder = Folder::new("bells");
-        let bells = Bells::open(folder.path()).unwrap();
-        let mut ears = [Topic(1), Topic(2)].map(|topic| listening(&folder, topic));
-        bells.ring(&only(Topic(1)));
-        bells.ring(&only(Topic(3)));
-        assert_eq!(ears.each_mut().map(Ear::take), [true, false]);
-        ears[0].want([].into());
-        bells.ring(&only(Topic(1)));
-        assert_eq!(ears.each_mut().map(Ear::take), [false, false]);
-        bells.ring(&Audience { is_everyone: true, ..Audience::default() });
-        assert_eq!(ears.each_mut().map(Ear::take), [true, true]);
+        let notifier = Notifier::open(folder.path()).unwrap();
+        let mut listeners = [Topic(1), Topic(2)].map(|topic| listening(&folder, topic));
+        notifier.ring(&only(Topic(1)));
+        notifier.ring(&only(Topic(3)));
+        assert_eq!(listeners.each_mut().map(Listener::take), [true, false]);
+        listeners[0].want([].into());
+        notifier.ring(&only(Topic(1)));
+        assert_eq!(listeners.each_mut().map(Listener::take), [false, false]);
+        notifier.ring(&Recipients { is_everyone: true, ..Recipients::default() });
+        assert_eq!(listeners.each_mut().map(Listener::take), [true, true]);
     }
 
     #[test]
     fn a_deleted_bell_is_created_again() {
         let folder = Folder::new("bells");
-        let (bells, mut ear) = (Bells::open(folder.path()).unwrap(), listening(&folder, Topic(1)));
+        let (notifier, mut listener) = (Notifier::open(folder.path()).unwrap(), listening(&folder, Topic(1)));
         std::fs::remove_file(Topic(1).path(folder.path())).unwrap();
-        assert!(ear.take(), "a commit may have gone unheard");
-        assert!(!ear.take());
-        bells.ring(&only(Topic(1)));
-        assert!(ear.take());
+        assert!(listener.take(), "a commit may have gone unheard");
+        assert!(!listener.take());
+        notifier.ring(&only(Topic(1)));
+        assert!(listener.take());
     }
 
     #[test]
     fn a_bell_that_cannot_be_rung_is_replaced_by_the_common_one() {
         let folder = Folder::new("bells");
-        let bells = Bells::open(folder.path()).unwrap();
+        let notifier = Notifier::open(folder.path()).unwrap();
         std::os::unix::fs::symlink("elsewhere", Topic(1).path(folder.path())).unwrap();
-        let mut ear = listening(&folder, Topic(1));
-        bells.ring(&only(Topic(1)));
-        assert!(ear.take());
+        let mut listener = listening(&folder, Topic(1));
+        notifier.ring(&only(Topic(1)));
+        assert!(listener.take());
     }
 
     #[test]
     fn topics_are_those_that_other_releases_use() {
         let place = Place::from_bytes(b"\x02ha\x05locks".to_vec());
-        let topics = [Topic::of_collection(&place), Topic::of_crowd(&place), Topic::of_entry(&place, b"a")];
+        let topics = [Topic::of_collection(&place), Topic::of_bulk(&place), Topic::of_entry(&place, b"a")];
         assert_eq!(topics, [Topic(0xa5e), Topic(0xf4b), Topic(0x426)]);
     }
 }

@@ -15,12 +15,12 @@ use tokio::sync::oneshot;
 use crate::clock::MachineClock;
 use crate::error::Failure;
 use crate::read::ReadConnection;
-use crate::txn::Step;
+use crate::txn::WriteTxn;
 
 /// A step that waits to be done, or was done and waits for the commit of its batch.
 pub(crate) trait Job: Send {
     /// Does it. Can be done again after a rollback.
-    fn run(&mut self, step: &mut Step<'_>) -> Result<(), rusqlite::Error>;
+    fn run(&mut self, transaction: &mut WriteTxn<'_>) -> Result<(), rusqlite::Error>;
 
     /// Tells whoever waits what became of it; `failed` if its batch was rolled back.
     fn answer(self: Box<Self>, failed: Option<Error>);
@@ -54,19 +54,19 @@ struct Waiting {
 }
 
 /// The jobs of one process for one store.
-pub(crate) struct Queue {
+pub(crate) struct WriteQueue {
     clock: MachineClock,
     waiting: Mutex<Waiting>,
     arrived: Condvar,
 }
 
-impl std::fmt::Debug for Queue {
+impl std::fmt::Debug for WriteQueue {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Queue").field("jobs", &lock(&self.waiting).jobs.len()).finish_non_exhaustive()
     }
 }
 
-impl Queue {
+impl WriteQueue {
     pub(crate) fn new(clock: MachineClock) -> Self {
         Self { clock, waiting: Mutex::default(), arrived: Condvar::new() }
     }
@@ -75,11 +75,11 @@ impl Queue {
     pub(crate) fn submit<T: Send + 'static>(
         self: &Arc<Self>,
         operation: &'static str,
-        run: impl FnMut(&mut Step<'_>) -> Result<T, Failure> + Send + 'static,
-        unwanted: Option<Unwanted<T>>,
-    ) -> Result<Answer<T>, Error> {
+        run: impl FnMut(&mut WriteTxn<'_>) -> Result<T, Failure> + Send + 'static,
+        on_abandoned: Option<OnAbandoned<T>>,
+    ) -> Result<Reply<T>, Error> {
         let (answer, receiver) = oneshot::channel();
-        let job = Typed { run, done: None, answer, operation, unwanted: unwanted.clone() };
+        let job = TypedJob { run, done: None, answer, operation, on_abandoned: on_abandoned.clone() };
         let mut waiting = lock(&self.waiting);
         if let Some(refusal) = &waiting.refusal {
             return Err(refusal.error(operation));
@@ -89,13 +89,13 @@ impl Queue {
         waiting.jobs.push_back((id, Box::new(job)));
         drop(waiting);
         self.arrived.notify_one();
-        Ok(Answer { queue: Arc::clone(self), id, operation, receiver, unwanted })
+        Ok(Reply { writes: Arc::clone(self), id, operation, receiver, on_abandoned })
     }
 
     /// Waits until there is something to do. False once there is nothing and never will be: nobody can ask any more, or everybody is refused.
     pub(crate) fn wait(&self) -> bool {
         let has_come = || (!lock(&self.waiting).jobs.is_empty()).then_some(());
-        if awake(self.clock, has_come).is_some() {
+        if spin_for(self.clock, has_come).is_some() {
             return true;
         }
         let mut waiting = lock(&self.waiting);
@@ -144,23 +144,23 @@ impl Queue {
 }
 
 /// What is done with a result that nobody waited for.
-pub(crate) type Unwanted<T> = Arc<dyn Fn(T) + Send + Sync>;
+pub(crate) type OnAbandoned<T> = Arc<dyn Fn(T) + Send + Sync>;
 
-struct Typed<T, F> {
+struct TypedJob<T, F> {
     run: F,
     done: Option<Result<T, Error>>,
     answer: oneshot::Sender<Result<T, Error>>,
     operation: &'static str,
-    unwanted: Option<Unwanted<T>>,
+    on_abandoned: Option<OnAbandoned<T>>,
 }
 
-impl<T, F> Job for Typed<T, F>
+impl<T, F> Job for TypedJob<T, F>
 where
     T: Send,
-    F: FnMut(&mut Step<'_>) -> Result<T, Failure> + Send,
+    F: FnMut(&mut WriteTxn<'_>) -> Result<T, Failure> + Send,
 {
-    fn run(&mut self, step: &mut Step<'_>) -> Result<(), rusqlite::Error> {
-        self.done = Some(match (self.run)(step) {
+    fn run(&mut self, transaction: &mut WriteTxn<'_>) -> Result<(), rusqlite::Error> {
+        self.done = Some(match (self.run)(transaction) {
             Ok(result) => Ok(result),
             Err(Failure::Refused(error)) => Err(error),
             Err(Failure::Database(error)) => return Err(error),
@@ -174,23 +174,23 @@ where
             Some(error) => Err(error),
             None => self.done.unwrap_or_else(|| Err(refused())),
         };
-        if let (Err(Ok(result)), Some(unwanted)) = (self.answer.send(result), &self.unwanted) {
-            unwanted(result);
+        if let (Err(Ok(result)), Some(on_abandoned)) = (self.answer.send(result), &self.on_abandoned) {
+            on_abandoned(result);
         }
     }
 }
 
 /// What a job is going to answer.
 #[must_use = "a job is done all the same, but nobody hears of it"]
-pub(crate) struct Answer<T> {
-    queue: Arc<Queue>,
+pub(crate) struct Reply<T> {
+    writes: Arc<WriteQueue>,
     id: u64,
     operation: &'static str,
     receiver: oneshot::Receiver<Result<T, Error>>,
-    unwanted: Option<Unwanted<T>>,
+    on_abandoned: Option<OnAbandoned<T>>,
 }
 
-impl<T> Answer<T> {
+impl<T> Reply<T> {
     /// Waits for the answer, and for the job to be begun at most `patience`: then it is taken back, and the error is what `explain` says.
     pub(crate) async fn within(
         mut self,
@@ -198,12 +198,12 @@ impl<T> Answer<T> {
         patience: Duration,
         explain: impl FnOnce() -> Error,
     ) -> Result<T, Error> {
-        if let Some(answer) = awake(self.queue.clock, || self.receiver.try_recv().ok()) {
+        if let Some(answer) = spin_for(self.writes.clock, || self.receiver.try_recv().ok()) {
             return answer;
         }
         let answer = match within(runtime, patience, &mut self.receiver).await {
             Some(answer) => answer,
-            None if self.queue.withdraw(self.id) => return Err(explain()),
+            None if self.writes.withdraw(self.id) => return Err(explain()),
             None => (&mut self.receiver).await,
         };
         answer.unwrap_or_else(|_gone| {
@@ -213,7 +213,7 @@ impl<T> Answer<T> {
     }
 
     /// Waits for the answer at most `patience`; the job is done all the same.
-    pub(crate) async fn or_later(
+    pub(crate) async fn within_or_detach(
         mut self,
         runtime: &dyn Runtime,
         patience: Duration,
@@ -224,23 +224,23 @@ impl<T> Answer<T> {
     }
 }
 
-impl<T> Drop for Answer<T> {
+impl<T> Drop for Reply<T> {
     /// A result that is here already, and that nobody takes any more.
     fn drop(&mut self) {
         self.receiver.close();
-        if let (Some(unwanted), Ok(Ok(result))) = (&self.unwanted, self.receiver.try_recv()) {
-            unwanted(result);
+        if let (Some(on_abandoned), Ok(Ok(result))) = (&self.on_abandoned, self.receiver.try_recv()) {
+            on_abandoned(result);
         }
     }
 }
 
 /// A question: runs on the thread of the reader.
-pub(crate) type Question = Box<dyn FnOnce(&mut ReadConnection) + Send>;
+pub(crate) type ReadRequest = Box<dyn FnOnce(&mut ReadConnection) + Send>;
 
 /// What the thread of the reader finds when it wakes up.
 #[derive(Default)]
-pub(crate) struct Found {
-    pub(crate) questions: Vec<Question>,
+pub(crate) struct ReadWork {
+    pub(crate) requests: Vec<ReadRequest>,
     /// This process has committed something.
     pub(crate) committed: bool,
     /// Some watch wants a snapshot.
@@ -250,32 +250,32 @@ pub(crate) struct Found {
 }
 
 /// Questions, and the descriptor that wakes whoever answers them.
-pub(crate) struct Inbox {
-    found: Mutex<Found>,
+pub(crate) struct ReadQueue {
+    work: Mutex<ReadWork>,
     event: OwnedFd,
 }
 
-impl std::fmt::Debug for Inbox {
+impl std::fmt::Debug for ReadQueue {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Inbox").field("questions", &lock(&self.found).questions.len()).finish_non_exhaustive()
+        f.debug_struct("Inbox").field("questions", &lock(&self.work).requests.len()).finish_non_exhaustive()
     }
 }
 
-impl Inbox {
+impl ReadQueue {
     /// An empty one.
     pub(crate) fn new() -> io::Result<Self> {
         let event = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
-        Ok(Self { found: Mutex::default(), event })
+        Ok(Self { work: Mutex::default(), event })
     }
 
     /// Asks the reader. False if there is none any more.
-    pub(crate) fn ask(&self, question: Question) -> bool {
+    pub(crate) fn ask(&self, request: ReadRequest) -> bool {
         {
-            let mut found = lock(&self.found);
-            if found.stopped {
+            let mut work = lock(&self.work);
+            if work.stopped {
                 return false;
             }
-            found.questions.push(question);
+            work.requests.push(request);
         }
         self.wake();
         true
@@ -283,19 +283,19 @@ impl Inbox {
 
     /// This process has committed something.
     pub(crate) fn committed(&self) {
-        lock(&self.found).committed = true;
+        lock(&self.work).committed = true;
         self.wake();
     }
 
     /// Some watch wants a snapshot.
     pub(crate) fn want(&self) {
-        lock(&self.found).wanted = true;
+        lock(&self.work).wanted = true;
         self.wake();
     }
 
     /// Lets the reader end.
     pub(crate) fn stop(&self) {
-        lock(&self.found).stopped = true;
+        lock(&self.work).stopped = true;
         self.wake();
     }
 
@@ -306,15 +306,15 @@ impl Inbox {
 
     /// Whether nobody asks any more.
     pub(crate) fn is_stopped(&self) -> bool {
-        lock(&self.found).stopped
+        lock(&self.work).stopped
     }
 
     /// Takes what is there.
-    pub(crate) fn take(&self) -> Found {
+    pub(crate) fn take(&self) -> ReadWork {
         self.quiet();
-        let mut found = lock(&self.found);
-        let stopped = found.stopped;
-        Found { stopped, ..std::mem::replace(&mut *found, Found { stopped, ..Found::default() }) }
+        let mut work = lock(&self.work);
+        let stopped = work.stopped;
+        ReadWork { stopped, ..std::mem::replace(&mut *work, ReadWork { stopped, ..ReadWork::default() }) }
     }
 
     /// Lets the descriptor be readable no more until something else comes.
@@ -330,41 +330,41 @@ impl Inbox {
 }
 
 /// About what a commit takes. A thread of an async runtime waits so as well, so it is no more than that.
-const MOMENT: Duration = Duration::from_micros(60);
+const SPIN: Duration = Duration::from_micros(60);
 
 /// What `look` finds within a moment. Looks once where there is no other processor that could bring it meanwhile.
-fn awake<T>(clock: MachineClock, mut look: impl FnMut() -> Option<T>) -> Option<T> {
-    let until = clock.now() + MOMENT;
+fn spin_for<T>(clock: MachineClock, mut check: impl FnMut() -> Option<T>) -> Option<T> {
+    let until = clock.now() + SPIN;
     loop {
-        let found = look();
-        if found.is_some() || !has_others() || clock.now() >= until {
+        let found = check();
+        if found.is_some() || !has_other_processors() || clock.now() >= until {
             return found;
         }
         (0..16).for_each(|_| hint::spin_loop());
     }
 }
 
-fn has_others() -> bool {
+fn has_other_processors() -> bool {
     static PROCESSORS: OnceLock<usize> = OnceLock::new();
     *PROCESSORS.get_or_init(|| thread::available_parallelism().map_or(1, usize::from)) > 1
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{MOMENT, awake};
+    use super::{SPIN, spin_for};
     use crate::clock::MachineClock;
 
     #[test]
     fn what_is_there_is_found_at_once_and_what_does_not_come_is_not_waited_for() {
         let clock = MachineClock::find().unwrap();
-        let mut looks = 0;
-        let mut look = |enough: u32| {
-            looks += 1;
-            (looks >= enough).then_some(looks)
+        let mut checks = 0;
+        let mut check = |enough: u32| {
+            checks += 1;
+            (checks >= enough).then_some(checks)
         };
-        assert_eq!(awake(clock, || look(1)), Some(1));
+        assert_eq!(spin_for(clock, || check(1)), Some(1));
         let started = clock.now();
-        assert_eq!(awake(clock, || look(u32::MAX)), None);
-        assert!(super::has_others() == (started.until(clock.now()) >= MOMENT));
+        assert_eq!(spin_for(clock, || check(u32::MAX)), None);
+        assert!(super::has_other_processors() == (started.until(clock.now()) >= SPIN));
     }
 }

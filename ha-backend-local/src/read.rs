@@ -5,7 +5,7 @@ use ha_core::{Error, ErrorKind};
 use rusqlite::{Connection, OptionalExtension, Row, params};
 
 use crate::error::Failure;
-use crate::keys::{Number, Place, name_of, signed, stamp};
+use crate::keys::{Place, SessionNumber, name_of, signed, stamp};
 use crate::sqlite::schema::State;
 
 /// The connection of the reader thread.
@@ -22,10 +22,10 @@ impl ReadConnection {
         &mut self,
         read: impl FnOnce(&Connection, &State) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
-        let step = self.connection.transaction()?;
-        let state = State::load(&step)?;
-        let answer = read(&step, &state)?;
-        step.commit()?;
+        let transaction = self.connection.transaction()?;
+        let state = State::load(&transaction)?;
+        let answer = read(&transaction, &state)?;
+        transaction.commit()?;
         Ok(answer)
     }
 }
@@ -171,6 +171,6 @@ fn read(row: &Row<'_>, collection: &Collection) -> Result<Entry, Failure> {
     let (created, modified): (i64, i64) = (row.get(1)?, row.get(2)?);
     let owner: Option<i64> = row.get(3)?;
     let value: Vec<u8> = row.get(4)?;
-    let owner = owner.map(|number| Number(number).id()).transpose()?;
+    let owner = owner.map(|number| SessionNumber(number).id()).transpose()?;
     Ok(Entry::new(stamp(collection.key(name), created, modified), value.into(), owner))
 }

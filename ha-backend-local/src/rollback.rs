@@ -22,7 +22,7 @@ pub(crate) struct Inodes {
 
 impl Inodes {
     /// The files that are at `path` and beside it now.
-    pub(crate) fn look(path: &Path) -> io::Result<Self> {
+    pub(crate) fn at(path: &Path) -> io::Result<Self> {
         let inode = |path: &Path| match fs::metadata(path) {
             Ok(found) => Ok(found.ino()),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(0),

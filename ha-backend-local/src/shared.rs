@@ -18,11 +18,11 @@ use crate::files::access;
 use crate::files::mounts::{refuse_network, refuse_second_path};
 use crate::files::{beside, folder_of, refused};
 use crate::gate::Gate;
-use crate::keys::{self, Number};
-use crate::notify::Bells;
-use crate::queue::{Inbox, Queue, Refusal};
+use crate::keys::{self, SessionNumber};
+use crate::notify::Notifier;
+use crate::queue::{ReadQueue, Refusal, WriteQueue};
 use crate::rollback::Inodes;
-use crate::watch::{Holder, Hub};
+use crate::watch::{SessionKey, WatchDispatcher};
 
 /// What the sessions, the writer and the reader of one store share.
 #[derive(Debug)]
@@ -36,14 +36,14 @@ pub(crate) struct Shared {
     /// The same as sessions say it.
     pub(crate) process_text: String,
     pub(crate) gate: Gate,
-    pub(crate) bells: Bells,
-    pub(crate) queue: Arc<Queue>,
-    pub(crate) inbox: Inbox,
-    pub(crate) hub: Hub,
+    pub(crate) notifier: Notifier,
+    pub(crate) writes: Arc<WriteQueue>,
+    pub(crate) reads: ReadQueue,
+    pub(crate) dispatcher: WatchDispatcher,
     /// The files of the database, and the gate: one that is deleted, moved or replaced is not of the store any more.
     files: OnceLock<(Inodes, u64)>,
-    holders: Mutex<BTreeMap<Holder, HolderState>>,
-    holders_opened: AtomicU64,
+    sessions: Mutex<BTreeMap<SessionKey, Registration>>,
+    next_session_key: AtomicU64,
     over: OnceLock<Refusal>,
     /// The process that opened the store.
     opened_by: ForkGuard,
@@ -51,8 +51,8 @@ pub(crate) struct Shared {
 
 /// A session or observer of this process.
 #[derive(Debug)]
-struct HolderState {
-    number: Option<Number>,
+struct Registration {
+    number: Option<SessionNumber>,
     context: Arc<SessionContext>,
 }
 
@@ -62,16 +62,16 @@ pub(crate) const FORKED: &str = "this process was forked from one that uses the 
 
 /// Keeps the threads of a store running.
 #[derive(Debug)]
-pub(crate) struct Site {
+pub(crate) struct Store {
     pub(crate) shared: Arc<Shared>,
 }
 
-impl Drop for Site {
+impl Drop for Store {
     /// Lets the threads end: nobody can ask them any more.
     fn drop(&mut self) {
         if !self.shared.is_inherited() {
-            self.shared.queue.stop();
-            self.shared.inbox.stop();
+            self.shared.writes.stop();
+            self.shared.reads.stop();
         }
     }
 }
@@ -101,18 +101,18 @@ impl Shared {
         }
         Ok(Self {
             gate: Gate::open(&folder).map_err(at)?,
-            bells: Bells::open(&folder).map_err(at)?,
-            inbox: Inbox::new().map_err(at)?,
+            notifier: Notifier::open(&folder).map_err(at)?,
+            reads: ReadQueue::new().map_err(at)?,
             folder,
             clock,
             boot,
             process,
             process_text,
-            queue: Arc::new(Queue::new(clock)),
-            hub: Hub::default(),
+            writes: Arc::new(WriteQueue::new(clock)),
+            dispatcher: WatchDispatcher::default(),
             files: OnceLock::new(),
-            holders: Mutex::default(),
-            holders_opened: AtomicU64::new(0),
+            sessions: Mutex::default(),
+            next_session_key: AtomicU64::new(0),
             over: OnceLock::new(),
             opened_by: ForkGuard::new(),
             config,
@@ -125,37 +125,41 @@ impl Shared {
     }
 
     /// Registers a session or an observer, so that it ends with the store.
-    pub(crate) fn add_holder(&self, number: Option<Number>, context: &Arc<SessionContext>) -> Holder {
-        let holder = self.holders_opened.fetch_add(1, Ordering::Relaxed);
-        lock(&self.holders).insert(holder, HolderState { number, context: Arc::clone(context) });
+    pub(crate) fn register(
+        &self,
+        number: Option<SessionNumber>,
+        context: &Arc<SessionContext>,
+    ) -> SessionKey {
+        let session_key = self.next_session_key.fetch_add(1, Ordering::Relaxed);
+        lock(&self.sessions).insert(session_key, Registration { number, context: Arc::clone(context) });
         // Checked after the insertion, which a concurrent `end` may have missed.
         if self.is_over() {
-            self.end_holder(holder, EndReason::Lost);
+            self.unregister(session_key, EndReason::Lost);
         }
-        holder
+        session_key
     }
 
     /// Ends a session or an observer of this process, and its watches.
-    pub(crate) fn end_holder(&self, holder: Holder, reason: EndReason) {
+    pub(crate) fn unregister(&self, session_key: SessionKey, reason: EndReason) {
         if self.is_inherited() {
             return;
         }
-        let mut holders = lock(&self.holders);
+        let mut sessions = lock(&self.sessions);
         // Under the lock: a concurrent call must not return before the end is visible.
-        let ended = holders.remove(&holder).inspect(|state| _ = state.context.end().set(reason));
-        drop((holders, ended));
-        self.hub.close_all_of(holder);
+        let ended = sessions.remove(&session_key).inspect(|state| _ = state.context.end().set(reason));
+        drop((sessions, ended));
+        self.dispatcher.close_all_of(session_key);
     }
 
     /// The sessions of this process that are not known to be over.
-    pub(crate) fn own_sessions(&self) -> Vec<(Holder, Number)> {
-        let holders = lock(&self.holders);
-        holders.iter().filter_map(|(holder, state)| Some((*holder, state.number?))).collect()
+    pub(crate) fn own_sessions(&self) -> Vec<(SessionKey, SessionNumber)> {
+        let sessions = lock(&self.sessions);
+        sessions.iter().filter_map(|(session_key, state)| Some((*session_key, state.number?))).collect()
     }
 
     /// Remembers which files the database was opened in.
     pub(crate) fn remember_files(&self) {
-        if let Some(files) = self.look_at_files() {
+        if let Some(files) = self.current_files() {
             // They are opened once.
             self.files.set(files).ok();
         }
@@ -168,7 +172,7 @@ impl Shared {
 
     /// Whether a file was deleted, moved or replaced, so that others would not see what we do to it.
     pub(crate) fn is_moved(&self) -> bool {
-        self.files.get().is_some_and(|files| self.look_at_files() != Some(*files))
+        self.files.get().is_some_and(|files| self.current_files() != Some(*files))
     }
 
     /// The store cannot be used any more: everything that holds it ends.
@@ -177,10 +181,10 @@ impl Shared {
             return;
         }
         tracing::warn!(store = %self.config.path.display(), reason = refusal.reason, "the local store is given up");
-        self.queue.refuse(refusal);
-        let holders: Vec<Holder> = lock(&self.holders).keys().copied().collect();
-        holders.into_iter().for_each(|holder| self.end_holder(holder, EndReason::Lost));
-        self.inbox.stop();
+        self.writes.refuse(refusal);
+        let sessions: Vec<SessionKey> = lock(&self.sessions).keys().copied().collect();
+        sessions.into_iter().for_each(|session_key| self.unregister(session_key, EndReason::Lost));
+        self.reads.stop();
     }
 
     /// The same, because the files are not the store any more.
@@ -229,8 +233,8 @@ impl Shared {
         }
     }
 
-    fn look_at_files(&self) -> Option<(Inodes, u64)> {
-        let files = Inodes::look(&self.config.path).ok().filter(|files| files.are_complete())?;
+    fn current_files(&self) -> Option<(Inodes, u64)> {
+        let files = Inodes::at(&self.config.path).ok().filter(|files| files.are_complete())?;
         Some((files, fs::metadata(self.folder.join("gate")).ok()?.ino()))
     }
 }

@@ -8,8 +8,8 @@ use rusqlite::{Connection, params};
 
 use crate::clock::{Boot, MachineClock, Moment};
 use crate::error::Failure;
-use crate::keys::{self, Number, Place};
-use crate::notify::Audience;
+use crate::keys::{self, Place, SessionNumber};
+use crate::notify::Recipients;
 use crate::read::{self, Incarnation};
 use crate::sqlite::changes;
 use crate::sqlite::schema::{self, State};
@@ -21,7 +21,7 @@ const LISTED: i64 = 4_096;
 ///
 /// A step checks everything before it changes anything: one that is refused has changed nothing, and the others of its batch stand.
 #[derive(Debug)]
-pub(crate) struct Step<'a> {
+pub(crate) struct WriteTxn<'a> {
     connection: &'a Connection,
     clock: MachineClock,
     state: State,
@@ -32,19 +32,19 @@ pub(crate) struct Step<'a> {
 /// What is to be done once the steps are committed.
 #[derive(Debug, Default)]
 pub(crate) struct Effects {
-    pub(crate) audience: Audience,
+    pub(crate) recipients: Recipients,
     /// The sessions that have ended.
-    pub(crate) ended: Vec<Number>,
+    pub(crate) ended: Vec<SessionNumber>,
 }
 
 /// Whether a release without topics had a session, and at which [membership](State::membership).
 #[derive(Debug, Default)]
-pub(crate) struct Company {
+pub(crate) struct EarlierReleases {
     membership: Option<i64>,
     has_earlier_release: bool,
 }
 
-impl<'a> Step<'a> {
+impl<'a> WriteTxn<'a> {
     /// Begins on `connection`, in a write transaction.
     pub(crate) fn begin(connection: &'a Connection, clock: MachineClock) -> rusqlite::Result<Self> {
         let state = State::load(connection)?;
@@ -52,7 +52,7 @@ impl<'a> Step<'a> {
     }
 
     /// Writes down where the store stands now.
-    pub(crate) fn end(mut self, company: &mut Company) -> rusqlite::Result<Effects> {
+    pub(crate) fn end(mut self, releases: &mut EarlierReleases) -> rusqlite::Result<Effects> {
         if self.state == self.loaded {
             return Ok(self.effects);
         }
@@ -64,12 +64,12 @@ impl<'a> Step<'a> {
         }
         self.state.save(self.connection)?;
         let membership = self.state.membership;
-        if membership == self.loaded.membership && company.membership != Some(membership) {
+        if membership == self.loaded.membership && releases.membership != Some(membership) {
             let has_earlier_release = is_any_without_topics(self.connection)?;
-            *company = Company { membership: Some(membership), has_earlier_release };
+            *releases = EarlierReleases { membership: Some(membership), has_earlier_release };
         }
-        self.effects.audience.is_everyone =
-            membership != self.loaded.membership || company.has_earlier_release;
+        self.effects.recipients.is_everyone =
+            membership != self.loaded.membership || releases.has_earlier_release;
         Ok(self.effects)
     }
 
@@ -93,8 +93,8 @@ impl<'a> Step<'a> {
     }
 
     /// The number that the next session gets.
-    pub(crate) fn next_number(&self) -> Number {
-        Number(self.state.revision + 1)
+    pub(crate) fn next_number(&self) -> SessionNumber {
+        SessionNumber(self.state.revision + 1)
     }
 
     /// Adds the session of the next number.
@@ -112,17 +112,21 @@ impl<'a> Step<'a> {
     }
 
     /// Whether the session `number` is alive.
-    pub(crate) fn is_alive(&self, number: Number) -> Result<bool, Failure> {
+    pub(crate) fn is_alive(&self, number: SessionNumber) -> Result<bool, Failure> {
         is_alive(self.connection, number)
     }
 
     /// Refuses `operation` of a session that is over.
-    pub(crate) fn require_alive(&self, number: Number, operation: &'static str) -> Result<(), Failure> {
+    pub(crate) fn require_alive(
+        &self,
+        number: SessionNumber,
+        operation: &'static str,
+    ) -> Result<(), Failure> {
         if self.is_alive(number)? { Ok(()) } else { Err(lost(number, operation).into()) }
     }
 
     /// Ends a session: what it owns vanishes in one revision.
-    pub(crate) fn end_session(&mut self, number: Number) -> Result<(), Failure> {
+    pub(crate) fn end_session(&mut self, number: SessionNumber) -> Result<(), Failure> {
         if !self.is_alive(number)? {
             return Ok(());
         }
@@ -144,11 +148,16 @@ impl<'a> Step<'a> {
         let mut statement =
             self.connection.prepare_cached("SELECT number FROM sessions WHERE process = ?1")?;
         let numbers: Result<Vec<i64>, _> = statement.query_map([process], |row| row.get(0))?.collect();
-        numbers?.into_iter().try_for_each(|number| self.end_session(Number(number)))
+        numbers?.into_iter().try_for_each(|number| self.end_session(SessionNumber(number)))
     }
 
     /// Commits a valid transaction of the session `number` in `namespace`.
-    pub(crate) fn commit(&mut self, number: Number, namespace: &Name, txn: &Txn) -> Result<Outcome, Failure> {
+    pub(crate) fn commit(
+        &mut self,
+        number: SessionNumber,
+        namespace: &Name,
+        txn: &Txn,
+    ) -> Result<Outcome, Failure> {
         self.require_alive(number, "commit")?;
         self.lineage().admit(txn)?;
         if txn.is_granting() && self.is_holding() {
@@ -168,7 +177,13 @@ impl<'a> Step<'a> {
         for operation in txn.operations() {
             stamps.push(self.apply(number, namespace, operation)?);
         }
-        changes::note_all(self.connection, self.state.revision, namespace, txn, &mut self.effects.audience)?;
+        changes::note_all(
+            self.connection,
+            self.state.revision,
+            namespace,
+            txn,
+            &mut self.effects.recipients,
+        )?;
         let reads: Result<Vec<_>, _> =
             txn.reads().iter().map(|read| self.read_back(namespace, read)).collect();
         let revision = keys::revision(self.state.revision);
@@ -190,7 +205,7 @@ impl<'a> Step<'a> {
                     &place,
                     name,
                     found.created,
-                    &mut self.effects.audience,
+                    &mut self.effects.recipients,
                 )?;
             }
         }
@@ -230,7 +245,7 @@ impl<'a> Step<'a> {
 
     fn apply(
         &self,
-        number: Number,
+        number: SessionNumber,
         namespace: &Name,
         operation: &Operation,
     ) -> Result<Option<Stamp>, Failure> {
@@ -297,12 +312,12 @@ fn is_unchanged(found: Option<Incarnation>, stamp: Option<&Stamp>) -> bool {
 }
 
 /// Whether the session `number` is alive.
-pub(crate) fn is_alive(connection: &Connection, number: Number) -> Result<bool, Failure> {
+pub(crate) fn is_alive(connection: &Connection, number: SessionNumber) -> Result<bool, Failure> {
     Ok(connection.prepare_cached("SELECT 1 FROM sessions WHERE number = ?1")?.exists([number.0])?)
 }
 
 /// The error of a request that found its session over.
-pub(crate) fn lost(number: Number, operation: &'static str) -> Error {
+pub(crate) fn lost(number: SessionNumber, operation: &'static str) -> Error {
     Error::new(ErrorKind::SessionLost, operation)
         .on(format_args!("of session {}", number.text()))
         .because("its ttl has passed, or it was closed or ended; open a new one")

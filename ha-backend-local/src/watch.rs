@@ -14,18 +14,18 @@ use crate::notify::Topic;
 pub(crate) type WatchId = u64;
 
 /// Tells the sessions and observers of this process apart.
-pub(crate) type Holder = u64;
+pub(crate) type SessionKey = u64;
 
 /// Where an answer stands in the history of the store.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Standing {
+pub(crate) struct Position {
     pub(crate) revision: Revision,
     pub(crate) lineage: Lineage,
 }
 
 #[derive(Debug)]
 struct Watch {
-    holder: Holder,
+    session_key: SessionKey,
     target: Arc<WatchTarget>,
     place: Place,
     buffer: WatchBuffer,
@@ -33,7 +33,7 @@ struct Watch {
 
 /// The watches of the sessions of this process.
 #[derive(Debug, Default)]
-pub(crate) struct Hub {
+pub(crate) struct WatchDispatcher {
     state: Mutex<State>,
 }
 
@@ -48,19 +48,19 @@ struct State {
     has_other_topics: bool,
 }
 
-impl Hub {
+impl WatchDispatcher {
     /// Opens a watch, for which a snapshot is to be read.
-    pub(crate) fn open(&self, holder: Holder, target: WatchTarget, place: Place) -> WatchId {
+    pub(crate) fn open(&self, session_key: SessionKey, target: WatchTarget, place: Place) -> WatchId {
         let mut state = lock(&self.state);
         state.opened += 1;
         let id = state.opened;
-        state.by_target.entry(spot(&place, &target)).or_default().push(id);
+        state.by_target.entry(index_key(&place, &target)).or_default().push(id);
         for topic in topics(&place, &target) {
             state.has_other_topics |= !state.topics.contains_key(&topic);
             *state.topics.entry(topic).or_default() += 1;
         }
         let target = Arc::new(target);
-        let watch = Watch { holder, target, place, buffer: WatchBuffer::default() };
+        let watch = Watch { session_key, target, place, buffer: WatchBuffer::default() };
         state.watches.insert(id, watch);
         id
     }
@@ -72,11 +72,11 @@ impl Hub {
     }
 
     /// Ends all watches of a session that is over.
-    pub(crate) fn close_all_of(&self, holder: Holder) {
+    pub(crate) fn close_all_of(&self, session_key: SessionKey) {
         let wakers: Vec<Waker> = {
             let mut state = lock(&self.state);
-            let of_holder = state.watches.iter().filter(|(_, watch)| watch.holder == holder);
-            let ids: Vec<WatchId> = of_holder.map(|(id, _)| *id).collect();
+            let of_session = state.watches.iter().filter(|(_, watch)| watch.session_key == session_key);
+            let ids: Vec<WatchId> = of_session.map(|(id, _)| *id).collect();
             ids.into_iter().filter_map(|id| state.remove(id)).collect()
         };
         wake(wakers);
@@ -119,11 +119,11 @@ impl Hub {
     }
 
     /// Gives a watch its snapshot.
-    pub(crate) fn put_snapshot(&self, id: WatchId, entries: Vec<Entry>, standing: Standing) {
+    pub(crate) fn put_snapshot(&self, id: WatchId, entries: Vec<Entry>, position: Position) {
         let waker = {
             let mut state = lock(&self.state);
             let Some(watch) = state.watches.get_mut(&id) else { return };
-            watch.buffer.snapshot(entries, standing.revision, standing.lineage);
+            watch.buffer.snapshot(entries, position.revision, position.lineage);
             watch.buffer.take_waker()
         };
         wake(waker);
@@ -137,20 +137,20 @@ impl Hub {
     }
 
     /// Tells all whom it concerns of the latest changes, all at once: who sees the revision of `standing` has to see every change up to it.
-    pub(crate) fn tell(&self, changes: &[(Place, Name, Change)], standing: Standing) {
+    pub(crate) fn dispatch(&self, changes: &[(Place, Name, Change)], position: Position) {
         let wakers: Vec<Waker> = {
             let mut state = lock(&self.state);
-            let mut told = Vec::new();
+            let mut woken = Vec::new();
             for (place, name, change) in changes {
-                state.note(place, name, change, standing, &mut told);
+                state.note(place, name, change, position, &mut woken);
             }
-            told
+            woken
         };
         wake(wakers);
     }
 
     /// Has a snapshot read for every watch of something at `place`. Whether there is any.
-    pub(crate) fn read_again(&self, place: &Place) -> bool {
+    pub(crate) fn resync(&self, place: &Place) -> bool {
         let mut state = lock(&self.state);
         let State { by_target, watches, .. } = &mut *state;
         let there = by_target.range((place.clone(), None)..).take_while(|((at, _), _)| at == place);
@@ -165,19 +165,19 @@ impl Hub {
     }
 
     /// Has a snapshot read for every watch: changes were missed, or could not be read, in which case `say_so`.
-    pub(crate) fn begin_again(&self, say_so: bool) {
+    pub(crate) fn resync_all(&self, is_interrupted: bool) {
         let wakers: Vec<Waker> = {
             let mut state = lock(&self.state);
-            let mut told = Vec::new();
+            let mut woken = Vec::new();
             for watch in state.watches.values_mut() {
-                if say_so {
+                if is_interrupted {
                     watch.buffer.interrupt();
                 } else {
                     watch.buffer.want_snapshot();
                 }
-                told.extend(watch.buffer.take_waker());
+                woken.extend(watch.buffer.take_waker());
             }
-            told
+            woken
         };
         wake(wakers);
     }
@@ -186,7 +186,7 @@ impl Hub {
 impl State {
     /// The watches of the entry `name` at `place`, and of its whole collection.
     fn concerned(&self, place: &Place, name: &Name) -> impl Iterator<Item = WatchId> {
-        let of = |spot| self.by_target.get(&spot).into_iter().flatten().copied();
+        let of = |index_key| self.by_target.get(&index_key).into_iter().flatten().copied();
         of((place.clone(), None)).chain(of((place.clone(), Some(name.clone()))))
     }
 
@@ -196,24 +196,24 @@ impl State {
         place: &Place,
         name: &Name,
         change: &Change,
-        standing: Standing,
-        told: &mut Vec<Waker>,
+        position: Position,
+        woken: &mut Vec<Waker>,
     ) {
         let concerned: Vec<WatchId> = self.concerned(place, name).collect();
         for id in concerned {
             let Some(watch) = self.watches.get_mut(&id) else { continue };
-            watch.buffer.changed([change.clone()], standing.revision, standing.lineage);
-            told.extend(watch.buffer.take_waker());
+            watch.buffer.changed([change.clone()], position.revision, position.lineage);
+            woken.extend(watch.buffer.take_waker());
         }
     }
 
     fn remove(&mut self, id: WatchId) -> Option<Waker> {
         let mut watch = self.watches.remove(&id)?;
-        let spot = spot(&watch.place, &watch.target);
-        if let Some(ids) = self.by_target.get_mut(&spot) {
+        let index_key = index_key(&watch.place, &watch.target);
+        if let Some(ids) = self.by_target.get_mut(&index_key) {
             ids.retain(|other| *other != id);
             if ids.is_empty() {
-                self.by_target.remove(&spot);
+                self.by_target.remove(&index_key);
             }
         }
         for topic in topics(&watch.place, &watch.target) {
@@ -228,7 +228,7 @@ impl State {
     }
 }
 
-fn spot(place: &Place, target: &WatchTarget) -> (Place, Option<Name>) {
+fn index_key(place: &Place, target: &WatchTarget) -> (Place, Option<Name>) {
     let name = match target {
         WatchTarget::Entry(key) => Some(key.name().clone()),
         _ => None,
@@ -240,7 +240,7 @@ fn spot(place: &Place, target: &WatchTarget) -> (Place, Option<Name>) {
 fn topics(place: &Place, target: &WatchTarget) -> Vec<Topic> {
     match target {
         WatchTarget::Entry(key) => {
-            vec![Topic::of_entry(place, key.name().as_str().as_bytes()), Topic::of_crowd(place)]
+            vec![Topic::of_entry(place, key.name().as_str().as_bytes()), Topic::of_bulk(place)]
         }
         _ => vec![Topic::of_collection(place)],
     }
@@ -253,23 +253,24 @@ fn wake(wakers: impl IntoIterator<Item = Waker>) {
 
 #[cfg(test)]
 mod tests {
-    use super::{Hub, WatchId};
+    use super::{WatchDispatcher, WatchId};
     use crate::keys::Place;
     use ha_core::spi::{Collection, WatchTarget};
 
     #[test]
     fn a_watch_that_is_opened_during_a_look_waits_for_the_next_one() {
-        let hub = Hub::default();
+        let dispatcher = WatchDispatcher::default();
         let open = || {
             let target = WatchTarget::Collection(Collection::parse(&["c"]).unwrap());
-            hub.open(1, target, Place::from_bytes(b"c".to_vec()))
+            dispatcher.open(1, target, Place::from_bytes(b"c".to_vec()))
         };
-        let wanted =
-            |newest: WatchId| -> Vec<WatchId> { hub.wanted(newest).into_iter().map(|(id, ..)| id).collect() };
+        let wanted = |newest: WatchId| -> Vec<WatchId> {
+            dispatcher.wanted(newest).into_iter().map(|(id, ..)| id).collect()
+        };
         let early = open();
-        let look = hub.newest();
-        let late = open();
-        assert_eq!(wanted(look), [early], "what the look reads may be older than the late one");
-        assert_eq!(wanted(hub.newest()), [early, late]);
+        let scan = dispatcher.newest();
+        let later = open();
+        assert_eq!(wanted(scan), [early], "what the look reads may be older than the late one");
+        assert_eq!(wanted(dispatcher.newest()), [early, later]);
     }
 }

@@ -57,13 +57,13 @@ const OLD: Duration = Duration::from_secs(60 * 60);
 
 /// Looks after the files of one store.
 #[derive(Debug, Default)]
-pub(crate) struct Age {
+pub(crate) struct TimeRefresher {
     next: Moment,
 }
 
-impl Age {
+impl TimeRefresher {
     /// Renews the times of what was not written for long. Called often, and does something once an hour.
-    pub(crate) fn keep_young(&mut self, now: Moment, database: &Path, folder: &Path) {
+    pub(crate) fn refresh(&mut self, now: Moment, database: &Path, folder: &Path) {
         if now < self.next {
             return;
         }

@@ -20,7 +20,7 @@ use ha_core::backend::lock;
 use crate::clock::{Boot, MachineClock, Moment};
 use crate::files::access;
 use crate::files::mounts::{BLOCK, keep_in_place};
-use crate::keys::Number;
+use crate::keys::SessionNumber;
 
 /// What the name of such a file begins with.
 const PREFIX: &str = "session-";
@@ -33,7 +33,7 @@ const MAGIC: u64 = u64::from_le_bytes(*b"ha life\x01");
 
 /// What another process can see of a session's life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sign {
+pub(crate) enum Evidence {
     /// It lives until then, unless it is renewed.
     Deadline(Moment),
     /// This process cannot read the file, and sees only when it was written last.
@@ -53,7 +53,7 @@ struct Record {
 
 /// The file of a session of this process.
 #[derive(Debug)]
-pub(crate) struct Life {
+pub(crate) struct DeadlineFile {
     file: File,
     path: PathBuf,
     boot: Boot,
@@ -67,15 +67,15 @@ pub(crate) enum Renewed {
     /// It counts, if the session was not ended for another reason.
     InTime,
     /// The deadline before had passed: somebody may be ending the session just now.
-    Late,
+    AfterDeadline,
 }
 
-impl Life {
+impl DeadlineFile {
     /// Creates the file of the session `number`, which lives until `deadline` and is renewed for `ttl` each time.
     pub(crate) fn create(
         folder: &Path,
         boot: Boot,
-        number: Number,
+        number: SessionNumber,
         deadline: Moment,
         ttl: Duration,
     ) -> io::Result<Self> {
@@ -106,7 +106,7 @@ impl Life {
         }
         let in_time = clock.now() < *before;
         *before = next;
-        Ok(if in_time { Renewed::InTime } else { Renewed::Late })
+        Ok(if in_time { Renewed::InTime } else { Renewed::AfterDeadline })
     }
 
     /// Whether others find what is written to it: also after the folder was moved they look where it was.
@@ -123,24 +123,24 @@ impl Life {
 /// What the file of the session `number` shows.
 ///
 /// The boot in it does not matter: the number is in the database, and no number is given twice.
-pub(crate) fn look(folder: &Path, number: Number) -> Sign {
+pub(crate) fn inspect(folder: &Path, number: SessionNumber) -> Evidence {
     let path = path(folder, number);
     // One that makes no sense may have been read while it was being written.
     match read(&path).and_then(|found| if found.is_some() { Ok(found) } else { read(&path) }) {
-        Ok(found) => found.map_or(Sign::Nothing, |record| Sign::Deadline(record.deadline)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Sign::Nothing,
+        Ok(found) => found.map_or(Evidence::Nothing, |record| Evidence::Deadline(record.deadline)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Evidence::Nothing,
         // It belongs to another user, or this process may open no more files.
         Err(error) => {
             tracing::debug!(session = number.text(), %error, "cannot read until when a session lives");
             fs::symlink_metadata(&path)
                 .and_then(|found| found.modified())
-                .map_or(Sign::Nothing, Sign::Written)
+                .map_or(Evidence::Nothing, Evidence::Written)
         }
     }
 }
 
 /// Removes the file of a session that is over.
-pub(crate) fn remove(folder: &Path, number: Number) {
+pub(crate) fn remove(folder: &Path, number: SessionNumber) {
     if let Err(error) = fs::remove_file(path(folder, number))
         && error.kind() != io::ErrorKind::NotFound
     {
@@ -186,7 +186,7 @@ fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-fn path(folder: &Path, number: Number) -> PathBuf {
+fn path(folder: &Path, number: SessionNumber) -> PathBuf {
     folder.join(format!("{PREFIX}{}", number.text()))
 }
 
@@ -234,10 +234,11 @@ fn checksum(deadline: Moment) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::{
-        BYTES, Boot, Life, Record, Renewed, Sign, decode, encode, latest_deadline, look, path, remove,
+        BYTES, Boot, DeadlineFile, Evidence, Record, Renewed, decode, encode, inspect, latest_deadline, path,
+        remove,
     };
     use crate::clock::{MachineClock, Moment};
-    use crate::keys::Number;
+    use crate::keys::SessionNumber;
     use ha_conformance::servers::Folder;
     use std::path::Path;
     use std::time::Duration;
@@ -248,8 +249,8 @@ mod tests {
         Boot::parse("0f0e0d0c-0b0a-0908-0706-050403020100").unwrap()
     }
 
-    fn create(folder: &Path, number: i64, deadline: Moment) -> Life {
-        Life::create(folder, boot(), Number(number), deadline, TTL).unwrap()
+    fn create(folder: &Path, number: i64, deadline: Moment) -> DeadlineFile {
+        DeadlineFile::create(folder, boot(), SessionNumber(number), deadline, TTL).unwrap()
     }
 
     #[test]
@@ -257,31 +258,34 @@ mod tests {
         let folder = Folder::new("life");
         let clock = MachineClock::find().unwrap();
         let start = clock.now();
-        let life = create(folder.path(), 7, start + Duration::from_secs(60));
-        assert_eq!(life.renew(clock, start + Duration::from_secs(90)).unwrap(), Renewed::InTime);
-        assert_eq!(look(folder.path(), Number(7)), Sign::Deadline(start + Duration::from_secs(90)));
+        let file = create(folder.path(), 7, start + Duration::from_secs(60));
+        assert_eq!(file.renew(clock, start + Duration::from_secs(90)).unwrap(), Renewed::InTime);
+        assert_eq!(
+            inspect(folder.path(), SessionNumber(7)),
+            Evidence::Deadline(start + Duration::from_secs(90))
+        );
 
-        let late = create(folder.path(), 8, start);
-        assert_eq!(late.renew(clock, start + Duration::from_secs(90)).unwrap(), Renewed::Late);
-        assert_eq!(late.renew(clock, start).unwrap(), Renewed::InTime);
-        let kept = Sign::Deadline(start + Duration::from_secs(90));
-        assert_eq!(look(folder.path(), Number(8)), kept, "never earlier");
+        let overdue = create(folder.path(), 8, start);
+        assert_eq!(overdue.renew(clock, start + Duration::from_secs(90)).unwrap(), Renewed::AfterDeadline);
+        assert_eq!(overdue.renew(clock, start).unwrap(), Renewed::InTime);
+        let kept = Evidence::Deadline(start + Duration::from_secs(90));
+        assert_eq!(inspect(folder.path(), SessionNumber(8)), kept, "never earlier");
     }
 
     #[test]
     fn a_file_that_nobody_can_see_renews_nothing() {
         let folder = Folder::new("life");
         let clock = MachineClock::find().unwrap();
-        let life = create(folder.path(), 7, clock.now() + Duration::from_secs(60));
-        let renew = || life.renew(clock, clock.now() + Duration::from_secs(90));
+        let file = create(folder.path(), 7, clock.now() + Duration::from_secs(60));
+        let renew = || file.renew(clock, clock.now() + Duration::from_secs(90));
         let there = folder.path().join("there");
-        std::fs::rename(path(folder.path(), Number(7)), &there).unwrap();
+        std::fs::rename(path(folder.path(), SessionNumber(7)), &there).unwrap();
         assert!(renew().is_err(), "moved");
-        std::fs::write(path(folder.path(), Number(7)), "another one").unwrap();
+        std::fs::write(path(folder.path(), SessionNumber(7)), "another one").unwrap();
         assert!(renew().is_err(), "replaced");
-        std::fs::rename(&there, path(folder.path(), Number(7))).unwrap();
+        std::fs::rename(&there, path(folder.path(), SessionNumber(7))).unwrap();
         assert_eq!(renew().unwrap(), Renewed::InTime);
-        remove(folder.path(), Number(7));
+        remove(folder.path(), SessionNumber(7));
         assert!(renew().is_err(), "deleted");
     }
 
@@ -307,8 +311,8 @@ mod tests {
         let clock = MachineClock::find().unwrap();
         let now = clock.now();
         let latest = |boot: &str| latest_deadline(folder.path(), Boot::parse(boot).unwrap(), clock).unwrap();
-        let there = |number| path(folder.path(), Number(number)).exists();
-        std::fs::write(path(folder.path(), Number(1)), "short").unwrap();
+        let there = |number| path(folder.path(), SessionNumber(number)).exists();
+        std::fs::write(path(folder.path(), SessionNumber(1)), "short").unwrap();
         create(folder.path(), 2, Moment(77));
         assert_eq!(latest("0f0e0d0c-0b0a-0908-0706-050403020100"), Some(Moment(77)));
         assert!(!there(1) && there(2));
@@ -317,7 +321,7 @@ mod tests {
         let container = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
         create(folder.path(), 3, now + TTL / 2);
         create(folder.path(), 4, now + TTL * 2);
-        std::fs::write(path(folder.path(), Number(5)), encode(boot(), now + TTL / 2)).unwrap();
+        std::fs::write(path(folder.path(), SessionNumber(5)), encode(boot(), now + TTL / 2)).unwrap();
         assert_eq!(latest(container), Some(now + TTL / 2));
         assert!(there(3) && !there(2) && !there(4) && !there(5), "what an earlier boot left is removed");
     }

@@ -19,10 +19,10 @@ use rustix::process::{Pid, PidfdFlags, pidfd_open};
 
 use crate::clock::Moment;
 use crate::error::Failure;
-use crate::keys::{Number, processes_of};
-use crate::liveness::deadline::Sign;
+use crate::keys::{SessionNumber, processes_of};
+use crate::liveness::deadline::Evidence;
 use crate::shared::Shared;
-use crate::txn::Step;
+use crate::txn::WriteTxn;
 
 /// A session that could not be ended when it was due is looked at again after this time.
 const AGAIN: Duration = Duration::from_millis(100);
@@ -35,15 +35,15 @@ const COARSE: Duration = Duration::from_secs(2);
 pub(crate) struct Peers {
     shared: Arc<Shared>,
     processes: BTreeMap<String, Peer>,
-    sessions: BTreeMap<Number, Due>,
+    sessions: BTreeMap<SessionNumber, SessionTimer>,
     /// The writer was asked to end sessions and has not done so yet.
-    asked: Arc<AtomicBool>,
+    in_flight: Arc<AtomicBool>,
 }
 
 /// The writer can be asked again when this is dropped, whatever became of what it was asked.
-struct Asked(Arc<AtomicBool>);
+struct InFlight(Arc<AtomicBool>);
 
-impl Drop for Asked {
+impl Drop for InFlight {
     fn drop(&mut self) {
         self.0.store(false, Ordering::Release);
     }
@@ -56,10 +56,10 @@ pub(crate) fn is_any_alive(shared: &Shared, connection: &Connection) -> Result<b
     while let Some(row) = rows.next()? {
         let ttl = Duration::from_nanos(row.get::<_, i64>(1)?.cast_unsigned());
         let before = shared.clock.now();
-        let is_alive = match deadline::look(&shared.folder, Number(row.get(0)?)) {
-            Sign::Deadline(deadline) => deadline::is_renewed(deadline, ttl, before, shared.clock),
-            Sign::Written(_) => true,
-            Sign::Nothing => false,
+        let is_alive = match deadline::inspect(&shared.folder, SessionNumber(row.get(0)?)) {
+            Evidence::Deadline(deadline) => deadline::is_renewed(deadline, ttl, before, shared.clock),
+            Evidence::Written(_) => true,
+            Evidence::Nothing => false,
         };
         if is_alive {
             return Ok(true);
@@ -85,18 +85,18 @@ impl Peer {
 
 /// When to look at a session.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Due {
-    number: Number,
+pub(crate) struct SessionTimer {
+    number: SessionNumber,
     ttl: Duration,
-    look_at: Moment,
+    check_at: Moment,
     /// What its file has shown in place of a deadline, and since when it has been the same.
-    vague: Option<(Sign, Moment)>,
+    unreadable: Option<(Evidence, Moment)>,
 }
 
 impl Peers {
     /// None yet.
     pub(crate) fn new(shared: Arc<Shared>) -> Self {
-        Self { shared, processes: BTreeMap::new(), sessions: BTreeMap::new(), asked: Arc::default() }
+        Self { shared, processes: BTreeMap::new(), sessions: BTreeMap::new(), in_flight: Arc::default() }
     }
 
     /// Reads who is there at `revision`, the latest that `connection` shows.
@@ -105,10 +105,10 @@ impl Peers {
         let mut rows = statement.query([])?;
         let (mut processes, mut sessions) = (BTreeMap::new(), BTreeMap::new());
         while let Some(row) = rows.next()? {
-            let number = Number(row.get(0)?);
+            let number = SessionNumber(row.get(0)?);
             let ttl = Duration::from_nanos(row.get::<_, i64>(1)?.cast_unsigned());
             let process: String = row.get(2)?;
-            let due = self.sessions.remove(&number).unwrap_or_else(|| self.meet(number, ttl));
+            let due = self.sessions.remove(&number).unwrap_or_else(|| self.start_timer(number, ttl));
             sessions.insert(number, due);
             if process != self.shared.process_text && !processes.contains_key(&process) {
                 let peer = self.processes.remove(&process).unwrap_or_else(|| self.find(&process));
@@ -116,10 +116,10 @@ impl Peers {
             }
         }
         (self.processes, self.sessions) = (processes, sessions);
-        for (holder, number) in self.shared.own_sessions() {
+        for (session_key, number) in self.shared.own_sessions() {
             // What was opened since cannot be here yet.
             if number.0 <= revision && !self.sessions.contains_key(&number) {
-                self.shared.end_holder(holder, EndReason::Lost);
+                self.shared.unregister(session_key, EndReason::Lost);
             }
         }
         Ok(())
@@ -130,7 +130,7 @@ impl Peers {
         let now = self.shared.clock.now();
         // No descriptor tells when the parent of a served process has waited for it.
         let is_orphaned = self.processes.values().any(|peer| peer.is_dead.get() && peer.served.is_some());
-        self.sessions.values().map(|due| now.until(due.look_at)).chain(is_orphaned.then_some(AGAIN)).min()
+        self.sessions.values().map(|due| now.until(due.check_at)).chain(is_orphaned.then_some(AGAIN)).min()
     }
 
     /// What becomes readable when a process dies, in the order of [`note_deaths`](Self::note_deaths).
@@ -145,46 +145,47 @@ impl Peers {
     }
 
     /// Has the sessions ended whose process is dead, and those whose deadline has passed.
-    pub(crate) fn end_those_over(&mut self) {
+    pub(crate) fn end_dead_sessions(&mut self) {
         let mut due = self.due();
         let dead: Vec<String> = self.dead();
-        if (due.is_empty() && dead.is_empty()) || self.asked.swap(true, Ordering::AcqRel) {
+        if (due.is_empty() && dead.is_empty()) || self.in_flight.swap(true, Ordering::AcqRel) {
             return;
         }
-        let (shared, asked) = (Arc::clone(&self.shared), Asked(Arc::clone(&self.asked)));
-        let end = move |step: &mut Step<'_>| {
-            let _until_it_is_over = &asked;
-            dead.iter().try_for_each(|process| step.end_process(process))?;
+        let (shared, in_flight) = (Arc::clone(&self.shared), InFlight(Arc::clone(&self.in_flight)));
+        let end = move |transaction: &mut WriteTxn<'_>| {
+            let _until_it_is_over = &in_flight;
+            dead.iter().try_for_each(|process| transaction.end_process(process))?;
             for session in &mut due {
                 // Only now nobody else can be confirming it.
-                let now = step.now();
-                if !step.is_holding() && session.deadline(&shared) <= now {
-                    step.end_session(session.number)?;
+                let now = transaction.now();
+                if !transaction.is_holding() && session.deadline(&shared) <= now {
+                    transaction.end_session(session.number)?;
                 }
             }
             Ok(())
         };
         // Nobody waits for it; it is asked again as long as a session is still there.
-        drop(self.shared.queue.submit("end a session", end, None));
+        drop(self.shared.writes.submit("end a session", end, None));
     }
 
     /// The sessions whose deadline has passed.
     ///
     /// When one file has to be read, those are read too whose turn would come soon. Otherwise each
     /// process would wake up once for each session in each ttl.
-    fn due(&mut self) -> Vec<Due> {
+    fn due(&mut self) -> Vec<SessionTimer> {
         let now = self.shared.clock.now();
         let mut due = Vec::new();
-        if self.sessions.values().all(|session| now < session.look_at) {
+        if self.sessions.values().all(|session| now < session.check_at) {
             return due;
         }
-        for session in self.sessions.values_mut().filter(|session| session.look_at <= now + session.ttl / 2) {
+        for session in self.sessions.values_mut().filter(|session| session.check_at <= now + session.ttl / 2)
+        {
             let deadline = session.deadline(&self.shared);
             if deadline <= now {
-                session.look_at = now + AGAIN;
+                session.check_at = now + AGAIN;
                 due.push(*session);
             } else {
-                session.look_at = deadline;
+                session.check_at = deadline;
             }
         }
         due
@@ -200,9 +201,9 @@ impl Peers {
         self.processes.values().filter(|peer| peer.descriptor.is_some() && !peer.is_dead.get())
     }
 
-    fn meet(&self, number: Number, ttl: Duration) -> Due {
-        let mut due = Due { number, ttl, look_at: Moment::default(), vague: None };
-        due.look_at = due.deadline(&self.shared);
+    fn start_timer(&self, number: SessionNumber, ttl: Duration) -> SessionTimer {
+        let mut due = SessionTimer { number, ttl, check_at: Moment::default(), unreadable: None };
+        due.check_at = due.deadline(&self.shared);
         due
     }
 
@@ -221,22 +222,22 @@ impl Peers {
     }
 }
 
-impl Due {
+impl SessionTimer {
     /// The deadline, as far as this process can know. A session whose file shows none may have been renewed just before, so it is given its whole ttl,
     /// and again each time that the file is written.
     fn deadline(&mut self, shared: &Shared) -> Moment {
-        let sign = deadline::look(&shared.folder, self.number);
-        if let Sign::Deadline(deadline) = sign {
-            self.vague = None;
+        let evidence = deadline::inspect(&shared.folder, self.number);
+        if let Evidence::Deadline(deadline) = evidence {
+            self.unreadable = None;
             return deadline;
         }
         // Read after the file: what was written before that is over a ttl from now.
         let now = shared.clock.now();
-        let since = match self.vague {
-            Some((before, since)) if before == sign => since,
+        let since = match self.unreadable {
+            Some((before, since)) if before == evidence => since,
             _ => now,
         };
-        self.vague = Some((sign, since));
-        since + self.ttl + if sign == Sign::Nothing { Duration::ZERO } else { COARSE }
+        self.unreadable = Some((evidence, since));
+        since + self.ttl + if evidence == Evidence::Nothing { Duration::ZERO } else { COARSE }
     }
 }

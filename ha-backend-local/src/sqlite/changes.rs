@@ -10,13 +10,13 @@ use rusqlite::{Connection, params};
 
 use crate::error::Failure;
 use crate::keys::{self, Place};
-use crate::notify::{Audience, Topic};
+use crate::notify::{Recipients, Topic};
 
 /// How many changes of one commit in one collection are listed one by one.
 const LISTED_MAX: usize = 16;
 
 /// Where a commit changed more than that.
-const CROWD: &[u8] = b"";
+const BULK: &[u8] = b"";
 
 /// What has changed since some revision.
 #[derive(Debug, Default)]
@@ -24,7 +24,7 @@ pub(crate) struct Changes {
     /// Each entry, and when the incarnation was created that was changed last.
     pub(crate) entries: BTreeMap<(Place, Name), i64>,
     /// Where so much has changed that nobody knows what.
-    pub(crate) crowds: BTreeSet<Place>,
+    pub(crate) bulk: BTreeSet<Place>,
 }
 
 impl Changes {
@@ -49,8 +49,8 @@ impl Changes {
                 return Ok(None);
             }
             let name: Vec<u8> = row.get(1)?;
-            if name == CROWD {
-                changes.crowds.insert(place);
+            if name == BULK {
+                changes.bulk.insert(place);
             } else {
                 changes.entries.insert((place, keys::name_of(&name)?), row.get(2)?);
             }
@@ -65,7 +65,7 @@ pub(crate) fn note_all(
     revision: i64,
     namespace: &Name,
     txn: &Txn,
-    audience: &mut Audience,
+    recipients: &mut Recipients,
 ) -> Result<(), Failure> {
     let mut places: BTreeMap<&Collection, Vec<&Operation>> = BTreeMap::new();
     for operation in txn.operations() {
@@ -74,8 +74,8 @@ pub(crate) fn note_all(
     for (collection, operations) in places {
         let place = Place::of(namespace, collection);
         if operations.len() > LISTED_MAX {
-            insert(connection, revision, &place, CROWD, revision)?;
-            audience.topics.extend([Topic::of_collection(&place), Topic::of_crowd(&place)]);
+            insert(connection, revision, &place, BULK, revision)?;
+            recipients.topics.extend([Topic::of_collection(&place), Topic::of_bulk(&place)]);
             continue;
         }
         for operation in operations {
@@ -85,7 +85,7 @@ pub(crate) fn note_all(
                 }
                 _ => revision,
             };
-            note(connection, revision, &place, operation.key().name(), created, audience)?;
+            note(connection, revision, &place, operation.key().name(), created, recipients)?;
         }
     }
     Ok(())
@@ -98,10 +98,10 @@ pub(crate) fn note(
     place: &Place,
     name: &Name,
     created: i64,
-    audience: &mut Audience,
+    recipients: &mut Recipients,
 ) -> Result<(), Failure> {
     let name = name.as_str().as_bytes();
-    audience.topics.extend([Topic::of_collection(place), Topic::of_entry(place, name)]);
+    recipients.topics.extend([Topic::of_collection(place), Topic::of_entry(place, name)]);
     insert(connection, revision, place, name, created)
 }
 

@@ -29,7 +29,7 @@ pub(crate) fn open(path: &Path, flags: OpenFlags) -> rusqlite::Result<Connection
 const EVERY: u32 = 256;
 
 /// After how many batches the length of the file is looked at: others may have written most of it.
-const LOOK_EVERY: u32 = 16;
+const MEASURE_EVERY: u32 = 16;
 
 /// A log of more bytes is long.
 const LONG: u64 = 16 << 20;
@@ -54,14 +54,14 @@ impl Checkpoints {
     /// Called after each batch, outside of the gate.
     pub(crate) fn after_batch(&mut self, path: &Path, gate: &Gate, connection: &Connection) {
         self.batches = self.batches.wrapping_add(1);
-        let has_grown = self.batches.is_multiple_of(LOOK_EVERY) && file_length(path) > self.length;
+        let has_grown = self.batches.is_multiple_of(MEASURE_EVERY) && file_length(path) > self.length;
         if !has_grown && !self.batches.is_multiple_of(EVERY) {
             return;
         }
         // The larger part, in the way of no other process. It is refused while another one does the same.
         let Some(log) = checkpoint(connection, "PRAGMA wal_checkpoint(PASSIVE)") else { return };
         self.length = file_length(path).max(LONG);
-        if log > LONG && !begin_anew(gate, connection) {
+        if log > LONG && !restart_log(gate, connection) {
             // A program that reads for a long time keeps the log as it is, and each attempt keeps all writers waiting.
             self.length = self.length.saturating_mul(2);
         }
@@ -69,7 +69,7 @@ impl Checkpoints {
 }
 
 /// Moves what was committed meanwhile, so that the next commit begins the log anew. Whether that worked.
-fn begin_anew(gate: &Gate, connection: &Connection) -> bool {
+fn restart_log(gate: &Gate, connection: &Connection) -> bool {
     let Ok(_inside) = gate.enter() else { return false };
     checkpoint(connection, "PRAGMA wal_checkpoint(RESTART)").is_some()
 }

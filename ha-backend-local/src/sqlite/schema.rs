@@ -108,7 +108,7 @@ impl State {
 
 /// What was found in the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Found {
+pub(crate) enum Contents {
     /// Nothing yet.
     Nothing,
     /// A store that was used last under another boot id: in an earlier boot, or in a container that has an id of its own.
@@ -118,13 +118,13 @@ pub(crate) enum Found {
 }
 
 /// Looks what is in the file, without changing it.
-pub(crate) fn look(connection: &Connection, boot: &str) -> Result<Found, Failure> {
+pub(crate) fn inspect(connection: &Connection, boot: &str) -> Result<Contents, Failure> {
     let number = |sql: &str| connection.query_row(sql, [], |row| row.get::<_, i32>(0));
     let application = number("PRAGMA application_id")?;
     let format = number("PRAGMA user_version")?;
     let tables = number("SELECT count(*) FROM sqlite_schema")?;
     if (application, format, tables) == (0, 0, 0) {
-        return Ok(Found::Nothing);
+        return Ok(Contents::Nothing);
     }
     if application != APPLICATION {
         return Err(incompatible("it is a database of another program; choose another path").into());
@@ -138,8 +138,8 @@ pub(crate) fn look(connection: &Connection, boot: &str) -> Result<Found, Failure
     let same: Option<bool> =
         connection.query_row("SELECT boot = ?1 FROM store", [boot], |row| row.get(0)).optional()?;
     match same {
-        Some(true) => Ok(Found::Current),
-        Some(false) => Ok(Found::OtherBoot),
+        Some(true) => Ok(Contents::Current),
+        Some(false) => Ok(Contents::OtherBoot),
         None => Err(Error::new(ErrorKind::Corrupt, OPEN)
             .because("it lacks its first row; restore it from a backup")
             .into()),
@@ -158,14 +158,14 @@ pub(crate) fn boot(connection: &Connection) -> Result<Boot, Failure> {
 
 /// What the store that was at the path before leaves to the one that is there now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Legacy {
+pub(crate) struct Predecessor {
     /// Its last grant is believed in until then.
     pub(crate) hold_until: Moment,
     /// A revision of it that it reached in this boot, or in the one before.
     pub(crate) revision: i64,
 }
 
-impl Legacy {
+impl Predecessor {
     /// Larger than each of its revisions, and than those of a store that was deleted without a trace.
     fn first_revision(self) -> i64 {
         (wall_nanos() >> WALL_SHIFT).cast_signed().max(self.revision.saturating_add(BOOT_STEP))
@@ -173,41 +173,49 @@ impl Legacy {
 }
 
 /// Makes a store in an empty file.
-pub(crate) fn create(connection: &mut Connection, boot: &str, legacy: Legacy) -> Result<(), Failure> {
-    let step = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    step.execute_batch(TABLES)?;
-    step.pragma_update(None, "application_id", APPLICATION)?;
-    step.pragma_update(None, "user_version", FORMAT)?;
-    step.execute(
+pub(crate) fn create(
+    connection: &mut Connection,
+    boot: &str,
+    predecessor: Predecessor,
+) -> Result<(), Failure> {
+    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    transaction.execute_batch(TABLES)?;
+    transaction.pragma_update(None, "application_id", APPLICATION)?;
+    transaction.pragma_update(None, "user_version", FORMAT)?;
+    transaction.execute(
         "INSERT INTO store VALUES (1, ?1, ?2, ?3, ?1, ?1)",
-        params![legacy.first_revision(), boot, legacy.hold_until.0.cast_signed()],
+        params![predecessor.first_revision(), boot, predecessor.hold_until.0.cast_signed()],
     )?;
-    Ok(step.commit()?)
+    Ok(transaction.commit()?)
 }
 
 /// Lets a store that was moved to the place of another one go on above both.
-pub(crate) fn replace(connection: &mut Connection, legacy: Legacy) -> Result<(), Failure> {
-    let step = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    step.execute(
+pub(crate) fn replace(connection: &mut Connection, predecessor: Predecessor) -> Result<(), Failure> {
+    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    transaction.execute(
         "UPDATE store SET revision = max(revision + ?1, ?2), hold_until = max(hold_until, ?3)",
-        params![BOOT_STEP, legacy.first_revision(), legacy.hold_until.0.cast_signed()],
+        params![BOOT_STEP, predecessor.first_revision(), predecessor.hold_until.0.cast_signed()],
     )?;
-    step.execute("UPDATE store SET trimmed = revision, membership = revision", [])?;
-    Ok(step.commit()?)
+    transaction.execute("UPDATE store SET trimmed = revision, membership = revision", [])?;
+    Ok(transaction.commit()?)
 }
 
 /// Ends what an earlier boot left, and begins another history above it.
-pub(crate) fn begin_boot(connection: &mut Connection, boot: &str, legacy: Legacy) -> Result<(), Failure> {
-    let step = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    step.execute_batch(
+pub(crate) fn begin_boot(
+    connection: &mut Connection,
+    boot: &str,
+    predecessor: Predecessor,
+) -> Result<(), Failure> {
+    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    transaction.execute_batch(
         "DELETE FROM entries WHERE owner IS NOT NULL; DELETE FROM sessions; DELETE FROM changes;",
     )?;
-    step.execute(
+    transaction.execute(
         "UPDATE store SET revision = max(revision + ?1, ?2), boot = ?3, hold_until = ?4",
-        params![BOOT_STEP, legacy.first_revision(), boot, legacy.hold_until.0.cast_signed()],
+        params![BOOT_STEP, predecessor.first_revision(), boot, predecessor.hold_until.0.cast_signed()],
     )?;
-    step.execute("UPDATE store SET trimmed = revision, membership = revision", [])?;
-    Ok(step.commit()?)
+    transaction.execute("UPDATE store SET trimmed = revision, membership = revision", [])?;
+    Ok(transaction.commit()?)
 }
 
 /// Goes on with a store that others use under another id of this boot.
