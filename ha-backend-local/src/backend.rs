@@ -1,4 +1,4 @@
-//! The backend of the contract.
+//! The backend: its capabilities, and opening stores, databases and sessions.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -34,12 +34,14 @@ use crate::txn::WriteTxn;
 
 const OPEN_SESSION: &str = "open a session";
 
-/// How long to wait for programs that write without passing the gate, before looking whether anybody still wants to write.
+/// How long the writer waits for a program that writes without passing the gate. It then checks
+/// whether any job is still queued.
 const BUSY_WAIT: Duration = Duration::from_millis(50);
 
 /// A file as a store for the processes of one machine.
 ///
-/// All values of one process that name the same file share one connection to it for writing and one for reading.
+/// All backends of one process that name the same file share two connections: one for writing and
+/// one for reading.
 #[derive(Clone, Debug)]
 pub struct LocalBackend {
     config: LocalConfig,
@@ -52,11 +54,12 @@ impl LocalBackend {
         Self { config }
     }
 
-    /// The process that is in the middle of a transaction of this store just now, if another one is: for as long as it is *stopped* there, no process
-    /// can commit. Zero is a process of another pid namespace.
+    /// The other process that is in the middle of a transaction of this store, if there is one.
+    /// While it is *stopped* there, no process can commit. Zero is a process of another pid
+    /// namespace.
     ///
     /// # Errors
-    /// `Denied`, `InvalidInput`, `Unavailable`: the store cannot be opened; nothing is known about it.
+    /// `Denied`, `InvalidInput` or `Unavailable` if the store cannot be opened.
     pub fn writer(&self) -> Result<Option<u32>, Error> {
         let store = open_store(&self.config)?;
         Ok(store.shared.gate.occupant().map(|process| u32::try_from(process).unwrap_or(0)))
@@ -80,7 +83,7 @@ impl Backend for LocalBackend {
     }
 }
 
-/// Opens a session: the deadline counts from now, before anything is waited for.
+/// Opens a session. Its deadline counts from this call, before any waiting.
 async fn open_session(
     store: Arc<Store>,
     request: SessionRequest,
@@ -93,7 +96,7 @@ async fn open_session(
     let process = keys::text_of(&shared.process_text, request.on_behalf_of.as_ref());
     let opening = move |transaction: &mut WriteTxn<'_>| {
         let number = transaction.next_number();
-        // Its file comes first: without one it would not be seen to live.
+        // The file comes first: without it other processes cannot see that the session lives.
         let boot = transaction.boot()?;
         let file = DeadlineFile::create(&for_job.folder, boot, number, deadline, ttl).map_err(|error| {
             Error::new(ErrorKind::Unavailable, OPEN_SESSION).on(for_job.folder.display()).because(
@@ -121,10 +124,10 @@ async fn open_session(
     Ok(LocalSession::new(store, capabilities(), context, request.namespace, Some(Lease { number, file })))
 }
 
-/// Opens an observer: of its existence nobody else learns.
+/// Opens an observer. The store keeps no record of it.
 async fn open_observer(store: Arc<Store>, request: SessionRequest) -> Result<LocalSession, Error> {
     let shared = Arc::clone(&store.shared);
-    // Also finds out whether the store can be used.
+    // The empty job shows whether the store can be used.
     let answer = shared.writes.submit(OPEN_SESSION, |_| Ok(()), None)?;
     answer.within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN_SESSION)).await?;
     let random = (request.runtime.random(), request.runtime.random());
@@ -148,7 +151,8 @@ fn capabilities() -> &'static Capabilities {
     &CAPABILITIES
 }
 
-/// Tells the stores of this process apart: a name in a folder. A folder that is mounted twice has two paths, and the locks of a process do not exclude itself.
+/// Identifies a store by its folder's inode and its name. Paths would not do: a folder that is
+/// mounted twice has two, and a process's locks do not exclude the process itself.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct StoreId {
     device: u64,
@@ -157,7 +161,7 @@ struct StoreId {
 }
 
 impl StoreId {
-    /// The spot of the file at `path`, which is there or can be created.
+    /// The id of the file at `path`, which need not exist yet.
     fn of(path: &Path) -> Result<Self, Error> {
         let folder = fs::metadata(folder_of(path)).map_err(|error| refused(path, &error))?;
         let name = path.file_name().unwrap_or_default().to_owned();
@@ -165,14 +169,15 @@ impl StoreId {
     }
 }
 
-/// A store that this process has used. Its threads keep what they share until they have closed the database.
+/// A store that this process has used. Its threads keep `shared` alive until they have closed the
+/// database.
 #[derive(Debug)]
 struct KnownStore {
     store: Weak<Store>,
     shared: Weak<Shared>,
 }
 
-/// The store that `config` names. All who use it in this process share it.
+/// The store that `config` names. All sessions of this process share it.
 fn open_store(config: &LocalConfig) -> Result<Arc<Store>, Error> {
     static STORES: Mutex<BTreeMap<StoreId, KnownStore>> = Mutex::new(BTreeMap::new());
     let path = canonical(&config.path)?;
@@ -220,7 +225,7 @@ fn write(shared: &Arc<Shared>) {
     }
 }
 
-/// Opens the database as the only one of this process group that does so now.
+/// Opens the database inside the gate, so that no other process opens it at the same time.
 fn open_database(shared: &Shared) -> Result<Connection, Error> {
     let path = &shared.config.path;
     let fail = |error: rusqlite::Error| Failure::Database(error).into_error(OPEN, path);
@@ -246,7 +251,7 @@ fn open_database(shared: &Shared) -> Result<Connection, Error> {
     Ok(connection)
 }
 
-/// Refuses a file that this user cannot write, before SQLite makes files beside it that nobody can write either.
+/// Refuses a file that this user cannot write. SQLite would create read-only files beside it.
 fn refuse_read_only(path: &Path) -> Result<(), Error> {
     match rustix::fs::access(path, rustix::fs::Access::WRITE_OK) {
         Ok(()) | Err(rustix::io::Errno::NOENT) => Ok(()),
@@ -256,9 +261,11 @@ fn refuse_read_only(path: &Path) -> Result<(), Error> {
     }
 }
 
-/// Creates what SQLite would create otherwise, the database first: without one the rest looks like that of another store.
+/// Creates the files before SQLite does. The database comes first: without it the rest seems to
+/// belong to another store.
 ///
-/// SQLite writes to the index of its log through memory. Where a copy-on-write file system finds no room for that, the kernel ends the process (SIGBUS).
+/// SQLite writes the index of its log through mapped memory. If a copy-on-write file system has no
+/// room for that, the kernel ends the process (SIGBUS).
 fn create_files(path: &Path, before: Inodes) -> std::io::Result<()> {
     let create = |path: &Path| access::options().write(true).create_new(true).open(path);
     if before.database == 0 {
@@ -272,7 +279,7 @@ fn create_files(path: &Path, before: Inodes) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Gives what is beside the database to those who may write that.
+/// Gives the files beside the database to the users who may write the database.
 fn share(shared: &Shared) {
     let path = &shared.config.path;
     if access::has_readers(path) {
@@ -290,7 +297,8 @@ fn share(shared: &Shared) {
     }
 }
 
-/// Makes the file a store of this boot. What that changes survives a loss of power: revisions are counted on from it.
+/// Makes the file a store of this boot. The changes are forced to the disk, because later revisions
+/// count on from them.
 fn prepare(
     shared: &Shared,
     connection: &mut Connection,
@@ -316,7 +324,7 @@ fn prepare(
         Contents::OtherBoot if is_same => schema::join(connection)?,
         Contents::OtherBoot => schema::begin_boot(connection, shared.boot_text(), predecessor)?,
         Contents::Current if !is_same => schema::replace(connection, predecessor)?,
-        // The log has to be there, so that its loss is noticed.
+        // A write creates the log. The log has to exist, so that its loss is noticed.
         Contents::Current => connection.execute_batch("BEGIN IMMEDIATE; UPDATE store SET one = 1; COMMIT")?,
     }
     if !is_same {
@@ -331,7 +339,7 @@ fn prepare(
     Ok(())
 }
 
-/// Refuses a database beside the log of another one: SQLite would take that for its own.
+/// Refuses a database beside the log of another one. SQLite would take that log for its own.
 fn refuse_torn(path: &Path, mark: Mark, found: Inodes) -> Result<(), Error> {
     if !mark.is_torn_by(found) {
         return Ok(());
@@ -341,16 +349,19 @@ fn refuse_torn(path: &Path, mark: Mark, found: Inodes) -> Result<(), Error> {
     Err(Error::new(ErrorKind::Unavailable, OPEN).on(path.display()).because(reason))
 }
 
-/// What the store that was at the path before leaves: its sessions may still believe in their grants. Files of sessions of earlier boots are removed.
+/// Finds what the previous store at this path leaves: its sessions may still believe in their
+/// grants. Removes the session files of earlier boots.
 fn predecessor(shared: &Shared, mark: Mark) -> Result<Predecessor, Error> {
     let unreadable = |error| unreadable(shared, &error);
-    // Whoever dies on the way leaves files that the mark does not know.
+    // If this process dies before it is done, the next one must find files that the mark does not
+    // know.
     Mark { revision: mark.revision, ..Mark::default() }.write(&shared.folder).map_err(unreadable)?;
     let latest = deadline::latest_deadline(&shared.folder, shared.boot, shared.clock).map_err(unreadable)?;
     Ok(Predecessor { hold_until: latest.unwrap_or_default(), revision: mark.revision })
 }
 
-/// Remembers which files are used, here and for whoever opens others at the same path.
+/// Records which files are in use: in this process, and in the mark for a process that opens other
+/// files at the same path.
 fn remember(shared: &Shared, connection: &Connection, mark: Mark, before: Inodes) -> Result<(), Failure> {
     let path = &shared.config.path;
     let files = Inodes::at(path).map_err(|error| unreadable(shared, &error))?;
@@ -369,6 +380,7 @@ fn remember(shared: &Shared, connection: &Connection, mark: Mark, before: Inodes
     Ok(())
 }
 
+/// The error for a failed access to the files beside the database.
 fn unreadable(shared: &Shared, error: &std::io::Error) -> Error {
     let advice = if access::is_link(error) {
         access::LINK

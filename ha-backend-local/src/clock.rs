@@ -1,4 +1,4 @@
-//! The clock that all processes of the machine agree on.
+//! The clock that all processes of the machine agree on, and the boot that it counts from.
 
 use std::fs;
 use std::io;
@@ -9,7 +9,8 @@ use ha_core::runtime::Instant;
 use ha_core::{Error, ErrorKind};
 use rustix::time::{ClockId, clock_gettime};
 
-/// Nanoseconds since the machine was booted, suspend included, as the initial time namespace counts them.
+/// Nanoseconds since the machine was booted, suspend included, as the initial time namespace counts
+/// them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Moment(pub(crate) u64);
 
@@ -22,17 +23,17 @@ impl Add<Duration> for Moment {
 }
 
 impl Moment {
-    /// How long it is until then; zero if it has passed.
+    /// The time until `later`; zero if it has passed.
     pub(crate) fn until(self, later: Self) -> Duration {
         Duration::from_nanos(later.0.saturating_sub(self.0))
     }
 }
 
-/// Reads CLOCK_BOOTTIME and takes out what the time namespace of this process adds to it: processes in different containers have to
-/// compare deadlines.
+/// Reads `CLOCK_BOOTTIME`, less the offset of this process's time namespace. Processes in different
+/// containers have to compare deadlines.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MachineClock {
-    /// How much later it is in our time namespace.
+    /// How far this time namespace is ahead, in nanoseconds.
     offset: i64,
 }
 
@@ -45,7 +46,8 @@ impl MachineClock {
             ))
         };
         let own = fs::read_link("/proc/self/ns/time");
-        // The offsets that can be read are those of children. They are ours too, unless this process asked for a new namespace and stayed outside.
+        // The kernel shows the offsets of children. They apply to this process too, unless it
+        // created a new namespace and stayed outside.
         if own.is_ok() && fs::read_link("/proc/self/ns/time_for_children").ok() != own.ok() {
             return Err(refuse(
                 "this process is not in the time namespace of its children; start it in that namespace",
@@ -89,19 +91,20 @@ impl MachineClock {
     }
 }
 
-/// Nanoseconds since 1970. They may jump, and decide no ownership: a store that is created begins above those before it.
+/// Nanoseconds since 1970. The value may jump and decides no ownership. It only lets a new store
+/// begin above the revisions of earlier ones.
 pub(crate) fn wall_nanos() -> u64 {
     let time = clock_gettime(ClockId::Realtime);
     let seconds = u64::try_from(time.tv_sec).unwrap_or(0);
     seconds.saturating_mul(1_000_000_000).saturating_add(u64::try_from(time.tv_nsec).unwrap_or(0))
 }
 
-/// The boot of the machine, as files name it.
+/// The id of a boot of the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Boot(pub(crate) [u8; 16]);
 
 impl Boot {
-    /// The boot with this id, such as `3f1c…-…`: 32 hexadecimal digits.
+    /// Parses an id such as `3f1c…-…`, which has 32 hexadecimal digits.
     pub(crate) fn parse(id: &str) -> Option<Self> {
         let digits: String = id.chars().filter(char::is_ascii_hexdigit).collect();
         let number = u128::from_str_radix(&digits, 16).ok().filter(|_| digits.len() == 32)?;

@@ -1,4 +1,7 @@
-//! The one thread of this process that writes: it does together what came together.
+//! The writer thread, which commits the queued jobs of this process in batches.
+//!
+//! No reply can be lost between a process and its file. So the backend needs no
+//! [`CommitProtocol`](ha_core::backend::CommitProtocol).
 
 use ha_core::{Error, ErrorKind};
 use rusqlite::Connection;
@@ -12,17 +15,17 @@ use crate::txn::{EarlierReleases, Effects, WriteTxn};
 
 const COMMIT: &str = "commit";
 
-/// The most steps of one batch: an answer should not wait for many others.
+/// The most jobs in one batch. The bound keeps an answer from waiting for many others.
 const BATCH_MAX: usize = 128;
 
-/// Serves the queue until nobody can fill it any more.
+/// Serves the write queue until it is stopped or refuses all jobs.
 pub(crate) fn serve(shared: &Shared, mut connection: Connection) {
     shared.reads.want();
     let (mut checkpoints, mut releases) = (Checkpoints::new(), EarlierReleases::default());
     while shared.writes.wait() {
         let inside = match shared.gate.enter() {
             Ok(inside) => inside,
-            // The kernel has no memory for a lock. Nothing is done, and nobody's session ends for it.
+            // The kernel has no memory for a lock. The jobs fail, and no session ends.
             Err(error) => {
                 let reason = format_args!("no lock for it: {error}; look at the memory of this machine");
                 let error = Error::new(ErrorKind::Unavailable, COMMIT).because(reason);
@@ -30,7 +33,7 @@ pub(crate) fn serve(shared: &Shared, mut connection: Connection) {
                 continue;
             }
         };
-        // While we waited somebody may have opened what is there now.
+        // While this thread waited, another process may have opened new files at the path.
         if shared.is_moved() {
             return shared.end_moved();
         }
@@ -42,11 +45,12 @@ pub(crate) fn serve(shared: &Shared, mut connection: Connection) {
     if shared.is_over() {
         return;
     }
-    // The database alone is what people copy. Whatever cannot be moved now, because others are at work, they move.
+    // People back up the database without its log, so the log is emptied into it. If other
+    // processes are in the way, they do it later.
     drop(connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(())));
 }
 
-/// What a batch came to, to be told once others can write again.
+/// The results of a batch. The writer publishes them after it has left the gate.
 #[derive(Default)]
 struct Done {
     jobs: Vec<(Box<dyn Job>, Option<Error>)>,
@@ -70,7 +74,7 @@ impl Done {
     }
 }
 
-/// Does what waits, in one transaction; each step on its own if that fails.
+/// Runs the queued jobs in one transaction. If that fails, it runs each job in its own.
 fn batch(shared: &Shared, connection: &mut Connection, releases: &mut EarlierReleases) -> Done {
     let mut jobs = match begin(connection) {
         Ok(()) => shared.writes.take(BATCH_MAX),
@@ -105,7 +109,7 @@ fn begin(connection: &Connection) -> rusqlite::Result<()> {
     connection.prepare_cached("BEGIN IMMEDIATE")?.execute([]).map(drop)
 }
 
-/// Runs the steps and commits, or leaves nothing of them.
+/// Runs the jobs and commits, or rolls all of them back.
 fn attempt(
     shared: &Shared,
     connection: &Connection,

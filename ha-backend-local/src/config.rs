@@ -6,7 +6,7 @@ use std::time::Duration;
 use ha_core::backend::UrlOptions;
 use ha_core::{Error, ErrorKind, StoreUrl};
 
-/// How long a request waits for the file when it is not said.
+/// How long a request waits for the file by default.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What a process needs to know about a local store.
@@ -18,28 +18,30 @@ pub struct LocalConfig {
     pub(crate) durability: Durability,
 }
 
-/// What a loss of power may take back. Killed processes take nothing back, with either choice.
+/// What a loss of power may take back. A killed process loses no commit, with either choice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Durability {
-    /// The last commits before a loss of power can be forgotten. No token is given twice for it. The default: coordination is about the
-    /// processes that run, and none of them survives.
+    /// A loss of power may take back the last commits, but no token is given twice. This is the
+    /// default: coordination concerns running processes, and none of them survives.
     #[default]
     Normal,
-    /// No commit is forgotten, and each costs a write to the disk. For those who keep data in the [store](ha_core::store).
+    /// No commit is lost, and each costs a write to the disk. Choose it for data in the
+    /// [store](ha_core::store).
     Full,
 }
 
 impl LocalConfig {
-    /// The store in the file `path`, which is created when it is first used. Beside it appear files whose names begin in the same way.
+    /// The store in the file `path`, which is created on first use. Further files appear beside it;
+    /// their names begin with its name.
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self { path: path.into(), timeout: TIMEOUT, durability: Durability::Normal }
     }
 
-    /// What a `local:` URL says, such as `local:///var/lib/platform/ha.db?timeout=500ms&synchronous=full`.
+    /// Reads a URL such as `local:///var/lib/platform/ha.db?timeout=500ms&synchronous=full`.
     ///
     /// # Errors
-    /// `InvalidInput` for another scheme, an unknown option, or a value that makes no sense.
+    /// `InvalidInput` for another scheme, an unknown option, or an invalid value.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
         if url.scheme() != ha_core::Scheme::Local {
             return Err(invalid("a local store has a url such as local:///var/lib/ha.db").on(url));
@@ -50,7 +52,7 @@ impl LocalConfig {
         Self::new(url.path()).durability(durability).timeout(options.duration("timeout")?.unwrap_or(TIMEOUT))
     }
 
-    /// How long a request may wait for a process that is in the middle of a transaction.
+    /// Sets how long a request waits for a process that is in the middle of a transaction.
     ///
     /// # Errors
     /// `InvalidInput` below 10 ms or above 60 s.
@@ -62,7 +64,7 @@ impl LocalConfig {
         Ok(self)
     }
 
-    /// What a loss of power may take back. All processes that use the file should say the same.
+    /// Sets what a loss of power may take back. All processes that use the file should agree.
     pub fn durability(mut self, durability: Durability) -> Self {
         self.durability = durability;
         self

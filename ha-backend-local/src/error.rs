@@ -1,4 +1,4 @@
-//! From an error of SQLite to the kind of the contract.
+//! Translates the errors of SQLite into the kinds of the contract.
 
 use std::path::Path;
 
@@ -8,12 +8,12 @@ use rusqlite::ErrorCode;
 /// The operation that errors name while a store is being opened.
 pub(crate) const OPEN: &str = "open the local store";
 
-/// Why a step on the database was not done. Nothing of it was.
+/// Why a job on the database failed. It has changed nothing.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// SQLite, or the operating system below it. The whole transaction is rolled back.
+    /// SQLite or the operating system failed. The whole transaction is rolled back.
     Database(rusqlite::Error),
-    /// The step was decided against before it changed anything.
+    /// The job was refused before it changed anything.
     Refused(Error),
 }
 
@@ -44,12 +44,12 @@ impl Failure {
     }
 }
 
-/// Whether another connection just has the lock that was wanted.
+/// Whether another connection holds the lock that the statement needed.
 pub(crate) fn is_busy(error: &rusqlite::Error) -> bool {
     matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked))
 }
 
-/// What an error means, and what to do about it.
+/// The kind of an error, and the advice for it.
 fn classify(code: Option<ErrorCode>) -> (ErrorKind, &'static str) {
     match code {
         Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked | ErrorCode::FileLockingProtocolFailed) => {

@@ -1,7 +1,8 @@
-//! The gate in front of the write lock of the database: who waits for it sleeps, and can be told who is inside.
+//! The gate in front of SQLite's write lock. A waiter sleeps, and can ask which process is inside.
 //!
-//! It is a lock that belongs to a *process* (`fcntl`), not to a descriptor: the kernel takes it away when the process dies, also while a
-//! forked child still has the descriptor. The file is never opened twice in one process, because closing it anywhere gives the lock up.
+//! The gate is an `fcntl` lock, which belongs to a *process* and not to a descriptor. The kernel
+//! releases it when the process dies, even if a forked child still has the descriptor. A process
+//! never opens the file twice, because closing any descriptor of it releases the lock.
 
 use std::fs::File;
 use std::io;
@@ -15,45 +16,47 @@ use rustix::process::{Flock, FlockOffsetType, FlockType, fcntl_getlk};
 
 use crate::files::access;
 
-/// How long to wait when the kernel sees a circle of processes that wait for each other.
+/// The pause after the kernel has reported a deadlock.
 const CIRCLE: Duration = Duration::from_millis(1);
 
 /// The gate of one store in this process.
 #[derive(Debug)]
 pub(crate) struct Gate(File);
 
-/// The gate is ours until this is dropped.
+/// This process is inside the gate until the guard is dropped.
 #[derive(Debug)]
 #[must_use = "the gate closes behind us when this is dropped"]
 pub(crate) struct GateGuard<'a>(&'a Gate);
 
 impl Gate {
-    /// Finds the gate, or builds it.
+    /// Opens the file of the gate, and creates it if needed.
     pub(crate) fn open(folder: &Path) -> io::Result<Self> {
         let mut options = access::options();
         let file = options.read(true).write(true).create(true).truncate(false).open(folder.join("gate"))?;
         Ok(Self(file))
     }
 
-    /// Gives it to those who may write what is at `model`. The file stays open: closing it would open the gate.
+    /// Gives the file to the users who may write `model`. It uses the open descriptor, because
+    /// closing a second one would release the lock.
     pub(crate) fn share(&self, model: &Path) {
         access::share(&self.0, model);
     }
 
-    /// Waits, however long it takes, until no other process is inside.
+    /// Waits without a time limit until no other process is inside.
     pub(crate) fn enter(&self) -> io::Result<GateGuard<'_>> {
         loop {
             match fcntl_lock(&self.0, FlockOperation::LockExclusive) {
                 Err(Errno::INTR) => {}
-                // The kernel sees processes, not threads: two that share two stores can seem to wait for each other in a circle. A thread that is inside waits for no gate, so
-                // the circle opens by itself.
+                // The kernel sees processes, not threads. Two processes that share two stores can
+                // seem deadlocked. A thread inside one gate never waits for another, so the cycle
+                // resolves itself.
                 Err(Errno::DEADLK) => thread::sleep(CIRCLE),
                 result => return Ok(result.map(|()| GateGuard(self))?),
             }
         }
     }
 
-    /// The process that is inside, unless it is ours. Zero is one of another pid namespace.
+    /// The other process that is inside, if any. Zero is one of another pid namespace.
     pub(crate) fn occupant(&self) -> Option<i32> {
         let wanted = Flock {
             start: 0,

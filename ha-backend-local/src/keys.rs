@@ -1,7 +1,8 @@
-//! How keys are written in the file.
+//! The stored layout: how keys, revisions, sessions and processes are written in the file.
 //!
-//! An entry is found by its *place* (namespace and collection) and its name, both compared byte by byte. A place is the namespace and then
-//! each segment, each as one byte of length and its UTF-8: no two collections meet, and none is a part of another.
+//! An entry is found by its *place* (namespace and collection) and its name. Both are compared byte
+//! by byte. A place is the namespace and then each segment, each as one length byte and its UTF-8.
+//! So different collections never have the same place.
 //!
 //! ```text
 //! sqlite> SELECT hex(place), cast(name AS TEXT), created, printf('%x', owner) FROM entries;
@@ -15,7 +16,7 @@ use ha_core::{Error, ErrorKind};
 
 use crate::error::Failure;
 
-/// Where the entries of one collection of one namespace are.
+/// The column `place`: one collection of one namespace.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Place(Vec<u8>);
 
@@ -25,7 +26,7 @@ impl Place {
         Self::beginning(namespace, collection.segments())
     }
 
-    /// What the places of collections begin with whose names begin with `segments`.
+    /// The prefix of the places of all collections whose names begin with `segments`.
     pub(crate) fn beginning(namespace: &Name, segments: &[Name]) -> Self {
         let names = || std::iter::once(namespace).chain(segments);
         let mut bytes = Vec::with_capacity(names().map(|name| name.as_str().len() + 1).sum());
@@ -37,46 +38,47 @@ impl Place {
         Self(bytes)
     }
 
-    /// A place as the file has it.
+    /// Wraps a stored place.
     pub(crate) fn from_bytes(bytes: Vec<u8>) -> Self {
         Self(bytes)
     }
 
-    /// The segment that follows `beginning` in this place, with the byte of its length.
+    /// The segment that follows `beginning` in this place, with its length byte.
     pub(crate) fn next_segment(&self, beginning: &Self) -> Option<&[u8]> {
         let rest = self.0.strip_prefix(beginning.0.as_slice())?;
         rest.get(..=usize::from(*rest.first()?))
     }
 
-    /// The bytes that the file has.
+    /// The stored bytes.
     pub(crate) fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 }
 
-/// The number of a session: the revision at which it was opened, so that it never repeats.
+/// The number of a session. It is the revision at which the session was opened, so it never
+/// repeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SessionNumber(pub(crate) i64);
 
 impl SessionNumber {
-    /// The number of the session `id`; `None` if no store of this kind ever gave it.
+    /// The number of the session `id`; `None` if no local store gives such an id.
     pub(crate) fn parse(id: &SessionId) -> Option<Self> {
         let number = i64::from_str_radix(id.as_str(), 16).ok()?;
         (Self(number).text() == id.as_str()).then_some(Self(number))
     }
 
-    /// The id that the contract knows the session by.
+    /// The id of the session in the contract.
     pub(crate) fn id(self) -> Result<SessionId, Error> {
         SessionId::parse(&self.text())
     }
 
-    /// The number as ids and file names have it.
+    /// The number as it appears in ids and file names.
     pub(crate) fn text(self) -> String {
         format!("{:x}", self.0)
     }
 }
 
-/// A name as the file has it.
+/// Parses a stored name.
 pub(crate) fn name_of(bytes: &[u8]) -> Result<Name, Failure> {
     let corrupt = |reason: &str| {
         Failure::Refused(Error::new(ErrorKind::Corrupt, "read the local store").because(reason))
@@ -85,29 +87,30 @@ pub(crate) fn name_of(bytes: &[u8]) -> Result<Name, Failure> {
     Name::parse(text).map_err(|_invalid| corrupt("a name in it is empty or too long"))
 }
 
-/// The stamp of what was created and modified then.
+/// The stamp of an entry with these stored revisions.
 pub(crate) fn stamp(key: Key, created: i64, modified: i64) -> Stamp {
     Stamp::new(key, revision(created), revision(modified), Bytes::new())
 }
 
-/// A revision as the file has it.
+/// Converts a stored revision.
 pub(crate) fn revision(number: i64) -> Revision {
     Revision::new(number.cast_unsigned())
 }
 
-/// A revision as the file has it; one that no file has is later than all.
+/// Converts a revision for storing. One that is too large is later than all stored ones.
 pub(crate) fn signed(revision: Revision) -> i64 {
     i64::try_from(revision.as_u64()).unwrap_or(i64::MAX)
 }
 
-/// A process as its sessions name it. Releases without topics pass over the additional field.
+/// Describes a process for the rows of its sessions. Releases without topics ignore the added
+/// field.
 pub(crate) fn describe(process: &Process) -> serde_json::Result<String> {
     let mut fields: serde_json::Map<_, _> = serde_json::from_value(serde_json::to_value(process)?)?;
     fields.insert("topics".into(), true.into());
     serde_json::to_string(&fields)
 }
 
-/// What the row of a session says of its process.
+/// The column `process` of a session of the process `own`.
 ///
 /// With a served process it is a list of both. A release that expects one process cannot read that,
 /// and waits for the deadline.
@@ -120,7 +123,7 @@ pub(crate) fn text_of(own: &str, served: Option<&Process>) -> String {
     }
 }
 
-/// The process that has a session, and the one that it serves.
+/// Parses the column `process`: the process that has the session, and the one that it serves.
 pub(crate) fn processes_of(text: &str) -> Option<(Process, Option<Process>)> {
     match serde_json::from_str::<[Process; 2]>(text) {
         Ok([process, served]) => Some((process, Some(served))),

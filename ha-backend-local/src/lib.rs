@@ -1,4 +1,5 @@
-//! The backend of the high-availability toolkit for the processes of one machine: they share a SQLite file, and no server is needed.
+//! The backend of the high-availability toolkit for the processes of one machine. They share a
+//! SQLite file and need no server.
 //!
 //! Services name it by URL, with the feature `local` of `ha-toolkit`:
 //!
@@ -22,20 +23,42 @@
 //!
 //! # How it keeps the contract
 //!
-//! * **A commit is a transaction of SQLite**, done by the one thread of the process that writes, together with what waits besides it. It is done or not when it is
-//!   answered: nothing can arrive late.
-//! * **Who writes passes a gate**, a lock that belongs to the process and that the kernel takes away when it dies. A process that is *stopped* inside keeps
-//!   everybody from committing until it is continued or killed; the error names it. No session ends for that:
-//! * **Proofs of life are outside of the database**, in a small file for each session, and need no lock.
-//! * **A death is noticed at once**: the kernel tells (a pidfd), also if the process has left children behind. A stopped process loses its session after its ttl.
-//! * **Changes are heard**, not polled for: a process that commits writes to a file that the others watch.
-//! * **A boot ends all sessions** and raises the revision, so that no token is given twice although a loss of power forgets the last commits.
+//! * **A commit is part of a SQLite transaction.** One thread of the process writes all queued
+//!   commits together. The answer is final: no commit arrives late.
+//! * **A writer passes a gate**, a lock that the kernel releases when the process dies. A process
+//!   that is *stopped* inside blocks all commits until it is continued or killed. The error names
+//!   it.
+//! * **Deadlines are outside of the database**, in a small file for each session. A renewal needs
+//!   no lock, so a blocked database ends no session.
+//! * **A death is noticed at once**, through a pidfd, even if the process has left children behind.
+//!   A stopped process loses its session after its ttl.
+//! * **Watches are notified.** A process that commits touches a file that the others watch with
+//!   inotify.
+//! * **A boot ends all sessions** and raises the revision. So no token is given twice, although a
+//!   loss of power takes back the last commits.
 //!
 //! # Not promised
 //!
-//! Nothing holds between machines. Network file systems are refused, as far as their types are known. To delete the file *and* the folder beside it while processes use it makes
-//! two stores of one, for at most a ttl. A file restored from a backup during one boot goes back to old revisions; see the README.
+//! * Nothing holds between machines. Network file systems are refused, as far as their types are
+//!   known.
+//! * Deleting the file *and* the folder beside it while processes use them splits the store in two,
+//!   for at most a ttl.
+//! * A file that is restored from a backup during one boot goes back to old revisions; see the
+//!   README.
 
+// The layers, from the bottom. A module uses only modules of earlier lines:
+//
+//   clock, config, error
+//   files, keys
+//   gate, notify, rollback
+//   sqlite, watch
+//   read
+//   txn
+//   queue
+//   shared
+//   liveness
+//   commit, reader, session
+//   backend
 mod backend;
 mod clock;
 mod commit;

@@ -1,13 +1,13 @@
-//! How a commit reaches the processes that watch what it changed, and hardly any other.
+//! Notifies the processes that watch what a commit changed, and hardly any other.
 //!
-//! A bell is a file that processes watch with inotify. Each [`Topic`] has one, which its first
-//! listener creates and a writer rings by opening it. The common bell is rung by a write, and every
-//! process hears it. It tells of sessions that begin or end. While a release without topics has a
-//! session, it tells of every commit.
+//! A *bell* is a file that processes watch with inotify. Each [`Topic`] has one. Its first listener
+//! creates it, and a writer rings it by opening it. Every process hears the common bell, which a
+//! writer rings by writing to it. It rings when a session begins or ends. While a release without
+//! topics has a session, it rings for every commit.
 //!
 //! A listener adds its watch before it reads, and a writer rings after it commits. So a change is
-//! either read or heard. A writer can be stopped between the two, so each process also looks by
-//! itself now and then. A process that cannot listen looks often.
+//! either read or heard. A writer can be stopped between the commit and the ring, so each process
+//! also polls now and then. A process that cannot listen polls often.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -26,15 +26,16 @@ use crate::files::access;
 use crate::files::mounts::{BLOCK, keep_in_place};
 use crate::keys::Place;
 
-/// How often to look where the bells are heard.
+/// How often a process polls while it hears its bells.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How often to look where they are not.
+/// How often a process polls while it cannot hear them.
 const POLL_INTERVAL_FAST: Duration = Duration::from_millis(6);
 
 /// Names a bell. Targets share topics by a hash, which bounds the number of files.
 ///
-/// The hash and the two numbers are part of the format: processes that disagree hear each other late.
+/// The hash and the two numbers are part of the format. Processes that disagree hear each other
+/// late.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Topic(u16);
 
@@ -48,7 +49,7 @@ impl Topic {
         Self::of(place, Self::PER_COLLECTION)
     }
 
-    /// So many changes in a collection that they are not told one by one.
+    /// A bulk change in a collection, which does not list its entries.
     pub(crate) fn of_bulk(place: &Place) -> Self {
         Self::of(place, Self::PER_COLLECTION + 1)
     }
@@ -58,7 +59,7 @@ impl Topic {
     }
 
     fn of(place: &Place, offset: u64) -> Self {
-        // An odd step of its own for each collection: two of them then share few topics, if any.
+        // Each collection has its own odd step, so two collections share few topics, if any.
         let drawn = hash(place.as_bytes());
         Self((drawn.wrapping_add(offset * (drawn >> 32 | 1)) % Self::COUNT) as u16)
     }
@@ -75,7 +76,7 @@ fn hash(bytes: &[u8]) -> u64 {
     mixed ^ mixed >> 29
 }
 
-/// Who has to hear of some commits.
+/// The processes that have to hear of some commits.
 #[derive(Debug, Default)]
 pub(crate) struct Recipients {
     pub(crate) topics: BTreeSet<Topic>,
@@ -89,7 +90,7 @@ impl Recipients {
     }
 }
 
-/// The bells, as a writer rings them.
+/// Rings the bells for the writer.
 #[derive(Debug)]
 pub(crate) struct Notifier {
     folder: PathBuf,
@@ -97,7 +98,7 @@ pub(crate) struct Notifier {
 }
 
 impl Notifier {
-    /// Creates the common bell, unless it is there.
+    /// Opens the common bell, and creates it if needed.
     pub(crate) fn open(folder: &Path) -> io::Result<Self> {
         let common = access::options().write(true).create(true).truncate(false).open(common(folder))?;
         if common.metadata()?.len() == 0 {
@@ -107,12 +108,12 @@ impl Notifier {
         Ok(Self { folder: folder.to_owned(), common })
     }
 
-    /// Gives the common bell to those who may write what is at `model`.
+    /// Gives the common bell to the users who may write `model`.
     pub(crate) fn share(&self, model: &Path) {
         access::share(&self.common, model);
     }
 
-    /// Works on a full disk too: no bell grows.
+    /// Rings the bells of `recipients`. It works on a full disk, because no bell grows.
     pub(crate) fn ring(&self, recipients: &Recipients) {
         if !recipients.is_everyone && recipients.topics.iter().all(|topic| self.ring_topic(*topic)) {
             return;
@@ -122,23 +123,24 @@ impl Notifier {
         }
     }
 
-    /// Whether its listeners have heard it. A topic without a file has none.
+    /// Returns whether all listeners were reached. A topic without a file has none.
     fn ring_topic(&self, topic: Topic) -> bool {
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         matches!(rustix::fs::open(topic.path(&self.folder), flags, Mode::empty()), Ok(_) | Err(Errno::NOENT))
     }
 }
 
-/// The bells, as the reader hears them.
+/// Listens to the bells for the reader.
 #[derive(Debug)]
 pub(crate) struct Listener {
     folder: PathBuf,
     instance: Option<OwnedFd>,
-    /// The topics that are heard, each with the number of its watch.
+    /// The topics that are heard, each with its inotify watch.
     heard: BTreeMap<Topic, i32>,
-    /// Those that are wanted, and not heard.
+    /// The topics that are wanted but not heard.
     missing: BTreeSet<Topic>,
-    /// Those whose bells this process has replaced. Two users must not do that to each other for ever.
+    /// The topics whose bells this process has replaced. It does so once, or two users would
+    /// replace each other's bells for ever.
     replaced: BTreeSet<Topic>,
     has_warned: bool,
 }
@@ -166,10 +168,10 @@ impl Listener {
         }
     }
 
-    /// Also wakes up when the file at `path` is moved or deleted: the next look then sees that.
+    /// Also wakes the reader when the file at `path` is moved or deleted.
     pub(crate) fn watch_over(&self, path: &Path) {
         let Some(instance) = &self.instance else { return };
-        // ATTRIB tells of the deletion of a file that is still open.
+        // ATTRIB reports the deletion of a file that is still open.
         let gone = WatchFlags::MOVE_SELF | WatchFlags::DELETE_SELF | WatchFlags::ATTRIB;
         if let Err(error) = inotify::add_watch(instance, path, gone) {
             tracing::debug!(%error, "that the file of the local store is moved is noticed later");
@@ -190,7 +192,8 @@ impl Listener {
         self.missing = topics;
     }
 
-    /// Whether a bell has rung since the last call, or may have rung unheard. The caller reads afterwards.
+    /// Whether a bell has rung since the last call, or may have rung unheard. The caller reads
+    /// afterwards.
     pub(crate) fn take(&mut self) -> bool {
         let Some(instance) = &self.instance else { return true };
         let mut has_rung = false;
@@ -221,18 +224,18 @@ impl Listener {
         has_rung
     }
 
-    /// What becomes readable when a bell rings.
+    /// The descriptor that becomes readable when a bell rings.
     pub(crate) fn descriptor(&self) -> Option<BorrowedFd<'_>> {
         self.instance.as_ref().map(AsFd::as_fd)
     }
 
-    /// How long to sleep at the most without having heard anything.
+    /// The longest sleep while no bell rings.
     pub(crate) fn poll_interval(&self) -> Duration {
         if self.instance.is_some() && self.missing.is_empty() { POLL_INTERVAL } else { POLL_INTERVAL_FAST }
     }
 }
 
-/// Watches the bell of `topic`, and creates it if that is needed.
+/// Watches the bell of `topic`, and creates it if needed.
 fn listen(
     instance: &OwnedFd,
     folder: &Path,
@@ -243,7 +246,8 @@ fn listen(
     let watch = || inotify::add_watch(instance, &path, WatchFlags::OPEN | WatchFlags::DONT_FOLLOW);
     match watch() {
         Err(Errno::NOENT) => {}
-        // It is from before the store was shared with this user. Its listeners change to the new one.
+        // The bell dates from before the store was shared with this user. Its listeners change to
+        // the new one.
         Err(Errno::ACCESS) if replaced.insert(topic) => fs::remove_file(&path)?,
         result => return Ok(result?),
     }

@@ -1,4 +1,4 @@
-//! What waits for the write lock of the database, and those who wait for it to be done.
+//! The queues through which sessions hand requests to the writer thread and the reader thread.
 
 use std::collections::VecDeque;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -17,16 +17,16 @@ use crate::error::Failure;
 use crate::read::ReadConnection;
 use crate::txn::WriteTxn;
 
-/// A step that waits to be done, or was done and waits for the commit of its batch.
+/// A write that waits to be run, or has run and waits for the commit of its batch.
 pub(crate) trait Job: Send {
-    /// Does it. Can be done again after a rollback.
+    /// Runs the job. It can run again after a rollback.
     fn run(&mut self, transaction: &mut WriteTxn<'_>) -> Result<(), rusqlite::Error>;
 
-    /// Tells whoever waits what became of it; `failed` if its batch was rolled back.
+    /// Answers the caller. `failed` is the error of a batch that was rolled back.
     fn answer(self: Box<Self>, failed: Option<Error>);
 }
 
-/// Why nothing is taken any more.
+/// Why the write queue takes no more jobs.
 #[derive(Clone, Debug)]
 pub(crate) struct Refusal {
     pub(crate) kind: ErrorKind,
@@ -34,7 +34,7 @@ pub(crate) struct Refusal {
 }
 
 impl Refusal {
-    /// What `error` says, for all who come after it.
+    /// Keeps the kind and the text of `error`, for all later requests.
     pub(crate) fn of(error: &Error) -> Self {
         Self { kind: error.kind(), reason: error.to_string() }
     }
@@ -53,7 +53,7 @@ struct Waiting {
     stopped: bool,
 }
 
-/// The jobs of one process for one store.
+/// The jobs that wait for the writer thread.
 pub(crate) struct WriteQueue {
     clock: MachineClock,
     waiting: Mutex<Waiting>,
@@ -71,7 +71,8 @@ impl WriteQueue {
         Self { clock, waiting: Mutex::default(), arrived: Condvar::new() }
     }
 
-    /// Adds a job that answers with what `run` returns. What `unwanted` gets is the result that nobody waited for to the end.
+    /// Adds a job that answers with the result of `run`. `on_abandoned` gets the result if the
+    /// caller has stopped waiting.
     pub(crate) fn submit<T: Send + 'static>(
         self: &Arc<Self>,
         operation: &'static str,
@@ -92,7 +93,7 @@ impl WriteQueue {
         Ok(Reply { writes: Arc::clone(self), id, operation, receiver, on_abandoned })
     }
 
-    /// Waits until there is something to do. False once there is nothing and never will be: nobody can ask any more, or everybody is refused.
+    /// Waits for a job. Returns false once the queue is empty, and is stopped or refuses all jobs.
     pub(crate) fn wait(&self) -> bool {
         let has_come = || (!lock(&self.waiting).jobs.is_empty()).then_some(());
         if spin_for(self.clock, has_come).is_some() {
@@ -108,34 +109,34 @@ impl WriteQueue {
         true
     }
 
-    /// Takes the oldest jobs, at most so many.
+    /// Takes at most `limit` of the oldest jobs.
     pub(crate) fn take(&self, limit: usize) -> Vec<Box<dyn Job>> {
         let mut waiting = lock(&self.waiting);
         let count = waiting.jobs.len().min(limit);
         waiting.jobs.drain(..count).map(|(_, job)| job).collect()
     }
 
-    /// Refuses everything that waits, and all that comes.
+    /// Refuses all queued and all later jobs.
     pub(crate) fn refuse(&self, refusal: &Refusal) {
         let jobs = {
             let mut waiting = lock(&self.waiting);
             waiting.refusal.get_or_insert_with(|| refusal.clone());
             std::mem::take(&mut waiting.jobs)
         };
-        // Whoever serves it would keep files open that are not the store any more.
+        // The writer has to end, or it would keep the old files open.
         self.arrived.notify_one();
         for (_, job) in jobs {
             job.answer(Some(refusal.error("use the local store")));
         }
     }
 
-    /// Lets the thread that serves it end once everything is done.
+    /// Lets the writer end once the queue is empty.
     pub(crate) fn stop(&self) {
         lock(&self.waiting).stopped = true;
         self.arrived.notify_one();
     }
 
-    /// Takes a job back. False if it was begun.
+    /// Takes a job back. Returns false if the writer has begun it.
     fn withdraw(&self, id: u64) -> bool {
         let mut waiting = lock(&self.waiting);
         let Ok(at) = waiting.jobs.binary_search_by_key(&id, |(id, _)| *id) else { return false };
@@ -143,7 +144,7 @@ impl WriteQueue {
     }
 }
 
-/// What is done with a result that nobody waited for.
+/// Handles a result whose caller has stopped waiting.
 pub(crate) type OnAbandoned<T> = Arc<dyn Fn(T) + Send + Sync>;
 
 struct TypedJob<T, F> {
@@ -180,7 +181,7 @@ where
     }
 }
 
-/// What a job is going to answer.
+/// The pending answer of a job.
 #[must_use = "a job is done all the same, but nobody hears of it"]
 pub(crate) struct Reply<T> {
     writes: Arc<WriteQueue>,
@@ -191,7 +192,8 @@ pub(crate) struct Reply<T> {
 }
 
 impl<T> Reply<T> {
-    /// Waits for the answer, and for the job to be begun at most `patience`: then it is taken back, and the error is what `explain` says.
+    /// Waits for the answer. If the writer has not begun the job within `patience`, it withdraws
+    /// the job and returns the error of `explain`.
     pub(crate) async fn within(
         mut self,
         runtime: &dyn Runtime,
@@ -212,7 +214,7 @@ impl<T> Reply<T> {
         })
     }
 
-    /// Waits for the answer at most `patience`; the job is done all the same.
+    /// Waits for the answer for at most `patience`. The job stays queued after that.
     pub(crate) async fn within_or_detach(
         mut self,
         runtime: &dyn Runtime,
@@ -225,7 +227,7 @@ impl<T> Reply<T> {
 }
 
 impl<T> Drop for Reply<T> {
-    /// A result that is here already, and that nobody takes any more.
+    /// Hands a result that has arrived unread to `on_abandoned`.
     fn drop(&mut self) {
         self.receiver.close();
         if let (Some(on_abandoned), Ok(Ok(result))) = (&self.on_abandoned, self.receiver.try_recv()) {
@@ -234,10 +236,10 @@ impl<T> Drop for Reply<T> {
     }
 }
 
-/// A question: runs on the thread of the reader.
+/// A request that runs on the reader thread.
 pub(crate) type ReadRequest = Box<dyn FnOnce(&mut ReadConnection) + Send>;
 
-/// What the thread of the reader finds when it wakes up.
+/// What the reader thread finds when it wakes up.
 #[derive(Default)]
 pub(crate) struct ReadWork {
     pub(crate) requests: Vec<ReadRequest>,
@@ -245,11 +247,11 @@ pub(crate) struct ReadWork {
     pub(crate) committed: bool,
     /// Some watch wants a snapshot.
     pub(crate) wanted: bool,
-    /// Nobody asks any more.
+    /// The reader has to end.
     pub(crate) stopped: bool,
 }
 
-/// Questions, and the descriptor that wakes whoever answers them.
+/// The requests that wait for the reader thread, and the descriptor that wakes it.
 pub(crate) struct ReadQueue {
     work: Mutex<ReadWork>,
     event: OwnedFd,
@@ -262,13 +264,12 @@ impl std::fmt::Debug for ReadQueue {
 }
 
 impl ReadQueue {
-    /// An empty one.
     pub(crate) fn new() -> io::Result<Self> {
         let event = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
         Ok(Self { work: Mutex::default(), event })
     }
 
-    /// Asks the reader. False if there is none any more.
+    /// Queues a request. Returns false if the reader has been stopped.
     pub(crate) fn ask(&self, request: ReadRequest) -> bool {
         {
             let mut work = lock(&self.work);
@@ -281,13 +282,13 @@ impl ReadQueue {
         true
     }
 
-    /// This process has committed something.
+    /// Tells the reader that this process has committed something.
     pub(crate) fn committed(&self) {
         lock(&self.work).committed = true;
         self.wake();
     }
 
-    /// Some watch wants a snapshot.
+    /// Tells the reader that some watch wants a snapshot.
     pub(crate) fn want(&self) {
         lock(&self.work).wanted = true;
         self.wake();
@@ -299,17 +300,17 @@ impl ReadQueue {
         self.wake();
     }
 
-    /// What becomes readable when there is something.
+    /// The descriptor that becomes readable when there is work.
     pub(crate) fn descriptor(&self) -> BorrowedFd<'_> {
         self.event.as_fd()
     }
 
-    /// Whether nobody asks any more.
+    /// Whether the reader has to end.
     pub(crate) fn is_stopped(&self) -> bool {
         lock(&self.work).stopped
     }
 
-    /// Takes what is there.
+    /// Takes all queued work.
     pub(crate) fn take(&self) -> ReadWork {
         self.quiet();
         let mut work = lock(&self.work);
@@ -317,22 +318,25 @@ impl ReadQueue {
         ReadWork { stopped, ..std::mem::replace(&mut *work, ReadWork { stopped, ..ReadWork::default() }) }
     }
 
-    /// Lets the descriptor be readable no more until something else comes.
+    /// Resets the descriptor until more work arrives.
     pub(crate) fn quiet(&self) {
-        // Nothing to read is fine.
+        // An empty counter is no error.
         rustix::io::read(&self.event, &mut [0; 8]).ok();
     }
 
     fn wake(&self) {
-        // It is full when it was written 2^64 times without being read, and wakes then too.
+        // The write fails only if the counter is full, and a full counter wakes the reader too.
         rustix::io::write(&self.event, &1_u64.to_ne_bytes()).ok();
     }
 }
 
-/// About what a commit takes. A thread of an async runtime waits so as well, so it is no more than that.
+/// How long a thread spins before it sleeps. Waking a thread takes longer than most commits, above
+/// all on a virtual machine, whose processors sleep too. Threads of async runtimes also spin here,
+/// so the limit is about the time of one commit.
 const SPIN: Duration = Duration::from_micros(60);
 
-/// What `look` finds within a moment. Looks once where there is no other processor that could bring it meanwhile.
+/// Repeats `check` for at most [`SPIN`]. On a single processor it checks once, since no other
+/// thread can run meanwhile.
 fn spin_for<T>(clock: MachineClock, mut check: impl FnMut() -> Option<T>) -> Option<T> {
     let until = clock.now() + SPIN;
     loop {

@@ -1,4 +1,4 @@
-//! Reading entries.
+//! Reads entries, pages and the names of collections.
 
 use ha_core::spi::{Collection, CollectionPage, Cursor, Entry, Key, Name, Order, Page};
 use ha_core::{Error, ErrorKind};
@@ -17,7 +17,7 @@ pub(crate) struct ReadConnection {
 }
 
 impl ReadConnection {
-    /// Answers from one state of the database.
+    /// Runs `read` on one consistent state of the database.
     pub(crate) fn read<T>(
         &mut self,
         read: impl FnOnce(&Connection, &State) -> Result<T, Failure>,
@@ -30,7 +30,7 @@ impl ReadConnection {
     }
 }
 
-/// What guards compare, without the value.
+/// The revisions of an entry, which guards compare.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Incarnation {
     pub(crate) created: i64,
@@ -75,14 +75,14 @@ pub(crate) fn all(
     Ok(found)
 }
 
-/// The entries of a page, and whether there are more behind it.
+/// The entries of a page, and whether more follow.
 pub(crate) fn page(
     connection: &Connection,
     place: &Place,
     collection: &Collection,
     page: &Page,
 ) -> Result<(Vec<Entry>, bool), Failure> {
-    // One more than asked for shows whether there are more.
+    // One extra row shows whether more follow.
     let limit = i64::try_from(page.limit() + 1).unwrap_or(i64::MAX);
     let place = place.as_bytes();
     let mut statement = connection.prepare_cached(sql_of(page.order()))?;
@@ -104,13 +104,14 @@ pub(crate) fn page(
     Ok((found, false))
 }
 
-/// What follows the segments of the page in the names of collections, and where to go on. Each name takes one search, however much is below it.
+/// The segments that follow the page's prefix in the names of collections, and the next cursor.
+/// Each name costs one search, however many entries are below it.
 pub(crate) fn segments(
     connection: &Connection,
     namespace: &Name,
     page: &CollectionPage,
 ) -> Result<(Vec<Name>, Option<Cursor>), Failure> {
-    /// Larger than any length of a segment.
+    /// Sorts after the length byte of any segment.
     const BEHIND: &[u8] = &[u8::MAX];
     let beginning = Place::beginning(namespace, page.prefix());
     let end = [beginning.as_bytes(), BEHIND].concat();

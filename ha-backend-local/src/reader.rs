@@ -1,4 +1,4 @@
-//! The one thread of this process that reads: it answers, tells watches what has changed, and notices whose session is over.
+//! The reader thread. It answers reads, feeds the watches, and notices dead sessions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,44 +20,45 @@ use crate::sqlite::changes::Changes;
 use crate::sqlite::schema::State;
 use crate::watch::{Position, WatchId};
 
-/// How many changes are looked up one by one. With more, each watch is given a snapshot.
+/// The most changes that one scan reads one by one. With more, each watch gets a snapshot.
 const CHANGES_MAX: usize = 2_048;
 
-/// While no bell rings, a reader that is further behind than that catches up only so often.
+/// While no bell rings, a reader that is more than [`CHANGES_MAX`] revisions behind catches up only
+/// this often.
 const CATCH_UP_EVERY: Duration = Duration::from_secs(10);
 
-/// After a bell rang for nothing of interest here, the next look waits so long, and each time twice as long: processes that commit very often must
-/// not keep all others busy.
+/// The pause after a bell that concerned no watch of this process. It doubles each time, so that a
+/// busy writer does not keep all other processes busy.
 const BACKOFF_MIN: Duration = Duration::from_millis(1);
 const BACKOFF_MAX: Duration = Duration::from_millis(8);
 
-/// How long to wait before trying again to read what could not be read.
+/// The pause after a failed scan.
 const TRY_AGAIN: Duration = Duration::from_millis(20);
 
-/// After so many attempts in a row the watches are told that nobody knows.
+/// After this many failed scans in a row, the watches are interrupted.
 const ATTEMPTS: u32 = 10;
 
 /// How long a statement waits for a process that repairs the log.
 const BUSY_WAIT: Duration = Duration::from_millis(20);
 
-/// The reader: what it has seen so far.
+/// The state of the reader thread.
 #[derive(Debug)]
 struct Reader {
     shared: Arc<Shared>,
     database: ReadConnection,
     listener: Listener,
-    /// When the watches were last told all that there was.
+    /// When the watches were last brought up to date.
     caught_up: Moment,
     peers: Peers,
     refresher: TimeRefresher,
     failures: u32,
-    /// How long not to listen to the bell once it rang for what interests nobody here.
+    /// How long to ignore the bells after one that concerned no watch of this process.
     backoff: Duration,
-    /// It did so last.
+    /// The last bell was such a one.
     is_backing_off: bool,
 }
 
-/// Answers until nobody can ask any more.
+/// Serves the read queue until it is stopped.
 pub(crate) fn serve(shared: &Arc<Shared>) {
     let listener = Listener::open(&shared.folder);
     let Some(connection) = open(shared) else { return };
@@ -78,7 +79,8 @@ pub(crate) fn serve(shared: &Arc<Shared>) {
     while reader.turn() {}
 }
 
-/// Opens the database once the writer has found that it is one of ours, or does not if nobody asks any more.
+/// Opens the database once the writer has checked it. Returns `None` if the reader is stopped
+/// first.
 fn open(shared: &Shared) -> Option<Connection> {
     loop {
         let woken = [PollFd::from_borrowed_fd(shared.reads.descriptor(), PollFlags::IN)];
@@ -104,7 +106,7 @@ fn open(shared: &Shared) -> Option<Connection> {
 }
 
 impl Reader {
-    /// Sleeps until there is something to do, and does it. False once nobody asks any more.
+    /// Sleeps until there is work, and does it. Returns false once the reader has to end.
     fn turn(&mut self) -> bool {
         self.sleep();
         let work = self.shared.reads.take();
@@ -114,8 +116,8 @@ impl Reader {
         for request in work.requests {
             request(&mut self.database);
         }
-        // A watch that is opened from now on waits for the next look: its bell may not be heard
-        // yet, and it may have to show more than what is read here.
+        // A watch that is opened after this line waits for the next scan. Its bell may not be heard
+        // yet, and it may have to show a later state than this scan reads.
         let newest = self.shared.dispatcher.newest();
         if let Some(topics) = self.shared.dispatcher.changed_topics() {
             self.listener.want(topics);
@@ -137,7 +139,7 @@ impl Reader {
         true
     }
 
-    /// Sleeps until there is a request, a commit or a dead process, or it is time to look.
+    /// Sleeps until a request, a commit, the death of a process, or the next poll.
     fn sleep(&self) {
         let longest = match self.failures {
             _ if self.is_backing_off => self.backoff,
@@ -156,7 +158,7 @@ impl Reader {
         self.peers.note_deaths(ready.get(first_peer..).unwrap_or_default());
     }
 
-    /// Finds out what has changed, and tells those who want to know. Whether there were any.
+    /// Reads what has changed, and dispatches it. Returns whether it concerned a watch.
     fn scan(&mut self, newest: WatchId, has_cause: bool) -> bool {
         match self.try_scan(newest, has_cause || self.failures > 0) {
             Ok(dispatched) => {
@@ -184,7 +186,7 @@ impl Reader {
         };
         if !has_cause && self.database.seen.is_some_and(is_only_busy) && now < self.caught_up + CATCH_UP_EVERY
         {
-            // Others commit fast, and none has rung for this process.
+            // Other processes commit fast, and none has rung for this one.
             return Ok(false);
         }
         let position =
@@ -214,7 +216,7 @@ impl Reader {
     }
 }
 
-/// Tells the watches what was changed after `since`. Whether there were any that it concerns.
+/// Dispatches the changes after the revision `since`. Returns whether any concerned a watch.
 fn dispatch_changes(
     shared: &Shared,
     transaction: &Connection,
@@ -229,7 +231,7 @@ fn dispatch_changes(
     };
     let mut has_bulk = false;
     for place in &changes.bulk {
-        // In this very look.
+        // The same scan reads these snapshots.
         has_bulk |= shared.dispatcher.resync(place);
     }
     let mut dispatched = Vec::new();
@@ -250,14 +252,14 @@ fn dispatch_changes(
     Ok(has_bulk || !dispatched.is_empty())
 }
 
-/// Waits until one of `sources` is ready, at most so long. Tells which ones are.
+/// Waits at most `longest` until one of `sources` is ready. Returns which ones are.
 fn wait<'a>(sources: impl Into<Vec<PollFd<'a>>>, longest: Option<Duration>) -> Vec<bool> {
     let mut sources = sources.into();
     let longest = longest.map(|longest| Timespec {
         tv_sec: i64::try_from(longest.as_secs()).unwrap_or(i64::MAX),
         tv_nsec: longest.subsec_nanos().into(),
     });
-    // A signal wakes us too early, which does no harm.
+    // A signal ends the wait early, which does no harm.
     poll(&mut sources, longest.as_ref()).ok();
     sources.iter().map(|source| !source.revents().is_empty()).collect()
 }

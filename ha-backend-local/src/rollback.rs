@@ -1,8 +1,10 @@
-//! Which files the folder beside them belongs to.
+//! Detects that the files of a store were deleted, moved or replaced.
 //!
-//! The files of a store can be deleted, moved, or replaced by those of another one, while processes use them. They notice, but later than whoever opens what is there now. The folder
-//! stays, and with it the deadlines of those who may still believe in their grants. The mark tells whoever opens other files that there is something to wait for, above which
-//! revision to go on, and whether what is there was ever together.
+//! The processes that use the old files notice that later than a process that opens the new ones.
+//! The folder beside the database stays, with the deadlines of holders that may still believe in
+//! their grants. The file `mark` in it names the files that were used last. From it a process
+//! learns whether to hold grants back, above which revision to go on, and whether the files belong
+//! together.
 
 use std::fs;
 use std::io::{self, Write};
@@ -12,7 +14,8 @@ use std::path::{Path, PathBuf};
 use crate::files::access;
 use crate::files::beside;
 
-/// The inodes of the database, of its log and of the index of its log; zero is none. Nobody else has one as long as somebody uses the file.
+/// The inodes of the database, its log and the log's index; zero means missing. The kernel reuses
+/// no inode while a process has the file open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Inodes {
     pub(crate) database: u64,
@@ -35,27 +38,27 @@ impl Inodes {
         })
     }
 
-    /// Whether the index of the log is there.
+    /// Whether the index of the log exists.
     pub(crate) fn has_index(self) -> bool {
         self.index != 0
     }
 
-    /// Whether all of them are there.
+    /// Whether all three files exist.
     pub(crate) fn are_complete(self) -> bool {
         ![self.database, self.log, self.index].contains(&0)
     }
 }
 
-/// What the folder says of the files that were used last.
+/// The record of the files that were used last.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Mark {
     pub(crate) files: Inodes,
-    /// A revision of theirs, from the last boot that used them.
+    /// One of their revisions, from the last boot that used them.
     pub(crate) revision: i64,
 }
 
 impl Mark {
-    /// What `folder` says; nothing if it is new, or if whoever wrote it died in the middle.
+    /// Reads the mark in `folder`. It is empty if the folder is new, or if its writer died midway.
     pub(crate) fn read(folder: &Path) -> io::Result<Self> {
         let read = || io::read_to_string(access::options().read(true).open(path(folder))?);
         match read() {
@@ -65,24 +68,27 @@ impl Mark {
         }
     }
 
-    /// Lets `folder` say so. Called inside the gate.
+    /// Writes the mark into `folder`. The caller is inside the gate.
     pub(crate) fn write(self, folder: &Path) -> io::Result<()> {
         let Self { files: Inodes { database, log, index }, revision } = self;
-        // In place: part of it makes no sense to anybody.
+        // Writing in place is safe, because a partial mark does not parse.
         let mut file = access::options().write(true).create(true).truncate(true).open(path(folder))?;
         access::share(&file, folder);
         file.write_all(format!("{database} {log} {index} {revision}\n").as_bytes())
     }
 
-    /// Whether `now` are the files that were used. The log stays when the last connection is closed: where it is missing somebody took it away, and tokens with it.
+    /// Whether `now` are the files that were used. SQLite keeps the log when the last connection
+    /// closes. So a missing log was taken away, and tokens with it.
     pub(crate) fn is_of(self, now: Inodes) -> bool {
         now.log != 0 && (self.files.database, self.files.log) == (now.database, now.log)
     }
 
-    /// Whether another database, or none, stands beside the log of the one that was used: together they make no sense, and whoever moves them is not done.
+    /// Whether the marked log stands beside another database, or beside none. A move is then only
+    /// half done.
     pub(crate) fn is_torn_by(self, now: Inodes) -> bool {
         let stays = |before: u64, now: u64| before != 0 && before == now;
-        // Also where the mark knows nothing: whoever wrote it may have died, or found the files moved again.
+        // This holds for an empty mark too: its writer may have died, or found the files moved
+        // again.
         if now.database == 0 && (now.log, now.index) != (0, 0) {
             return true;
         }

@@ -1,4 +1,4 @@
-//! The session of the contract.
+//! Sessions and their watch streams.
 
 use std::io;
 use std::pin::Pin;
@@ -83,7 +83,7 @@ impl LocalSession {
         })
     }
 
-    /// Does a step on the database, or nothing.
+    /// Runs a job on the writer thread. A job that fails has changed nothing.
     async fn write<T: Send + 'static>(
         &self,
         operation: &'static str,
@@ -100,7 +100,7 @@ impl LocalSession {
         self.note_end(operation, result)
     }
 
-    /// Asks the reader.
+    /// Runs a request on the reader thread.
     async fn read<T: Send + 'static>(
         &self,
         operation: &'static str,
@@ -108,7 +108,7 @@ impl LocalSession {
     ) -> Result<T, Error> {
         let shared = &self.store.shared;
         let (answer, receiver) = oneshot::channel();
-        // Whoever asked may have stopped waiting.
+        // The caller may have stopped waiting.
         let request = Box::new(move |reader: &mut ReadConnection| drop(answer.send(read(reader))));
         if !shared.reads.ask(request) {
             return Err(self.end_error(operation));
@@ -122,7 +122,8 @@ impl LocalSession {
         self.note_end(operation, result)
     }
 
-    /// Reads entries at one instant at which the session is alive, and is told the revision and history of that instant.
+    /// Runs `query` on a state in which the session is alive, with that state's revision and
+    /// lineage.
     async fn read_alive<T: Send + 'static>(
         &self,
         query: impl FnOnce(&Connection, Revision, Lineage) -> Result<T, Failure> + Send + 'static,
@@ -142,7 +143,8 @@ impl LocalSession {
         self.read(LIST, read).await
     }
 
-    /// Remembers that the session is over, and says so instead of everything else.
+    /// Ends the session if `result` says that it is lost. Once it is over, that replaces any other
+    /// error.
     fn note_end<T>(&self, operation: &'static str, result: Result<T, Error>) -> Result<T, Error> {
         if let Err(error) = &result {
             if error.kind() == ErrorKind::SessionLost {
@@ -154,7 +156,8 @@ impl LocalSession {
         result
     }
 
-    /// What becomes of a commit that nobody waited for: the session-owned entries that it created are deleted.
+    /// Handles a commit whose caller has stopped waiting: it deletes the session-owned entries that
+    /// the commit created.
     fn undo(&self, txn: &Txn) -> OnAbandoned<Outcome> {
         let (store, namespace) = (Arc::clone(&self.store), self.namespace.clone());
         let is_owned = |operation: &Operation| matches!(operation, Operation::Create { owned: true, .. });
@@ -172,12 +175,13 @@ impl LocalSession {
             }
             let namespace = namespace.clone();
             let undo = move |transaction: &mut WriteTxn<'_>| transaction.undo(&namespace, &created);
-            // Nobody waits for this either; if the store is over, so is the session.
+            // A refusal does no harm: if the store is over, so is the session.
             drop(store.shared.writes.submit("undo a commit that nobody waited for", undo, None));
         })
     }
 
-    /// Under the write lock, where nobody can be ending the session: it is alive, and what was written to its file counts.
+    /// Confirms a renewal that came after the deadline. Under the write lock no process can be
+    /// ending the session, so the new deadline counts if the session is alive.
     async fn confirm(&self, number: SessionNumber) -> Result<(), Error> {
         self.write(RENEW, move |transaction| transaction.require_alive(number, RENEW), None).await
     }
@@ -266,13 +270,14 @@ impl SessionProtocol for LocalSession {
             .await
     }
 
-    /// An observer leaves nothing; a session ends by its ttl.
+    /// The store keeps nothing of an observer, and ends a session by its ttl.
     fn dropped(self: &Arc<Self>) {
         self.store.shared.unregister(self.session_key, EndReason::Closed);
     }
 }
 
-/// Renews on the thread of the reader: the proof first, then whether it counts.
+/// Renews on the reader thread. It writes the deadline first, and then checks that the session
+/// lives.
 fn renew(
     reader: &mut ReadConnection,
     shared: &Shared,
@@ -298,7 +303,8 @@ fn renew(
     });
     match checked {
         Ok(lineage) => Ok((renewed, lineage)),
-        // A process that was stopped while it repairs the log keeps everybody from reading, and nobody can have ended the session meanwhile.
+        // A process that is stopped while it repairs the log blocks all reads. No process can have
+        // ended the session meanwhile.
         Err(Failure::Database(error)) if is_busy(&error) && renewed == Renewed::InTime => {
             Ok((renewed, reader.seen.map(|state| state.lineage(shared.clock)).unwrap_or_default()))
         }
@@ -306,7 +312,7 @@ fn renew(
     }
 }
 
-/// A watch of one session.
+/// The stream of one watch.
 #[derive(Debug)]
 struct Watch {
     store: Arc<Store>,

@@ -1,4 +1,4 @@
-//! A store as this process uses it: one writer and one reader for all of its sessions.
+//! The state that all sessions of this process share for one store.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -28,19 +28,19 @@ use crate::watch::{SessionKey, WatchDispatcher};
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) config: LocalConfig,
-    /// Where the files are that are not part of the database.
+    /// The folder of the files that are not part of the database.
     pub(crate) folder: PathBuf,
     pub(crate) clock: MachineClock,
     pub(crate) boot: Boot,
     pub(crate) process: Process,
-    /// The same as sessions say it.
+    /// The same process, as the rows of its sessions describe it.
     pub(crate) process_text: String,
     pub(crate) gate: Gate,
     pub(crate) notifier: Notifier,
     pub(crate) writes: Arc<WriteQueue>,
     pub(crate) reads: ReadQueue,
     pub(crate) dispatcher: WatchDispatcher,
-    /// The files of the database, and the gate: one that is deleted, moved or replaced is not of the store any more.
+    /// The inodes of the database's files and of the gate. If one changes, the store is given up.
     files: OnceLock<(Inodes, u64)>,
     sessions: Mutex<BTreeMap<SessionKey, Registration>>,
     next_session_key: AtomicU64,
@@ -56,18 +56,18 @@ struct Registration {
     context: Arc<SessionContext>,
 }
 
-/// Why a child cannot go on where its parent was.
+/// Why a forked child cannot use its parent's store.
 pub(crate) const FORKED: &str = "this process was forked from one that uses the store, and has neither its threads nor its locks; \
     connect after the fork, or let the child execute a program of its own";
 
-/// Keeps the threads of a store running.
+/// Keeps the threads of a store running until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Store {
     pub(crate) shared: Arc<Shared>,
 }
 
 impl Drop for Store {
-    /// Lets the threads end: nobody can ask them any more.
+    /// Stops the threads. A forked child has none, and must not touch the queues of its parent.
     fn drop(&mut self) {
         if !self.shared.is_inherited() {
             self.shared.writes.stop();
@@ -140,6 +140,8 @@ impl Shared {
     }
 
     /// Ends a session or an observer of this process, and its watches.
+    ///
+    /// A forked child does nothing: the locks and wakers belong to threads of its parent.
     pub(crate) fn unregister(&self, session_key: SessionKey, reason: EndReason) {
         if self.is_inherited() {
             return;
@@ -165,17 +167,18 @@ impl Shared {
         }
     }
 
-    /// Whether the writer has found a store of ours, or made one.
+    /// Whether the writer has opened or created the store.
     pub(crate) fn is_ready(&self) -> bool {
         self.files.get().is_some()
     }
 
-    /// Whether a file was deleted, moved or replaced, so that others would not see what we do to it.
+    /// Whether a file was deleted, moved or replaced, so that other processes would miss writes to
+    /// it.
     pub(crate) fn is_moved(&self) -> bool {
         self.files.get().is_some_and(|files| self.current_files() != Some(*files))
     }
 
-    /// The store cannot be used any more: everything that holds it ends.
+    /// Gives the store up, and ends all sessions of this process on it.
     pub(crate) fn end(&self, refusal: &Refusal) {
         if self.over.set(refusal.clone()).is_err() {
             return;
@@ -187,7 +190,7 @@ impl Shared {
         self.reads.stop();
     }
 
-    /// The same, because the files are not the store any more.
+    /// Gives the store up because its files were deleted, moved or replaced.
     pub(crate) fn end_moved(&self) {
         self.end(&Refusal {
             kind: ErrorKind::Unavailable,
@@ -198,7 +201,7 @@ impl Shared {
         });
     }
 
-    /// Whether the store cannot be used any more.
+    /// Whether the store was given up.
     pub(crate) fn is_over(&self) -> bool {
         self.over.get().is_some()
     }
@@ -208,7 +211,8 @@ impl Shared {
         self.opened_by.is_forked()
     }
 
-    /// The error of a request of a session or observer that is over; `otherwise`, unless that is because the store is.
+    /// The error for a session that is over. A fork or the end of the store replaces the reason of
+    /// `otherwise`.
     pub(crate) fn explain_end(&self, otherwise: Error) -> Error {
         match self.over.get() {
             _ if self.is_inherited() => otherwise.because(FORKED),
@@ -217,7 +221,7 @@ impl Shared {
         }
     }
 
-    /// Why nothing can be written now: who is inside the gate.
+    /// The error for a request that timed out. It names the process inside the gate.
     pub(crate) fn explain_waiting(&self, operation: &'static str) -> Error {
         let waited = self.config.timeout;
         let error = Error::new(ErrorKind::Unavailable, operation)

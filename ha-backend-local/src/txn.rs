@@ -1,4 +1,4 @@
-//! One step of a batch: what may be done while the write lock is ours.
+//! Applies transactions and changes of sessions to the database, under its write lock.
 
 use ha_core::spi::{
     Committed, Conflict, Guard, Key, Lineage, Listing, Name, Operation, Outcome, ReadBack, Stamp, Txn,
@@ -14,12 +14,14 @@ use crate::read::{self, Incarnation};
 use crate::sqlite::changes;
 use crate::sqlite::schema::{self, State};
 
-/// How many revisions back changes stay listed. Who is further behind reads everything anew.
+/// How many revisions back changes stay listed. A reader that is further behind reads new
+/// snapshots.
 const LISTED: i64 = 4_096;
 
-/// The database within a write transaction.
+/// A write transaction of SQLite, which the jobs of one batch share.
 ///
-/// A step checks everything before it changes anything: one that is refused has changed nothing, and the others of its batch stand.
+/// A job checks everything before it changes anything. So a refused job has changed nothing, and
+/// the rest of its batch stands.
 #[derive(Debug)]
 pub(crate) struct WriteTxn<'a> {
     connection: &'a Connection,
@@ -29,7 +31,7 @@ pub(crate) struct WriteTxn<'a> {
     effects: Effects,
 }
 
-/// What is to be done once the steps are committed.
+/// What the writer does after the commit.
 #[derive(Debug, Default)]
 pub(crate) struct Effects {
     pub(crate) recipients: Recipients,
@@ -37,7 +39,7 @@ pub(crate) struct Effects {
     pub(crate) ended: Vec<SessionNumber>,
 }
 
-/// Whether a release without topics had a session, and at which [membership](State::membership).
+/// Caches whether a release without topics has a session, for one [membership](State::membership).
 #[derive(Debug, Default)]
 pub(crate) struct EarlierReleases {
     membership: Option<i64>,
@@ -45,13 +47,13 @@ pub(crate) struct EarlierReleases {
 }
 
 impl<'a> WriteTxn<'a> {
-    /// Begins on `connection`, in a write transaction.
+    /// Begins on a `connection` that has the write lock.
     pub(crate) fn begin(connection: &'a Connection, clock: MachineClock) -> rusqlite::Result<Self> {
         let state = State::load(connection)?;
         Ok(Self { connection, clock, state, loaded: state, effects: Effects::default() })
     }
 
-    /// Writes down where the store stands now.
+    /// Saves the state of the store, and decides which processes to notify.
     pub(crate) fn end(mut self, releases: &mut EarlierReleases) -> rusqlite::Result<Effects> {
         if self.state == self.loaded {
             return Ok(self.effects);
@@ -73,12 +75,12 @@ impl<'a> WriteTxn<'a> {
         Ok(self.effects)
     }
 
-    /// The present moment. Read after the write lock was taken.
+    /// The present moment, which is later than the taking of the write lock.
     pub(crate) fn now(&self) -> Moment {
         self.clock.now()
     }
 
-    /// Whether deadlines end nobody for now.
+    /// Whether grants are held back. Deadlines end no session meanwhile.
     pub(crate) fn is_holding(&self) -> bool {
         self.state.is_holding(self.now())
     }
@@ -97,7 +99,7 @@ impl<'a> WriteTxn<'a> {
         SessionNumber(self.state.revision + 1)
     }
 
-    /// Adds the session of the next number.
+    /// Adds a session with the next number.
     pub(crate) fn open_session(&mut self, node: &Name, ttl: i64, process: &str) -> Result<(), Failure> {
         let number = self.next_number();
         self.state.revision = number.0;
@@ -125,7 +127,7 @@ impl<'a> WriteTxn<'a> {
         if self.is_alive(number)? { Ok(()) } else { Err(lost(number, operation).into()) }
     }
 
-    /// Ends a session: what it owns vanishes in one revision.
+    /// Ends a session. Its entries vanish in one revision.
     pub(crate) fn end_session(&mut self, number: SessionNumber) -> Result<(), Failure> {
         if !self.is_alive(number)? {
             return Ok(());
@@ -190,7 +192,7 @@ impl<'a> WriteTxn<'a> {
         Ok(Outcome::Committed(Committed::new(revision, stamps, reads?, self.lineage())))
     }
 
-    /// Deletes the incarnations of `stamps`, as far as they exist.
+    /// Deletes the incarnations of `stamps` that still exist.
     pub(crate) fn undo(&mut self, namespace: &Name, stamps: &[Stamp]) -> Result<(), Failure> {
         for stamp in stamps {
             let place = Place::of(namespace, stamp.key().collection());

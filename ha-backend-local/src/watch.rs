@@ -1,4 +1,4 @@
-//! The watches of this process: what each has still to be told.
+//! The watch dispatcher, which holds the unread events of all watches of this process.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -10,13 +10,13 @@ use ha_core::spi::{Change, Entry, Lineage, Name, Revision, WatchTarget};
 use crate::keys::Place;
 use crate::notify::Topic;
 
-/// The number of a watch in this process, never used again.
+/// The number of a watch in this process. It is never used again.
 pub(crate) type WatchId = u64;
 
-/// Tells the sessions and observers of this process apart.
+/// Identifies a session or an observer within this process.
 pub(crate) type SessionKey = u64;
 
-/// Where an answer stands in the history of the store.
+/// The position of an event in the history of the store.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Position {
     pub(crate) revision: Revision,
@@ -49,7 +49,7 @@ struct State {
 }
 
 impl WatchDispatcher {
-    /// Opens a watch, for which a snapshot is to be read.
+    /// Opens a watch. It waits for its first snapshot.
     pub(crate) fn open(&self, session_key: SessionKey, target: WatchTarget, place: Place) -> WatchId {
         let mut state = lock(&self.state);
         state.opened += 1;
@@ -110,7 +110,7 @@ impl WatchDispatcher {
         state.by_target.range((place.clone(), None)..).next().is_some_and(|((at, _), _)| at == place)
     }
 
-    /// The watches that wait for a snapshot, up to the one that was opened as `newest`.
+    /// The watches up to `newest` that wait for a snapshot.
     pub(crate) fn wanted(&self, newest: WatchId) -> Vec<(WatchId, Place, Arc<WatchTarget>)> {
         let state = lock(&self.state);
         let known = state.watches.range(..=newest);
@@ -129,14 +129,15 @@ impl WatchDispatcher {
         wake(waker);
     }
 
-    /// The target of some watch that the entry `name` at `place` belongs to.
+    /// The target of some watch that covers the entry `name` at `place`.
     pub(crate) fn target_of(&self, place: &Place, name: &Name) -> Option<Arc<WatchTarget>> {
         let state = lock(&self.state);
         let id = state.concerned(place, name).next()?;
         state.watches.get(&id).map(|watch| Arc::clone(&watch.target))
     }
 
-    /// Tells all whom it concerns of the latest changes, all at once: who sees the revision of `standing` has to see every change up to it.
+    /// Hands changes to their watches under one lock. A consumer that sees the revision of
+    /// `position` must see every change up to it.
     pub(crate) fn dispatch(&self, changes: &[(Place, Name, Change)], position: Position) {
         let wakers: Vec<Waker> = {
             let mut state = lock(&self.state);
@@ -149,7 +150,7 @@ impl WatchDispatcher {
         wake(wakers);
     }
 
-    /// Has a snapshot read for every watch of something at `place`. Whether there is any.
+    /// Asks for a new snapshot for every watch at `place`. Returns whether there is one.
     pub(crate) fn resync(&self, place: &Place) -> bool {
         let mut state = lock(&self.state);
         let State { by_target, watches, .. } = &mut *state;
@@ -164,7 +165,8 @@ impl WatchDispatcher {
         is_any
     }
 
-    /// Has a snapshot read for every watch: changes were missed, or could not be read, in which case `say_so`.
+    /// Asks for a new snapshot for every watch, because changes were missed. With `is_interrupted`
+    /// the consumers also learn that the store cannot be read.
     pub(crate) fn resync_all(&self, is_interrupted: bool) {
         let wakers: Vec<Waker> = {
             let mut state = lock(&self.state);
@@ -190,7 +192,7 @@ impl State {
         of((place.clone(), None)).chain(of((place.clone(), Some(name.clone()))))
     }
 
-    /// Notes one change for all whom it concerns.
+    /// Notes one change in each watch that covers it.
     fn note(
         &mut self,
         place: &Place,
@@ -236,7 +238,7 @@ fn index_key(place: &Place, target: &WatchTarget) -> (Place, Option<Name>) {
     (place.clone(), name)
 }
 
-/// The bells that tell of changes of a target.
+/// The topics that ring when a target changes.
 fn topics(place: &Place, target: &WatchTarget) -> Vec<Topic> {
     match target {
         WatchTarget::Entry(key) => {
@@ -246,7 +248,7 @@ fn topics(place: &Place, target: &WatchTarget) -> Vec<Topic> {
     }
 }
 
-/// Wakes outside of the lock: waking can run code that uses the hub.
+/// Wakes consumers. The caller holds no lock, since a waker can run code that uses the dispatcher.
 fn wake(wakers: impl IntoIterator<Item = Waker>) {
     wakers.into_iter().for_each(Waker::wake);
 }

@@ -1,7 +1,8 @@
-//! Who may use the files of a store: those who may write the database, and no other user.
+//! Permissions: only users who may write the database can use the files of a store.
 //!
-//! A process that may only read a file can still lock others out, because a shared lock asks for no more. So only those may read who may write. What is
-//! beside the database gets its owner, its group and its mode, as SQLite does with the log: several users share a store by its group.
+//! A shared lock needs only the right to read, so a reader could lock all writers out. Therefore
+//! only users who may write may read. The files beside the database get its owner, group and mode,
+//! as SQLite does with the log. Several users share a store through its group.
 
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io;
@@ -16,28 +17,29 @@ use rustix::process::geteuid;
 use crate::error::OPEN;
 use crate::files::folder_of;
 
-/// What to do about a link among the files of a store.
+/// The advice for a link among the files of a store.
 pub(crate) const LINK: &str =
     "a link stands in place of a file beside the database, and another user may have laid it; remove it";
 
-/// How a file of the store is opened: never by a link, which another user may have laid, and new ones without rights for the rest of the machine.
+/// The options for opening a file of the store. They follow no link, since another user may have
+/// laid it. A new file gives no rights beyond its owner and group.
 pub(crate) fn options() -> OpenOptions {
     let mut options = OpenOptions::new();
     options.mode(0o660).custom_flags(OFlags::NOFOLLOW.bits().cast_signed());
     options
 }
 
-/// Whether a file was not opened because it is a link.
+/// Whether opening failed because the file is a link.
 pub(crate) fn is_link(error: &io::Error) -> bool {
     error.raw_os_error() == Some(Errno::LOOP.raw_os_error())
 }
 
-/// Lets those who may write the new `file` read it, and no others. The group may write if the umask lets it.
+/// Lets only the writers of the new `file` read it. The group may write if the umask allows it.
 pub(crate) fn keep_readers_out(file: &File) -> io::Result<()> {
     file.set_permissions(Permissions::from_mode(of_writers(file.metadata()?.mode())))
 }
 
-/// Gives the file or folder to those who may write what is at `model`, as far as this user may do so.
+/// Gives a file or folder to the users who may write `model`, as far as this user may do so.
 pub(crate) fn share(file: &File, model: &Path) {
     if let Err(error) = try_share(file, model) {
         tracing::debug!(model = %model.display(), %error, "a file of the local store keeps its owner or mode");
@@ -57,7 +59,7 @@ fn try_share(file: &File, model: &Path) -> io::Result<()> {
         // Only root can use such a store, and needs no mode for that.
         return Ok(());
     }
-    // Who may read a folder may also enter it.
+    // A user who may read a folder may also enter it.
     let mode = if now.is_dir() { mode | ((mode & 0o444) >> 2) } else { mode };
     if now.mode() & 0o777 != mode {
         file.set_permissions(Permissions::from_mode((now.mode() & 0o7000) | mode))?;
@@ -65,24 +67,25 @@ fn try_share(file: &File, model: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether some may read the file who may not write it.
+/// Whether some user may read the file but not write it.
 pub(crate) fn has_readers(path: &Path) -> bool {
     fs::metadata(path).is_ok_and(|found| found.mode() & 0o666 != of_writers(found.mode()))
 }
 
-/// The same mode for those who may write, and none for others.
+/// The mode in which the writers of `mode` read and write, and other users have no rights.
 fn of_writers(mode: u32) -> u32 {
     let write = mode & 0o222;
     write | (write << 1)
 }
 
-/// Refuses a path with a link that another user laid where everybody may create files.
+/// Refuses a path with a link that another user laid in a world-writable folder.
 pub(crate) fn refuse_foreign_links(path: &Path) -> Result<(), Error> {
     let is_link = |path: &&Path| fs::symlink_metadata(path).is_ok_and(|found| found.is_symlink());
     path.ancestors().filter(is_link).try_for_each(|link| refuse_foreign(link, None))
 }
 
-/// Refuses what another user created in a folder where everybody may do so, such as `/tmp`. That of root is fine, and of the owner of `companion`.
+/// Refuses a file that another user created in a world-writable folder, such as `/tmp`. Files of
+/// root and of the owner of `companion` are accepted.
 pub(crate) fn refuse_foreign(path: &Path, companion: Option<&Path>) -> Result<(), Error> {
     let owner = |path: &Path| fs::symlink_metadata(path).ok().map(|found| found.uid());
     let Some(found) = owner(path) else { return Ok(()) };

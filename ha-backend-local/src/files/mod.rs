@@ -13,19 +13,19 @@ use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, UTIME_NOW, utimensat};
 use crate::clock::{Moment, wall_nanos};
 use crate::error::OPEN;
 
-/// The path of a file or folder that belongs to the one at `path`.
+/// The path of a file or folder that belongs to the database at `path`.
 pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(suffix);
     name.into()
 }
 
-/// The folder that the file at `path`, which is not relative, is in.
+/// The folder of the file at the absolute `path`.
 pub(crate) fn folder_of(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new("/"))
 }
 
-/// One path for each file, whatever links lead to it.
+/// The path with all links resolved. The file need not exist yet.
 pub(crate) fn canonical(path: &Path) -> Result<PathBuf, Error> {
     access::refuse_foreign_links(path)?;
     if let Ok(path) = fs::canonicalize(path) {
@@ -38,6 +38,7 @@ pub(crate) fn canonical(path: &Path) -> Result<PathBuf, Error> {
     Ok(parent.join(name))
 }
 
+/// The error for a store whose files cannot be opened or created.
 pub(crate) fn refused(path: &Path, error: &std::io::Error) -> Error {
     let (kind, advice) = match error.kind() {
         _ if access::is_link(error) => (ErrorKind::Denied, access::LINK),
@@ -52,17 +53,18 @@ pub(crate) fn refused(path: &Path, error: &std::io::Error) -> Error {
     Error::new(kind, OPEN).on(path.display()).because(format_args!("{error}; {advice}"))
 }
 
-/// How old a file gets. The usual cleaners begin at ten days.
+/// The age at which a file's time is refreshed. The usual cleaners begin at ten days.
 const OLD: Duration = Duration::from_secs(60 * 60);
 
-/// Looks after the files of one store.
+/// Keeps the times of a store's files fresh. Cleaners of `/tmp` and `/var/tmp` delete files that
+/// were not written for days, even while a process has them open.
 #[derive(Debug, Default)]
 pub(crate) struct TimeRefresher {
     next: Moment,
 }
 
 impl TimeRefresher {
-    /// Renews the times of what was not written for long. Called often, and does something once an hour.
+    /// Refreshes the times of old files: at the first call, and then once an hour.
     pub(crate) fn refresh(&mut self, now: Moment, database: &Path, folder: &Path) {
         if now < self.next {
             return;
@@ -81,7 +83,7 @@ fn is_old(path: &Path) -> bool {
     written.is_some_and(|written| written + OLD < Duration::from_nanos(wall_nanos()))
 }
 
-/// By its path: to open a file of the database and close it again would take the locks of SQLite away.
+/// Sets the times by path. Opening and closing a file of the database would drop SQLite's locks.
 fn touch(path: &Path) {
     let now = Timespec { tv_sec: 0, tv_nsec: UTIME_NOW };
     let times = Timestamps { last_access: now, last_modification: now };

@@ -1,8 +1,8 @@
-//! Where a store can be, and where it cannot.
+//! The file systems and mounts that can hold a store.
 //!
-//! On a network file system neither the locks nor the shared memory of SQLite work between machines. A database
-//! that is reached by two paths has a log beside each of them, so that holders on one path know nothing of those
-//! on the other, and both overwrite the same pages.
+//! On a network file system, neither the locks nor the shared memory of SQLite work between
+//! machines. A database with two paths has a log beside each of them. Holders on one path then know
+//! nothing of those on the other, and both overwrite the same pages.
 
 use std::fs::{self, File};
 use std::os::fd::AsRawFd;
@@ -15,7 +15,7 @@ use rustix::fs::{IFlags, Mode, OFlags, ioctl_getflags, ioctl_setflags};
 use crate::error::OPEN;
 use crate::files::folder_of;
 
-/// Types of file systems, as `statfs` tells them, that other machines may write to at the same time.
+/// The `statfs` types of file systems that other machines may write to at the same time.
 const NETWORK: &[(u64, &str)] = &[
     (0x0000_6969, "NFS"),
     (0x0000_517B, "SMB"),
@@ -42,7 +42,7 @@ const NETWORK: &[(u64, &str)] = &[
     (0x7C7C_6673, "a shared folder of Parallels"),
 ];
 
-/// The same behind FUSE. `statfs` has one type for all of these; the table of mounts has their names.
+/// Such file systems behind FUSE. They share one `statfs` type, but the mount table names them.
 const NETWORK_BY_FUSE: &[(&str, &str)] = &[
     ("fuse.glusterfs", "GlusterFS"),
     ("fuse.ceph", "Ceph"),
@@ -60,7 +60,7 @@ const NETWORK_BY_FUSE: &[(&str, &str)] = &[
 
 /// Refuses a folder on a network file system, as far as its type is known.
 pub(crate) fn refuse_network(folder: &Path) -> Result<(), Error> {
-    // 32 bits on every machine; some have it signed.
+    // The type has 32 bits on every machine, and is signed on some.
     let kind = rustix::fs::statfs(folder).ok().map(|found| found.f_type.cast_unsigned() & 0xFFFF_FFFF);
     let by_fuse = || {
         let mounts = fs::read_to_string("/proc/self/mountinfo").ok()?;
@@ -76,7 +76,7 @@ pub(crate) fn refuse_network(folder: &Path) -> Result<(), Error> {
     }
 }
 
-/// Refuses a database that is reached by more than one path. One that does not exist yet has one.
+/// Refuses a database that has more than one path. A file that does not exist yet passes.
 pub(crate) fn refuse_second_path(path: &Path) -> Result<(), Error> {
     let Ok(found) = fs::metadata(path) else { return Ok(()) };
     let refuse = |reason: std::fmt::Arguments<'_>| {
@@ -98,20 +98,22 @@ pub(crate) fn refuse_second_path(path: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// The size of a file that can be overwritten in its place: btrfs keeps shorter ones among its own data.
+/// The least size of a file that can be overwritten in place. Btrfs keeps shorter files in its
+/// metadata.
 pub(crate) const BLOCK: usize = 4096;
 
-/// Lets an empty file be overwritten in its place once it has a whole [`BLOCK`]. On btrfs each write needs room otherwise, so that sessions could not be renewed on a full disk.
+/// Lets an empty file be overwritten in place once it has a whole [`BLOCK`]. Otherwise btrfs needs
+/// room for each write, and renewals would fail on a full disk.
 pub(crate) fn keep_in_place(file: &File) {
-    // Other file systems do so anyway, and refuse.
+    // Other file systems overwrite in place anyway, and refuse the flag.
     if let Ok(flags) = ioctl_getflags(file) {
         ioctl_setflags(file, flags | IFlags::NOCOW).ok();
     }
 }
 
-/// The number of the mount that shows what is at `path`.
+/// The id of the mount that holds `path`.
 fn mount_of(path: &Path) -> Option<u64> {
-    // Opened only as a place: closing it leaves this process the locks that SQLite has on the file.
+    // Closing an `O_PATH` descriptor keeps the locks that SQLite has on the file.
     let place = rustix::fs::open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty()).ok()?;
     let about = fs::read_to_string(format!("/proc/self/fdinfo/{}", place.as_raw_fd())).ok()?;
     about.lines().find_map(|line| line.strip_prefix("mnt_id:"))?.trim().parse().ok()
@@ -121,7 +123,8 @@ fn network(kind: u64) -> Option<&'static str> {
     NETWORK.iter().find(|(network, _)| *network == kind).map(|(_, name)| *name)
 }
 
-/// The same for the mount `id` in a table such as `36 35 98:0 / /mnt rw,noatime master:1 - fuse.sshfs host:/ rw`.
+/// The network file system of the mount `id`, if it is one. The table has lines such as `36 35 98:0
+/// / /mnt rw,noatime master:1 - fuse.sshfs host:/ rw`.
 fn network_by_fuse(mounts: &str, id: u64) -> Option<&'static str> {
     let is_it = |line: &&str| line.split(' ').next().and_then(|first| first.parse().ok()) == Some(id);
     let (_, behind) = mounts.lines().find(is_it)?.split_once(" - ")?;

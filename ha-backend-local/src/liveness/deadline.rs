@@ -1,12 +1,18 @@
-//! Proofs of life, outside of the database.
+//! The deadlines of sessions, outside of the database.
 //!
-//! Each session has a small file with its deadline. Only the session itself writes it, without any lock, so that a process that is stopped in
-//! the middle of a transaction, and with it keeps everybody from writing to the database, ends nobody's session.
+//! Each session has a small file with its deadline. Only the session writes it, without any lock.
+//! So a process that is stopped in the middle of a transaction blocks all commits, but ends no
+//! session.
 //!
-//! Why that is safe. Whoever ends sessions holds the write lock of the database, reads the clock, and *then* the file; it ends the session if the
-//! deadline that it finds has passed. A renewal writes the new deadline and *then* reads the clock. If the deadline before has not passed
-//! yet, nobody who read that one can have found it passed, and everybody else reads the new one: the renewal counts. If it has passed, the
-//! renewal is confirmed under the write lock.
+//! This is safe because of the order of the steps:
+//!
+//! * A process that ends sessions holds the write lock, reads the clock, and *then* the file. It
+//!   ends the session if the deadline there has passed.
+//! * A renewal writes the new deadline and *then* reads the clock.
+//!
+//! If the old deadline has not passed by then, no process can have found it passed, and later
+//! readers see the new one. The renewal counts. Otherwise the session confirms it under the write
+//! lock.
 
 use std::fs::{self, File};
 use std::io;
@@ -22,56 +28,57 @@ use crate::files::access;
 use crate::files::mounts::{BLOCK, keep_in_place};
 use crate::keys::SessionNumber;
 
-/// What the name of such a file begins with.
+/// The prefix of the name of a deadline file.
 const PREFIX: &str = "session-";
 
 /// What a renewal writes: `magic, boot (16 bytes), deadline, checksum`.
 const BYTES: usize = 40;
-/// The same with the ttl behind it, which is written once.
+/// The size with the ttl, which follows and is written once.
 const BYTES_WITH_TTL: usize = BYTES + 8;
 const MAGIC: u64 = u64::from_le_bytes(*b"ha life\x01");
 
-/// What another process can see of a session's life.
+/// What a deadline file shows to another process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Evidence {
-    /// It lives until then, unless it is renewed.
+    /// The session lives until then, unless it is renewed.
     Deadline(Moment),
     /// This process cannot read the file, and sees only when it was written last.
     Written(SystemTime),
-    /// The file is not there or makes no sense, which proves nothing.
+    /// The file is missing or invalid, which proves nothing.
     Nothing,
 }
 
-/// What is in the file of a session.
+/// The contents of a deadline file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Record {
     boot: Boot,
     deadline: Moment,
-    /// Missing in files that were written by releases without it.
+    /// The first release does not write it.
     ttl: Option<Duration>,
 }
 
-/// The file of a session of this process.
+/// The deadline file of a session of this process.
 #[derive(Debug)]
 pub(crate) struct DeadlineFile {
     file: File,
     path: PathBuf,
     boot: Boot,
-    /// The deadline that everybody who ends sessions can read at the least.
+    /// No process that ends sessions reads an earlier deadline than this one.
     deadline: Mutex<Moment>,
 }
 
-/// What a renewal came to.
+/// The outcome of a renewal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Renewed {
-    /// It counts, if the session was not ended for another reason.
+    /// The renewal counts, unless the session was ended for another reason.
     InTime,
-    /// The deadline before had passed: somebody may be ending the session just now.
+    /// The old deadline had passed, so another process may be ending the session.
     AfterDeadline,
 }
 
 impl DeadlineFile {
-    /// Creates the file of the session `number`, which lives until `deadline` and is renewed for `ttl` each time.
+    /// Creates the file of the session `number`. It lives until `deadline`, and each renewal adds
+    /// `ttl`.
     pub(crate) fn create(
         folder: &Path,
         boot: Boot,
@@ -79,7 +86,7 @@ impl DeadlineFile {
         deadline: Moment,
         ttl: Duration,
     ) -> io::Result<Self> {
-        // What is left of an attempt that was rolled back.
+        // An attempt that was rolled back may have left a file.
         remove(folder, number);
         let path = path(folder, number);
         let file = access::options().write(true).create_new(true).open(&path)?;
@@ -92,10 +99,11 @@ impl DeadlineFile {
         Ok(Self { file, path, boot, deadline: Mutex::new(deadline) })
     }
 
-    /// Puts the deadline off to `deadline`.
+    /// Extends the deadline to `deadline`.
     ///
     /// # Errors
-    /// If the file cannot be written, or was deleted or moved, so that nobody sees what is written to it.
+    /// If the file cannot be written. Also if it was deleted or moved, since other processes then
+    /// miss the write.
     pub(crate) fn renew(&self, clock: MachineClock, deadline: Moment) -> io::Result<Renewed> {
         let mut before = lock(&self.deadline);
         let next = deadline.max(*before);
@@ -109,7 +117,7 @@ impl DeadlineFile {
         Ok(if in_time { Renewed::InTime } else { Renewed::AfterDeadline })
     }
 
-    /// Whether others find what is written to it: also after the folder was moved they look where it was.
+    /// Whether the file is still at its path, where other processes read it.
     fn is_found(&self) -> io::Result<bool> {
         let id = |found: fs::Metadata| (found.dev(), found.ino());
         match fs::metadata(&self.path) {
@@ -122,14 +130,14 @@ impl DeadlineFile {
 
 /// What the file of the session `number` shows.
 ///
-/// The boot in it does not matter: the number is in the database, and no number is given twice.
+/// The boot in the file does not matter: the number comes from the database, and never repeats.
 pub(crate) fn inspect(folder: &Path, number: SessionNumber) -> Evidence {
     let path = path(folder, number);
-    // One that makes no sense may have been read while it was being written.
+    // An invalid file may have been read during a write, so it is read again.
     match read(&path).and_then(|found| if found.is_some() { Ok(found) } else { read(&path) }) {
         Ok(found) => found.map_or(Evidence::Nothing, |record| Evidence::Deadline(record.deadline)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Evidence::Nothing,
-        // It belongs to another user, or this process may open no more files.
+        // The file belongs to another user, or this process may open no more files.
         Err(error) => {
             tracing::debug!(session = number.text(), %error, "cannot read until when a session lives");
             fs::symlink_metadata(&path)
@@ -148,12 +156,14 @@ pub(crate) fn remove(folder: &Path, number: SessionNumber) {
     }
 }
 
-/// The latest deadline among all sessions that may still believe in what they were granted; the files of others are removed.
+/// The latest deadline among the sessions that may still believe in their grants. Removes the files
+/// of all other sessions.
 ///
-/// Those are the sessions of this boot, and the ones whose deadline is at most a ttl away: a container can name the same boot differently.
+/// A session counts if it is of this boot, or if its deadline is at most a ttl away. A container
+/// can have another id for the same boot.
 ///
 /// # Errors
-/// Also if a file cannot be read: nobody knows how long its session lives.
+/// Also if a file cannot be read, since the life of its session is then unknown.
 pub(crate) fn latest_deadline(folder: &Path, boot: Boot, clock: MachineClock) -> io::Result<Option<Moment>> {
     let mut latest = None;
     for file in files(folder)? {
@@ -196,13 +206,13 @@ impl Record {
     }
 }
 
-/// Whether a session that is alive in this boot can have the `deadline` that was read since the moment `before`. What an earlier boot left has mostly passed, or is
-/// further away than a ttl.
+/// Whether a live session of this boot can have this `deadline`, which was read after `before`. A
+/// deadline of an earlier boot has usually passed, or is more than a ttl away.
 pub(crate) fn is_renewed(deadline: Moment, ttl: Duration, before: Moment, clock: MachineClock) -> bool {
     before < deadline && deadline <= clock.now() + ttl
 }
 
-/// What the file at `path` says; nothing if it makes no sense.
+/// Reads the file at `path`; `None` if it is invalid.
 fn read(path: &Path) -> io::Result<Option<Record>> {
     let mut bytes = [0; BYTES_WITH_TTL];
     let length = access::options().read(true).open(path)?.read_at(&mut bytes, 0)?;
@@ -226,7 +236,7 @@ fn decode(bytes: &[u8]) -> Option<Record> {
     fits.then(|| Record { boot, deadline, ttl: word(BYTES).map(Duration::from_nanos) })
 }
 
-/// Shows a deadline that was read while it was being written.
+/// Detects a deadline that was read during a write.
 fn checksum(deadline: Moment) -> u64 {
     deadline.0.wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(29) ^ MAGIC
 }
@@ -317,7 +327,7 @@ mod tests {
         assert_eq!(latest("0f0e0d0c-0b0a-0908-0706-050403020100"), Some(Moment(77)));
         assert!(!there(1) && there(2));
 
-        // Seen from a container with another name for the boot.
+        // A container has another id for the boot.
         let container = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
         create(folder.path(), 3, now + TTL / 2);
         create(folder.path(), 4, now + TTL * 2);

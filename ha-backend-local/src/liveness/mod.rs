@@ -1,7 +1,7 @@
-//! Whose sessions there are, and which of them are over: because the process died, or because the deadline has passed.
+//! Finds the sessions whose process has died or whose deadline has passed, and ends them.
 //!
-//! The kernel tells of a death at once (a pidfd becomes readable), whatever the process has left behind. It cannot tell about processes of
-//! other pid namespaces, nor where this process may open no more descriptors: there the deadline decides.
+//! A pidfd reports a death at once, even if the process leaves children behind. There is no pidfd
+//! for a process of another pid namespace, or when descriptors run out. Then the deadline decides.
 
 pub(crate) mod deadline;
 
@@ -24,10 +24,10 @@ use crate::liveness::deadline::Evidence;
 use crate::shared::Shared;
 use crate::txn::WriteTxn;
 
-/// A session that could not be ended when it was due is looked at again after this time.
+/// The pause before an expired session that still exists is checked again.
 const AGAIN: Duration = Duration::from_millis(100);
 
-/// How coarse the time can be at which a file was written: two seconds on FAT, a second on an old ext.
+/// The coarsest resolution of modification times: two seconds on FAT, one on an old ext.
 const COARSE: Duration = Duration::from_secs(2);
 
 /// The processes and sessions of a store.
@@ -36,11 +36,11 @@ pub(crate) struct Peers {
     shared: Arc<Shared>,
     processes: BTreeMap<String, Peer>,
     sessions: BTreeMap<SessionNumber, SessionTimer>,
-    /// The writer was asked to end sessions and has not done so yet.
+    /// The writer has a job that ends sessions, and has not finished it.
     in_flight: Arc<AtomicBool>,
 }
 
-/// The writer can be asked again when this is dropped, whatever became of what it was asked.
+/// Clears [`Peers::in_flight`] when the job is dropped, whether or not it ran.
 struct InFlight(Arc<AtomicBool>);
 
 impl Drop for InFlight {
@@ -49,7 +49,8 @@ impl Drop for InFlight {
     }
 }
 
-/// Whether a session in the database may be alive, also if the store was used last under another id of the boot. Called inside the gate.
+/// Whether a session in the database may be alive, even if the store was last used under another
+/// boot id. The caller is inside the gate.
 pub(crate) fn is_any_alive(shared: &Shared, connection: &Connection) -> Result<bool, Failure> {
     let mut statement = connection.prepare("SELECT number, ttl FROM sessions")?;
     let mut rows = statement.query([])?;
@@ -73,7 +74,7 @@ pub(crate) fn is_any_alive(shared: &Shared, connection: &Connection) -> Result<b
 struct Peer {
     descriptor: Option<OwnedFd>,
     is_dead: Cell<bool>,
-    /// The process for which it holds its grants. They stay until that one is gone, too (R13).
+    /// The process for which the peer holds its grants. They stay until that one is gone too (R13).
     served: Option<Process>,
 }
 
@@ -83,23 +84,22 @@ impl Peer {
     }
 }
 
-/// When to look at a session.
+/// When to check the deadline of a session.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SessionTimer {
     number: SessionNumber,
     ttl: Duration,
     check_at: Moment,
-    /// What its file has shown in place of a deadline, and since when it has been the same.
+    /// What its file shows in place of a deadline, and since when.
     unreadable: Option<(Evidence, Moment)>,
 }
 
 impl Peers {
-    /// None yet.
     pub(crate) fn new(shared: Arc<Shared>) -> Self {
         Self { shared, processes: BTreeMap::new(), sessions: BTreeMap::new(), in_flight: Arc::default() }
     }
 
-    /// Reads who is there at `revision`, the latest that `connection` shows.
+    /// Reads the sessions at `revision`, the latest one that `connection` shows.
     pub(crate) fn reload(&mut self, connection: &Connection, revision: i64) -> Result<(), Failure> {
         let mut statement = connection.prepare_cached("SELECT number, ttl, process FROM sessions")?;
         let mut rows = statement.query([])?;
@@ -117,7 +117,7 @@ impl Peers {
         }
         (self.processes, self.sessions) = (processes, sessions);
         for (session_key, number) in self.shared.own_sessions() {
-            // What was opened since cannot be here yet.
+            // A session that was opened after `revision` cannot be in the rows yet.
             if number.0 <= revision && !self.sessions.contains_key(&number) {
                 self.shared.unregister(session_key, EndReason::Lost);
             }
@@ -125,7 +125,7 @@ impl Peers {
         Ok(())
     }
 
-    /// How long until a session has to be looked at.
+    /// The time until a session has to be checked.
     pub(crate) fn until_next(&self) -> Option<Duration> {
         let now = self.shared.clock.now();
         // No descriptor tells when the parent of a served process has waited for it.
@@ -133,18 +133,19 @@ impl Peers {
         self.sessions.values().map(|due| now.until(due.check_at)).chain(is_orphaned.then_some(AGAIN)).min()
     }
 
-    /// What becomes readable when a process dies, in the order of [`note_deaths`](Self::note_deaths).
+    /// The descriptors that become readable when a process dies, in the order of
+    /// [`note_deaths`](Self::note_deaths).
     pub(crate) fn descriptors(&self) -> impl Iterator<Item = BorrowedFd<'_>> {
         self.watched().filter_map(|peer| peer.descriptor.as_ref()).map(AsFd::as_fd)
     }
 
-    /// These have become readable.
+    /// Notes which of the descriptors have become readable.
     pub(crate) fn note_deaths(&self, ready: &[bool]) {
         let watched: Vec<&Peer> = self.watched().collect();
         watched.into_iter().zip(ready).for_each(|(peer, ready)| peer.is_dead.set(*ready));
     }
 
-    /// Has the sessions ended whose process is dead, and those whose deadline has passed.
+    /// Asks the writer to end the sessions of dead processes, and those whose deadline has passed.
     pub(crate) fn end_dead_sessions(&mut self) {
         let mut due = self.due();
         let dead: Vec<String> = self.dead();
@@ -156,7 +157,7 @@ impl Peers {
             let _until_it_is_over = &in_flight;
             dead.iter().try_for_each(|process| transaction.end_process(process))?;
             for session in &mut due {
-                // Only now nobody else can be confirming it.
+                // Checked again under the write lock, where no renewal can be confirmed meanwhile.
                 let now = transaction.now();
                 if !transaction.is_holding() && session.deadline(&shared) <= now {
                     transaction.end_session(session.number)?;
@@ -164,14 +165,14 @@ impl Peers {
             }
             Ok(())
         };
-        // Nobody waits for it; it is asked again as long as a session is still there.
+        // The reply is not needed: the job is submitted again while the session exists.
         drop(self.shared.writes.submit("end a session", end, None));
     }
 
     /// The sessions whose deadline has passed.
     ///
-    /// When one file has to be read, those are read too whose turn would come soon. Otherwise each
-    /// process would wake up once for each session in each ttl.
+    /// When one file has to be read, the files that are due within half a ttl are read too. This
+    /// bounds the wake-ups of an idle process to two in a ttl, instead of one for each session.
     fn due(&mut self) -> Vec<SessionTimer> {
         let now = self.shared.clock.now();
         let mut due = Vec::new();
@@ -191,7 +192,7 @@ impl Peers {
         due
     }
 
-    /// The processes that are dead and have sessions.
+    /// The dead processes that still have sessions.
     fn dead(&self) -> Vec<String> {
         let dead = self.processes.iter().filter(|(_, peer)| peer.is_over());
         dead.map(|(process, _)| process.clone()).collect()
@@ -207,7 +208,7 @@ impl Peers {
         due
     }
 
-    /// Finds the process that calls itself `text`.
+    /// Finds the process that `text` describes.
     fn find(&self, text: &str) -> Peer {
         let unknown = Peer { descriptor: None, is_dead: Cell::new(false), served: None };
         let Some((process, served)) = processes_of(text) else { return unknown };
@@ -215,7 +216,8 @@ impl Peers {
         let Some(pid) = pid.filter(|_| process.shares_pids_with(&self.shared.process)) else {
             return unknown;
         };
-        // First the descriptor, then the question whose it is: another process that was given the id later shows by its start time.
+        // The descriptor is opened before the identity is checked. The start time then exposes a
+        // process that has reused the pid.
         let descriptor = pidfd_open(pid, PidfdFlags::empty()).ok();
         let is_dead = LocalProcesses::new().is_gone(&process);
         Peer { descriptor, is_dead: Cell::new(is_dead), served }
@@ -223,15 +225,17 @@ impl Peers {
 }
 
 impl SessionTimer {
-    /// The deadline, as far as this process can know. A session whose file shows none may have been renewed just before, so it is given its whole ttl,
-    /// and again each time that the file is written.
+    /// The deadline, as far as this process can know it.
+    ///
+    /// A session whose file shows no deadline may just have been renewed. It gets a whole ttl, and
+    /// another one each time that the file is written.
     fn deadline(&mut self, shared: &Shared) -> Moment {
         let evidence = deadline::inspect(&shared.folder, self.number);
         if let Evidence::Deadline(deadline) = evidence {
             self.unreadable = None;
             return deadline;
         }
-        // Read after the file: what was written before that is over a ttl from now.
+        // The clock is read after the file, so any earlier renewal runs out within a ttl from now.
         let now = shared.clock.now();
         let since = match self.unreadable {
             Some((before, since)) if before == evidence => since,

@@ -1,7 +1,7 @@
-//! The list of changes in the file, from which those who watch learn what to read.
+//! The table of changes, from which watchers learn what to read.
 //!
-//! A commit that changes many entries of one collection lists only that, under the empty name, which no entry has: who watches something there reads it anew. Mostly nobody does, and to
-//! list each of them would take the writer as long as to change it.
+//! A commit that changes many entries of one collection lists a single *bulk* change. It has the
+//! empty name, which no entry has. Watchers of that collection then read a new snapshot.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,23 +12,24 @@ use crate::error::Failure;
 use crate::keys::{self, Place};
 use crate::notify::{Recipients, Topic};
 
-/// How many changes of one commit in one collection are listed one by one.
+/// The most changes of one commit in one collection that are listed one by one.
 const LISTED_MAX: usize = 16;
 
-/// Where a commit changed more than that.
+/// The name of a bulk change.
 const BULK: &[u8] = b"";
 
 /// What has changed since some revision.
 #[derive(Debug, Default)]
 pub(crate) struct Changes {
-    /// Each entry, and when the incarnation was created that was changed last.
+    /// Each changed entry, with the creation revision of the incarnation that changed last.
     pub(crate) entries: BTreeMap<(Place, Name), i64>,
-    /// Where so much has changed that nobody knows what.
+    /// The places with a bulk change.
     pub(crate) bulk: BTreeSet<Place>,
 }
 
 impl Changes {
-    /// Reads what was listed for watched places after the revision `since`; nothing if that is more than `most`.
+    /// Reads the changes of watched places after the revision `since`; `None` if there are more
+    /// than `most`.
     pub(crate) fn after(
         since: i64,
         most: usize,
@@ -91,7 +92,7 @@ pub(crate) fn note_all(
     Ok(())
 }
 
-/// Lists that the entry `name`, of an incarnation that was created then, was changed at `revision`.
+/// Lists that the entry `name`, which dates from the revision `created`, changed at `revision`.
 pub(crate) fn note(
     connection: &Connection,
     revision: i64,

@@ -1,4 +1,4 @@
-//! How the writer and the reader use SQLite.
+//! Connections to SQLite, and the checkpoints of its write-ahead log.
 
 pub(crate) mod changes;
 pub(crate) mod schema;
@@ -12,69 +12,75 @@ use rusqlite::{Connection, OpenFlags};
 use crate::files::beside;
 use crate::gate::Gate;
 
-/// Room for each statement that a thread of ours runs.
+/// The size of the cache of prepared statements. It has room for all that a thread runs.
 const STATEMENTS: usize = 64;
 
-/// A connection to the file at `path`, which is created empty if there is none and `flags` say so.
+/// Opens the database at `path`. With the right `flags` it creates an empty one.
 pub(crate) fn open(path: &Path, flags: OpenFlags) -> rusqlite::Result<Connection> {
     let flags = flags | OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(path, flags)?;
-    // Whoever closes the file last leaves its log there, so that one that is missing was taken away by somebody.
+    // The last connection leaves the log in place, so a missing log proves that it was taken away.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true)?;
     connection.set_prepared_statement_cache_capacity(STATEMENTS);
     Ok(connection)
 }
 
-/// After how many batches the log is moved into the database in any case.
+/// The writer runs a checkpoint after this many batches in any case.
 const EVERY: u32 = 256;
 
-/// After how many batches the length of the file is looked at: others may have written most of it.
+/// The writer measures the log after this many batches. Other processes may have written most of
+/// it.
 const MEASURE_EVERY: u32 = 16;
 
-/// A log of more bytes is long.
+/// The length in bytes at which the log is restarted.
 const LONG: u64 = 16 << 20;
 
 /// A page of the log with its header.
 const FRAME: u64 = 24 + 4096;
 
-/// The checkpoints of the writer.
+/// Keeps the log short, which bounds the disk space of a store.
+///
+/// SQLite restarts its log only if all of it is in the database at the next commit. That moment
+/// never comes while other processes commit during each checkpoint, which waits for the disk. So
+/// the writer moves the rest of a long log inside the gate, where no process can add to it.
 #[derive(Debug)]
 pub(crate) struct Checkpoints {
     batches: u32,
-    /// How long the file may be before it is looked into. It keeps its length when the log begins anew.
+    /// The file length that triggers a checkpoint. The file keeps its length when the log restarts.
     length: u64,
 }
 
 impl Checkpoints {
-    /// None so far.
     pub(crate) fn new() -> Self {
         Self { batches: 0, length: LONG }
     }
 
-    /// Called after each batch, outside of the gate.
+    /// Runs a checkpoint if one is due. The caller is outside of the gate.
     pub(crate) fn after_batch(&mut self, path: &Path, gate: &Gate, connection: &Connection) {
         self.batches = self.batches.wrapping_add(1);
         let has_grown = self.batches.is_multiple_of(MEASURE_EVERY) && file_length(path) > self.length;
         if !has_grown && !self.batches.is_multiple_of(EVERY) {
             return;
         }
-        // The larger part, in the way of no other process. It is refused while another one does the same.
+        // This moves most of the log and blocks no process. SQLite refuses it while another process
+        // does the same.
         let Some(log) = checkpoint(connection, "PRAGMA wal_checkpoint(PASSIVE)") else { return };
         self.length = file_length(path).max(LONG);
         if log > LONG && !restart_log(gate, connection) {
-            // A program that reads for a long time keeps the log as it is, and each attempt keeps all writers waiting.
+            // A long read pins the log, and each attempt blocks all writers. So attempts get rarer.
             self.length = self.length.saturating_mul(2);
         }
     }
 }
 
-/// Moves what was committed meanwhile, so that the next commit begins the log anew. Whether that worked.
+/// Moves the rest of the log, so that the next commit restarts it. Returns whether that worked.
 fn restart_log(gate: &Gate, connection: &Connection) -> bool {
     let Ok(_inside) = gate.enter() else { return false };
     checkpoint(connection, "PRAGMA wal_checkpoint(RESTART)").is_some()
 }
 
-/// The length of the log in bytes, unless another process was in the way.
+/// Runs a checkpoint. Returns the length of the log in bytes, unless another process was in the
+/// way.
 fn checkpoint(connection: &Connection, pragma: &str) -> Option<u64> {
     let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, row.get::<_, i64>(1)?));
     let (was_busy, frames) = connection.query_row(pragma, [], read).ok()?;

@@ -1,4 +1,4 @@
-//! What is in the file: created once, checked each time, told of each new boot.
+//! The tables of a store: creating them, checking them, and carrying them into a new boot.
 
 use ha_core::spi::Lineage;
 use ha_core::{Error, ErrorKind};
@@ -7,18 +7,18 @@ use rusqlite::{Connection, OptionalExtension, TransactionBehavior, params};
 use crate::clock::{Boot, MachineClock, Moment, wall_nanos};
 use crate::error::{Failure, OPEN};
 
-/// `hadb`: tells our files from those of other programs.
+/// The application id `hadb`, which tells a store from the files of other programs.
 const APPLICATION: i32 = i32::from_be_bytes(*b"hadb");
 
 /// The format of this release.
 const FORMAT: i32 = 1;
 
-/// How far a boot raises the revision: with `synchronous=NORMAL` a loss of power forgets the last commits, and their revisions must not be
-/// given again.
+/// How far a boot raises the revision. With `synchronous=NORMAL` a loss of power takes back the
+/// last commits, and their revisions must not be given again.
 const BOOT_STEP: i64 = 1 << 32;
 
-/// How far to the right the wall clock stands in the first revision of a store: so that the tokens of a store that replaces a deleted one are
-/// larger. Room for a million commits in each second.
+/// The first revision of a store is the wall clock, shifted right by this many bits. So a store
+/// that replaces a deleted one has larger tokens. It leaves room for a million commits a second.
 const WALL_SHIFT: u32 = 10;
 
 const TABLES: &str = "
@@ -56,12 +56,12 @@ const TABLES: &str = "
     ) STRICT, WITHOUT ROWID;
 ";
 
-/// The one row that says where the store stands.
+/// The single row of the table `store`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct State {
     /// The revision of the latest commit.
     pub(crate) revision: i64,
-    /// Until when nothing is granted: there was another file before.
+    /// Nothing is granted until then, because the file has replaced another one.
     pub(crate) hold_until: Moment,
     /// Changes up to this revision are no longer listed.
     pub(crate) trimmed: i64,
@@ -70,7 +70,6 @@ pub(crate) struct State {
 }
 
 impl State {
-    /// Reads it.
     pub(crate) fn load(connection: &Connection) -> rusqlite::Result<Self> {
         let sql = "SELECT revision, hold_until, trimmed, membership FROM store";
         connection.prepare_cached(sql)?.query_row([], |row| {
@@ -83,7 +82,7 @@ impl State {
         })
     }
 
-    /// Writes what commits change.
+    /// Writes the fields that commits change.
     pub(crate) fn save(&self, connection: &Connection) -> rusqlite::Result<()> {
         let sql = "UPDATE store SET revision = ?1, trimmed = ?2, membership = ?3";
         connection.prepare_cached(sql)?.execute(params![self.revision, self.trimmed, self.membership])?;
@@ -95,7 +94,8 @@ impl State {
         now < self.hold_until
     }
 
-    /// What answers of `now` belong to. No session outlives a boot or its file, so that none ever sees another history.
+    /// The lineage of an answer that is given now. No session outlives a boot or its file, so the
+    /// generation never changes.
     pub(crate) fn lineage(&self, clock: MachineClock) -> Lineage {
         let lineage = Lineage::default();
         if self.is_holding(clock.now()) {
@@ -106,18 +106,19 @@ impl State {
     }
 }
 
-/// What was found in the file.
+/// What a database file holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Contents {
     /// Nothing yet.
     Nothing,
-    /// A store that was used last under another boot id: in an earlier boot, or in a container that has an id of its own.
+    /// A store that was last used under another boot id: in an earlier boot, or in a container with
+    /// its own id.
     OtherBoot,
     /// A store of this boot.
     Current,
 }
 
-/// Looks what is in the file, without changing it.
+/// Finds out what the file holds, without changing it.
 pub(crate) fn inspect(connection: &Connection, boot: &str) -> Result<Contents, Failure> {
     let number = |sql: &str| connection.query_row(sql, [], |row| row.get::<_, i32>(0));
     let application = number("PRAGMA application_id")?;
@@ -146,7 +147,7 @@ pub(crate) fn inspect(connection: &Connection, boot: &str) -> Result<Contents, F
     }
 }
 
-/// The id by which the store knows the present boot; this process may see another one.
+/// The id by which the store knows the present boot. This process may see another one.
 pub(crate) fn boot(connection: &Connection) -> Result<Boot, Failure> {
     let text: String =
         connection.prepare_cached("SELECT boot FROM store")?.query_row([], |row| row.get(0))?;
@@ -156,23 +157,24 @@ pub(crate) fn boot(connection: &Connection) -> Result<Boot, Failure> {
     })
 }
 
-/// What the store that was at the path before leaves to the one that is there now.
+/// What the previous store at the same path leaves to the present one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Predecessor {
-    /// Its last grant is believed in until then.
+    /// Its holders may believe in their grants until then.
     pub(crate) hold_until: Moment,
-    /// A revision of it that it reached in this boot, or in the one before.
+    /// A revision that it reached in this boot or the one before.
     pub(crate) revision: i64,
 }
 
 impl Predecessor {
-    /// Larger than each of its revisions, and than those of a store that was deleted without a trace.
+    /// A revision above all of the predecessor's, and above those of a store that was deleted
+    /// without a trace.
     fn first_revision(self) -> i64 {
         (wall_nanos() >> WALL_SHIFT).cast_signed().max(self.revision.saturating_add(BOOT_STEP))
     }
 }
 
-/// Makes a store in an empty file.
+/// Creates a store in an empty file.
 pub(crate) fn create(
     connection: &mut Connection,
     boot: &str,
@@ -189,7 +191,7 @@ pub(crate) fn create(
     Ok(transaction.commit()?)
 }
 
-/// Lets a store that was moved to the place of another one go on above both.
+/// Raises the revision of a store that has replaced another one above the revisions of both.
 pub(crate) fn replace(connection: &mut Connection, predecessor: Predecessor) -> Result<(), Failure> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
     transaction.execute(
@@ -200,7 +202,7 @@ pub(crate) fn replace(connection: &mut Connection, predecessor: Predecessor) -> 
     Ok(transaction.commit()?)
 }
 
-/// Ends what an earlier boot left, and begins another history above it.
+/// Ends the sessions of an earlier boot, and raises the revision above that boot's.
 pub(crate) fn begin_boot(
     connection: &mut Connection,
     boot: &str,
@@ -218,9 +220,10 @@ pub(crate) fn begin_boot(
     Ok(transaction.commit()?)
 }
 
-/// Goes on with a store that others use under another id of this boot.
+/// Joins a store that other processes use under another id of this boot.
 ///
-/// The revision rises as if the machine had been booted. An earlier boot can look the same for a moment, and a loss of power may have taken back its last commits.
+/// The revision rises as after a boot. An earlier boot can look the same for a moment, and a loss
+/// of power may have taken back its last commits.
 pub(crate) fn join(connection: &Connection) -> Result<(), Failure> {
     connection.execute("UPDATE store SET revision = revision + ?1", [BOOT_STEP])?;
     Ok(())
