@@ -111,7 +111,7 @@ async fn open_session(
     let for_close = Arc::clone(&shared);
     let on_abandoned = move |(number, _file): (SessionNumber, Arc<DeadlineFile>)| {
         drop(for_close.writes.submit(
-            "close a session that nobody waited for",
+            "close an abandoned session",
             move |transaction| transaction.end_session(number),
             None,
         ));
@@ -208,7 +208,7 @@ fn start_threads(config: LocalConfig) -> Result<Store, Error> {
         let thread = std::thread::Builder::new().name(name.into()).spawn(move || run(&shared));
         thread.map(drop).map_err(|error| {
             Error::new(ErrorKind::Unavailable, OPEN)
-                .because(format_args!("no thread for it: {error}; check the limits"))
+                .because(format_args!("cannot start a thread: {error}; check the limits"))
         })
     };
     let store = Store { shared: Arc::clone(&shared) };
@@ -285,7 +285,8 @@ fn share(shared: &Shared) {
     if access::has_readers(path) {
         tracing::warn!(
             store = %path.display(),
-            "users who may not write the local store can read it, and keep everybody from committing by a lock; use `chmod` on it and on its -wal and -shm"
+            "users who may not write the local store can read it, and can block all commits by a lock; \
+             use `chmod` on it and on its -wal and -shm"
         );
     }
     shared.gate.share(path);

@@ -54,7 +54,9 @@ impl MachineClock {
             ));
         }
         match fs::read_to_string("/proc/self/timens_offsets") {
-            Ok(text) => Self::parse(&text).ok_or_else(|| refuse("/proc/self/timens_offsets makes no sense")),
+            Ok(text) => {
+                Self::parse(&text).ok_or_else(|| refuse("/proc/self/timens_offsets cannot be parsed"))
+            }
             // A kernel without time namespaces has one clock for all.
             Err(error)
                 if error.kind() == io::ErrorKind::NotFound

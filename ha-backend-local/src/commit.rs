@@ -27,7 +27,7 @@ pub(crate) fn serve(shared: &Shared, mut connection: Connection) {
             Ok(inside) => inside,
             // The kernel has no memory for a lock. The jobs fail, and no session ends.
             Err(error) => {
-                let reason = format_args!("no lock for it: {error}; look at the memory of this machine");
+                let reason = format_args!("cannot lock the gate: {error}; check the memory of this machine");
                 let error = Error::new(ErrorKind::Unavailable, COMMIT).because(reason);
                 refuse(shared.writes.take(BATCH_MAX), &error).publish(shared);
                 continue;
@@ -87,7 +87,7 @@ fn batch(shared: &Shared, connection: &mut Connection, releases: &mut EarlierRel
             return Done { jobs, effects };
         }
         Err(error) if jobs.len() == 1 => return refuse(jobs, &failed(shared, error)),
-        Err(error) => tracing::debug!(%error, "a batch is rolled back, and its steps are done one by one"),
+        Err(error) => tracing::debug!(%error, "a batch was rolled back; its jobs run one by one"),
     }
     let mut all = Done::default();
     for job in jobs {

@@ -77,7 +77,7 @@ fn classify(code: Option<ErrorCode>) -> (ErrorKind, &'static str) {
         Some(ErrorCode::SchemaChanged | ErrorCode::TypeMismatch | ErrorCode::ConstraintViolation) => {
             (ErrorKind::Corrupt, "another program has changed what is in it; restore it from a backup")
         }
-        _ => (ErrorKind::Corrupt, "this is not a store as this release makes them"),
+        _ => (ErrorKind::Corrupt, "this release cannot read the store"),
     }
 }
 

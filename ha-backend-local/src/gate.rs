@@ -25,7 +25,7 @@ pub(crate) struct Gate(File);
 
 /// This process is inside the gate until the guard is dropped.
 #[derive(Debug)]
-#[must_use = "the gate closes behind us when this is dropped"]
+#[must_use = "dropping it leaves the gate"]
 pub(crate) struct GateGuard<'a>(&'a Gate);
 
 impl Gate {

@@ -119,7 +119,7 @@ impl Notifier {
             return;
         }
         if let Err(error) = self.common.write_all_at(b"!", 0) {
-            tracing::debug!(%error, "cannot ring the bell of the local store; others hear of the commit later");
+            tracing::debug!(%error, "cannot ring the bell of the local store; other processes see the commit later");
         }
     }
 
@@ -154,7 +154,7 @@ impl Listener {
             Ok::<_, Errno>(instance)
         };
         let instance = listen().inspect_err(|error| {
-            tracing::warn!(%error, "no inotify for the local store, so it is looked at every {POLL_INTERVAL_FAST:?}; raise \
+            tracing::warn!(%error, "no inotify for the local store, so this process polls it every {POLL_INTERVAL_FAST:?}; raise \
                 fs.inotify.max_user_instances");
         });
         let (heard, missing, replaced) = Default::default();
@@ -174,7 +174,7 @@ impl Listener {
         // ATTRIB reports the deletion of a file that is still open.
         let gone = WatchFlags::MOVE_SELF | WatchFlags::DELETE_SELF | WatchFlags::ATTRIB;
         if let Err(error) = inotify::add_watch(instance, path, gone) {
-            tracing::debug!(%error, "that the file of the local store is moved is noticed later");
+            tracing::debug!(%error, "cannot watch the file of the local store; a move is noticed later");
         }
     }
 
@@ -215,7 +215,7 @@ impl Listener {
                 Err(_) if self.has_warned => return true,
                 Err(error) => {
                     self.has_warned = true;
-                    tracing::warn!(%error, "cannot listen to a bell of the local store, so it is looked at every \
+                    tracing::warn!(%error, "cannot listen to a bell of the local store, so this process polls it every \
                         {POLL_INTERVAL_FAST:?}; look at fs.inotify.max_user_watches, and at the disk");
                     return true;
                 }

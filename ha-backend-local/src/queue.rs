@@ -170,7 +170,8 @@ where
     }
 
     fn answer(self: Box<Self>, failed: Option<Error>) {
-        let refused = || Error::new(ErrorKind::Unavailable, self.operation).because("it was not begun");
+        let refused =
+            || Error::new(ErrorKind::Unavailable, self.operation).because("the writer did not run it");
         let result = match failed {
             Some(error) => Err(error),
             None => self.done.unwrap_or_else(|| Err(refused())),
@@ -182,7 +183,7 @@ where
 }
 
 /// The pending answer of a job.
-#[must_use = "a job is done all the same, but nobody hears of it"]
+#[must_use = "the job runs even if its reply is dropped"]
 pub(crate) struct Reply<T> {
     writes: Arc<WriteQueue>,
     id: u64,

@@ -141,13 +141,12 @@ impl Reader {
 
     /// Sleeps until a request, a commit, the death of a process, or the next poll.
     fn sleep(&self) {
-        let longest = match self.failures {
-            _ if self.is_backing_off => self.backoff,
-            0 => self
-                .peers
-                .until_next()
-                .map_or(self.listener.poll_interval(), |next| next.min(self.listener.poll_interval())),
-            _ => TRY_AGAIN,
+        let longest = if self.is_backing_off {
+            self.backoff
+        } else if self.failures > 0 {
+            TRY_AGAIN
+        } else {
+            self.listener.poll_interval().min(self.peers.until_next().unwrap_or(Duration::MAX))
         };
         let mut sources = vec![PollFd::from_borrowed_fd(self.shared.reads.descriptor(), PollFlags::IN)];
         let bell = self.listener.descriptor().filter(|_| !self.is_backing_off);

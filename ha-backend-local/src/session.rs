@@ -176,7 +176,7 @@ impl LocalSession {
             let namespace = namespace.clone();
             let undo = move |transaction: &mut WriteTxn<'_>| transaction.undo(&namespace, &created);
             // A refusal does no harm: if the store is over, so is the session.
-            drop(store.shared.writes.submit("undo a commit that nobody waited for", undo, None));
+            drop(store.shared.writes.submit("undo an abandoned commit", undo, None));
         })
     }
 

@@ -214,8 +214,10 @@ impl Shared {
     /// The error for a session that is over. A fork or the end of the store replaces the reason of
     /// `otherwise`.
     pub(crate) fn explain_end(&self, otherwise: Error) -> Error {
+        if self.is_inherited() {
+            return otherwise.because(FORKED);
+        }
         match self.over.get() {
-            _ if self.is_inherited() => otherwise.because(FORKED),
             Some(refusal) => otherwise.because(&refusal.reason),
             None => otherwise,
         }
@@ -226,15 +228,18 @@ impl Shared {
         let waited = self.config.timeout;
         let error = Error::new(ErrorKind::Unavailable, operation)
             .on(format_args!("in {}", self.config.path.display()));
-        match self.gate.occupant() {
-            Some(0) => error.because(format_args!(
-                "waited {waited:?} for a process of another pid namespace that is in the middle of a transaction; continue or kill it"
-            )),
-            Some(pid) => error.because(format_args!(
-                "waited {waited:?} for process {pid}, which is in the middle of a transaction; continue or kill it"
-            )),
-            None => error.because(format_args!("waited {waited:?} for the disk or for another program that writes to the file")),
-        }
+        let obstacle = match self.gate.occupant() {
+            Some(0) => "a process of another pid namespace".to_owned(),
+            Some(pid) => format!("process {pid}"),
+            None => {
+                return error.because(format_args!(
+                    "waited {waited:?} for the disk or for another program that writes to the file"
+                ));
+            }
+        };
+        error.because(format_args!(
+            "waited {waited:?} for {obstacle}, which is in the middle of a transaction; continue or kill it"
+        ))
     }
 
     fn current_files(&self) -> Option<(Inodes, u64)> {

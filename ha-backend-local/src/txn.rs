@@ -164,7 +164,10 @@ impl<'a> WriteTxn<'a> {
         self.lineage().admit(txn)?;
         if txn.is_granting() && self.is_holding() {
             return Err(Error::new(ErrorKind::Recovering, "commit")
-                .because("the file was replaced by another one, and grants of the old one may still be believed in; try again later")
+                .because(
+                    "the file has replaced another one, whose holders may still believe in their grants; \
+                     try again later",
+                )
                 .with_until(self.clock.instant(self.state.hold_until))
                 .into());
         }

@@ -260,7 +260,7 @@ mod tests {
     use ha_core::spi::{Collection, WatchTarget};
 
     #[test]
-    fn a_watch_that_is_opened_during_a_look_waits_for_the_next_one() {
+    fn a_watch_that_is_opened_during_a_scan_waits_for_the_next_one() {
         let dispatcher = WatchDispatcher::default();
         let open = || {
             let target = WatchTarget::Collection(Collection::parse(&["c"]).unwrap());
@@ -272,7 +272,7 @@ mod tests {
         let early = open();
         let scan = dispatcher.newest();
         let later = open();
-        assert_eq!(wanted(scan), [early], "what the look reads may be older than the late one");
+        assert_eq!(wanted(scan), [early], "the scan may read a state from before the later watch");
         assert_eq!(wanted(dispatcher.newest()), [early, later]);
     }
 }

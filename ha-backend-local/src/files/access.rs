@@ -95,7 +95,7 @@ pub(crate) fn refuse_foreign(path: &Path, companion: Option<&Path>) -> Result<()
         return Ok(());
     }
     Err(Error::new(ErrorKind::Denied, OPEN).on(path.display()).because(format_args!(
-        "user {found} created it in a folder where everybody may create files, and could lead this process to \
+        "user {found} created it in a folder where every user may create files, and could lead this process to \
          other files; choose a folder of the service's own"
     )))
 }

@@ -88,6 +88,6 @@ fn touch(path: &Path) {
     let now = Timespec { tv_sec: 0, tv_nsec: UTIME_NOW };
     let times = Timestamps { last_access: now, last_modification: now };
     if let Err(error) = utimensat(CWD, path, &times, AtFlags::SYMLINK_NOFOLLOW) {
-        tracing::debug!(path = %path.display(), %error, "cannot renew the time of a file of the local store");
+        tracing::debug!(path = %path.display(), %error, "cannot refresh the time of a file of the local store");
     }
 }

@@ -139,7 +139,7 @@ pub(crate) fn inspect(folder: &Path, number: SessionNumber) -> Evidence {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Evidence::Nothing,
         // The file belongs to another user, or this process may open no more files.
         Err(error) => {
-            tracing::debug!(session = number.text(), %error, "cannot read until when a session lives");
+            tracing::debug!(session = number.text(), %error, "cannot read the deadline of a session");
             fs::symlink_metadata(&path)
                 .and_then(|found| found.modified())
                 .map_or(Evidence::Nothing, Evidence::Written)
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_renewal_counts_only_while_nobody_can_have_found_the_deadline_passed() {
+    fn a_renewal_counts_only_while_no_process_can_have_found_the_deadline_passed() {
         let folder = Folder::new("life");
         let clock = MachineClock::find().unwrap();
         let start = clock.now();
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_nobody_can_see_renews_nothing() {
+    fn a_file_that_is_not_at_its_path_renews_nothing() {
         let folder = Folder::new("life");
         let clock = MachineClock::find().unwrap();
         let file = create(folder.path(), 7, clock.now() + Duration::from_secs(60));
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replaced_file_waits_for_this_boot_whatever_it_is_called_and_not_for_an_earlier_one() {
+    fn a_replaced_file_waits_for_this_boot_under_any_id_and_not_for_an_earlier_one() {
         let folder = Folder::new("life");
         let clock = MachineClock::find().unwrap();
         let now = clock.now();
