@@ -54,7 +54,7 @@ fn figure(name: &str, value: f64, unit: &str, target: &str) {
     println!("figure local_{name} {value:.3} {unit} target {target}");
 }
 
-/// A node whose session nobody waits for.
+/// A node whose session outlasts the benchmark.
 async fn node(path: &Path, name: &str) -> Result<Coordinator, Error> {
     node_with(path, name, Duration::from_secs(600)).await
 }

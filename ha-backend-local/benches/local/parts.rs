@@ -35,7 +35,7 @@ pub(crate) fn written() -> Result<Key, Error> {
     Ok(Collection::parse(&["bench"])?.key(Name::parse("written")?))
 }
 
-/// A session that nobody has to renew.
+/// A session that outlasts the benchmark without a renewal.
 pub(crate) async fn session(path: &Path, node: &str) -> Result<Arc<dyn Session>, Error> {
     let runtime = Arc::new(TokioRuntime::current()?);
     let request = SessionRequest::observer(Name::parse("bench")?, Name::parse(node)?, runtime);
@@ -103,7 +103,7 @@ async fn hold(node: &Coordinator) -> Result<(), Failure> {
     Ok(())
 }
 
-/// What the watcher is told is when it was written.
+/// Updates an entry again and again. Its value is the time of the write.
 async fn write(path: &Path) -> Result<(), Failure> {
     let session = session(path, "writer").await?;
     let key = written()?;

@@ -1,4 +1,4 @@
-//! The suite on a file. All nodes of a case are in one process; what processes add is in the other tests.
+//! The suite on a file. All nodes of a case are in one process; `local_faults` has several.
 #![expect(clippy::unwrap_used, reason = "a case fails by panicking")]
 
 use std::path::PathBuf;
@@ -13,7 +13,9 @@ use ha_conformance::{Fault, FaultKind, Faults, Harness, Missing, Store, Ways};
 use ha_core::spi::{Backend, Name};
 use rusqlite::Connection;
 
-/// What needs a store that forgets and goes on. A file that goes back ends all sessions instead: `faults` has a loss of power, and files that are deleted or replaced. And watches of touches: to read what was written takes no time here.
+/// The ignored cases need a store that forgets commits and goes on, or watches that report touches.
+/// A file that goes back ends all sessions instead: `faults` tests a loss of power, and deleted or
+/// replaced files. Watches report values, since reading them costs no round trip.
 const IGNORED: usize = 46;
 
 fn main() -> ExitCode {
@@ -44,7 +46,8 @@ impl Harness for LocalHarness {
 #[derive(Clone, Debug)]
 struct LocalStore {
     folder: Arc<Folder>,
-    /// How the nodes come to it. Between a process and its file there is nothing that could break for one node only.
+    /// The nodes' ways to the store. A real process has nothing between it and its file that could
+    /// break for one node only.
     ways: Ways,
 }
 
@@ -57,7 +60,8 @@ impl LocalStore {
         Arc::new(LocalBackend::new(LocalConfig::new(self.path())))
     }
 
-    /// Takes the list of changes away, as an administrator does after a restore: whoever has not read them misses them.
+    /// Drops the list of changes, as an administrator does after a restore. A reader that has not
+    /// read them misses them.
     fn forget_changes(&self) {
         let database = Connection::open(self.path()).unwrap();
         database.busy_timeout(Duration::from_secs(10)).unwrap();

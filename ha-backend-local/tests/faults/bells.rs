@@ -36,7 +36,7 @@ fn sleeps_through() {
         }
         (sleeps_of_reader(waiter.id()) - before, began.elapsed().as_secs())
     });
-    // It looks by itself once a second, and may still have been opening its watches.
+    // The waiter polls once a second, and may still have been opening its watches.
     assert!(wake_ups <= 20 + 2 * seconds, "woken {wake_ups} times in {seconds} s");
     holder.end();
     waiter.wait_for_grant(1, LONG);

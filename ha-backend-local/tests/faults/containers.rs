@@ -1,4 +1,5 @@
-//! Processes of containers: they reach the files by other mounts, and can have another name for the boot of the machine.
+//! Processes of containers: they reach the files by other mounts, and can have another name for the
+//! boot of the machine.
 
 use std::fs;
 
@@ -41,7 +42,8 @@ fn other_boot() {
     scene.judge(&TESTBED.bounds());
 }
 
-/// The holder is inside, and opened the store first, so that the file has the other name of the boot.
+/// The holder is inside, and opened the store first, so that the file has the other name of the
+/// boot.
 fn from_there() {
     let place = Place::new();
     let scene = place.scene();

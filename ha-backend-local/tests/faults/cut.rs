@@ -1,4 +1,5 @@
-//! Stores that are out of reach for a while: every write of a process fails, or another program is in the way.
+//! Stores that are out of reach for a while: every write of a process fails, or another program is
+//! in the way.
 
 use std::time::Duration;
 
@@ -68,7 +69,7 @@ fn short() {
         let said = visit(&place, FOR_EVER, Duration::ZERO);
         let refused = ["before works", "commit Unavailable NotApplied", "renew Unavailable NotApplied"];
         assert_says(&said, &[&refused[..], &["healed works", "again works"]].concat());
-        // It is dead by now; what it was refused was never there.
+        // The visitor is dead by now. Its refused commit was never applied.
         let outcome = session.commit(Txn::new().absent(site::key("lost"))).await.unwrap();
         assert!(outcome.is_committed(), "{outcome:?}");
     });

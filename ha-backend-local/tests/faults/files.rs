@@ -66,7 +66,7 @@ fn newer() {
     assert_eq!(refused(&place), (ErrorKind::Incompatible, before));
 }
 
-/// As somebody who may not do everything: what a visitor says of it.
+/// What a visitor without root's rights says of the store.
 fn visited(place: &Place) -> String {
     start::visit(&place.url(), 1, "exec \"$@\"", start::is_root())
 }
@@ -81,7 +81,7 @@ fn create(place: &Place) {
     });
 }
 
-/// Lets everybody use the store.
+/// Lets every user use the store.
 fn open_to_all(place: &Place) {
     set_mode(place.folder(), 0o777);
     let live = place.folder().join("ha.db-live");
@@ -102,7 +102,7 @@ fn read_only() {
     let said = visited(&place);
     assert!(said.contains("open Denied"), "{said}");
     set_mode(&place.path(), 0o666);
-    // Files that the database made while it could only be read can only be read themselves.
+    // SQLite gives files that it creates beside a read-only database the same mode.
     for file in ["ha.db-wal", "ha.db-shm"].map(|file| place.folder().join(file)) {
         if file.exists() {
             set_mode(&file, 0o666);
@@ -194,7 +194,7 @@ fn deleted() {
         for suffix in ["", "-wal", "-shm"] {
             fs::remove_file(place.folder().join(format!("ha.db{suffix}"))).unwrap();
         }
-        // Whoever holds something learns of it by its next renewal; whoever is new waits until then.
+        // A holder learns of it by its next renewal. A new session waits until then.
         assert_eq!(old.renew().await.unwrap_err().kind(), ErrorKind::SessionLost);
         assert_eq!(old.commit(take()).await.unwrap_err().kind(), ErrorKind::SessionLost);
         let new = site::session(&*backend, TTL).await;

@@ -20,7 +20,8 @@ pub(crate) const TESTS: &[Test] =
 /// The first argument of a process that is inside one gate and asks for another one.
 const CROSS: &str = "--cross";
 
-/// Long enough for a thread of this process to wait for a lock; shorter than a writer waits for the database inside its gate.
+/// Long enough for a thread of this process to wait for a lock; shorter than a writer waits for the
+/// database inside its gate.
 const MOMENT: Duration = Duration::from_millis(10);
 
 fn lock(gate: &str) -> File {
@@ -49,7 +50,8 @@ fn gate(place: &Place) -> PathBuf {
     place.folder().join("ha.db-live/gate")
 }
 
-/// Lets our writer of the first store be inside its gate, while another process is inside that of the second one and asks for the first. Then we ask for the second.
+/// Lets our writer of the first store be inside its gate, while another process is inside that of
+/// the second one and asks for the first. Then we ask for the second.
 async fn meet(places: [&Place; 2], sessions: [&dyn Session; 2], name: &str) {
     let mut other = Command::new(std::env::current_exe().unwrap())
         .arg(CROSS)

@@ -1,4 +1,5 @@
-//! What only processes and files can do: die anywhere, be stopped, leave children behind; fill up, go back, vanish, belong to somebody else.
+//! Faults of processes and files. Processes die anywhere, are stopped, or leave children behind.
+//! Files fill up, go back, vanish, or belong to another user.
 //!
 //! Holders are processes of their own, and their histories go through the checkers of the suite.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
@@ -36,7 +37,7 @@ const CROWDED: [&str; 2] = [
     "processes::two_hundred_processes_open_a_file_at_once",
     "processes::two_hundred_processes_that_want_one_lock_get_it_one_after_the_other",
 ];
-/// Held to write by those, and to read by all others.
+/// Those tests hold it to write, and all others to read.
 static MACHINE: RwLock<()> = RwLock::new(());
 
 /// Runs a test, those of [`CROWDED`] by themselves.

@@ -1,4 +1,4 @@
-//! Files that are moved away under those who use them, or replaced by others.
+//! Files that are moved away or replaced while processes use them.
 
 use std::fs;
 use std::io;
@@ -24,14 +24,14 @@ pub(crate) const TESTS: &[Test] = &[
     ("moved::a_store_that_replaces_another_one_waits_for_its_holders", replaced),
 ];
 
-/// In an order in which nobody can take them for whole in between.
+/// In this order, no process can take a half-moved store for a whole one.
 const FILES: [&str; 3] = ["", "-wal", "-shm"];
 
 fn move_all(place: &Place, from: &str, to: &str) {
     for suffix in FILES {
         let path = |name: &str| place.folder().join(format!("{name}{suffix}"));
         match fs::rename(path(from), path(to)) {
-            // Whoever made it had not come so far.
+            // The process that was creating the store had not come so far.
             Err(error) if error.kind() == io::ErrorKind::NotFound && !suffix.is_empty() => {}
             moved => moved.unwrap(),
         }
@@ -48,7 +48,7 @@ fn noticed() {
             let mut watch = watcher.watch(WatchTarget::Collection(site::collection()));
             watch.next().await.unwrap();
             fs::rename(place.folder().join(name), place.folder().join("elsewhere")).unwrap();
-            // Nobody asks for anything.
+            // The watch ends without any request of this process.
             tokio::time::timeout(LONG, async { while watch.next().await.is_some() {} }).await.unwrap();
             for error in [
                 session.renew().await.unwrap_err(),
@@ -77,7 +77,7 @@ fn torn() {
             fs::rename(path("ha.db"), path("old.db")).unwrap();
         }
         site::store(&*site::session(&*backend, FOR_EVER).await, "after", "").await;
-        // And nothing was done to what was moved: it can be used where it is now.
+        // The moved files are unchanged, and can be used where they are now.
         let moved = site::connect(&format!("local://{}/old.db", place.folder().display()));
         let listing = site::session(&*moved, FOR_EVER).await;
         let listing = listing.list(&site::collection(), ha_core::spi::Page::by_name(9)).await.unwrap();
@@ -85,7 +85,7 @@ fn torn() {
     });
 }
 
-/// Also if nobody knows any more which files were used: whoever opened them last died in the middle.
+/// The mark does not know the files either: the process that opened them last died midway.
 fn halfway() {
     let place = Place::new();
     site::run(async {
@@ -119,7 +119,7 @@ fn without_log() {
             fs::remove_file(place.folder().join(format!("ha.db{suffix}"))).unwrap();
         }
         assert_eq!(old.renew().await.unwrap_err().kind(), ErrorKind::SessionLost);
-        // Whoever still has the log open stands in the way: it is refused, not read without it.
+        // While a thread still has the log open, the store is refused instead of read without it.
         let opened = async {
             loop {
                 match site::try_session(&*backend, FOR_EVER).await {
@@ -141,7 +141,7 @@ fn without_log() {
     });
 }
 
-/// Although a session of before had no time to end.
+/// The store is usable at once, although an earlier session has not ended.
 fn closed() {
     let place = Place::new();
     let take = |name| Txn::new().create_owned(site::key(name), "", Naming::Reusable);
@@ -188,7 +188,7 @@ fn away() {
     site::finish(&scene, &mut holders);
 }
 
-/// The one that is put in its place was made before, so that its revisions are smaller.
+/// The replacement is older, so its revisions are smaller.
 fn replaced() {
     let place = Place::new();
     let backup = format!("local://{}/backup.db?timeout=500ms", place.folder().display());
@@ -197,7 +197,7 @@ fn replaced() {
     let scene = place.scene();
     let mut first = scene.start("a", 1, Work::hold(Recipe::Mutex, "m"));
     first.wait_for_grant(1, LONG);
-    // It notices nothing, and believes in what it has until its time is up.
+    // The holder notices nothing, and believes in its grant until its deadline.
     first.freeze();
     move_all(&place, "ha.db", "old.db");
     move_all(&place, "backup.db", "ha.db");

@@ -19,7 +19,8 @@ pub(crate) const TESTS: &[Test] = &[
 const FRAME: u64 = 24 + 4096;
 const HEADER: u64 = 32;
 
-/// Copies what the disk has when the last `frames` were not written to it, to a machine that boots anew.
+/// Copies what the disk has when the last `frames` were not written to it, to a machine that boots
+/// anew.
 fn lose_power(from: &Path, to: &Path, frames: u64) {
     fs::copy(from, to).unwrap();
     let log = to.with_extension("db-wal");
@@ -65,7 +66,8 @@ fn again() {
             assert!(next > latest, "{next} after {latest}, power loss {at}");
             latest = next;
             if let Some(next) = places.get(at + 1) {
-                // All that was not forced to the disk: the latest commits, and not what the boot changed.
+                // All that was not forced to the disk: the latest commits, and not what the boot
+                // changed.
                 lose_power(&place.path(), &next.path(), 8);
             }
         }

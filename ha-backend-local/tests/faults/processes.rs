@@ -69,7 +69,8 @@ fn turns(recipe: Recipe) -> Work {
     Work::take_turns(recipe, "shared", 4, Duration::from_millis(2), Duration::ZERO)
 }
 
-/// Eight processes that do little else than commit; a kill meets one in the middle of it again and again.
+/// Eight processes that do little else than commit; a kill meets one in the middle of it again and
+/// again.
 fn killed_often() {
     let place = Place::new();
     let scene = place.scene();

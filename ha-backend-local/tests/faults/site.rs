@@ -16,7 +16,7 @@ use ha_core::{Error, StoreUrl};
 /// Of the holders' sessions.
 pub(crate) const TTL: Duration = Duration::from_secs(2);
 
-/// A ttl that nobody waits for.
+/// A ttl that outlasts every test.
 pub(crate) const FOR_EVER: Duration = Duration::from_secs(600);
 
 pub(crate) const TESTBED: Testbed<Place> = Testbed::new(Place::url, connect, TTL);
@@ -51,7 +51,8 @@ impl Place {
         Scene::new(Site::new(self.url(), NAMESPACE, ttl))
     }
 
-    /// So many holders that a request may have to wait for its turn, with sessions that nobody waits for.
+    /// So many holders that a request may have to wait for its turn. Their sessions outlast the
+    /// test.
     pub(crate) fn crowded_scene(&self) -> Scene {
         Scene::new(Site::new(self.crowded_url(), NAMESPACE, FOR_EVER))
     }
@@ -82,7 +83,7 @@ pub(crate) async fn session(backend: &dyn Backend, ttl: Duration) -> Arc<dyn Ses
     try_session(backend, ttl).await.unwrap()
 }
 
-/// Stores something that nobody owns.
+/// Stores an entry without an owner.
 pub(crate) async fn store(session: &dyn Session, name: &str, value: &'static str) {
     let outcome = session.commit(Txn::new().create(key(name), value)).await.unwrap();
     assert!(outcome.is_committed(), "{outcome:?}");

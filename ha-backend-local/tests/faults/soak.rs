@@ -1,4 +1,4 @@
-//! Random kills, stops and continuations, for as long as somebody asks for.
+//! Random kills, stops and continuations, for a chosen time.
 
 use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
@@ -14,7 +14,7 @@ use super::site::{self, LONG, Place, TTL};
 pub(crate) const TESTS: &[Test] =
     &[("soak::nobody_overlaps_while_eight_processes_are_killed_stopped_and_continued", soak)];
 
-/// How long it takes where nobody says: `cargo xtask soak local` asks for ten minutes.
+/// The default length. `cargo xtask soak local` asks for ten minutes.
 const SHORT: Duration = Duration::from_secs(15);
 
 /// In the environment: how many seconds it takes.

@@ -1,4 +1,5 @@
-//! Processes that are started in another way than by the test alone: with a forked child, in another time namespace, or only to look.
+//! Processes that are started in another way than by the test alone: with a forked child, in
+//! another time namespace, or only to look.
 
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -9,12 +10,14 @@ use ha_core::spi::Txn;
 
 use super::site::{connect, key, run, try_session};
 
-/// What an option of a node's name begins with: the store is named by a URL, and says nothing of the process.
+/// What an option of a node's name begins with: the store is named by a URL, and says nothing of
+/// the process.
 pub(crate) const FORKS: &str = "forks";
 pub(crate) const SHIFTED: &str = "shifted";
 pub(crate) const CONTAINED: &str = "contained";
 
-/// A script that lets `"$@"` see another id of the boot, as LXC and systemd-nspawn do for each start of a container.
+/// A script that lets `"$@"` see another id of the boot, as LXC and systemd-nspawn do for each
+/// start of a container.
 pub(crate) const OTHER_BOOT: &str = r#"exec unshare -m sh -c '
     id=$(mktemp) && cat /proc/sys/kernel/random/uuid >"$id" &&
     mount --bind "$id" /proc/sys/kernel/random/boot_id && rm "$id" && exec "$@"' sh "$@""#;
@@ -31,7 +34,8 @@ pub(crate) const NAME: &str = "HA_TEST_NAME";
 /// The first argument of a process that is cut off from one for a while.
 const CUT_OFF: &str = "--cut-off";
 
-/// When it is told to (SIGUSR1), forks a child that has every descriptor of its parent, and goes on for a while. By SIGUSR2 the child goes on with what the thread was doing.
+/// When it is told to (SIGUSR1), forks a child that has every descriptor of its parent, and goes on
+/// for a while. By SIGUSR2 the child goes on with what the thread was doing.
 const FORKING: &str = r#"
 #include <signal.h>
 #include <unistd.h>
@@ -106,7 +110,8 @@ fn forking_library() -> PathBuf {
     library
 }
 
-/// A process that opens the store at the URL, stores something if it can, stays for a while, and prints what came of it.
+/// A process that opens the store at the URL, stores something if it can, stays for a while, and
+/// prints what came of it.
 pub(crate) fn visitor() -> Option<ExitCode> {
     let mut arguments = std::env::args().skip(1);
     if arguments.next().as_deref() != Some(VISIT) {
@@ -136,12 +141,13 @@ pub(crate) fn visitor() -> Option<ExitCode> {
     Some(ExitCode::SUCCESS)
 }
 
-/// Lets a visitor store so many entries, started by `shell`, a script that runs `"$@"`; as nobody if `as_nobody`.
+/// Lets a visitor store `many` entries. `shell` starts it, a script that runs `"$@"`. With
+/// `as_nobody` it runs as the user `nobody`.
 pub(crate) fn visit(url: &str, many: usize, shell: &str, as_nobody: bool) -> String {
     said_by(&mut visitor_of(url, many, Duration::ZERO, shell, as_nobody))
 }
 
-/// Lets a visitor that stores nothing stay for so long, as nobody.
+/// Lets a visitor stay for `length` as the user `nobody`. It stores nothing.
 pub(crate) fn stay_as_nobody(url: &str, length: Duration) -> String {
     said_by(&mut visitor_of(url, 0, length, "exec \"$@\"", true))
 }
@@ -186,7 +192,7 @@ pub(crate) fn visit_cut_off(url: &str, ttl: Duration, length: Duration, shell: &
     said_by(&mut command)
 }
 
-/// Whether this process may do whatever it wants, so that permissions have to be tried by somebody else.
+/// Whether this process is root, so that another user has to try the permissions.
 pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }

@@ -74,7 +74,8 @@ fn in_transaction() {
     busy.wait_for_grant(10, LONG);
     let pid = busy.id().to_string();
     stop_inside(&place, &mut busy);
-    // The gate is looked at from a process of its own: closing the file here would open the gate for us.
+    // The gate is looked at from a process of its own: closing the file here would open the gate
+    // for us.
     let refused = super::start::visit(&place.url(), 1, "exec \"$@\"", false);
     assert!(refused.contains("open Unavailable") && refused.contains(&pid), "{refused}");
     std::thread::sleep(TTL * 3);
