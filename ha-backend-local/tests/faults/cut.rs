@@ -15,7 +15,7 @@ use super::start;
 pub(crate) const TESTS: &[Test] = &[
     ("cut::a_process_whose_writes_fail_for_a_while_keeps_what_it_has", short),
     ("cut::one_whose_writes_fail_for_longer_than_its_ttl_is_followed", long),
-    ("cut::a_program_that_keeps_the_write_lock_ends_nobodys_session", kept),
+    ("cut::a_program_that_keeps_the_write_lock_ends_no_session", kept),
 ];
 
 /// The ttl of a process that is cut off for longer.

@@ -15,9 +15,9 @@ use super::site::{self, FOR_EVER, LONG, Place, TESTBED};
 use super::start;
 
 pub(crate) const TESTS: &[Test] = &[
-    ("moved::whatever_is_moved_its_sessions_and_watches_end_with_the_reason", noticed),
+    ("moved::a_move_of_any_file_ends_sessions_and_watches_with_the_reason", noticed),
     ("moved::a_database_beside_the_log_of_another_one_is_refused", torn),
-    ("moved::a_log_without_its_database_is_left_to_whoever_moves_them", halfway),
+    ("moved::a_log_without_its_database_is_refused_and_left_as_it_is", halfway),
     ("moved::a_store_whose_log_was_taken_away_goes_on_above_it", without_log),
     ("moved::a_store_that_was_closed_is_whole_and_used_again_at_once", closed),
     ("moved::nobody_overlaps_while_the_files_are_moved_away", away),
@@ -131,11 +131,7 @@ fn without_log() {
         };
         let new = tokio::time::timeout(LONG, opened).await.unwrap();
         let error = new.commit(take("after")).await.unwrap_err();
-        assert_eq!(
-            error.kind(),
-            ErrorKind::Recovering,
-            "whoever was granted something may not know yet: {error}"
-        );
+        assert_eq!(error.kind(), ErrorKind::Recovering, "a holder of the old file may not know yet: {error}");
         let after = new.commit(Txn::new().create(site::key("after"), "")).await.unwrap().committed().unwrap();
         assert!(after.revision > before.revision, "{} after {}", after.revision, before.revision);
     });

@@ -13,7 +13,7 @@ use super::site::{self, LONG, Place, TESTBED, TTL};
 
 pub(crate) const TESTS: &[Test] = &[
     ("stopped::a_stopped_holder_is_followed_after_its_ttl", stopped),
-    ("stopped::one_that_is_stopped_in_a_transaction_is_named_and_ends_nobodys_session", in_transaction),
+    ("stopped::one_that_is_stopped_in_a_transaction_is_named_and_ends_no_session", in_transaction),
 ];
 
 fn has_ended(event: &Event) -> bool {

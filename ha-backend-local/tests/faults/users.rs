@@ -26,7 +26,7 @@ pub(crate) const TESTS: &[Test] = &[
 pub(crate) const OTHERS: [&str; 3] = [
     "users::one_who_may_not_write_the_store_cannot_stop_its_commits",
     "users::what_another_user_laid_in_a_folder_of_all_is_refused",
-    "users::several_share_a_store_by_its_group_whatever_their_umask",
+    "users::several_share_a_store_by_its_group_under_any_umask",
 ];
 
 /// The id of a user and a group that own nothing else.
