@@ -16,6 +16,9 @@ use crate::txn::{EarlierReleases, Effects, WriteTxn};
 const COMMIT: &str = "commit";
 
 /// The most jobs in one batch. The bound keeps an answer from waiting for many others.
+///
+/// Gain: 16 tasks of one process commit 1.4 times as fast as with one transaction for each job
+/// (test profile).
 const BATCH_MAX: usize = 128;
 
 /// Serves the write queue until it is stopped or refuses all jobs.

@@ -99,6 +99,9 @@ impl WatchDispatcher {
     }
 
     /// Whether some watch has one of these topics.
+    ///
+    /// The writer wakes its own reader only then. Gain: an uncontended lock takes 1.14 times the
+    /// processor time if every commit wakes the reader (test profile).
     pub(crate) fn wants_any(&self, topics: &BTreeSet<Topic>) -> bool {
         let state = lock(&self.state);
         topics.iter().any(|topic| state.topics.contains_key(topic))

@@ -173,6 +173,9 @@ impl Peers {
     ///
     /// When one file has to be read, the files that are due within half a ttl are read too. This
     /// bounds the wake-ups of an idle process to two in a ttl, instead of one for each session.
+    ///
+    /// Gain: beside 30 sessions with a ttl of a second, it wakes 2 times a second instead of 34
+    /// (test profile).
     fn due(&mut self) -> Vec<SessionTimer> {
         let now = self.shared.clock.now();
         let mut due = Vec::new();
