@@ -183,7 +183,7 @@ impl Task {
         let range = KeyRange::one(link.record.clone());
         let opened =
             link.caller.attempt(&member, Lane::Requests, link.caller.timeout(), |connection| async move {
-                connection.watch(WatchOrder::Watch { id: RECORD, range }).await
+                connection.watch(RECORD, range).await
             });
         let (orders, reader) = match opened.await {
             Ok(opened) => opened,

@@ -3,8 +3,10 @@
 //! An empty entry of a list has two bytes on the wire and about eighty in memory, and `prost` has no
 //! limit for their number. So the entries of a long answer are counted before it is decoded.
 
-use super::grpc::Method;
-use super::messages::{RangeRequest, TxnRequest, WatchRequest};
+use tonic::Status;
+
+/// The longest answer. It holds a page of the longest values.
+pub(super) const ANSWER_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// The most keys, events and results in one answer. A page has a thousand keys, and the end of a
 /// session has an event for each entry that it owned.
@@ -37,16 +39,23 @@ impl Shape {
     }
 }
 
-/// Whether `answer`, to a message of type `M`, may be decoded.
-pub(super) fn allows<M: Method>(answer: &[u8]) -> bool {
+/// Refuses an `answer` of the method at `path` if it must not be decoded.
+pub(super) fn check(path: &str, answer: &[u8]) -> Result<(), Status> {
+    if allows(path, answer) {
+        return Ok(());
+    }
+    Err(Status::internal("the answer has more parts than etcd sends, or is malformed"))
+}
+
+fn allows(path: &str, answer: &[u8]) -> bool {
     // Each part has two bytes at least.
     if answer.len() <= 2 * PARTS_MAX {
         return true;
     }
-    let shape = match M::PATH {
-        RangeRequest::PATH => Shape::Range,
-        TxnRequest::PATH => Shape::Txn,
-        WatchRequest::PATH => Shape::Watch,
+    let shape = match path {
+        "/etcdserverpb.KV/Range" => Shape::Range,
+        "/etcdserverpb.KV/Txn" => Shape::Txn,
+        "/etcdserverpb.Watch/Watch" => Shape::Watch,
         _ => Shape::Flat,
     };
     parts(answer, shape, 0).is_some()
@@ -90,22 +99,26 @@ fn varint(bytes: &mut &[u8]) -> Option<usize> {
 mod tests {
     use prost::Message;
 
-    use super::{PARTS_MAX, RangeRequest, TxnRequest, WatchRequest, allows};
-    use crate::client::messages::{Event, KeyValue, RangeResponse, ResponseOp, TxnResponse, WatchResponse};
+    use super::{PARTS_MAX, allows};
+    use crate::client::grpc::Method;
+    use crate::client::messages::{
+        Event, KeyValue, RangeRequest, RangeResponse, ResponseOp, TxnRequest, TxnResponse, WatchRequest,
+        WatchResponse,
+    };
 
     #[test]
     fn millions_of_events_or_results_are_refused() {
         // Protobuf joins the lists of messages that follow each other.
         let event = WatchResponse { events: vec![Event::default()], ..WatchResponse::default() };
-        assert!(!allows::<WatchRequest>(&event.encode_to_vec().repeat(PARTS_MAX + 1)));
+        assert!(!allows(WatchRequest::PATH, &event.encode_to_vec().repeat(PARTS_MAX + 1)));
         let result = TxnResponse { responses: vec![ResponseOp::default()], ..TxnResponse::default() };
-        assert!(!allows::<TxnRequest>(&result.encode_to_vec().repeat(PARTS_MAX + 1)));
+        assert!(!allows(TxnRequest::PATH, &result.encode_to_vec().repeat(PARTS_MAX + 1)));
     }
 
     #[test]
     fn a_page_of_the_longest_values_is_allowed() {
         let kv = KeyValue { value: b"\x12\0".repeat(32 * 1024), ..KeyValue::default() };
         let page = RangeResponse { header: None, kvs: vec![kv], more: true };
-        assert!(allows::<RangeRequest>(&page.encode_to_vec().repeat(1_000)));
+        assert!(allows(RangeRequest::PATH, &page.encode_to_vec().repeat(1_000)));
     }
 }

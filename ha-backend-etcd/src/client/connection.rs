@@ -6,16 +6,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
-use tonic::metadata::AsciiMetadataValue;
-use tonic::transport::Channel;
+use tonic::Status;
 
 use super::connector::Connector;
-use super::convert;
-use super::grpc::{self, Method};
+use super::convert::OwnTransport;
 use super::login::{Login, LoginAt};
-use super::messages as wire;
-use super::stream::{Orders, WatchOrder, WatchReader};
-use super::{Failure, FailureKind, Found, Header, Read, TxnAnswer, TxnRequest};
+use super::stream::{WatchOrder, WatchReader};
+use super::transport::{Renewed, Token, Transport};
+use super::{Failure, FailureKind, Found, Header, KeyRange, Read, TxnAnswer, TxnRequest};
 use crate::tls::EtcdTls;
 
 /// How long making a connection may take. Another member is tried meanwhile or next.
@@ -54,17 +52,8 @@ impl fmt::Debug for Endpoint {
 
 /// A connection that is made when it is first used.
 pub(crate) struct Connection {
-    channel: Channel,
+    transport: Arc<dyn Transport>,
     login: Option<LoginAt>,
-}
-
-/// What the answer to a renewal says.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Renewed {
-    /// As of just before the renewal.
-    pub(crate) header: Header,
-    /// Whether there is such a lease. Any cluster answers, also for leases of others.
-    pub(crate) is_known: bool,
 }
 
 impl fmt::Debug for Connection {
@@ -90,78 +79,78 @@ impl Connection {
             .keep_alive_timeout(PING_TIMEOUT)
             .keep_alive_while_idle(false)
             .connect_with_connector_lazy(Connector::new(CONNECT_TIMEOUT, PING_INTERVAL, tls, number));
+        let transport: Arc<dyn Transport> = Arc::new(OwnTransport(channel));
         let login = endpoint.login.as_ref().map(|login| LoginAt {
             login: Arc::clone(login),
             address: endpoint.address.clone(),
-            member: channel.clone(),
+            member: Arc::clone(&transport),
         });
-        Ok(Self { channel, login })
+        Ok(Self { transport, login })
     }
 
-    /// Does a transaction.
     pub(crate) async fn txn(&self, request: TxnRequest) -> Result<TxnAnswer, Failure> {
-        Ok(convert::txn_answer(self.ask(convert::txn(request)).await?))
+        self.ask(request, |request, token| self.transport.txn(request, token)).await
     }
 
-    /// Reads, linearizably unless the member is asked alone.
     pub(crate) async fn read(&self, read: Read) -> Result<(Header, Found), Failure> {
-        let answer = self.ask(convert::read(read)).await?;
-        Ok((convert::header(answer.header), convert::found(answer)))
+        self.ask(read, |read, token| self.transport.read(read, token)).await
     }
 
-    /// Asks for a lease of at least `seconds`; how many were granted.
+    /// Asks for a lease of at least `seconds`. Returns how many seconds the member granted.
     pub(crate) async fn grant(&self, lease: i64, seconds: i64) -> Result<(Header, u64), Failure> {
-        let answer = self.ask(wire::LeaseGrantRequest { ttl: seconds, id: lease }).await?;
-        Ok((convert::header(answer.header), convert::unsigned(answer.ttl)))
+        self.ask(lease, |lease, token| self.transport.grant(lease, seconds, token)).await
     }
 
-    /// Ends a lease and all that it has.
+    /// Ends a lease, and deletes its keys.
     pub(crate) async fn revoke(&self, lease: i64) -> Result<(), Failure> {
-        self.ask(wire::LeaseRevokeRequest { id: lease }).await.map(drop)
+        self.ask(lease, |lease, token| self.transport.revoke(lease, token)).await
     }
 
-    /// Renews a lease once. A stream for one request pairs the answer with it beyond doubt.
+    /// Renews a lease once.
     pub(crate) async fn keep_alive(&self, lease: i64) -> Result<Renewed, Failure> {
-        let answer = self.with_token(wire::LeaseKeepAliveRequest { id: lease }).await?;
-        Ok(Renewed { header: convert::header(answer.header), is_known: answer.ttl > 0 })
+        self.with_token(lease, |lease, token| self.transport.keep_alive(lease, token)).await
     }
 
     /// The version of the member's software.
     pub(crate) async fn version(&self) -> Result<String, Failure> {
-        Ok(self.with_token(wire::StatusRequest {}).await?.version)
+        let (_, version) = self.with_token((), |(), token| self.transport.status(token)).await?;
+        Ok(version)
     }
 
-    /// The cluster that the member belongs to. Asked without a token: that of one cluster names a place in its log, and a
-    /// member of another one can wait for ever until its own log is there.
+    /// The id of the member's cluster.
+    ///
+    /// The request carries no token. A token names an index in the log of its cluster, and a member
+    /// of another cluster can wait for that index for ever.
     pub(crate) async fn cluster(&self) -> Result<u64, Failure> {
-        let header = match (self.send(wire::StatusRequest {}, None).await, &self.login) {
-            (Ok(status), _) => status.header,
-            // Some releases tell it only to root once authentication is on. What matters then is who answers to the login.
+        let (header, _) = match (self.transport.status(None).await.map_err(Failure::from), &self.login) {
+            (Ok(status), _) => status,
+            // With authentication on, some releases tell their status only to root. The answer to a
+            // login names the cluster too.
             (Err(failure), Some(login))
                 if failure.is_not_applied() && failure.kind != FailureKind::NotSent =>
             {
-                login.ask().await?.header
+                login.ask().await?
             }
             (Err(failure), _) => return Err(failure),
         };
-        Ok(convert::header(header).cluster)
+        Ok(header.cluster)
     }
 
-    /// Opens a stream of watches, which begins with the first order.
+    /// Opens a stream of watches. Its first watch is that of `range`, with this `id`.
     pub(crate) async fn watch(
         &self,
-        first: WatchOrder,
+        id: i64,
+        range: KeyRange,
     ) -> Result<(mpsc::UnboundedSender<WatchOrder>, WatchReader), Failure> {
-        if let (Some(_), WatchOrder::Watch { range, .. }) = (&self.login, &first) {
-            // A token that this member has forgotten is refused on the stream, which would have to be opened once more: a read finds out before.
+        if self.login.is_some() {
+            // The member refuses a stale token only within the stream, which then has to be opened
+            // again. A read replaces such a token first.
             self.read(Read { alone: true, ..Read::revisions(range.key.clone()) }).await?;
         }
         let (orders, ordered) = mpsc::unbounded_channel();
-        // It is received by the stream that is opened next.
-        orders.send(first).ok();
         let token = self.login.as_ref().and_then(LoginAt::token);
-        let answers = grpc::stream::<wire::WatchRequest>(&self.channel, Orders(ordered), token).await?;
-        Ok((orders, WatchReader::new(answers)))
+        let answers = self.transport.watch(id, range, ordered, token).await?;
+        Ok((orders, WatchReader(answers)))
     }
 
     /// Whether there is no login to be done.
@@ -176,10 +165,13 @@ impl Connection {
     }
 
     /// Sends `message`, with a token where one is needed, and notes whether it is answered.
-    async fn ask<M: Method + Clone>(&self, message: M) -> Result<M::Answer, Failure> {
-        let Some(login) = &self.login else { return self.send(message, None).await };
+    async fn ask<M: Clone, T, F>(&self, message: M, send: impl Fn(M, Token) -> F) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Status>>,
+    {
+        let Some(login) = &self.login else { return Ok(send(message, None).await?) };
         login.asking();
-        let result = Box::pin(self.with_token(message)).await;
+        let result = Box::pin(self.with_token(message, send)).await;
         let is_silent =
             |failure: &Failure| matches!(failure.kind, FailureKind::Unknown | FailureKind::NotSent);
         if !result.as_ref().is_err_and(is_silent) {
@@ -189,23 +181,18 @@ impl Connection {
     }
 
     /// Sends `message`, which may be answered whatever the token is; once more, with another token, if that was too old.
-    async fn with_token<M: Method + Clone>(&self, message: M) -> Result<M::Answer, Failure> {
-        let Some(login) = &self.login else { return self.send(message, None).await };
+    async fn with_token<M: Clone, T, F>(&self, message: M, send: impl Fn(M, Token) -> F) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Status>>,
+    {
+        let Some(login) = &self.login else { return Ok(send(message, None).await?) };
         let number = Box::pin(login.after(0)).await?;
-        match self.send(message.clone(), login.token()).await {
+        match send(message.clone(), login.token()).await.map_err(Failure::from) {
             Err(failure) if failure.kind == FailureKind::StaleToken => {
                 Box::pin(login.after(number)).await?;
-                self.send(message, login.token()).await
+                Ok(send(message, login.token()).await?)
             }
             result => result,
         }
-    }
-
-    async fn send<M: Method>(
-        &self,
-        message: M,
-        token: Option<AsciiMetadataValue>,
-    ) -> Result<M::Answer, Failure> {
-        Ok(grpc::call(&self.channel, message, token).await?)
     }
 }

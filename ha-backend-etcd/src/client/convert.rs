@@ -1,18 +1,72 @@
-//! Between the words of this backend and etcd's messages.
+//! The transport on this crate's own messages.
 
+use async_trait::async_trait;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use tokio::sync::mpsc;
+use tonic::Status;
+use tonic::transport::Channel;
+
+use super::grpc::{self, call};
 use super::messages as wire;
-use super::{Compare, Found, Header, Is, Kv, Lease, Read, Sort, Step, TxnAnswer, TxnRequest};
+use super::transport::{Renewed, Token, Transport, WatchAnswers, signed, unsigned};
+use super::{
+    Compare, Event, Found, Header, Is, KeyRange, Kv, Lease, Read, Sort, Step, Told, TxnAnswer, TxnRequest,
+    WatchAnswer, WatchOrder,
+};
 
-/// etcd's revisions are signed, and never negative.
-pub(super) fn unsigned(number: i64) -> u64 {
-    u64::try_from(number).unwrap_or(0)
+/// The transport on this crate's own messages. It builds without `protoc`.
+pub(super) struct OwnTransport(pub(super) Channel);
+
+#[async_trait]
+impl Transport for OwnTransport {
+    async fn txn(&self, request: TxnRequest, token: Token) -> Result<TxnAnswer, Status> {
+        call(&self.0, txn(request), token).await.map(txn_answer)
+    }
+
+    async fn read(&self, request: Read, token: Token) -> Result<(Header, Found), Status> {
+        let answer = call(&self.0, read(request), token).await?;
+        Ok((header(answer.header), found(answer)))
+    }
+
+    async fn grant(&self, lease: i64, seconds: i64, token: Token) -> Result<(Header, u64), Status> {
+        let answer = call(&self.0, wire::LeaseGrantRequest { ttl: seconds, id: lease }, token).await?;
+        Ok((header(answer.header), unsigned(answer.ttl)))
+    }
+
+    async fn revoke(&self, lease: i64, token: Token) -> Result<(), Status> {
+        call(&self.0, wire::LeaseRevokeRequest { id: lease }, token).await.map(drop)
+    }
+
+    async fn keep_alive(&self, lease: i64, token: Token) -> Result<Renewed, Status> {
+        call(&self.0, wire::LeaseKeepAliveRequest { id: lease }, token).await.map(renewed)
+    }
+
+    async fn status(&self, token: Token) -> Result<(Header, String), Status> {
+        let answer = call(&self.0, wire::StatusRequest {}, token).await?;
+        Ok((header(answer.header), answer.version))
+    }
+
+    async fn authenticate(&self, user: &str, password: &str) -> Result<(Header, String), Status> {
+        let request = wire::AuthenticateRequest { name: user.to_owned(), password: password.to_owned() };
+        let answer = call(&self.0, request, None).await?;
+        Ok((header(answer.header), answer.token))
+    }
+
+    async fn watch(
+        &self,
+        id: i64,
+        range: KeyRange,
+        mut orders: mpsc::UnboundedReceiver<WatchOrder>,
+        token: Token,
+    ) -> Result<WatchAnswers, Status> {
+        let first = stream::iter([WatchOrder::Watch { id, range }]);
+        let orders = first.chain(stream::poll_fn(move |cx| orders.poll_recv(cx)));
+        let answers = grpc::stream(&self.0, orders.map(watch_request), token).await?;
+        Ok(answers.map_ok(watch_answer).boxed())
+    }
 }
 
-pub(super) fn signed(number: u64) -> i64 {
-    i64::try_from(number).unwrap_or(i64::MAX)
-}
-
-pub(super) fn header(raw: Option<wire::Header>) -> Header {
+fn header(raw: Option<wire::Header>) -> Header {
     raw.map_or_else(Header::default, |raw| Header {
         cluster: raw.cluster_id,
         revision: unsigned(raw.revision),
@@ -20,7 +74,7 @@ pub(super) fn header(raw: Option<wire::Header>) -> Header {
     })
 }
 
-pub(super) fn kv(raw: wire::KeyValue) -> Kv {
+fn kv(raw: wire::KeyValue) -> Kv {
     Kv {
         key: raw.key,
         value: raw.value.into(),
@@ -30,7 +84,7 @@ pub(super) fn kv(raw: wire::KeyValue) -> Kv {
     }
 }
 
-pub(super) fn found(raw: wire::RangeResponse) -> Found {
+fn found(raw: wire::RangeResponse) -> Found {
     Found { kvs: raw.kvs.into_iter().map(kv).collect(), more: raw.more }
 }
 
@@ -109,4 +163,45 @@ fn step(step: Step) -> wire::RequestOp {
         Step::Txn(part) => wire::Op::Txn(txn(part)),
     };
     request.into()
+}
+
+pub(super) fn renewed(raw: wire::LeaseResponse) -> Renewed {
+    Renewed { header: header(raw.header), is_known: raw.ttl > 0 }
+}
+
+pub(super) fn watch_request(order: WatchOrder) -> wire::WatchRequest {
+    let order = match order {
+        WatchOrder::Watch { id, range } => wire::WatchOrder::Create(wire::WatchCreateRequest {
+            key: range.key,
+            range_end: range.end,
+            start_revision: 0,
+            watch_id: id,
+        }),
+        WatchOrder::Cancel(id) => wire::WatchOrder::Cancel(wire::WatchCancelRequest { watch_id: id }),
+        WatchOrder::Progress => wire::WatchOrder::Progress(wire::WatchProgressRequest {}),
+    };
+    wire::WatchRequest { order: Some(order) }
+}
+
+pub(super) fn watch_answer(raw: wire::WatchResponse) -> WatchAnswer {
+    let told = if raw.canceled {
+        Told::ended(raw.compact_revision, &raw.cancel_reason)
+    } else if raw.created {
+        Told::Created
+    } else if raw.events.is_empty() {
+        Told::Progress
+    } else {
+        Told::Events(raw.events.into_iter().filter_map(event).collect())
+    };
+    WatchAnswer { id: raw.watch_id, header: header(raw.header), told }
+}
+
+/// An event of a kind that this release does not know is left out.
+fn event(raw: wire::Event) -> Option<Event> {
+    let kv = kv(raw.kv?);
+    match wire::EventType::try_from(raw.kind) {
+        Ok(wire::EventType::Put) => Some(Event::Put(kv)),
+        Ok(wire::EventType::Delete) => Some(Event::Deleted { key: kv.key, modified: kv.modified }),
+        Err(_) => None,
+    }
 }

@@ -13,10 +13,8 @@ use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::Channel;
 use tonic::{Request, Status, Streaming};
 
-use super::budget;
-
-/// What one answer may measure: a page of the longest values.
-const ANSWER_BYTES_MAX: usize = 256 * 1024 * 1024;
+use super::budget::{self, ANSWER_BYTES_MAX};
+use super::transport::without_token;
 
 /// A message that a method of the server takes.
 pub trait Method: Message + Default + 'static {
@@ -39,7 +37,7 @@ pub async fn call<M: Method>(
 ) -> Result<M::Answer, Status> {
     let mut client = ready(channel).await?;
     let answer = client.unary(request(message, token.clone()), path::<M>(), Prost::<M>(PhantomData)).await;
-    Ok(answer.map_err(|status| without(token, status))?.into_inner())
+    Ok(answer.map_err(|status| without_token(token, status))?.into_inner())
 }
 
 /// Opens a stream of `messages`. Returns once the server has begun to answer, which it does after the first message.
@@ -54,18 +52,7 @@ pub async fn stream<M: Method>(
     let mut client = ready(channel).await?;
     let answers =
         client.streaming(request(messages, token.clone()), path::<M>(), Prost::<M>(PhantomData)).await;
-    Ok(answers.map_err(|status| without(token, status))?.into_inner())
-}
-
-/// A refusal without the token, which a proxy may repeat in its text or among its headers.
-fn without(token: Option<AsciiMetadataValue>, status: Status) -> Status {
-    let is_answer = std::error::Error::source(&status).is_none();
-    match token.as_ref().and_then(|token| token.to_str().ok()) {
-        Some(token) if is_answer && !token.is_empty() => {
-            Status::new(status.code(), status.message().replace(token, "***"))
-        }
-        _ => status,
-    }
+    Ok(answers.map_err(|status| without_token(token, status))?.into_inner())
 }
 
 async fn ready(channel: &Channel) -> Result<Grpc<Channel>, Status> {
@@ -130,9 +117,7 @@ impl<M: Method> Decoder for Prost<M> {
 
     fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<M::Answer>, Status> {
         let answer = from.copy_to_bytes(from.remaining());
-        if !budget::allows::<M>(&answer) {
-            return Err(Status::internal("the answer has more parts than etcd sends, or is malformed"));
-        }
+        budget::check(M::PATH, &answer)?;
         M::Answer::decode(answer).map(Some).map_err(|error| Status::internal(error.to_string()))
     }
 }

@@ -12,10 +12,9 @@ use ha_core::Secret;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 use tonic::metadata::AsciiMetadataValue;
-use tonic::transport::Channel;
 
-use super::messages::{AuthenticateRequest, AuthenticateResponse};
-use super::{Failure, FailureKind, grpc};
+use super::transport::Transport;
+use super::{Failure, FailureKind, Header};
 use crate::sync::lock;
 
 /// When another member is asked as well. For as long a refusal counts for all.
@@ -138,7 +137,7 @@ pub(super) struct LoginAt {
     pub(super) login: Arc<Login>,
     /// The member that is asked, and the way to it.
     pub(super) address: String,
-    pub(super) member: Channel,
+    pub(super) member: Arc<dyn Transport>,
 }
 
 impl LoginAt {
@@ -148,8 +147,8 @@ impl LoginAt {
     }
 
     /// Asks the member of this connection for a token of its own, which nobody else gets.
-    pub(super) async fn ask(&self) -> Result<AuthenticateResponse, Failure> {
-        ask(&self.login, &self.member).await
+    pub(super) async fn ask(&self) -> Result<(Header, String), Failure> {
+        ask(&self.login, &*self.member).await
     }
 
     /// Whether nothing has to be done before a request is sent.
@@ -183,7 +182,7 @@ impl LoginAt {
                 Turn::Ask(patience, count) => {
                     let (told, failed) = oneshot::channel();
                     let asking = Asking { login: Arc::clone(&self.login), address: self.address.clone() };
-                    tokio::spawn(asking.log_in(self.member.clone(), patience, count, told));
+                    tokio::spawn(asking.log_in(Arc::clone(&self.member), patience, count, told));
                     tokio::select! {
                         biased;
                         Ok(failure) = failed => return Err(failure),
@@ -203,10 +202,16 @@ struct Asking {
 
 impl Asking {
     /// Asks, and tells a failure to whoever needed the token if they still wait.
-    async fn log_in(self, member: Channel, patience: Duration, count: u64, told: oneshot::Sender<Failure>) {
+    async fn log_in(
+        self,
+        member: Arc<dyn Transport>,
+        patience: Duration,
+        count: u64,
+        told: oneshot::Sender<Failure>,
+    ) {
         let state = &self.login.state;
-        let token = match tokio::time::timeout(patience, ask(&self.login, &member)).await {
-            Ok(Ok(answer)) => sealed(&answer.token).map(Some),
+        let token = match tokio::time::timeout(patience, ask(&self.login, &*member)).await {
+            Ok(Ok((_, token))) => sealed(&token).map(Some),
             // Authentication was turned off, or is not turned on yet. Once it is, requests without a token are refused, and then it is asked for again.
             Ok(Err(failure)) if failure.kind == FailureKind::Unprotected => Ok(None),
             Ok(Err(failure)) => Err(failure),
@@ -235,10 +240,9 @@ impl Drop for Asking {
 
 async fn ask(
     Login { user, password, .. }: &Login,
-    member: &Channel,
-) -> Result<AuthenticateResponse, Failure> {
-    let message = AuthenticateRequest { name: user.clone(), password: password.expose().to_owned() };
-    grpc::call(member, message, None).await.map_err(|status| Failure::of_login(user, status))
+    member: &dyn Transport,
+) -> Result<(Header, String), Failure> {
+    member.authenticate(user, password.expose()).await.map_err(|status| Failure::of_login(user, status))
 }
 
 /// The token as it is sent.

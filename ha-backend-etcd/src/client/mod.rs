@@ -16,6 +16,7 @@ pub mod messages;
 mod pings;
 mod stream;
 mod together;
+mod transport;
 
 use bytes::Bytes;
 use tokio::sync::mpsc;

@@ -1,16 +1,12 @@
 //! One stream that carries the watches of a session.
 
 use std::fmt;
-use std::pin::Pin;
-use std::task::{Context, Poll};
 
-use futures_core::Stream;
-use tokio::sync::mpsc;
-use tonic::Streaming;
+use futures_util::StreamExt as _;
 
 use super::failure::readable;
-use super::messages as wire;
-use super::{Failure, FailureKind, Header, KeyRange, Kv, convert};
+use super::transport::WatchAnswers;
+use super::{Failure, FailureKind, Header, KeyRange, Kv};
 
 /// What to do on the stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,33 +19,6 @@ pub(crate) enum WatchOrder {
     Cancel(i64),
     /// Answer, to show that the stream is alive.
     Progress,
-}
-
-impl From<WatchOrder> for wire::WatchRequest {
-    fn from(order: WatchOrder) -> Self {
-        let order = match order {
-            WatchOrder::Watch { id, range } => wire::WatchOrder::Create(wire::WatchCreateRequest {
-                key: range.key,
-                range_end: range.end,
-                start_revision: 0,
-                watch_id: id,
-            }),
-            WatchOrder::Cancel(id) => wire::WatchOrder::Cancel(wire::WatchCancelRequest { watch_id: id }),
-            WatchOrder::Progress => wire::WatchOrder::Progress(wire::WatchProgressRequest {}),
-        };
-        Self { order: Some(order) }
-    }
-}
-
-/// The half of the stream that carries orders.
-pub(super) struct Orders(pub(super) mpsc::UnboundedReceiver<WatchOrder>);
-
-impl Stream for Orders {
-    type Item = wire::WatchRequest;
-
-    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<wire::WatchRequest>> {
-        self.0.poll_recv(cx).map(|order| order.map(Into::into))
-    }
 }
 
 /// One answer on the stream.
@@ -72,6 +41,13 @@ pub(crate) enum Told {
     Events(Vec<Event>),
     /// Nothing; but the stream is alive.
     Progress,
+}
+
+impl Told {
+    /// The server ended or refused a watch.
+    pub(super) fn ended(compact_revision: i64, reason: &str) -> Self {
+        Self::Ended { kind: why(compact_revision, reason), reason: readable(reason) }
+    }
 }
 
 /// A change of a key.
@@ -100,35 +76,18 @@ impl Event {
 }
 
 /// The half of the stream that carries answers.
-pub(crate) struct WatchReader(Streaming<wire::WatchResponse>);
+pub(crate) struct WatchReader(pub(super) WatchAnswers);
 
 impl WatchReader {
-    pub(super) fn new(stream: Streaming<wire::WatchResponse>) -> Self {
-        Self(stream)
-    }
-
     /// The next answer. The end of the stream is a failure: nothing is ever told again.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub(crate) async fn next(&mut self) -> Result<WatchAnswer, Failure> {
-        let Some(raw) = self.0.message().await? else {
-            return Err(Failure::new(FailureKind::Refused, "the server ended the stream of watches"));
-        };
-        let header = convert::header(raw.header);
-        let told = if raw.canceled {
-            Told::Ended {
-                kind: why(raw.compact_revision, &raw.cancel_reason),
-                reason: readable(&raw.cancel_reason),
-            }
-        } else if raw.created {
-            Told::Created
-        } else if raw.events.is_empty() {
-            Told::Progress
-        } else {
-            Told::Events(raw.events.into_iter().filter_map(event).collect())
-        };
-        Ok(WatchAnswer { id: raw.watch_id, header, told })
+        match self.0.next().await {
+            Some(answer) => Ok(answer?),
+            None => Err(Failure::new(FailureKind::Refused, "the server ended the stream of watches")),
+        }
     }
 }
 
@@ -148,16 +107,6 @@ fn why(compact_revision: i64, reason: &str) -> FailureKind {
         FailureKind::StaleToken
     } else {
         FailureKind::Refused
-    }
-}
-
-/// An event of a kind that this release does not know is left out.
-fn event(raw: wire::Event) -> Option<Event> {
-    let kv = convert::kv(raw.kv?);
-    match wire::EventType::try_from(raw.kind) {
-        Ok(wire::EventType::Put) => Some(Event::Put(kv)),
-        Ok(wire::EventType::Delete) => Some(Event::Deleted { key: kv.key, modified: kv.modified }),
-        Err(_) => None,
     }
 }
 
