@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use ha_core::backend::UrlOptions;
 use ha_core::{Error, ErrorKind, Scheme, Secret, StoreUrl};
 
 use crate::tls::EtcdTls;
@@ -10,7 +11,9 @@ use crate::tls::EtcdTls;
 const DEFAULT_PREFIX: &str = "/ha";
 /// Long enough for a busy server, short enough to try another member within the shortest ttl.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
-const OPTIONS: &[&str] = &["prefix", "timeout", "hold", "ca", "cert", "key", "domain"];
+const OPTIONS: &[&str] = &["prefix", "timeout", "hold", "client", "ca", "cert", "key", "domain"];
+const TRANSPORTS: &[(&str, EtcdTransport)] =
+    &[("own", EtcdTransport::Own), ("etcd-client", EtcdTransport::EtcdClient)];
 
 /// Where the cluster is, and how to use it.
 ///
@@ -21,6 +24,7 @@ const OPTIONS: &[&str] = &["prefix", "timeout", "hold", "ca", "cert", "key", "do
 /// | `?prefix=/ha` | [`prefix`](Self::prefix) | `/ha`: all keys begin with it |
 /// | `?timeout=1s` | [`timeout`](Self::timeout) | 1 s for each attempt of a request |
 /// | `?hold=60s` | [`recovery_hold`](Self::recovery_hold) | the longest ttl known |
+/// | `?client=own` | [`transport`](Self::transport) | `etcd-client` with that feature, else `own` |
 /// | `?ca=`, `?cert=`, `?key=`, `?domain=` | [`tls`](Self::tls) | with `etcds:` the certificate authorities of the system |
 ///
 /// `Debug` shows no password.
@@ -32,6 +36,7 @@ pub struct EtcdConfig {
     pub(crate) recovery_hold: Option<Duration>,
     pub(crate) credentials: Option<(String, Secret)>,
     pub(crate) tls: Option<EtcdTls>,
+    pub(crate) transport: EtcdTransport,
 }
 
 impl EtcdConfig {
@@ -58,6 +63,7 @@ impl EtcdConfig {
             recovery_hold: None,
             credentials: None,
             tls: None,
+            transport: EtcdTransport::default(),
         })
     }
 
@@ -65,11 +71,12 @@ impl EtcdConfig {
     ///
     /// # Errors
     /// `InvalidInput` for another scheme, an unknown option, or a value that an option cannot have.
+    /// `Unsupported` for `client=etcd-client` without that feature.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
         if !matches!(url.scheme(), Scheme::Etcd | Scheme::Etcds) {
             return Err(invalid("its scheme is neither etcd: nor etcds:").on(url));
         }
-        url.reject_unknown(OPTIONS)?;
+        let options = UrlOptions::new(url, OPTIONS)?;
         let port = url.scheme().default_port().unwrap_or(2379);
         let address = |host: &ha_core::Host| match host.port() {
             Some(_) => host.to_string(),
@@ -93,6 +100,9 @@ impl EtcdConfig {
         }
         if let Some(hold) = url.duration("hold")? {
             config = config.recovery_hold(hold);
+        }
+        if let Some(transport) = options.choice("client", TRANSPORTS)? {
+            config = config.transport(transport)?;
         }
         let path = |key: &str| url.option(key).map(Into::into);
         let tls = EtcdTls {
@@ -140,6 +150,20 @@ impl EtcdConfig {
         self
     }
 
+    /// Chooses the code that encodes requests and decodes answers.
+    ///
+    /// # Errors
+    /// `Unsupported` for [`EtcdTransport::EtcdClient`] without the feature `etcd-client`.
+    pub fn transport(mut self, transport: EtcdTransport) -> Result<Self, Error> {
+        if transport == EtcdTransport::EtcdClient && !cfg!(feature = "etcd-client") {
+            return Err(Error::new(ErrorKind::Unsupported, "configure etcd").because(
+                "this program was built without the feature `etcd-client`; turn it on, or use client=own",
+            ));
+        }
+        self.transport = transport;
+        Ok(self)
+    }
+
     /// The user to log in as.
     #[must_use]
     pub fn credentials(mut self, user: impl Into<String>, password: Secret) -> Self {
@@ -166,7 +190,27 @@ impl fmt::Debug for EtcdConfig {
             .field("timeout", &self.timeout)
             .field("user", &self.credentials.as_ref().map(|(user, _)| user))
             .field("tls", &self.tls)
+            .field("transport", &self.transport)
             .finish_non_exhaustive()
+    }
+}
+
+/// The code that encodes requests and decodes answers.
+///
+/// Both transports send the same requests and give the same guarantees. The default is
+/// `EtcdClient` with the feature `etcd-client`, and `Own` without it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EtcdTransport {
+    /// The messages of this crate, which build without `protoc`. In a URL: `client=own`.
+    Own,
+    /// The crate `etcd-client`, with the feature of that name. In a URL: `client=etcd-client`.
+    EtcdClient,
+}
+
+impl Default for EtcdTransport {
+    fn default() -> Self {
+        if cfg!(feature = "etcd-client") { Self::EtcdClient } else { Self::Own }
     }
 }
 

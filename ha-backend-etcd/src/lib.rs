@@ -70,5 +70,5 @@ mod version;
 mod watches;
 
 pub use backend::EtcdBackend;
-pub use config::EtcdConfig;
+pub use config::{EtcdConfig, EtcdTransport};
 pub use tls::EtcdTls;

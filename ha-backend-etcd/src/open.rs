@@ -65,8 +65,12 @@ fn caller(backend: &EtcdBackend, request: &SessionRequest) -> Result<Caller, Err
     let tls = config.tls.clone().map(Arc::new);
     // What cannot be used at all is said at once.
     tls.as_deref().map(crate::tls::EtcdTls::client).transpose()?;
-    let endpoint =
-        |address: &String| Endpoint { address: address.clone(), tls: tls.clone(), login: login.clone() };
+    let endpoint = |address: &String| Endpoint {
+        address: address.clone(),
+        tls: tls.clone(),
+        login: login.clone(),
+        transport: config.transport,
+    };
     let endpoints = config.endpoints.iter().map(endpoint).collect();
     let runtime = Arc::clone(&request.runtime);
     let pool = Pool::new(endpoints, runtime.random());

@@ -215,11 +215,17 @@ impl Pool {
 mod tests {
     use super::{AVOIDED_MOST, Pool};
     use crate::client::Endpoint;
+    use crate::config::EtcdTransport;
     use ha_core::runtime::Instant;
     use std::time::Duration;
 
     fn pool(random: u64) -> Pool {
-        let endpoint = |name: &str| Endpoint { address: name.into(), tls: None, login: None };
+        let endpoint = |name: &str| Endpoint {
+            address: name.into(),
+            tls: None,
+            login: None,
+            transport: EtcdTransport::Own,
+        };
         Pool::new(["a", "b", "c"].map(endpoint).into(), random)
     }
 

@@ -22,6 +22,10 @@ pub(super) enum Shape {
     Txn,
     Operation,
     Watch,
+    /// The result of a deletion. Only `etcd-client` decodes its list.
+    Deletion,
+    /// The status of a member. Only `etcd-client` decodes its list.
+    Status,
     /// A message without lists.
     Flat,
 }
@@ -30,9 +34,12 @@ impl Shape {
     /// The shape of the message in the field with this number, if that counts as a part.
     fn part(self, field: usize) -> Option<Self> {
         match (self, field) {
-            (Self::Range, 2) | (Self::Watch, 11) => Some(Self::Flat),
+            (Self::Range, 2) | (Self::Watch, 11) | (Self::Deletion, 3) | (Self::Status, 8) => {
+                Some(Self::Flat)
+            }
             (Self::Txn, 3) => Some(Self::Operation),
             (Self::Operation, 1) => Some(Self::Range),
+            (Self::Operation, 3) => Some(Self::Deletion),
             (Self::Operation, 4) => Some(Self::Txn),
             _ => None,
         }
@@ -56,6 +63,7 @@ fn allows(path: &str, answer: &[u8]) -> bool {
         "/etcdserverpb.KV/Range" => Shape::Range,
         "/etcdserverpb.KV/Txn" => Shape::Txn,
         "/etcdserverpb.Watch/Watch" => Shape::Watch,
+        "/etcdserverpb.Maintenance/Status" => Shape::Status,
         _ => Shape::Flat,
     };
     parts(answer, shape, 0).is_some()

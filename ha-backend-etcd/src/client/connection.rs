@@ -10,10 +10,13 @@ use tonic::Status;
 
 use super::connector::Connector;
 use super::convert::OwnTransport;
+#[cfg(feature = "etcd-client")]
+use super::etcd_client::CrateTransport;
 use super::login::{Login, LoginAt};
 use super::stream::{WatchOrder, WatchReader};
 use super::transport::{Renewed, Token, Transport};
 use super::{Failure, FailureKind, Found, Header, KeyRange, Read, TxnAnswer, TxnRequest};
+use crate::config::EtcdTransport;
 use crate::tls::EtcdTls;
 
 /// How long making a connection may take. Another member is tried meanwhile or next.
@@ -31,6 +34,7 @@ pub(crate) struct Endpoint {
     pub(crate) tls: Option<Arc<EtcdTls>>,
     /// None where the URL names no user.
     pub(crate) login: Option<Arc<Login>>,
+    pub(crate) transport: EtcdTransport,
 }
 
 impl Endpoint {
@@ -40,7 +44,7 @@ impl Endpoint {
         let named = |tls: &Arc<EtcdTls>| {
             Arc::new(EtcdTls { domain: tls.domain.clone().or_else(|| name.clone()), ..EtcdTls::clone(tls) })
         };
-        Self { address: address.to_string(), tls: self.tls.as_ref().map(named), login: self.login.clone() }
+        Self { address: address.to_string(), tls: self.tls.as_ref().map(named), ..self.clone() }
     }
 }
 
@@ -79,7 +83,12 @@ impl Connection {
             .keep_alive_timeout(PING_TIMEOUT)
             .keep_alive_while_idle(false)
             .connect_with_connector_lazy(Connector::new(CONNECT_TIMEOUT, PING_INTERVAL, tls, number));
-        let transport: Arc<dyn Transport> = Arc::new(OwnTransport(channel));
+        let transport: Arc<dyn Transport> = match endpoint.transport {
+            #[cfg(feature = "etcd-client")]
+            EtcdTransport::EtcdClient => Arc::new(CrateTransport::new(channel)),
+            // Without the feature, the configuration refuses the crate.
+            _ => Arc::new(OwnTransport(channel)),
+        };
         let login = endpoint.login.as_ref().map(|login| LoginAt {
             login: Arc::clone(login),
             address: endpoint.address.clone(),

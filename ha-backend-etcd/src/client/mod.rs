@@ -7,6 +7,8 @@ mod budget;
 mod connection;
 mod connector;
 mod convert;
+#[cfg(feature = "etcd-client")]
+mod etcd_client;
 mod failure;
 #[cfg(test)]
 mod fuzz_test;
