@@ -263,6 +263,21 @@ mod tests {
     }
 
     #[test]
+    fn the_crate_is_the_default_where_it_is_built_in_and_refused_elsewhere() {
+        let shown = |url| parse(url).map(|config| format!("{config:?}"));
+        assert!(shown("etcd://h?client=own").unwrap().contains("transport: Own"));
+        assert_eq!(shown("etcd://h?client=other").unwrap_err().kind(), ErrorKind::InvalidInput);
+        let (default, asked) = (shown("etcd://h").unwrap(), shown("etcd://h?client=etcd-client"));
+        if cfg!(feature = "etcd-client") {
+            assert!(default.contains("transport: EtcdClient"), "{default}");
+            assert_eq!(asked.unwrap(), default);
+        } else {
+            assert!(default.contains("transport: Own"), "{default}");
+            assert!(asked.unwrap_err().to_string().contains("the feature `etcd-client`"));
+        }
+    }
+
+    #[test]
     fn a_member_is_a_host_and_a_port() {
         for endpoints in [&[][..], &["10.0.0.1"], &["http://10.0.0.1:2379"]] {
             assert!(EtcdConfig::new(endpoints.iter().copied()).is_err(), "{endpoints:?}");

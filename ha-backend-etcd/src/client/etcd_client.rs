@@ -382,3 +382,6 @@ fn event(raw: PbEvent) -> Option<Event> {
         EventType::Delete => Some(Event::Deleted { key: kv.key, modified: kv.modified }),
     }
 }
+
+#[cfg(test)]
+mod tests;

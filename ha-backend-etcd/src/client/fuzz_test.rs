@@ -8,7 +8,7 @@ use super::budget::{Shape, parts};
 use super::messages::{Done, Header, KeyValue, OpAnswer, RangeResponse, ResponseOp, TxnResponse};
 use crate::value;
 
-fn transaction(random: &mut Random, depth: usize) -> TxnResponse {
+pub(super) fn transaction(random: &mut Random, depth: usize) -> TxnResponse {
     let header = Some(Header { cluster_id: random.number(), revision: 7, raft_term: 2 });
     let kv = |random: &mut Random| KeyValue { value: random.bytes(), ..KeyValue::default() };
     let responses = random.list(3, |random| {

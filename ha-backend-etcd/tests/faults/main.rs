@@ -24,6 +24,7 @@ mod restore;
 mod security;
 mod site;
 mod space;
+mod transports;
 #[path = "../support/url.rs"]
 mod url;
 mod watches;
@@ -54,6 +55,7 @@ fn main() -> ExitCode {
         ended::TESTS,
         security::TESTS,
         space::TESTS,
+        transports::TESTS,
         watches::TESTS,
         restore::TESTS,
         released::TESTS,
