@@ -10,7 +10,7 @@ use ha_core::{Error, ErrorKind};
 
 use crate::client::Login;
 use crate::config::EtcdConfig;
-use crate::continuity::Continuity;
+use crate::continuity::RollbackDetector;
 use crate::open;
 use crate::session::EtcdSession;
 
@@ -20,25 +20,25 @@ use crate::session::EtcdSession;
 #[derive(Clone)]
 pub struct EtcdBackend {
     pub(crate) config: Arc<EtcdConfig>,
-    pub(crate) continuity: Arc<Continuity>,
+    pub(crate) rollback: Arc<RollbackDetector>,
     /// One for all sessions.
     pub(crate) login: Option<Arc<Login>>,
     /// How long the last attempt to open a session took, if it failed. The next one gets more time.
-    pub(crate) waited_in_vain: Arc<Mutex<Duration>>,
+    pub(crate) failed_open_took: Arc<Mutex<Duration>>,
 }
 
 impl EtcdBackend {
     /// The cluster that `config` names. Connects to nothing.
     #[must_use]
     pub fn new(config: EtcdConfig) -> Self {
-        let continuity = Continuity::default();
-        continuity.expect_ttl(config.recovery_hold.unwrap_or_default());
+        let rollback = RollbackDetector::default();
+        rollback.expect_ttl(config.recovery_hold.unwrap_or_default());
         let login = config.credentials.clone().map(|(user, password)| Arc::new(Login::new(user, password)));
         Self {
             config: Arc::new(config),
-            continuity: Arc::new(continuity),
+            rollback: Arc::new(rollback),
             login,
-            waited_in_vain: Arc::default(),
+            failed_open_took: Arc::default(),
         }
     }
 }
@@ -57,8 +57,8 @@ impl Backend for EtcdBackend {
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         check_ttl(request.ttl)?;
-        let link = open::open(self, request).await?;
-        Ok(Arc::new(EtcdSession::new(link)))
+        let session = open::open(self, request).await?;
+        Ok(Arc::new(EtcdSession::new(session)))
     }
 }
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 use ha_core::runtime::{Backoff, Instant, Runtime, within};
 
 use crate::client::{Connection, Failure, FailureKind, Found, Header, Read, TxnAnswer, TxnRequest};
-use crate::continuity::{Continuity, Verdict};
-use crate::pool::{Lane, Member, Pool};
+use crate::continuity::{RollbackDetector, Verdict};
+use crate::pool::{Endpoints, Lane, Member};
 
 /// For how long a request is tried whose caller waits, before it is said to be not done.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -18,10 +18,10 @@ const LONGEST: Duration = Duration::from_secs(4);
 
 /// How the requests of one session reach the cluster.
 #[derive(Debug)]
-pub(crate) struct Caller {
-    pub(crate) pool: Pool,
+pub(crate) struct Client {
+    pub(crate) endpoints: Endpoints,
     pub(crate) runtime: Arc<dyn Runtime>,
-    pub(crate) continuity: Arc<Continuity>,
+    pub(crate) rollback: Arc<RollbackDetector>,
     timeout: Duration,
     /// How long an attempt may take at a member that is slow.
     longest: Duration,
@@ -29,17 +29,17 @@ pub(crate) struct Caller {
     doubts: AtomicU32,
 }
 
-impl Caller {
+impl Client {
     /// Each attempt of a request may take `timeout`, and up to a third of the ttl at a slow member.
     pub(crate) fn new(
-        pool: Pool,
+        endpoints: Endpoints,
         runtime: Arc<dyn Runtime>,
-        continuity: Arc<Continuity>,
+        rollback: Arc<RollbackDetector>,
         timeout: Duration,
         ttl: Option<Duration>,
     ) -> Self {
         let longest = ttl.map_or(LONGEST, |ttl| ttl / 3).min(LONGEST);
-        Self { pool, runtime, continuity, timeout, longest, doubts: AtomicU32::new(0) }
+        Self { endpoints, runtime, rollback, timeout, longest, doubts: AtomicU32::new(0) }
     }
 
     pub(crate) fn now(&self) -> Instant {
@@ -100,11 +100,11 @@ impl Caller {
                 if failure.kind == FailureKind::NotSent {
                     member.note_down();
                 }
-                self.pool.failed(member, self.now());
+                self.endpoints.failed(member, self.now());
             }
             _ => {
                 member.answered_after(self.now().saturating_since(began));
-                self.pool.answered(member);
+                self.endpoints.answered(member);
             }
         }
         result
@@ -115,25 +115,25 @@ impl Caller {
         let late = || Err(Failure::new(FailureKind::NotSent, format_args!("no login in {limit:?}")));
         let result = within(&*self.runtime, limit, connection.log_in()).await.unwrap_or_else(late);
         if result.as_ref().is_err_and(Failure::is_transient) {
-            self.pool.failed(member, self.now());
+            self.endpoints.failed(member, self.now());
         }
         result
     }
 
     /// One attempt at a transaction. An answer that does not continue the history is none: it leaves unknown what was done.
     pub(crate) async fn txn(&self, request: TxnRequest) -> Result<TxnAnswer, Failure> {
-        let (floor, writes) = (self.continuity.known(), request.writes());
-        let (member, answer) = self.txn_unjudged(request).await?;
-        self.judge(&member, floor.floor_of(writes.are_in(&answer)), answer.header)?;
+        let (floor, writes) = (self.rollback.known(), request.writes());
+        let (member, answer) = self.txn_unverified(request).await?;
+        self.verify(&member, floor.floor_of(writes.are_in(&answer)), answer.header)?;
         Ok(answer)
     }
 
     /// The same, whatever history the answer belongs to, and the member that gave it.
-    pub(crate) async fn txn_unjudged(
+    pub(crate) async fn txn_unverified(
         &self,
         request: TxnRequest,
     ) -> Result<(Arc<Member>, TxnAnswer), Failure> {
-        let member = self.pool.pick(self.now());
+        let member = self.endpoints.pick(self.now());
         let answer = self.attempt(&member, Lane::Requests, self.timeout, |connection| async move {
             connection.txn(request).await
         });
@@ -147,7 +147,7 @@ impl Caller {
     }
 
     /// The same for several things at one instant: a transaction that changes nothing.
-    pub(crate) async fn read_at_once(&self, reads: TxnRequest) -> Result<TxnAnswer, Failure> {
+    pub(crate) async fn read_txn(&self, reads: TxnRequest) -> Result<TxnAnswer, Failure> {
         self.insist(|| self.txn(reads.clone())).await
     }
 
@@ -171,28 +171,28 @@ impl Caller {
 
     /// Reads, on one member.
     pub(crate) async fn read_once(&self, read: &Read) -> Result<(Header, Found), Failure> {
-        let floor = self.continuity.known();
-        let member = self.pool.pick(self.now());
+        let floor = self.rollback.known();
+        let member = self.endpoints.pick(self.now());
         let read = read.clone();
         let answer = self
             .attempt(&member, Lane::Requests, self.timeout, |connection| async move {
                 connection.read(read).await
             })
             .await?;
-        self.judge(&member, floor, answer.0)?;
+        self.verify(&member, floor, answer.0)?;
         Ok(answer)
     }
 
     /// Reads what the preferred member has, without the others. `None` if it does not answer, or if that is older than `floor`: then the others have to be asked. Neither
     /// proves anything about the history.
-    pub(crate) async fn read_alone(&self, read: Read, floor: Header) -> Option<(Header, Found)> {
-        let read = Read { alone: true, ..read };
+    pub(crate) async fn read_serializable(&self, read: Read, floor: Header) -> Option<(Header, Found)> {
+        let read = Read { serializable: true, ..read };
         let answer = self.ask_preferred(|connection| async move { connection.read(read).await }).await?;
         is_as_new(answer.0, floor).then_some(answer)
     }
 
     /// The same for several things at one instant. All of them have to be reads that ask one member alone.
-    pub(crate) async fn read_at_once_alone(&self, reads: TxnRequest, floor: Header) -> Option<TxnAnswer> {
+    pub(crate) async fn read_txn_serializable(&self, reads: TxnRequest, floor: Header) -> Option<TxnAnswer> {
         let answer = self.ask_preferred(|connection| async move { connection.txn(reads).await }).await?;
         is_as_new(answer.header, floor).then_some(answer)
     }
@@ -201,19 +201,19 @@ impl Caller {
     where
         F: Future<Output = Result<T, Failure>> + Send,
     {
-        let member = self.pool.pick(self.now());
+        let member = self.endpoints.pick(self.now());
         self.attempt(&member, Lane::Requests, self.timeout, request).await.ok()
     }
 
     /// Refuses an answer that is older than what was known when its request was sent, or of another cluster.
-    pub(crate) fn judge(&self, member: &Member, floor: Header, answer: Header) -> Result<(), Failure> {
-        let verdict = self.continuity.judge(floor, answer, self.now());
+    pub(crate) fn verify(&self, member: &Member, floor: Header, answer: Header) -> Result<(), Failure> {
+        let verdict = self.rollback.verify(floor, answer, self.now());
         if verdict == Verdict::Continued {
             self.doubts.store(0, Ordering::Relaxed);
             return Ok(());
         }
         // It may be one member that is behind, or whose address was given away: the next one is asked.
-        self.pool.failed(member, self.now());
+        self.endpoints.failed(member, self.now());
         member.leave_all();
         let address = member.address();
         if verdict == Verdict::Foreign {
@@ -235,19 +235,19 @@ impl Caller {
     }
 
     /// Refuses an answer of another cluster. For those whose revision the member filled in by itself, which proves nothing.
-    pub(crate) fn judge_cluster(
+    pub(crate) fn verify_cluster(
         &self,
         member: &Member,
         floor: Header,
         answer: Header,
     ) -> Result<(), Failure> {
-        if answer.cluster == floor.cluster { Ok(()) } else { self.judge(member, floor, answer) }
+        if answer.cluster == floor.cluster { Ok(()) } else { self.verify(member, floor, answer) }
     }
 
     /// Whether it is the whole cluster that does not continue the history, and not one member.
-    pub(crate) fn is_doubtful(&self) -> bool {
+    pub(crate) fn suspects_rollback(&self) -> bool {
         let doubts = usize::try_from(self.doubts.load(Ordering::Relaxed)).unwrap_or(usize::MAX);
-        doubts > self.pool.len()
+        doubts > self.endpoints.len()
     }
 }
 

@@ -8,7 +8,7 @@ use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
 use crate::client::{Failure, FailureKind, Read};
-use crate::link::Link;
+use crate::link::SessionInner;
 use crate::over::Why;
 use crate::page::session_text;
 use crate::pool::Lane;
@@ -16,7 +16,7 @@ use crate::pool::Lane;
 const CLOSE: &str = "close the session";
 const END: &str = "end the session";
 
-impl Link {
+impl SessionInner {
     /// Revokes the lease, however long that takes, and also when nobody waits for it any more.
     pub(crate) async fn close(self: &Arc<Self>) -> Result<(), Error> {
         if self.grant.is_none() || self.over.why() == Some(Why::Closed) {
@@ -24,14 +24,14 @@ impl Link {
             return Ok(());
         }
         let (done, closed) = oneshot::channel();
-        let link = Arc::clone(self);
+        let session = Arc::clone(self);
         self.spawn("etcd-close", async move {
-            link.revoke_own().await;
-            link.end(Why::Closed);
+            session.revoke_own_lease().await;
+            session.end(Why::Closed);
             // Nobody may wait for it any more.
             done.send(()).ok();
         });
-        let patience = self.caller.give_up_at().saturating_since(self.caller.now());
+        let patience = self.client.give_up_at().saturating_since(self.client.now());
         match within(&**self.runtime(), patience, closed).await {
             Some(Ok(())) => Ok(()),
             _ => Err(Error::new(ErrorKind::Unavailable, CLOSE).because(
@@ -50,12 +50,12 @@ impl Link {
                 .because("no session of this store has such an id")
                 .with_source(error)
         })?;
-        let give_up = self.caller.give_up_at();
+        let give_up = self.client.give_up_at();
         let mut backoff = Backoff::urgent();
         loop {
             let Err(failure) = self.revoke(lease).await else { return Ok(()) };
             self.check(END)?;
-            if !failure.is_transient() || self.caller.now() >= give_up {
+            if !failure.is_transient() || self.client.now() >= give_up {
                 return Err(failure.into_error(END));
             }
             backoff.wait(&**self.runtime()).await;
@@ -63,7 +63,7 @@ impl Link {
     }
 
     /// Revokes the own lease, however long that takes. Without renewals the lease ends by itself in the end, and then that is the answer.
-    pub(crate) async fn revoke_own(self: &Arc<Self>) {
+    pub(crate) async fn revoke_own_lease(self: &Arc<Self>) {
         let Some(grant) = self.grant else { return };
         let mut backoff = Backoff::patient();
         while let Err(failure) = self.revoke(grant.lease).await {
@@ -74,9 +74,9 @@ impl Link {
 
     /// One attempt. A lease that is not there is revoked; ids are used once, so that it cannot come again.
     pub(crate) async fn revoke(&self, lease: i64) -> Result<(), Failure> {
-        let member = self.caller.pool.pick(self.caller.now());
+        let member = self.client.endpoints.pick(self.client.now());
         let revoked =
-            self.caller.attempt(&member, Lane::Requests, self.caller.timeout(), |connection| async move {
+            self.client.attempt(&member, Lane::Requests, self.client.timeout(), |connection| async move {
                 connection.revoke(lease).await
             });
         match revoked.await {
@@ -88,7 +88,7 @@ impl Link {
     /// Any cluster says that it knows no such lease. Whether it is gone the record tells, whose absence counts only in our own.
     async fn expect_gone(&self, lease: i64) -> Result<(), Failure> {
         let record = self.layout.session(&session_text(lease));
-        match self.caller.read_once(&Read::revisions(record)).await {
+        match self.client.read_once(&Read::revisions(record)).await {
             Ok((_, found)) if found.kvs.is_empty() => Ok(()),
             Ok(_) => Err(Failure::new(
                 FailureKind::Unknown,

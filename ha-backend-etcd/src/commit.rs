@@ -18,7 +18,7 @@ use ha_core::spi::{Committed, Conflict, Key, Outcome, Revision, Stamp, Txn};
 use ha_core::{Effect, Error, ErrorKind};
 
 use crate::client::{Compare, Failure, FailureKind, Found, Is, Read, Step, TxnAnswer, TxnRequest};
-use crate::link::{Ended, Link};
+use crate::link::{Ended, SessionInner};
 use crate::over::Why;
 use crate::page::Detail;
 use crate::plan::{Decided, Evidence, Plan};
@@ -28,24 +28,24 @@ const OPERATION: &str = "commit";
 /// What is known once no copy of a request can be done any more.
 enum Looked {
     /// It was done, at this revision.
-    Done(u64),
+    Applied(u64),
     NotDone,
 }
 
-impl Link {
+impl SessionInner {
     /// Commits `txn`. Dropped before its end, it is finished in the background and what it created is deleted.
     pub(crate) fn commit(self: &Arc<Self>, txn: Txn) -> Result<Finish, Error> {
         self.check(OPERATION)?;
         let grant = self.require_lease(OPERATION)?;
         self.refuse_grants(&txn)?;
         let plan = Plan::new(txn, self.next_operation(), grant.lease, &self.layout)?;
-        let link = Arc::clone(self);
-        let work: BoxFuture<'static, _> = Box::pin(async move { link.carry_out(&plan).await });
-        Ok(Finish { link: Arc::clone(self), work: Some(work) })
+        let session = Arc::clone(self);
+        let work: BoxFuture<'static, _> = Box::pin(async move { session.carry_out(&plan).await });
+        Ok(Finish { session: Arc::clone(self), work: Some(work) })
     }
 
     fn refuse_grants(&self, txn: &Txn) -> Result<(), Error> {
-        match self.caller.continuity.hold(self.caller.now()) {
+        match self.client.rollback.hold(self.client.now()) {
             Some(until) if txn.is_granting() => Err(Error::new(ErrorKind::Recovering, OPERATION)
                 .because(
                     "the store went back to an older state and new grants are held back; \
@@ -59,9 +59,9 @@ impl Link {
     async fn carry_out(self: &Arc<Self>, plan: &Plan) -> Result<Outcome, Error> {
         let slot = (plan.evidence == Evidence::Slot).then(|| self.slots.take());
         let number = slot.as_ref().map(|slot| slot.number);
-        let give_up = self.caller.give_up_at();
+        let give_up = self.client.give_up_at();
         let mut backoff = Backoff::urgent();
-        let mut joins = plan.is_light();
+        let mut joins = plan.is_batchable();
         loop {
             // Nothing of it is under way here.
             self.check(OPERATION)?;
@@ -69,21 +69,21 @@ impl Link {
             let fence = self.fence.load(Ordering::Acquire);
             let request = plan.request(&self.layout, &self.record, fence, number);
             let answer = match joins {
-                true => self.send_jointly(plan, request).await,
-                false => self.caller.txn(request).await,
+                true => self.send_batched(plan, request).await,
+                false => self.client.txn(request).await,
             };
             let failure = match answer {
                 Ok(answer) => match self.decided(plan, number, fence, answer).await? {
-                    Decided::Done { revision, found } => {
-                        self.lived(revision);
+                    Decided::Applied { revision, found } => {
+                        self.note_alive(revision);
                         self.read_back(revision, &found);
                         return self.committed(plan, revision, found).await;
                     }
-                    Decided::DoneBefore(revision) => return self.committed_late(plan, revision).await,
+                    Decided::AppliedBefore(revision) => return self.committed_late(plan, revision).await,
                     Decided::Refused(keys) if !keys.is_empty() => return Ok(self.conflict(keys)),
                     // What was in the way is gone, or the fence is known now.
                     Decided::Refused(_) | Decided::Unexplained | Decided::Fenced(_) => continue,
-                    Decided::Over => return Err(self.end(Why::Lost).0.error(OPERATION)),
+                    Decided::SessionOver => return Err(self.end(Why::Lost).0.error(OPERATION)),
                 },
                 Err(failure) => failure,
             };
@@ -93,7 +93,7 @@ impl Link {
             };
             // It may have been another one in the same request that was refused.
             let joined = std::mem::replace(&mut joins, false);
-            if !(failure.is_transient() || joined) || self.caller.now() >= give_up {
+            if !(failure.is_transient() || joined) || self.client.now() >= give_up {
                 return Err(failure.into_error(OPERATION));
             }
             backoff.wait(&**self.runtime()).await;
@@ -117,7 +117,7 @@ impl Link {
                 }
                 // A copy that went ahead may have been done under the fence before.
                 match self.look(plan, slot, current).await {
-                    Ok(Looked::Done(revision)) => Ok(Decided::DoneBefore(revision)),
+                    Ok(Looked::Applied(revision)) => Ok(Decided::AppliedBefore(revision)),
                     Ok(Looked::NotDone) => Ok(Decided::Fenced(current)),
                     Err(Ended(why)) => Err(why.error(OPERATION).with_effect(effect_of(plan.txn()))),
                 }
@@ -133,17 +133,17 @@ impl Link {
     /// Looks which conditions are in the way of a transaction that was refused. As of then it would be refused because of them, whatever it was before.
     /// None if the session is over by then: its entries are gone with it, and that is in nobody's way.
     async fn explain(&self, plan: &Plan) -> Result<Decided, Failure> {
-        let mut looks = plan.looks();
+        let mut guard_reads = plan.guard_reads();
         if plan.evidence == Evidence::Entries && plan.is_marked() {
-            let marks = plan.traces(&self.layout, None);
-            looks.extend(marks.into_iter().map(|key| Step::Read(Read::key(key))));
+            let marks = plan.mark_keys(&self.layout, None);
+            guard_reads.extend(marks.into_iter().map(|key| Step::Read(Read::key(key))));
         }
-        looks.push(Step::Read(Read::revisions(self.record.clone())));
-        let looks = TxnRequest { then: looks, ..TxnRequest::default() };
-        let found = self.caller.read_at_once(looks).await?.found;
+        guard_reads.push(Step::Read(Read::revisions(self.record.clone())));
+        let guard_reads = TxnRequest { then: guard_reads, ..TxnRequest::default() };
+        let found = self.client.read_txn(guard_reads).await?.found;
         let is_alive = found.last().is_some_and(|record| !record.kvs.is_empty());
         Ok(match plan.mark(&found) {
-            Some(revision) => Decided::DoneBefore(revision),
+            Some(revision) => Decided::AppliedBefore(revision),
             None if is_alive => Decided::Refused(plan.contradicted(&found)),
             None => Decided::Refused(Vec::new()),
         })
@@ -174,7 +174,7 @@ impl Link {
         };
         self.doubts.fetch_add(u64::from(looked.is_ok()), Ordering::Relaxed);
         match looked {
-            Ok(Looked::Done(revision)) => Ok(Ok(revision)),
+            Ok(Looked::Applied(revision)) => Ok(Ok(revision)),
             Ok(Looked::NotDone) => Ok(Err(failure)),
             Err(Ended(why)) => {
                 let error = Error::new(ErrorKind::SessionLost, OPERATION).with_effect(effect_of(plan.txn()));
@@ -190,13 +190,15 @@ impl Link {
             if let Some(why) = self.over.why() {
                 return Err(Ended(why));
             }
-            let keys = plan.traces(&self.layout, slot);
+            let keys = plan.mark_keys(&self.layout, slot);
             let reads = keys.into_iter().map(|key| Step::Read(Read::key(key))).collect();
             let alive = Compare { key: self.record.clone(), is: Is::Present };
             let request = TxnRequest { when: vec![alive], then: reads, otherwise: Vec::new() };
-            match self.caller.txn(request).await {
+            match self.client.txn(request).await {
                 Ok(answer) if answer.succeeded => {
-                    return Ok(plan.trace(&answer.found, killed).map_or(Looked::NotDone, Looked::Done));
+                    return Ok(plan
+                        .applied_at(&answer.found, killed)
+                        .map_or(Looked::NotDone, Looked::Applied));
                 }
                 // What the session had is gone with it, and the traces too.
                 Ok(_) => return Err(self.end(Why::Lost)),
@@ -211,7 +213,7 @@ impl Link {
         if current > sent {
             self.fence.fetch_max(current, Ordering::AcqRel);
         } else {
-            self.suspect_history().await;
+            self.check_for_rollback().await;
         }
     }
 
@@ -271,7 +273,7 @@ impl Link {
             while self.over.why().is_none() {
                 let when = vec![Compare { key: key.clone(), is }];
                 let then = vec![Step::Delete(key.clone())];
-                match self.caller.txn(TxnRequest { when, then, otherwise: Vec::new() }).await {
+                match self.client.txn(TxnRequest { when, then, otherwise: Vec::new() }).await {
                     Ok(_) => break,
                     Err(failure) => tracing::debug!(session = %self.id, %failure, "cannot undo yet"),
                 }
@@ -295,7 +297,7 @@ fn created_owned(committed: Committed) -> Vec<Stamp> {
 
 /// A commit under way. It does not end because nobody waits for it any more.
 pub(crate) struct Finish {
-    link: Arc<Link>,
+    session: Arc<SessionInner>,
     work: Option<BoxFuture<'static, Result<Outcome, Error>>>,
 }
 
@@ -313,11 +315,11 @@ impl Future for Finish {
 impl Drop for Finish {
     fn drop(&mut self) {
         let Some(work) = self.work.take() else { return };
-        let link = Arc::clone(&self.link);
-        let runtime: Arc<dyn Runtime> = Arc::clone(self.link.runtime());
+        let session = Arc::clone(&self.session);
+        let runtime: Arc<dyn Runtime> = Arc::clone(self.session.runtime());
         let rest = async move {
             if let Ok(Outcome::Committed(committed)) = work.await {
-                link.undo(created_owned(committed)).await;
+                session.undo(created_owned(committed)).await;
             }
         };
         runtime.spawn("etcd-abandoned", Box::pin(rest));

@@ -23,7 +23,7 @@ const ASK_AGAIN: Duration = Duration::from_secs(1);
 
 /// What one backend, with all its sessions, knows of the store.
 #[derive(Debug, Default)]
-pub(crate) struct Continuity {
+pub(crate) struct RollbackDetector {
     state: Mutex<State>,
     /// The cluster that each host of the URL was last seen to belong to.
     hosts: Mutex<BTreeMap<String, u64>>,
@@ -53,7 +53,7 @@ pub(crate) enum Verdict {
     WentBack,
 }
 
-impl Continuity {
+impl RollbackDetector {
     /// Notes that grants can last for `ttl`.
     pub(crate) fn expect_ttl(&self, ttl: Duration) {
         let mut state = lock(&self.state);
@@ -66,7 +66,7 @@ impl Continuity {
     }
 
     /// Judges a linearizable answer to a request that was sent when `floor` was known, and learns from it.
-    pub(crate) fn judge(&self, floor: Header, answer: Header, now: Instant) -> Verdict {
+    pub(crate) fn verify(&self, floor: Header, answer: Header, now: Instant) -> Verdict {
         let mut state = lock(&self.state);
         let verdict = state.verdict(floor, answer);
         if verdict == Verdict::Continued {
@@ -79,18 +79,18 @@ impl Continuity {
         let since = *state.doubted_since.get_or_insert(now);
         if now.saturating_since(since) >= state.hold.max(DOUBTED_MIN) {
             // No session was renewed for so long: there is none that could prove it by a write, and none that it takes anything from.
-            state.break_off(answer, now);
+            state.roll_back(answer, now);
         }
         verdict
     }
 
     /// The history of `generation` is over, as the proven answer shows. True for the first one to say so.
-    pub(crate) fn break_off(&self, generation: u64, answer: Header, now: Instant) -> bool {
+    pub(crate) fn roll_back(&self, generation: u64, answer: Header, now: Instant) -> bool {
         let mut state = lock(&self.state);
         if state.generation != generation {
             return false;
         }
-        state.break_off(answer, now);
+        state.roll_back(answer, now);
         true
     }
 
@@ -135,7 +135,7 @@ impl State {
         }
     }
 
-    fn break_off(&mut self, answer: Header, now: Instant) {
+    fn roll_back(&mut self, answer: Header, now: Instant) {
         tracing::error!(
             known = ?self.known, ?answer,
             "the store went back: was it restored from a backup? all grants are given up, and new ones are held back; \
@@ -152,7 +152,7 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    use super::{Continuity, Verdict};
+    use super::{RollbackDetector, Verdict};
     use crate::client::Header;
     use ha_core::runtime::Instant;
     use std::time::Duration;
@@ -169,47 +169,47 @@ mod tests {
 
     #[test]
     fn answers_may_come_in_any_order_but_none_older_than_what_was_known_at_its_sending() {
-        let continuity = Continuity::default();
-        let first = continuity.known();
-        assert_eq!(continuity.judge(first, header(7, 100), at(0)), Verdict::Continued);
-        assert_eq!(continuity.judge(first, header(7, 90), at(0)), Verdict::Continued, "it was sent before");
-        assert_eq!(continuity.known().revision, 100);
-        assert_eq!(continuity.judge(continuity.known(), header(7, 99), at(0)), Verdict::WentBack);
-        assert_eq!(continuity.judge(continuity.known(), header(8, 200), at(0)), Verdict::Foreign);
-        assert_eq!(continuity.lineage(at(0)).generation(), 0);
+        let rollback = RollbackDetector::default();
+        let first = rollback.known();
+        assert_eq!(rollback.verify(first, header(7, 100), at(0)), Verdict::Continued);
+        assert_eq!(rollback.verify(first, header(7, 90), at(0)), Verdict::Continued, "it was sent before");
+        assert_eq!(rollback.known().revision, 100);
+        assert_eq!(rollback.verify(rollback.known(), header(7, 99), at(0)), Verdict::WentBack);
+        assert_eq!(rollback.verify(rollback.known(), header(8, 200), at(0)), Verdict::Foreign);
+        assert_eq!(rollback.lineage(at(0)).generation(), 0);
     }
 
     #[test]
     fn a_history_that_nothing_has_continued_for_as_long_as_a_session_lasts_is_over() {
-        let continuity = Continuity::default();
-        continuity.expect_ttl(HOLD);
-        let judge = |revision, seconds| {
-            continuity.judge(continuity.known(), header(7, revision), at(seconds));
-            continuity.generation()
+        let rollback = RollbackDetector::default();
+        rollback.expect_ttl(HOLD);
+        let verify = |revision, seconds| {
+            rollback.verify(rollback.known(), header(7, revision), at(seconds));
+            rollback.generation()
         };
-        assert_eq!(judge(100, 0), 0);
-        assert_eq!((judge(40, 50), judge(41, 59)), (0, 0), "it may be one member that is behind");
-        assert_eq!((judge(101, 59), judge(42, 60), judge(43, 69)), (0, 0, 0), "it was");
-        assert_eq!(judge(44, 70), 1);
-        assert_eq!((judge(45, 71), continuity.known().revision), (1, 45));
-        assert_eq!(continuity.hold(at(71)), Some(at(80)), "holders elsewhere are not asked");
+        assert_eq!(verify(100, 0), 0);
+        assert_eq!((verify(40, 50), verify(41, 59)), (0, 0), "it may be one member that is behind");
+        assert_eq!((verify(101, 59), verify(42, 60), verify(43, 69)), (0, 0, 0), "it was");
+        assert_eq!(verify(44, 70), 1);
+        assert_eq!((verify(45, 71), rollback.known().revision), (1, 45));
+        assert_eq!(rollback.hold(at(71)), Some(at(80)), "holders elsewhere are not asked");
     }
 
     #[test]
     fn a_break_begins_a_generation_and_holds_until_the_revision_has_come_back() {
-        let continuity = Continuity::default();
-        continuity.expect_ttl(HOLD);
-        continuity.judge(Header::default(), header(7, 100), at(0));
-        assert!(continuity.break_off(0, header(7, 40), at(0)));
-        assert!(!continuity.break_off(0, header(7, 41), at(1)), "it is the same break");
-        assert_eq!(continuity.lineage(at(0)).generation(), 1);
-        assert_eq!(continuity.hold(at(9)), Some(at(10)));
-        assert_eq!(continuity.hold(at(20)), Some(at(21)), "tokens would be given out again");
-        assert_eq!(continuity.judge(continuity.known(), header(7, 100), at(0)), Verdict::Continued);
-        assert!(continuity.hold(at(20)).is_some(), "the next token has to be larger, not the same");
-        continuity.judge(continuity.known(), header(7, 101), at(0));
-        assert_eq!(continuity.hold(at(20)), None);
-        assert!(continuity.break_off(1, header(9, 300), at(30)), "another cluster");
-        assert_eq!(continuity.lineage(at(30)).hold_until(), Some(at(40)));
+        let rollback = RollbackDetector::default();
+        rollback.expect_ttl(HOLD);
+        rollback.verify(Header::default(), header(7, 100), at(0));
+        assert!(rollback.roll_back(0, header(7, 40), at(0)));
+        assert!(!rollback.roll_back(0, header(7, 41), at(1)), "it is the same break");
+        assert_eq!(rollback.lineage(at(0)).generation(), 1);
+        assert_eq!(rollback.hold(at(9)), Some(at(10)));
+        assert_eq!(rollback.hold(at(20)), Some(at(21)), "tokens would be given out again");
+        assert_eq!(rollback.verify(rollback.known(), header(7, 100), at(0)), Verdict::Continued);
+        assert!(rollback.hold(at(20)).is_some(), "the next token has to be larger, not the same");
+        rollback.verify(rollback.known(), header(7, 101), at(0));
+        assert_eq!(rollback.hold(at(20)), None);
+        assert!(rollback.roll_back(1, header(9, 300), at(30)), "another cluster");
+        assert_eq!(rollback.lineage(at(30)).hold_until(), Some(at(40)));
     }
 }

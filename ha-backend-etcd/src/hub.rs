@@ -11,13 +11,13 @@ use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{WatchStream, WatchTarget};
 use tokio::sync::mpsc;
 
-use crate::client::{KeyRange, Orders, Told, WatchAnswer, WatchOrder, WatchReader};
+use crate::client::{KeyRange, Orders, WatchAnswer, WatchContent, WatchOrder, WatchReader};
 use crate::feed::{Feed, FeedStream, Notice};
-use crate::learn::Learnt;
-use crate::link::Link;
+use crate::learn::Fetched;
+use crate::link::SessionInner;
 use crate::pool::{Lane, Member};
 use crate::target::Target;
-use crate::watches::Watches;
+use crate::watches::WatchTable;
 
 /// The watch of the session's own record, the first one of each stream.
 pub(crate) const RECORD: i64 = 0;
@@ -41,26 +41,26 @@ pub(crate) enum Command {
 /// The watches of a session. Its task starts with the first one.
 #[derive(Debug)]
 pub(crate) struct Hub {
-    link: Arc<Link>,
+    session: Arc<SessionInner>,
     commands: OnceLock<mpsc::UnboundedSender<Command>>,
     next: AtomicI64,
 }
 
 impl Hub {
-    pub(crate) fn new(link: Arc<Link>) -> Self {
-        Self { link, commands: OnceLock::new(), next: (RECORD + 1).into() }
+    pub(crate) fn new(session: Arc<SessionInner>) -> Self {
+        Self { session, commands: OnceLock::new(), next: (RECORD + 1).into() }
     }
 
     /// Watches `target`.
     pub(crate) fn watch(&self, target: WatchTarget) -> WatchStream {
-        let layout = &self.link.layout;
+        let layout = &self.session.layout;
         let feed = Arc::new(Feed::default());
         let id = self.next.fetch_add(1, Ordering::Relaxed);
         let commands = self.commands.get_or_init(|| self.start());
         let target = match target {
             WatchTarget::Entry(key) => {
                 let range = KeyRange::one(layout.entry(&key));
-                Some(Target::new(key.collection().clone(), range, layout.kin(&key)))
+                Some(Target::new(key.collection().clone(), range, layout.watched_range(&key)))
             }
             WatchTarget::Collection(collection) => {
                 let range = layout.entries(&collection, None);
@@ -87,8 +87,8 @@ impl Hub {
 
     fn start(&self) -> mpsc::UnboundedSender<Command> {
         let (commands, receiver) = mpsc::unbounded_channel();
-        let link = Arc::clone(&self.link);
-        self.link.spawn("etcd-watches", async move { Task::new(link, receiver).run().await });
+        let session = Arc::clone(&self.session);
+        self.session.spawn("etcd-watches", async move { Dispatcher::new(session, receiver).run().await });
         commands
     }
 }
@@ -120,46 +120,46 @@ impl Probe {
 }
 
 /// Why the stream is left.
-enum Left {
+enum Exit {
     /// Nobody watches, or the session is over.
     Finished,
     /// It broke, or is behind.
     Broken,
 }
 
-struct Task {
-    link: Arc<Link>,
+struct Dispatcher {
+    session: Arc<SessionInner>,
     commands: mpsc::UnboundedReceiver<Command>,
-    watches: Watches,
-    learnt: mpsc::UnboundedReceiver<Learnt>,
+    watches: WatchTable,
+    fetched: mpsc::UnboundedReceiver<Fetched>,
 }
 
-impl Task {
-    fn new(link: Arc<Link>, commands: mpsc::UnboundedReceiver<Command>) -> Self {
-        let (sender, learnt) = mpsc::unbounded_channel();
-        Self { watches: Watches::new(Arc::clone(&link), sender), link, commands, learnt }
+impl Dispatcher {
+    fn new(session: Arc<SessionInner>, commands: mpsc::UnboundedReceiver<Command>) -> Self {
+        let (sender, fetched) = mpsc::unbounded_channel();
+        Self { watches: WatchTable::new(Arc::clone(&session), sender), session, commands, fetched }
     }
 
     /// Keeps a stream until the session is over or nobody can watch any more.
     async fn run(mut self) {
         let mut backoff = Backoff::urgent();
         loop {
-            let left = match self.connect().await {
+            let exit = match self.connect().await {
                 Some(connected) => {
-                    let since = self.link.caller.now();
-                    let left = self.follow(connected).await;
-                    if self.link.caller.now() >= since + USEFUL {
+                    let since = self.session.client.now();
+                    let exit = self.follow(connected).await;
+                    if self.session.client.now() >= since + USEFUL {
                         backoff = Backoff::urgent();
                     }
-                    left
+                    exit
                 }
-                None => Left::Broken,
+                None => Exit::Broken,
             };
-            if matches!(left, Left::Finished) || self.link.over.why().is_some() {
+            if matches!(exit, Exit::Finished) || self.session.over.why().is_some() {
                 break;
             }
             self.watches.interrupt();
-            let pause = backoff.pause(self.link.runtime().random());
+            let pause = backoff.pause(self.session.runtime().random());
             if self.pause(pause).await {
                 break;
             }
@@ -178,64 +178,66 @@ impl Task {
 
     /// Opens the stream with the watch of the record, and orders all others again.
     async fn connect(&mut self) -> Option<Connected> {
-        let link = &self.link;
-        let member = link.caller.pool.pick(link.caller.now());
-        let range = KeyRange::one(link.record.clone());
-        let opened =
-            link.caller.attempt(&member, Lane::Requests, link.caller.timeout(), |connection| async move {
-                connection.watch(RECORD, range).await
-            });
+        let session = &self.session;
+        let member = session.client.endpoints.pick(session.client.now());
+        let range = KeyRange::one(session.record.clone());
+        let opened = session.client.attempt(
+            &member,
+            Lane::Requests,
+            session.client.timeout(),
+            |connection| async move { connection.watch(RECORD, range).await },
+        );
         let (orders, reader) = match opened.await {
             Ok(opened) => opened,
             Err(failure) => {
-                tracing::debug!(session = %link.id, member = member.address(), %failure, "cannot watch yet");
+                tracing::debug!(session = %session.id, member = member.address(), %failure, "cannot watch yet");
                 return None;
             }
         };
         self.watches.order_all(&orders);
-        let probe = Probe::Due(link.caller.now() + PROBE_INTERVAL);
+        let probe = Probe::Due(session.client.now() + PROBE_INTERVAL);
         Some(Connected { member, orders, reader, probe })
     }
 
-    async fn follow(&mut self, mut on: Connected) -> Left {
+    async fn follow(&mut self, mut on: Connected) -> Exit {
         loop {
-            let wake = on.probe.deadline().min(self.watches.next_look().unwrap_or(on.probe.deadline()));
-            let wake = self.link.runtime().sleep_until(wake);
+            let wake = on.probe.deadline().min(self.watches.next_poll().unwrap_or(on.probe.deadline()));
+            let wake = self.session.runtime().sleep_until(wake);
             tokio::select! {
                 biased;
-                () = self.link.over.wait() => return Left::Finished,
+                () = self.session.over.wait() => return Exit::Finished,
                 answer = on.reader.next() => match answer {
-                    Ok(answer) if self.is_past(&answer) => {
-                        tracing::warn!(session = %self.link.id, member = on.member.address(), "the stream of watches tells of the past");
-                        self.link.caller.pool.failed(&on.member, self.link.caller.now());
-                        return Left::Broken;
+                    Ok(answer) if self.is_stale(&answer) => {
+                        tracing::warn!(session = %self.session.id, member = on.member.address(), "the stream of watches tells of the past");
+                        self.session.client.endpoints.failed(&on.member, self.session.client.now());
+                        return Exit::Broken;
                     }
                     Ok(answer) => {
                         on.probe = self.answered(on.probe, &answer);
                         if !self.watches.answered(answer, &on.orders) {
-                            return Left::Broken;
+                            return Exit::Broken;
                         }
                     }
                     Err(failure) => {
-                        tracing::debug!(session = %self.link.id, member = on.member.address(), %failure, "the stream of watches broke");
-                        self.link.caller.pool.failed(&on.member, self.link.caller.now());
-                        return Left::Broken;
+                        tracing::debug!(session = %self.session.id, member = on.member.address(), %failure, "the stream of watches broke");
+                        self.session.client.endpoints.failed(&on.member, self.session.client.now());
+                        return Exit::Broken;
                     }
                 },
-                learnt = self.learnt.recv() => {
-                    if let Some(learnt) = learnt {
-                        self.watches.learnt(learnt);
+                fetched = self.fetched.recv() => {
+                    if let Some(fetched) = fetched {
+                        self.watches.fetched(fetched);
                     }
                 }
                 command = self.commands.recv() => match command {
                     Some(command) => self.watches.command(command, Some(&on.orders)),
-                    None => return Left::Finished,
+                    None => return Exit::Finished,
                 },
                 () = wake => {
-                    let now = self.link.caller.now();
-                    self.watches.look_at_late(now);
+                    let now = self.session.client.now();
+                    self.watches.poll_unsynced(now);
                     if on.probe.deadline() <= now && !self.probe(&mut on) {
-                        return Left::Broken;
+                        return Exit::Broken;
                     }
                 }
             }
@@ -244,13 +246,13 @@ impl Task {
 
     /// Time has come to ask, or an answer has not come in time. False: the stream is of no use.
     fn probe(&mut self, on: &mut Connected) -> bool {
-        let now = self.link.caller.now();
+        let now = self.session.client.now();
         match on.probe {
             Probe::Due(_) => {
                 self.watches.refresh_due(now);
-                self.watches.cancel_retained(0, &on.orders);
-                self.link.learn_revision();
-                let revision = self.link.caller.continuity.known().revision;
+                self.watches.cancel_idle(0, &on.orders);
+                self.session.learn_revision();
+                let revision = self.session.client.rollback.known().revision;
                 on.probe = Probe::Asked { revision, again: now + PROBE_AGAIN, until: now + PROBE_PATIENCE };
                 on.orders.send(WatchOrder::Progress).is_ok()
             }
@@ -259,24 +261,24 @@ impl Task {
                 on.orders.send(WatchOrder::Progress).is_ok()
             }
             Probe::Asked { .. } => {
-                tracing::warn!(session = %self.link.id, member = on.member.address(), "the stream of watches is silent or behind");
-                self.link.caller.pool.failed(&on.member, now);
+                tracing::warn!(session = %self.session.id, member = on.member.address(), "the stream of watches is silent or behind");
+                self.session.client.endpoints.failed(&on.member, now);
                 false
             }
         }
     }
 
     /// Whether it tells as news what the session knows to be long past. That the session is over is news at any time.
-    fn is_past(&self, answer: &WatchAnswer) -> bool {
-        let Told::Events(events) = &answer.told else { return false };
-        self.link.past.contains(answer.header.revision, self.link.caller.now())
+    fn is_stale(&self, answer: &WatchAnswer) -> bool {
+        let WatchContent::Events(events) = &answer.content else { return false };
+        self.session.stale_filter.is_stale(answer.header.revision, self.session.client.now())
             && self.watches.is_news(answer.id, events)
     }
 
     fn answered(&self, probe: Probe, answer: &WatchAnswer) -> Probe {
         match probe {
             Probe::Asked { revision, .. } if answer.header.revision >= revision => {
-                Probe::Due(self.link.caller.now() + PROBE_INTERVAL)
+                Probe::Due(self.session.client.now() + PROBE_INTERVAL)
             }
             probe => probe,
         }
@@ -284,12 +286,12 @@ impl Task {
 
     /// Waits before the next attempt, listening. True: nobody can watch any more.
     async fn pause(&mut self, pause: Duration) -> bool {
-        let until = self.link.caller.now() + pause;
+        let until = self.session.client.now() + pause;
         let over = async {
             tokio::select! {
                 biased;
-                () = self.link.over.wait() => true,
-                () = self.link.runtime().sleep_until(until) => false,
+                () = self.session.over.wait() => true,
+                () = self.session.runtime().sleep_until(until) => false,
             }
         };
         tokio::pin!(over);

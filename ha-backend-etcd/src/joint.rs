@@ -14,7 +14,7 @@ use ha_core::spi::Collection;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::client::{Failure, FailureKind, Lease, Step, TxnAnswer, TxnRequest};
-use crate::link::Link;
+use crate::link::SessionInner;
 use crate::plan::Plan;
 
 /// How many go together. A server takes 128 steps on all levels together, and each of these has a few of its own.
@@ -35,7 +35,7 @@ struct Part {
 
 /// Where the transactions of a session meet.
 #[derive(Debug, Default)]
-pub(crate) struct Joint {
+pub(crate) struct Batcher {
     /// Whether one is under way by itself.
     busy: AtomicBool,
     /// To the task that sends the others.
@@ -43,24 +43,24 @@ pub(crate) struct Joint {
 }
 
 /// The one that is under way by itself. Whether its future is polled is up to its caller, so that nobody waits for it.
-struct Alone<'a>(&'a Joint);
+struct Unbatched<'a>(&'a Batcher);
 
-impl Drop for Alone<'_> {
+impl Drop for Unbatched<'_> {
     fn drop(&mut self) {
         self.0.busy.store(false, Ordering::Release);
     }
 }
 
-impl Link {
+impl SessionInner {
     /// Sends a transaction that may go together with others: at once if none is under way.
-    pub(crate) async fn send_jointly(self: &Arc<Self>, plan: &Plan, request: TxnRequest) -> Answer {
-        if !self.joint.busy.swap(true, Ordering::AcqRel) {
-            let _alone = Alone(&self.joint);
-            return self.caller.txn(request).await;
+    pub(crate) async fn send_batched(self: &Arc<Self>, plan: &Plan, request: TxnRequest) -> Answer {
+        if !self.batcher.busy.swap(true, Ordering::AcqRel) {
+            let _unbatched = Unbatched(&self.batcher);
+            return self.client.txn(request).await;
         }
-        let parts = self.joint.parts.get_or_init(|| {
+        let parts = self.batcher.parts.get_or_init(|| {
             let (parts, receiver) = mpsc::unbounded_channel();
-            self.spawn("etcd-joint", send_parts(Arc::downgrade(self), receiver));
+            self.spawn("etcd-joint", send_batches(Arc::downgrade(self), receiver));
             parts
         });
         let (answer, answered) = oneshot::channel();
@@ -69,20 +69,20 @@ impl Link {
         answered.await.unwrap_or_else(|_gone| Err(Failure::new(FailureKind::Unknown, "the runtime ends")))
     }
 
-    async fn send_together(self: &Arc<Self>, parts: Vec<Part>) {
-        let (requests, callers): (Vec<_>, Vec<_>) =
+    async fn send_batch(self: &Arc<Self>, parts: Vec<Part>) {
+        let (requests, senders): (Vec<_>, Vec<_>) =
             parts.into_iter().map(|part| (part.request, part.answer)).unzip();
-        let answers: Vec<Answer> = match self.ask_together(requests).await {
+        let answers: Vec<Answer> = match self.request_batch(requests).await {
             Ok(answers) => answers.into_iter().map(Ok).collect(),
-            Err(failure) => callers.iter().map(|_| Err(failure.duplicate())).collect(),
+            Err(failure) => senders.iter().map(|_| Err(failure.duplicate())).collect(),
         };
-        for (caller, answer) in callers.into_iter().zip(answers) {
+        for (sender, answer) in senders.into_iter().zip(answers) {
             // Commits are finished also when nobody waits for them, unless the runtime ends.
-            caller.send(answer).ok();
+            sender.send(answer).ok();
         }
     }
 
-    async fn ask_together(
+    async fn request_batch(
         self: &Arc<Self>,
         mut requests: Vec<TxnRequest>,
     ) -> Result<Vec<TxnAnswer>, Failure> {
@@ -91,7 +91,7 @@ impl Link {
         if requests.len() == 1
             && let Some(only) = requests.pop()
         {
-            return Ok(vec![self.caller.txn(only).await?]);
+            return Ok(vec![self.client.txn(only).await?]);
         }
         let has_put = |request: &TxnRequest| request.then.iter().any(|step| matches!(step, Step::Put { .. }));
         // Never done, because there is no condition that could fail. Up to 3.5.32 and 3.6.13 a server does not count what the parts
@@ -99,12 +99,12 @@ impl Link {
         let counted = Step::Put { key: self.record.clone(), value: Vec::new(), lease: Lease::None };
         let otherwise = if requests.iter().any(has_put) { vec![counted] } else { Vec::new() };
         let then = requests.into_iter().map(Step::Txn).collect();
-        Ok(self.caller.txn(TxnRequest { when: Vec::new(), then, otherwise }).await?.parts)
+        Ok(self.client.txn(TxnRequest { when: Vec::new(), then, otherwise }).await?.parts)
     }
 }
 
 /// Sends what waits, again and again, until the session is dropped.
-async fn send_parts(link: Weak<Link>, mut parts: mpsc::UnboundedReceiver<Part>) {
+async fn send_batches(session: Weak<SessionInner>, mut parts: mpsc::UnboundedReceiver<Part>) {
     let mut waiting = VecDeque::new();
     loop {
         if waiting.is_empty() {
@@ -114,13 +114,13 @@ async fn send_parts(link: Weak<Link>, mut parts: mpsc::UnboundedReceiver<Part>) 
         while let Ok(part) = parts.try_recv() {
             waiting.push_back(part);
         }
-        let Some(link) = link.upgrade() else { return };
-        link.send_together(choose(&mut waiting)).await;
+        let Some(session) = session.upgrade() else { return };
+        session.send_batch(next_batch(&mut waiting)).await;
     }
 }
 
 /// Takes those that can go together, the first one in any case. The others keep their order.
-fn choose(waiting: &mut VecDeque<Part>) -> Vec<Part> {
+fn next_batch(waiting: &mut VecDeque<Part>) -> Vec<Part> {
     let mut touched: HashSet<Collection> = HashSet::new();
     let mut chosen = Vec::new();
     let mut left = Vec::new();
@@ -144,7 +144,7 @@ mod tests {
     use ha_core::spi::Collection;
     use tokio::sync::oneshot;
 
-    use super::{PARTS_MAX, Part, choose};
+    use super::{PARTS_MAX, Part, next_batch};
     use crate::client::TxnRequest;
 
     fn waiting(touched: &[&[&str]]) -> VecDeque<Part> {
@@ -162,7 +162,7 @@ mod tests {
         let mut requests = Vec::new();
         while !waiting.is_empty() {
             let names = |part: Part| part.touched.iter().map(|name| format!("{name}")).collect::<String>();
-            requests.push(choose(&mut waiting).into_iter().map(names).collect());
+            requests.push(next_batch(&mut waiting).into_iter().map(names).collect());
         }
         requests
     }

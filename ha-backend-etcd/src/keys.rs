@@ -53,7 +53,7 @@ impl Layout {
 
     /// What to watch for the sake of an entry: itself, or whatever a session has in the collection if the name begins with the id of one.
     /// Whoever takes turns has a new place each time, and one watch shows them all.
-    pub(crate) fn kin(&self, key: &Key) -> KeyRange {
+    pub(crate) fn watched_range(&self, key: &Key) -> KeyRange {
         let is_id = |id: &str| id.len() == SESSION_DIGITS && id.bytes().all(|byte| byte.is_ascii_hexdigit());
         match key.name().as_str().split_once('-') {
             Some((id, _)) if is_id(id) => {
@@ -226,14 +226,14 @@ mod tests {
         let collection = Collection::parse(&["lock", "l"]).unwrap();
         let key = |name: &str| collection.key(Name::parse(name).unwrap());
         let layout = layout("n");
-        let kin = layout.kin(&key("00000000000000a7-1"));
-        assert!(contains(&kin, &layout.entry(&key("00000000000000a7-1"))));
-        assert!(contains(&kin, &layout.entry(&key("00000000000000a7-22"))));
+        let watched_range = layout.watched_range(&key("00000000000000a7-1"));
+        assert!(contains(&watched_range, &layout.entry(&key("00000000000000a7-1"))));
+        assert!(contains(&watched_range, &layout.entry(&key("00000000000000a7-22"))));
         for other in ["00000000000000a7", "00000000000000a8-1", "00000000000000a7.1", "7"] {
-            assert!(!contains(&kin, &layout.entry(&key(other))), "{other}");
+            assert!(!contains(&watched_range, &layout.entry(&key(other))), "{other}");
         }
-        for alone in ["order-1", "00000000000000a7", "-", "00000000000000ag-1"] {
-            assert_eq!(layout.kin(&key(alone)), super::KeyRange::one(layout.entry(&key(alone))));
+        for single in ["order-1", "00000000000000a7", "-", "00000000000000ag-1"] {
+            assert_eq!(layout.watched_range(&key(single)), super::KeyRange::one(layout.entry(&key(single))));
         }
     }
 

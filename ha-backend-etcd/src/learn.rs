@@ -7,13 +7,13 @@ use ha_core::runtime::Backoff;
 use tokio::sync::mpsc;
 
 use crate::client::{Failure, FailureKind, KeyRange, Kv, Read};
-use crate::link::Link;
+use crate::link::SessionInner;
 use crate::over::Why;
 
 /// How much a watch reads at once.
 const PAGE: usize = 1_000;
 
-pub(crate) type Learns = mpsc::UnboundedSender<Learnt>;
+pub(crate) type FetchSender = mpsc::UnboundedSender<Fetched>;
 
 /// What was read of a watched range. `number` tells a reading from an earlier one that is void.
 #[derive(Debug)]
@@ -26,7 +26,7 @@ pub(crate) struct Reading {
 
 /// What a watch was waiting for.
 #[derive(Debug)]
-pub(crate) enum Learnt {
+pub(crate) enum Fetched {
     /// What there is.
     Range(Reading),
     /// The session was alive when this look at its record was begun, or later.
@@ -34,74 +34,80 @@ pub(crate) enum Learnt {
 }
 
 /// Reads a range for the watch `id`.
-pub(crate) fn range(link: &Arc<Link>, learns: &Learns, id: i64, number: u64, range: KeyRange) {
-    ask(link, learns, "etcd-snapshot", move |link| {
+pub(crate) fn fetch_range(
+    session: &Arc<SessionInner>,
+    results: &FetchSender,
+    id: i64,
+    number: u64,
+    range: KeyRange,
+) {
+    fetch(session, results, "etcd-snapshot", move |session| {
         let range = range.clone();
         async move {
-            let read = read_all(&link, &range).await?;
-            Ok(read.map(|(revision, kvs)| Learnt::Range(Reading { id, number, revision, kvs })))
+            let read = read_all(&session, &range).await?;
+            Ok(read.map(|(revision, kvs)| Fetched::Range(Reading { id, number, revision, kvs })))
         }
     });
 }
 
 /// Finds out whether the session was alive at `revision`, and ends it if its record is gone.
-pub(crate) fn life(link: &Arc<Link>, learns: &Learns, look: u64, revision: u64) {
-    ask(link, learns, "etcd-look", move |link| async move {
+pub(crate) fn fetch_liveness(session: &Arc<SessionInner>, results: &FetchSender, check: u64, revision: u64) {
+    fetch(session, results, "etcd-look", move |session| async move {
         // An answer to a commit of its own may have come meanwhile.
-        if revision > 0 && link.has_lived(revision) {
-            return Ok(Some(Learnt::Alive(look)));
+        if revision > 0 && session.was_alive(revision) {
+            return Ok(Some(Fetched::Alive(check)));
         }
-        let (header, found) = link.read(Read::revisions(link.record.clone())).await?;
+        let (header, found) = session.read(Read::revisions(session.record.clone())).await?;
         if header.revision < revision {
             // Members were seen to answer from the past after a pause.
             let text = format_args!("the answer is of revision {}, before {revision}", header.revision);
             return Err(Failure::new(FailureKind::Unknown, text));
         }
         if found.kvs.is_empty() {
-            link.end(Why::Lost);
+            session.end(Why::Lost);
             return Ok(None);
         }
-        link.lived(header.revision);
-        Ok(Some(Learnt::Alive(look)))
+        session.note_alive(header.revision);
+        Ok(Some(Fetched::Alive(check)))
     });
 }
 
 /// Asks in the background until there is an answer, the session is over, or nobody watches any more.
-fn ask<F>(
-    link: &Arc<Link>,
-    learns: &Learns,
+fn fetch<F>(
+    session: &Arc<SessionInner>,
+    results: &FetchSender,
     task: &'static str,
-    question: impl Fn(Arc<Link>) -> F + Send + 'static,
+    attempt: impl Fn(Arc<SessionInner>) -> F + Send + 'static,
 ) where
-    F: Future<Output = Result<Option<Learnt>, Failure>> + Send,
+    F: Future<Output = Result<Option<Fetched>, Failure>> + Send,
 {
-    let (link, learns) = (Arc::clone(link), learns.clone());
-    let spawner = Arc::clone(&link);
+    let (session, results) = (Arc::clone(session), results.clone());
+    let spawner = Arc::clone(&session);
     spawner.spawn(task, async move {
         let mut backoff = Backoff::patient();
-        while link.over.why().is_none() && !learns.is_closed() {
-            match question(Arc::clone(&link)).await {
-                Ok(learnt) => {
+        while session.over.why().is_none() && !results.is_closed() {
+            match attempt(Arc::clone(&session)).await {
+                Ok(fetched) => {
                     // Nobody may watch any more.
-                    learnt.into_iter().for_each(|learnt| drop(learns.send(learnt)));
+                    fetched.into_iter().for_each(|fetched| drop(results.send(fetched)));
                     return;
                 }
                 Err(failure) => {
-                    tracing::debug!(session = %link.id, %failure, task, "cannot find out yet")
+                    tracing::debug!(session = %session.id, %failure, task, "cannot find out yet")
                 }
             }
-            backoff.wait(&**link.runtime()).await;
+            backoff.wait(&**session.runtime()).await;
         }
     });
 }
 
 /// Reads a whole range as of one revision, page by page; `None` if the session is over.
-async fn read_all(link: &Arc<Link>, range: &KeyRange) -> Result<Option<(u64, Vec<Kv>)>, Failure> {
+async fn read_all(session: &Arc<SessionInner>, range: &KeyRange) -> Result<Option<(u64, Vec<Kv>)>, Failure> {
     let is_one = range.end.is_empty();
     let limit = if is_one { 0 } else { PAGE };
     let read = Read { range: range.clone(), limit, ..Read::default() };
     // Of one entry it is enough to know what the session may have seen of it: what comes later the watch tells.
-    let Some((header, mut found)) = link.read_living(read, is_one).await? else { return Ok(None) };
+    let Some((header, mut found)) = session.read_living(read, is_one).await? else { return Ok(None) };
     let (revision, mut kvs) = (header.revision, Vec::new());
     loop {
         let next = found.kvs.last().map(|last| [&last.key[..], &[0]].concat());
@@ -116,6 +122,6 @@ async fn read_all(link: &Arc<Link>, range: &KeyRange) -> Result<Option<(u64, Vec
             }
         };
         let range = KeyRange { key, end: range.end.clone() };
-        found = link.read(Read { range, limit, revision, ..Read::default() }).await?.1;
+        found = session.read(Read { range, limit, revision, ..Read::default() }).await?.1;
     }
 }

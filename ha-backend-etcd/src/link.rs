@@ -13,15 +13,15 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use tokio::sync::Mutex;
 
-use crate::caller::Caller;
+use crate::caller::Client;
 use crate::client::{
     Failure, FailureKind, Found, Header, Kv, Lease, Read, Sort, Step, TxnAnswer, TxnRequest,
 };
-use crate::joint::Joint;
+use crate::joint::Batcher;
 use crate::keys::Layout;
 use crate::over::{Over, Why};
 use crate::page::{PageRead, Shown};
-use crate::past::Past;
+use crate::past::StaleFilter;
 use crate::pool::Member;
 use crate::slots::Slots;
 use crate::sync::lock;
@@ -33,12 +33,12 @@ const LATEST_MAX: usize = 4;
 const KEYS_READ: usize = 1_000;
 
 /// A session, or an observer, as everything that belongs to it sees it.
-pub(crate) struct Link {
-    pub(crate) caller: Caller,
+pub(crate) struct SessionInner {
+    pub(crate) client: Client,
     pub(crate) layout: Layout,
     pub(crate) id: SessionId,
     /// What was granted; `None` for an observer.
-    pub(crate) grant: Option<Grant>,
+    pub(crate) grant: Option<GrantedLease>,
     /// The key of the session's record; of an observer, one where nothing ever is.
     pub(crate) record: Vec<u8>,
     /// The value of the record.
@@ -46,7 +46,7 @@ pub(crate) struct Link {
     /// At which revision the record was modified last: what every transaction is guarded by.
     pub(crate) fence: AtomicU64,
     pub(crate) slots: Slots,
-    pub(crate) joint: Joint,
+    pub(crate) batcher: Batcher,
     /// How many transactions were in doubt, because their answers were lost, until it was found out what became of them.
     pub(crate) doubts: AtomicU64,
     pub(crate) over: Over,
@@ -57,7 +57,7 @@ pub(crate) struct Link {
     operations: AtomicU64,
     /// The latest revision at which the session is known to have been alive.
     alive_at: AtomicU64,
-    pub(crate) past: Past,
+    pub(crate) stale_filter: StaleFilter,
     /// The latest revision that was shown, by a watch or by a member that was asked alone: answers that the others agreed to are not older anyway.
     latest_shown: AtomicU64,
     killing: Mutex<()>,
@@ -67,7 +67,7 @@ pub(crate) struct Link {
 
 /// The lease of a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Grant {
+pub(crate) struct GrantedLease {
     pub(crate) lease: i64,
     pub(crate) ttl: Duration,
 }
@@ -76,31 +76,31 @@ pub(crate) struct Grant {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ended(pub(crate) Why);
 
-impl Link {
+impl SessionInner {
     pub(crate) fn new(
-        caller: Caller,
+        client: Client,
         layout: Layout,
         id: SessionId,
-        grant: Option<Grant>,
+        grant: Option<GrantedLease>,
         label: Vec<u8>,
     ) -> Self {
         Self {
             record: layout.session(id.as_str()),
-            generation: caller.continuity.generation(),
-            caller,
+            generation: client.rollback.generation(),
+            client,
             layout,
             id,
             grant,
             label,
             fence: AtomicU64::new(0),
             slots: Slots::default(),
-            joint: Joint::default(),
+            batcher: Batcher::default(),
             doubts: AtomicU64::new(0),
             over: Over::default(),
             renewing_since: std::sync::Mutex::default(),
             operations: AtomicU64::new(0),
             alive_at: AtomicU64::new(0),
-            past: Past::default(),
+            stale_filter: StaleFilter::default(),
             latest_shown: AtomicU64::new(0),
             killing: Mutex::default(),
             latest: std::sync::Mutex::default(),
@@ -108,12 +108,12 @@ impl Link {
     }
 
     pub(crate) fn runtime(&self) -> &Arc<dyn Runtime> {
-        &self.caller.runtime
+        &self.client.runtime
     }
 
     /// The lineage of an answer that is given now.
     pub(crate) fn lineage(&self) -> Lineage {
-        self.caller.continuity.lineage(self.caller.now())
+        self.client.rollback.lineage(self.client.now())
     }
 
     /// Refuses `operation` once the session is over, or its history is.
@@ -124,7 +124,7 @@ impl Link {
 
     /// Ends the session once its history is over.
     fn check_history(self: &Arc<Self>) {
-        if self.generation != self.caller.continuity.generation() {
+        if self.generation != self.client.rollback.generation() {
             self.end(Why::History);
         }
     }
@@ -132,14 +132,14 @@ impl Link {
     /// The session is over. Whatever its lease still has is ended in the background.
     pub(crate) fn end(self: &Arc<Self>, why: Why) -> Ended {
         if self.over.set(why) && why != Why::Closed && self.grant.is_some() {
-            let link = Arc::clone(self);
-            self.spawn("etcd-revoke", async move { link.revoke_own().await });
+            let session = Arc::clone(self);
+            self.spawn("etcd-revoke", async move { session.revoke_own_lease().await });
         }
         Ended(self.over.why().unwrap_or(why))
     }
 
     /// The lease, for what an observer cannot do.
-    pub(crate) fn require_lease(&self, operation: &'static str) -> Result<Grant, Error> {
+    pub(crate) fn require_lease(&self, operation: &'static str) -> Result<GrantedLease, Error> {
         self.grant.ok_or_else(|| {
             Error::new(ErrorKind::Unsupported, operation)
                 .because("an observer has no lease and only reads and watches; open a session with a ttl")
@@ -157,13 +157,13 @@ impl Link {
     }
 
     /// The session was alive at `revision`: its record was there.
-    pub(crate) fn lived(&self, revision: u64) {
+    pub(crate) fn note_alive(&self, revision: u64) {
         self.alive_at.fetch_max(revision, Ordering::AcqRel);
-        self.past.note(revision, self.caller.now());
+        self.stale_filter.note(revision, self.client.now());
     }
 
     /// Whether the session is known to have been alive at `revision`.
-    pub(crate) fn has_lived(&self, revision: u64) -> bool {
+    pub(crate) fn was_alive(&self, revision: u64) -> bool {
         self.alive_at.load(Ordering::Acquire) >= revision
     }
 
@@ -186,9 +186,9 @@ impl Link {
 
     /// Reads, and notices when the history is over.
     pub(crate) async fn read(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
-        let result = self.caller.read(read).await;
-        if result.is_err() && self.caller.is_doubtful() {
-            self.suspect_history().await;
+        let result = self.client.read(read).await;
+        if result.is_err() && self.client.suspects_rollback() {
+            self.check_for_rollback().await;
         }
         // Somebody else may have found that out: an observer only reads.
         self.check_history();
@@ -197,7 +197,7 @@ impl Link {
 
     /// Reads what is not older than whatever the session has committed or was shown, at one member alone if that has it.
     pub(crate) async fn read_seen(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
-        match self.caller.read_alone(read.clone(), self.seen()).await {
+        match self.client.read_serializable(read.clone(), self.seen()).await {
             Some((header, found)) => {
                 self.show(header.revision);
                 Ok((header, found))
@@ -208,7 +208,7 @@ impl Link {
 
     /// What is known of the store, and what the session was shown of it.
     fn seen(&self) -> Header {
-        let mut seen = self.caller.continuity.known();
+        let mut seen = self.client.rollback.known();
         seen.revision = seen.revision.max(self.latest_shown.load(Ordering::Acquire));
         seen
     }
@@ -224,18 +224,18 @@ impl Link {
         if self.grant.is_none() {
             return if is_seen { self.read_seen(read).await } else { self.read(read).await }.map(Some);
         }
-        let reads = |alone| {
+        let reads = |serializable| {
             let record = Read::revisions(self.record.clone());
-            let steps = [read.clone(), record].map(|read| Step::Read(Read { alone, ..read }));
+            let steps = [read.clone(), record].map(|read| Step::Read(Read { serializable, ..read }));
             TxnRequest { then: steps.into(), ..TxnRequest::default() }
         };
-        if is_seen && let Some(answer) = self.caller.read_at_once_alone(reads(true), self.seen()).await {
+        if is_seen && let Some(answer) = self.client.read_txn_serializable(reads(true), self.seen()).await {
             self.show(answer.header.revision);
             return Ok(self.living(answer));
         }
-        let answer = self.caller.read_at_once(reads(false)).await;
-        if answer.is_err() && self.caller.is_doubtful() {
-            self.suspect_history().await;
+        let answer = self.client.read_txn(reads(false)).await;
+        if answer.is_err() && self.client.suspects_rollback() {
+            self.check_for_rollback().await;
         }
         Ok(self.living(answer?))
     }
@@ -246,7 +246,7 @@ impl Link {
             self.end(Why::Lost);
             return None;
         }
-        self.lived(answer.header.revision);
+        self.note_alive(answer.header.revision);
         Some((answer.header, answer.found.pop()?))
     }
 
@@ -256,7 +256,7 @@ impl Link {
     }
 
     /// Answers do not continue the history. A session finds out by a write; for an observer nothing is at stake.
-    pub(crate) async fn suspect_history(self: &Arc<Self>) {
+    pub(crate) async fn check_for_rollback(self: &Arc<Self>) {
         if self.grant.is_none() {
             self.end(Why::History);
             return;
@@ -340,8 +340,8 @@ impl Link {
             if let Some(why) = self.over.why() {
                 return Err(Ended(why));
             }
-            let floor = self.caller.continuity.known();
-            match self.caller.txn_unjudged(self.bump(fence, grant.lease)).await {
+            let floor = self.client.rollback.known();
+            match self.client.txn_unverified(self.bump(fence, grant.lease)).await {
                 Ok((member, answer)) => match self.bumped(&member, fence, floor, &answer) {
                     Some(Ok(next)) => {
                         self.fence.store(next, Ordering::Release);
@@ -365,10 +365,10 @@ impl Link {
         floor: Header,
         answer: &TxnAnswer,
     ) -> Option<Result<u64, Why>> {
-        if self.caller.judge(member, floor.floor_of(answer.succeeded), answer.header).is_err() {
+        if self.client.verify(member, floor.floor_of(answer.succeeded), answer.header).is_err() {
             // What another cluster has decided says nothing about ours, which may be slow just now while the address of one member was given away.
             let is_ours = floor.cluster == answer.header.cluster;
-            return is_ours.then(|| Err(self.break_off(answer.header)));
+            return is_ours.then(|| Err(self.roll_back(answer.header)));
         }
         if answer.succeeded {
             return Some(Ok(answer.header.revision));
@@ -377,14 +377,14 @@ impl Link {
         Some(match record {
             None => Err(Why::Lost),
             // A restored record, in a store that has been written to since.
-            Some(kv) if kv.modified < fence => Err(self.break_off(answer.header)),
+            Some(kv) if kv.modified < fence => Err(self.roll_back(answer.header)),
             Some(kv) => Ok(kv.modified),
         })
     }
 
     /// A write is decided by the majority: what its answer says about the history is proven.
-    fn break_off(&self, answer: Header) -> Why {
-        self.caller.continuity.break_off(self.generation, answer, self.caller.now());
+    fn roll_back(&self, answer: Header) -> Why {
+        self.client.rollback.roll_back(self.generation, answer, self.client.now());
         Why::History
     }
 
@@ -405,8 +405,11 @@ impl Link {
         if self.grant.is_some() {
             return;
         }
-        let link = Arc::clone(self);
-        self.spawn("etcd-look", async move { drop(link.read(Read::revisions(link.record.clone())).await) });
+        let session = Arc::clone(self);
+        self.spawn(
+            "etcd-look",
+            async move { drop(session.read(Read::revisions(session.record.clone())).await) },
+        );
     }
 
     /// The condition that the session lives and nothing was killed since `fence`.
@@ -415,7 +418,7 @@ impl Link {
     }
 }
 
-impl fmt::Debug for Link {
+impl fmt::Debug for SessionInner {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Link").field("id", &self.id).field("grant", &self.grant).finish_non_exhaustive()
     }

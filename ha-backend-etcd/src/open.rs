@@ -9,15 +9,15 @@ use ha_core::spi::{SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
 
 use crate::backend::EtcdBackend;
-use crate::caller::Caller;
+use crate::caller::Client;
 use crate::client::{Compare, Endpoint, Failure, FailureKind, Is, Lease, Read, Step, TxnRequest};
 use crate::hosts;
 use crate::keys::Layout;
-use crate::link::{Grant, Link};
+use crate::link::{GrantedLease, SessionInner};
 use crate::over::Why;
 use crate::page::session_text;
 use crate::plan::STEPS_MAX;
-use crate::pool::{Lane, Pool};
+use crate::pool::{Endpoints, Lane};
 use crate::record;
 use crate::sync::lock;
 use crate::version::Version;
@@ -25,31 +25,31 @@ use crate::version::Version;
 const OPERATION: &str = "open a session";
 
 /// Opens a session, or an observer.
-pub(crate) async fn open(backend: &EtcdBackend, request: SessionRequest) -> Result<Arc<Link>, Error> {
+pub(crate) async fn open(backend: &EtcdBackend, request: SessionRequest) -> Result<Arc<SessionInner>, Error> {
     let layout = Layout::new(&backend.config.prefix, &request.namespace);
     let Some(ttl) = request.ttl else {
-        let caller = caller(backend, &request)?;
-        let link = link(caller, layout, id(&request), None, Vec::new())?;
+        let client = client(backend, &request)?;
+        let session = session(client, layout, id(&request), None, Vec::new())?;
         let (silent, ()) = tokio::try_join!(
-            Box::pin(hosts::check(&link.caller, link.caller.timeout())),
-            Box::pin(greet(&link.caller, &link.record)),
+            Box::pin(hosts::check_hosts(&session.client, session.client.timeout())),
+            Box::pin(check_server(&session.client, &session.record)),
         )?;
-        hosts::go_on(&link, silent);
-        return Ok(link);
+        hosts::check_later(&session, silent);
+        return Ok(session);
     };
-    let give_up = caller(backend, &request)?.give_up_at();
+    let give_up = client(backend, &request)?.give_up_at();
     let mut backoff = Backoff::urgent();
     loop {
         // Each attempt has an id of its own: what became of an earlier one can never be mistaken for this one.
-        let caller = caller(backend, &request)?;
-        let waited = std::mem::take(&mut *lock(&backend.waited_in_vain));
-        caller.pool.members().iter().for_each(|member| member.timed_out_after(waited));
-        let began = caller.now();
-        let failure = match attempt(caller, &layout, &request, ttl).await? {
-            Ok(link) => return Ok(link),
+        let client = client(backend, &request)?;
+        let waited = std::mem::take(&mut *lock(&backend.failed_open_took));
+        client.endpoints.members().iter().for_each(|member| member.timed_out_after(waited));
+        let began = client.now();
+        let failure = match attempt(client, &layout, &request, ttl).await? {
+            Ok(session) => return Ok(session),
             Err(failure) => failure,
         };
-        *lock(&backend.waited_in_vain) = request.runtime.now().saturating_since(began);
+        *lock(&backend.failed_open_took) = request.runtime.now().saturating_since(began);
         // Another attempt has another lease.
         let is_of_lease = matches!(failure.kind, FailureKind::LeaseExists | FailureKind::LeaseNotFound);
         if !(failure.is_transient() || is_of_lease) || request.runtime.now() >= give_up {
@@ -60,8 +60,8 @@ pub(crate) async fn open(backend: &EtcdBackend, request: SessionRequest) -> Resu
     }
 }
 
-fn caller(backend: &EtcdBackend, request: &SessionRequest) -> Result<Caller, Error> {
-    let EtcdBackend { config, continuity, login, .. } = backend;
+fn client(backend: &EtcdBackend, request: &SessionRequest) -> Result<Client, Error> {
+    let EtcdBackend { config, rollback, login, .. } = backend;
     let tls = config.tls.clone().map(Arc::new);
     // What cannot be used at all is said at once.
     tls.as_deref().map(crate::tls::EtcdTls::client).transpose()?;
@@ -73,8 +73,8 @@ fn caller(backend: &EtcdBackend, request: &SessionRequest) -> Result<Caller, Err
     };
     let endpoints = config.endpoints.iter().map(endpoint).collect();
     let runtime = Arc::clone(&request.runtime);
-    let pool = Pool::new(endpoints, runtime.random());
-    Ok(Caller::new(pool, runtime, Arc::clone(continuity), config.timeout, request.ttl))
+    let endpoints = Endpoints::new(endpoints, runtime.random());
+    Ok(Client::new(endpoints, runtime, Arc::clone(rollback), config.timeout, request.ttl))
 }
 
 /// A positive number that was hardly ever used before. The server refuses it if a lease has it now.
@@ -82,30 +82,30 @@ fn id(request: &SessionRequest) -> i64 {
     i64::try_from(request.runtime.random() >> 1).unwrap_or(1).max(1)
 }
 
-fn link(
-    caller: Caller,
+fn session(
+    client: Client,
     layout: Layout,
     id: i64,
-    grant: Option<Grant>,
+    grant: Option<GrantedLease>,
     label: Vec<u8>,
-) -> Result<Arc<Link>, Error> {
+) -> Result<Arc<SessionInner>, Error> {
     let id = SessionId::parse(&session_text(id))?;
-    Ok(Arc::new(Link::new(caller, layout, id, grant, label)))
+    Ok(Arc::new(SessionInner::new(client, layout, id, grant, label)))
 }
 
 /// One attempt, with an id of its own. What it leaves when it fails owns nothing, and is revoked in the background.
 async fn attempt(
-    caller: Caller,
+    client: Client,
     layout: &Layout,
     request: &SessionRequest,
     ttl: Duration,
-) -> Result<Result<Arc<Link>, Failure>, Error> {
+) -> Result<Result<Arc<SessionInner>, Failure>, Error> {
     let lease = id(request);
     let label = record::encode(&request.node, ttl);
-    let wanted = Grant { lease, ttl };
-    let member = caller.pool.pick(caller.now());
+    let wanted = GrantedLease { lease, ttl };
+    let member = client.endpoints.pick(client.now());
     let seconds = i64::try_from(ttl.as_secs() + u64::from(ttl.subsec_nanos() > 0)).unwrap_or(i64::MAX);
-    let granting = caller.attempt(&member, Lane::Requests, caller.timeout(), |connection| async move {
+    let granting = client.attempt(&member, Lane::Requests, client.timeout(), |connection| async move {
         connection.grant(lease, seconds).await
     });
     // In one flight: the lease is being used up while we get to know the servers.
@@ -113,21 +113,21 @@ async fn attempt(
     let granted = tokio::try_join!(
         biased;
         Box::pin(async { granting.await.map_err(Ok) }),
-        Box::pin(async { greet(&caller, &record).await.map_err(Err) }),
-        Box::pin(async { hosts::check(&caller, caller.timeout().min(ttl / 4)).await.map_err(Err) }),
+        Box::pin(async { check_server(&client, &record).await.map_err(Err) }),
+        Box::pin(async { hosts::check_hosts(&client, client.timeout().min(ttl / 4)).await.map_err(Err) }),
     );
     let ((header, granted), silent) = match granted {
         Ok((granted, (), silent)) => (granted, silent),
         Err(Ok(failure)) if failure.is_not_applied() => return Ok(Err(failure)),
         Err(failure) => {
-            abandon(link(caller, layout.clone(), lease, Some(wanted), label)?);
+            abandon(session(client, layout.clone(), lease, Some(wanted), label)?);
             return failure.map(Err);
         }
     };
-    let grant = Grant { lease, ttl: Duration::from_secs(granted) };
-    let link = link(caller, layout.clone(), lease, Some(grant), label)?;
-    let unfinished = Unfinished(Some(Arc::clone(&link)));
-    if let Err(failure) = link.caller.judge_cluster(&member, link.caller.continuity.known(), header) {
+    let grant = GrantedLease { lease, ttl: Duration::from_secs(granted) };
+    let session = session(client, layout.clone(), lease, Some(grant), label)?;
+    let unfinished = Unfinished(Some(Arc::clone(&session)));
+    if let Err(failure) = session.client.verify_cluster(&member, session.client.rollback.known(), header) {
         return Ok(Err(failure));
     }
     if grant.ttl < ttl {
@@ -135,64 +135,65 @@ async fn attempt(
             .because(format_args!("a ttl of {ttl:?} was asked for and only {:?} granted", grant.ttl)));
     }
     // Before there can be anything to forget.
-    link.caller.continuity.expect_ttl(grant.ttl);
-    if let Err(failure) = write_record(&link, lease).await {
+    session.client.rollback.expect_ttl(grant.ttl);
+    if let Err(failure) = write_record(&session, lease).await {
         return Ok(Err(failure));
     }
     unfinished.finished();
-    hosts::go_on(&link, silent);
-    Ok(Ok(link))
+    hosts::check_later(&session, silent);
+    Ok(Ok(session))
 }
 
-async fn write_record(link: &Link, lease: i64) -> Result<(), Failure> {
-    let absent = Compare { key: link.record.clone(), is: Is::CreatedAt(0) };
-    let put = Step::Put { key: link.record.clone(), value: link.label.clone(), lease: Lease::Of(lease) };
+async fn write_record(session: &SessionInner, lease: i64) -> Result<(), Failure> {
+    let absent = Compare { key: session.record.clone(), is: Is::CreatedAt(0) };
+    let put =
+        Step::Put { key: session.record.clone(), value: session.label.clone(), lease: Lease::Of(lease) };
     let request = TxnRequest { when: vec![absent], then: vec![put], otherwise: Vec::new() };
-    let answer = link.caller.txn(request).await?;
+    let answer = session.client.txn(request).await?;
     if !answer.succeeded {
         return Err(Failure::new(FailureKind::LeaseExists, "there is a record of a session with this id"));
     }
-    link.fence.store(answer.header.revision, Ordering::Release);
+    session.fence.store(answer.header.revision, Ordering::Release);
     Ok(())
 }
 
 /// Whether the server is one that this backend can work with. Learns what it knows of the history, too.
-async fn greet(caller: &Caller, record: &[u8]) -> Result<(), Error> {
+async fn check_server(client: &Client, record: &[u8]) -> Result<(), Error> {
     let (taken, is_known) =
-        tokio::join!(biased; Box::pin(check_limit(caller, record)), Box::pin(check_version(caller)));
+        tokio::join!(biased; Box::pin(check_limit(client, record)), Box::pin(check_version(client)));
     taken.and(is_known)
 }
 
 /// Refuses servers that take shorter transactions than will be sent.
-async fn check_limit(caller: &Caller, record: &[u8]) -> Result<(), Error> {
+async fn check_limit(client: &Client, record: &[u8]) -> Result<(), Error> {
     let absent = Compare { key: record.to_vec(), is: Is::CreatedAt(0) };
     let read = Step::Read(Read::revisions(record.to_vec()));
     // As long a transaction as any: a server that was configured to take less refuses it now.
     let request = TxnRequest { when: vec![absent; STEPS_MAX], then: vec![read], otherwise: Vec::new() };
-    let give_up = caller.give_up_at();
+    let give_up = client.give_up_at();
     let mut backoff = Backoff::urgent();
     loop {
-        match caller.txn(request.clone()).await {
+        match client.txn(request.clone()).await {
             Ok(_) => return Ok(()),
             Err(failure) if failure.kind == FailureKind::TooLarge => {
                 return Err(Error::new(ErrorKind::Unsupported, OPERATION).because(format_args!(
                     "{failure}; start the servers with --max-txn-ops={STEPS_MAX} or more"
                 )));
             }
-            Err(failure) if !failure.is_transient() || caller.now() >= give_up => {
+            Err(failure) if !failure.is_transient() || client.now() >= give_up => {
                 return Err(failure.into_error(OPERATION));
             }
-            Err(_) => backoff.wait(&*caller.runtime).await,
+            Err(_) => backoff.wait(&*client.runtime).await,
         }
     }
 }
 
 /// Refuses servers that are too old. One that does not tell its version is taken: the rest of it works.
-async fn check_version(caller: &Caller) -> Result<(), Error> {
-    let member = caller.pool.pick(caller.now());
+async fn check_version(client: &Client) -> Result<(), Error> {
+    let member = client.endpoints.pick(client.now());
     let told =
-        caller
-            .attempt(&member, Lane::Requests, caller.timeout(), |connection| async move {
+        client
+            .attempt(&member, Lane::Requests, client.timeout(), |connection| async move {
                 connection.version().await
             })
             .await;
@@ -210,19 +211,19 @@ async fn check_version(caller: &Caller) -> Result<(), Error> {
 ///
 /// The lease owns no entry, and ends by its ttl. Retries would pile up with each failed attempt,
 /// and keep an overloaded server from ever recovering.
-fn abandon(link: Arc<Link>) {
-    let runtime = Arc::clone(link.runtime());
+fn abandon(session: Arc<SessionInner>) {
+    let runtime = Arc::clone(session.runtime());
     let revoking = async move {
-        let Some(grant) = link.grant else { return };
-        if let Err(failure) = link.revoke(grant.lease).await {
-            tracing::debug!(session = %link.id, %failure, "the unused lease is left to its ttl");
+        let Some(grant) = session.grant else { return };
+        if let Err(failure) = session.revoke(grant.lease).await {
+            tracing::debug!(session = %session.id, %failure, "the unused lease is left to its ttl");
         }
     };
     runtime.spawn("etcd-abandon", Box::pin(revoking));
 }
 
 /// An attempt that is not finished: dropped like that, its lease is revoked.
-struct Unfinished(Option<Arc<Link>>);
+struct Unfinished(Option<Arc<SessionInner>>);
 
 impl Unfinished {
     fn finished(mut self) {
@@ -232,9 +233,9 @@ impl Unfinished {
 
 impl Drop for Unfinished {
     fn drop(&mut self) {
-        if let Some(link) = self.0.take() {
-            link.over.set(Why::Closed);
-            abandon(link);
+        if let Some(session) = self.0.take() {
+            session.over.set(Why::Closed);
+            abandon(session);
         }
     }
 }

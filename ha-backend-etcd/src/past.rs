@@ -15,7 +15,7 @@ const LATE: Duration = Duration::from_millis(500);
 
 /// Revisions that the store had reached, and when that was known.
 #[derive(Debug, Default)]
-pub(crate) struct Past(Mutex<Seen>);
+pub(crate) struct StaleFilter(Mutex<Seen>);
 
 #[derive(Debug, Default)]
 struct Seen {
@@ -26,7 +26,7 @@ struct Seen {
     latest: Option<(u64, Instant)>,
 }
 
-impl Past {
+impl StaleFilter {
     /// The store has reached this revision by now.
     pub(crate) fn note(&self, revision: u64, now: Instant) {
         let mut seen = lock(&self.0);
@@ -40,7 +40,7 @@ impl Past {
     }
 
     /// Whether the store had left this revision behind a while ago.
-    pub(crate) fn contains(&self, revision: u64, now: Instant) -> bool {
+    pub(crate) fn is_stale(&self, revision: u64, now: Instant) -> bool {
         let mut seen = lock(&self.0);
         seen.settle(now);
         revision < seen.settled
@@ -58,21 +58,21 @@ impl Seen {
 
 #[cfg(test)]
 mod tests {
-    use super::Past;
+    use super::StaleFilter;
     use ha_core::runtime::Instant;
     use std::time::Duration;
 
     #[test]
     fn what_was_known_a_while_ago_makes_older_news_the_past() {
-        let past = Past::default();
+        let filter = StaleFilter::default();
         let at = |millis| Instant::from_start(Duration::from_millis(millis));
-        assert!(!past.contains(1, at(0)), "nothing is known");
-        past.note(10, at(0));
-        past.note(20, at(400));
-        assert!(!past.contains(9, at(499)), "it may just have been on its way");
-        assert!(past.contains(9, at(500)) && !past.contains(10, at(500)));
-        assert!(past.contains(19, at(900)) && !past.contains(20, at(5_000)));
-        past.note(30, at(5_000));
-        assert!(past.contains(29, at(5_500)) && !past.contains(30, at(9_000)));
+        assert!(!filter.is_stale(1, at(0)), "nothing is known");
+        filter.note(10, at(0));
+        filter.note(20, at(400));
+        assert!(!filter.is_stale(9, at(499)), "it may just have been on its way");
+        assert!(filter.is_stale(9, at(500)) && !filter.is_stale(10, at(500)));
+        assert!(filter.is_stale(19, at(900)) && !filter.is_stale(20, at(5_000)));
+        filter.note(30, at(5_000));
+        assert!(filter.is_stale(29, at(5_500)) && !filter.is_stale(30, at(9_000)));
     }
 }

@@ -17,8 +17,8 @@ const OVERHEAD_BYTES: usize = 32;
 /// What a server with the default limit takes as steps of one transaction.
 pub(crate) const STEPS_MAX: usize = 128;
 /// What a transaction may have of conditions, of steps and of bytes that goes together with others: 64 of them fit into a request.
-const LIGHT_STEPS_MAX: usize = 16;
-const LIGHT_BYTES_MAX: usize = 8 * 1024;
+const BATCHED_STEPS_MAX: usize = 16;
+const BATCHED_BYTES_MAX: usize = 8 * 1024;
 /// How many conditions are looked at by the request itself if one of them fails. The server reads and keeps that part of a request whether it is needed or not: for a
 /// hundred items it costs more than to ask once more in the rare case.
 const EXPLAINED_MAX: usize = 8;
@@ -48,12 +48,12 @@ pub(crate) struct Plan {
 /// What an answer decided.
 #[derive(Debug)]
 pub(crate) enum Decided {
-    Done {
+    Applied {
         revision: u64,
         found: Vec<Found>,
     },
     /// An earlier copy was done, at this revision: something on the way has sent it twice.
-    DoneBefore(u64),
+    AppliedBefore(u64),
     /// These guards were not satisfied.
     Refused(Vec<Key>),
     /// Some guard was not satisfied, and nobody has looked which.
@@ -61,7 +61,7 @@ pub(crate) enum Decided {
     /// Nothing was done: the fence was another one.
     Fenced(u64),
     /// Nothing was done: the session has no record any more.
-    Over,
+    SessionOver,
 }
 
 impl Plan {
@@ -102,10 +102,10 @@ impl Plan {
     }
 
     /// Whether it may share a request, and with that a revision, with others that have no collection in common with it.
-    pub(crate) fn is_light(&self) -> bool {
+    pub(crate) fn is_batchable(&self) -> bool {
         self.evidence == Evidence::Entries
-            && self.steps().max(self.guards.len() + 1) <= LIGHT_STEPS_MAX
-            && self.bytes() <= LIGHT_BYTES_MAX
+            && self.steps().max(self.guards.len() + 1) <= BATCHED_STEPS_MAX
+            && self.bytes() <= BATCHED_BYTES_MAX
     }
 
     /// The collections that it reads, compares or changes something of, each once.
@@ -145,11 +145,11 @@ impl Plan {
         &self,
         layout: &Layout,
         record: &[u8],
-        fence: u64,
+        epoch: u64,
         slot: Option<u32>,
     ) -> TxnRequest {
-        let fence = Compare { key: record.to_vec(), is: Is::ModifiedAt(fence) };
-        let when = std::iter::once(fence).chain(self.guards.iter().map(|(_, compare)| compare.clone()));
+        let epoch = Compare { key: record.to_vec(), is: Is::ModifiedAt(epoch) };
+        let when = std::iter::once(epoch).chain(self.guards.iter().map(|(_, compare)| compare.clone()));
         let mut then: Vec<Step> =
             self.txn.operations().iter().filter_map(|operation| self.step(operation, layout)).collect();
         let mut otherwise = vec![Step::Read(Read::revisions(record.to_vec()))];
@@ -162,7 +162,7 @@ impl Plan {
         }
         then.extend(self.reads.iter().filter_map(|read| Some(Step::Read(read.read(layout)?))));
         if self.explains() {
-            otherwise.extend(self.looks());
+            otherwise.extend(self.guard_reads());
         }
         TxnRequest { when: when.collect(), then, otherwise }
     }
@@ -173,7 +173,7 @@ impl Plan {
     }
 
     /// Looks at what the conditions are about.
-    pub(crate) fn looks(&self) -> Vec<Step> {
+    pub(crate) fn guard_reads(&self) -> Vec<Step> {
         let keys: BTreeSet<&[u8]> = self.guards.iter().map(|(_, compare)| compare.key.as_slice()).collect();
         keys.into_iter().map(|key| Step::Read(Read::revisions(key.to_vec()))).collect()
     }
@@ -203,16 +203,16 @@ impl Plan {
     }
 
     /// What `answer` means for the request that was guarded by `fence`.
-    pub(crate) fn decided(&self, record: &[u8], fence: u64, answer: TxnAnswer) -> Decided {
+    pub(crate) fn decided(&self, record: &[u8], epoch: u64, answer: TxnAnswer) -> Decided {
         if answer.succeeded {
-            return Decided::Done { revision: answer.header.revision, found: answer.found };
+            return Decided::Applied { revision: answer.header.revision, found: answer.found };
         }
         let record = answer.found.iter().flat_map(|found| &found.kvs).find(|kv| kv.key == record);
         match record {
-            None => Decided::Over,
-            Some(kv) if kv.modified != fence => Decided::Fenced(kv.modified),
+            None => Decided::SessionOver,
+            Some(kv) if kv.modified != epoch => Decided::Fenced(kv.modified),
             Some(_) => match self.mark(&answer.found) {
-                Some(revision) => Decided::DoneBefore(revision),
+                Some(revision) => Decided::AppliedBefore(revision),
                 None if self.explains() => Decided::Refused(self.contradicted(&answer.found)),
                 None => Decided::Unexplained,
             },
@@ -256,7 +256,7 @@ impl Plan {
     }
 
     /// The keys that show whether it was done.
-    pub(crate) fn traces(&self, layout: &Layout, slot: Option<u32>) -> Vec<Vec<u8>> {
+    pub(crate) fn mark_keys(&self, layout: &Layout, slot: Option<u32>) -> Vec<Vec<u8>> {
         if let Some(slot) = slot {
             return vec![layout.slot(&crate::page::session_text(self.lease), slot)];
         }
@@ -268,7 +268,7 @@ impl Plan {
     }
 
     /// At which revision it was done, from what was found at the traces; every copy was dead at the revision `killed`.
-    pub(crate) fn trace(&self, found: &[Found], killed: u64) -> Option<u64> {
+    pub(crate) fn applied_at(&self, found: &[Found], fenced_at: u64) -> Option<u64> {
         if self.is_marked() {
             return self.mark(found);
         }
@@ -278,7 +278,7 @@ impl Plan {
             Operation::Delete { stamp } => incarnations.contains(&stamp.created().as_u64()),
             _ => false,
         };
-        (!self.txn.operations().iter().any(is_there)).then_some(killed)
+        (!self.txn.operations().iter().any(is_there)).then_some(fenced_at)
     }
 
     /// The stamps of a commit at `revision`.
@@ -303,7 +303,7 @@ impl Plan {
 /// Whether the entries that it creates or deletes show that it was done: only the session with `lease` has a reason to touch any of them, and their names never come again.
 fn leaves_entries(txn: &Txn, lease: i64) -> bool {
     let is_own = |stamp: &Stamp| Detail::of(stamp) == Detail { naming: Naming::Unique, lease };
-    let is_own_affair = |operation: &Operation| match operation {
+    let is_private = |operation: &Operation| match operation {
         Operation::Create { owned, naming, .. } => *owned && *naming == Naming::Unique,
         Operation::Update { stamp, .. } | Operation::Delete { stamp } => is_own(stamp),
         _ => false,
@@ -312,7 +312,7 @@ fn leaves_entries(txn: &Txn, lease: i64) -> bool {
     let is_update = |operation: &Operation| matches!(operation, Operation::Update { .. });
     let operations = txn.operations();
     // What was only updated can be deleted before anybody looks.
-    operations.iter().all(is_own_affair)
+    operations.iter().all(is_private)
         && (operations.iter().any(is_creation) || !operations.iter().any(is_update))
 }
 

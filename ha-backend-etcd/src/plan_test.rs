@@ -132,7 +132,7 @@ fn what_is_in_the_way_of_many_conditions_is_asked_for_separately() {
     assert_eq!(plan.request(&layout(), RECORD, 10, None).otherwise.len(), 1, "the record is looked at");
     assert!(matches!(refusal(&plan, vec![kv(RECORD, 1, 10, Vec::new())]), Decided::Unexplained));
     assert!(matches!(refusal(&plan, vec![kv(RECORD, 1, 12, Vec::new())]), Decided::Fenced(12)));
-    assert_eq!(plan.looks().len(), 20);
+    assert_eq!(plan.guard_reads().len(), 20);
     let seven = kv(&layout().entry(&key("7")), 5, 5, Vec::new());
     assert_eq!(plan.contradicted(&[Found::default(), found(vec![seven])]), [key("7")]);
 }
@@ -141,7 +141,7 @@ fn what_is_in_the_way_of_many_conditions_is_asked_for_separately() {
 fn only_small_affairs_of_the_session_share_a_request() {
     let own = |value: Vec<u8>| Txn::new().create_owned(key("a"), value, Naming::Unique);
     let read = |txn: Txn| txn.read_back(Collection::parse(&["d"]).unwrap(), Page::oldest(1));
-    for (txn, is_light) in [
+    for (txn, is_batchable) in [
         (own(vec![0; 100]), true),
         (read(own(vec![])).delete(stamp("b", Naming::Unique, LEASE)), true),
         (own(vec![0; 20_000]), false),
@@ -151,7 +151,7 @@ fn only_small_affairs_of_the_session_share_a_request() {
         (own(vec![]).update(stamp("b", Naming::Unique, LEASE + 1), ""), false),
         (Txn::new().present(key("a")), false),
     ] {
-        assert_eq!(plan(txn.clone()).is_light(), is_light, "{txn:?}");
+        assert_eq!(plan(txn.clone()).is_batchable(), is_batchable, "{txn:?}");
     }
     let touched = plan(read(read(own(vec![])))).touched();
     assert_eq!(touched, [Collection::parse(&["c"]).unwrap(), Collection::parse(&["d"]).unwrap()]);
@@ -161,16 +161,16 @@ fn only_small_affairs_of_the_session_share_a_request() {
 fn another_fence_and_a_lost_record_are_no_conflicts() {
     let plan = plan(Txn::new().absent(key("a")));
     assert!(matches!(refusal(&plan, vec![kv(RECORD, 1, 12, Vec::new())]), Decided::Fenced(12)));
-    assert!(matches!(refusal(&plan, vec![]), Decided::Over));
+    assert!(matches!(refusal(&plan, vec![]), Decided::SessionOver));
 }
 
 #[test]
 fn a_slot_shows_whether_it_was_done_and_when() {
     let plan = plan(Txn::new().update(stamp("a", Naming::Reusable, 0), ""));
     let slot = |value: &str| vec![found(vec![kv(b"slot", 2, 9, value.as_bytes().to_vec())])];
-    assert_eq!(plan.trace(&slot("op"), 20), Some(9));
-    assert_eq!(plan.trace(&slot("an earlier one"), 20), None);
-    assert_eq!(plan.trace(&[Found::default()], 20), None);
+    assert_eq!(plan.applied_at(&slot("op"), 20), Some(9));
+    assert_eq!(plan.applied_at(&slot("an earlier one"), 20), None);
+    assert_eq!(plan.applied_at(&[Found::default()], 20), None);
 }
 
 #[test]
@@ -180,7 +180,7 @@ fn a_refusal_of_a_second_copy_is_the_success_of_the_first_one() {
     for (slot, done) in [("op", true), ("an earlier one", false)] {
         let slot = kv(b"slot", 2, 9, slot.as_bytes().to_vec());
         let decided = refusal(&update, vec![kv(RECORD, 1, 10, Vec::new()), slot, changed.clone()]);
-        assert_eq!(matches!(decided, Decided::DoneBefore(9)), done, "{decided:?}");
+        assert_eq!(matches!(decided, Decided::AppliedBefore(9)), done, "{decided:?}");
         assert_eq!(matches!(decided, Decided::Refused(_)), !done, "{decided:?}");
     }
 }
@@ -190,26 +190,26 @@ fn a_creation_shows_in_its_value_also_where_somebody_deletes_with_it() {
     let txn =
         Txn::new().delete(stamp("old", Naming::Unique, LEASE)).create_owned(key("new"), "", Naming::Unique);
     let plan = plan(txn);
-    let traces = plan.traces(&layout(), None);
-    assert_eq!(traces, [layout().entry(&key("new"))]);
+    let mark_keys = plan.mark_keys(&layout(), None);
+    assert_eq!(mark_keys, [layout().entry(&key("new"))]);
     let there =
-        |operation: &str| vec![found(vec![kv(&traces[0], 9, 9, seal(Naming::Unique, operation, b""))])];
-    assert_eq!(plan.trace(&there("op"), 20), Some(9));
-    assert_eq!(plan.trace(&there("somebody else's"), 20), None);
-    assert_eq!(plan.trace(&[Found::default()], 20), None);
+        |operation: &str| vec![found(vec![kv(&mark_keys[0], 9, 9, seal(Naming::Unique, operation, b""))])];
+    assert_eq!(plan.applied_at(&there("op"), 20), Some(9));
+    assert_eq!(plan.applied_at(&there("somebody else's"), 20), None);
+    assert_eq!(plan.applied_at(&[Found::default()], 20), None);
 }
 
 #[test]
 fn a_deletion_of_an_own_entry_shows_in_its_absence() {
     let plan = plan(Txn::new().delete(stamp("a", Naming::Unique, LEASE)));
     let a = layout().entry(&key("a"));
-    assert_eq!(plan.trace(&[Found::default()], 20), Some(20));
+    assert_eq!(plan.applied_at(&[Found::default()], 20), Some(20));
     assert_eq!(
-        plan.trace(&[found(vec![kv(&a, 3, 4, Vec::new())])], 20),
+        plan.applied_at(&[found(vec![kv(&a, 3, 4, Vec::new())])], 20),
         None,
         "the very incarnation is there"
     );
-    assert_eq!(plan.trace(&[found(vec![kv(&a, 8, 8, Vec::new())])], 20), Some(20));
+    assert_eq!(plan.applied_at(&[found(vec![kv(&a, 8, 8, Vec::new())])], 20), Some(20));
 }
 
 #[test]

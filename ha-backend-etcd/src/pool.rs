@@ -29,14 +29,14 @@ pub(crate) enum Lane {
 #[derive(Debug)]
 pub(crate) struct Member {
     endpoint: Endpoint,
-    requests: Mutex<Line>,
-    renewals: Mutex<Line>,
+    requests: Mutex<LaneState>,
+    renewals: Mutex<LaneState>,
     health: Mutex<Health>,
     pace: Mutex<Pace>,
 }
 
 #[derive(Debug)]
-struct Line {
+struct LaneState {
     /// Of the latest connection. The first one has any number, so that processes spread over the addresses of a name.
     number: u64,
     connection: Option<Arc<Connection>>,
@@ -60,11 +60,11 @@ struct Pace {
 
 impl Member {
     fn new(endpoint: Endpoint, random: u64) -> Self {
-        let line = || Mutex::new(Line { number: random, connection: None });
+        let state = || Mutex::new(LaneState { number: random, connection: None });
         Self {
             endpoint,
-            requests: line(),
-            renewals: line(),
+            requests: state(),
+            renewals: state(),
             health: Mutex::default(),
             pace: Mutex::default(),
         }
@@ -86,28 +86,28 @@ impl Member {
 
     /// The connection for `lane`, with its number. Nothing is sent to make it.
     pub(crate) fn connection(&self, lane: Lane) -> Result<(u64, Arc<Connection>), Failure> {
-        let mut line = lock(self.line(lane));
-        if let Some(connection) = &line.connection {
-            return Ok((line.number, Arc::clone(connection)));
+        let mut state = lock(self.lane(lane));
+        if let Some(connection) = &state.connection {
+            return Ok((state.number, Arc::clone(connection)));
         }
-        line.number = line.number.wrapping_add(1);
-        let connection = Arc::new(Connection::open(&self.endpoint, line.number)?);
-        line.connection = Some(Arc::clone(&connection));
-        Ok((line.number, connection))
+        state.number = state.number.wrapping_add(1);
+        let connection = Arc::new(Connection::open(&self.endpoint, state.number)?);
+        state.connection = Some(Arc::clone(&connection));
+        Ok((state.number, connection))
     }
 
     /// Uses another connection from now on than the one with this number. Requests on it go on.
     pub(crate) fn leave(&self, lane: Lane, number: u64) {
-        let mut line = lock(self.line(lane));
-        if line.number == number {
-            line.connection = None;
+        let mut state = lock(self.lane(lane));
+        if state.number == number {
+            state.connection = None;
         }
     }
 
     /// Uses other connections from now on: what answered on these is not what it was.
     pub(crate) fn leave_all(&self) {
         for lane in [Lane::Requests, Lane::Renewals] {
-            lock(self.line(lane)).connection = None;
+            lock(self.lane(lane)).connection = None;
         }
     }
 
@@ -138,7 +138,7 @@ impl Member {
         self.usual_wait().max(timed_out * 2)
     }
 
-    fn line(&self, lane: Lane) -> &Mutex<Line> {
+    fn lane(&self, lane: Lane) -> &Mutex<LaneState> {
         match lane {
             Lane::Requests => &self.requests,
             Lane::Renewals => &self.renewals,
@@ -148,12 +148,12 @@ impl Member {
 
 /// All members.
 #[derive(Debug)]
-pub(crate) struct Pool {
+pub(crate) struct Endpoints {
     members: Vec<Arc<Member>>,
     current: AtomicUsize,
 }
 
-impl Pool {
+impl Endpoints {
     /// Begins with the member that chance picks, so that the processes of a site spread. There has to be one.
     pub(crate) fn new(endpoints: Vec<Endpoint>, random: u64) -> Self {
         let count = u64::try_from(endpoints.len().max(1)).unwrap_or(1);
@@ -213,20 +213,20 @@ impl Pool {
 
 #[cfg(test)]
 mod tests {
-    use super::{AVOIDED_MOST, Pool};
+    use super::{AVOIDED_MOST, Endpoints};
     use crate::client::Endpoint;
     use crate::config::EtcdTransport;
     use ha_core::runtime::Instant;
     use std::time::Duration;
 
-    fn pool(random: u64) -> Pool {
+    fn endpoints(random: u64) -> Endpoints {
         let endpoint = |name: &str| Endpoint {
             address: name.into(),
             tls: None,
             login: None,
             transport: EtcdTransport::Own,
         };
-        Pool::new(["a", "b", "c"].map(endpoint).into(), random)
+        Endpoints::new(["a", "b", "c"].map(endpoint).into(), random)
     }
 
     fn at(millis: u64) -> Instant {
@@ -236,16 +236,16 @@ mod tests {
     #[test]
     fn the_same_member_is_asked_as_long_as_it_answers() {
         for (random, name) in [(0, "a"), (1, "b"), (5, "c")] {
-            let pool = pool(random);
+            let endpoints = endpoints(random);
             for now in 0..5 {
-                assert_eq!(pool.pick(at(now)).address(), name);
+                assert_eq!(endpoints.pick(at(now)).address(), name);
             }
         }
     }
 
     #[test]
     fn a_member_that_was_down_gets_more_time_until_it_answers_quickly() {
-        let (member, usual) = (pool(0).pick(at(0)), Duration::from_secs(1));
+        let (member, usual) = (endpoints(0).pick(at(0)), Duration::from_secs(1));
         assert!(member.patience() < usual);
         member.note_down();
         member.answered_after(Duration::from_millis(1));
@@ -256,38 +256,38 @@ mod tests {
 
     #[test]
     fn after_a_failure_another_one_is_asked_and_stays() {
-        let pool = pool(0);
-        pool.failed(&pool.pick(at(0)), at(0));
-        assert_eq!(pool.pick(at(1)).address(), "b");
-        assert_eq!(pool.pick(at(60_000)).address(), "b", "it answers, so there is no reason to go back");
+        let endpoints = endpoints(0);
+        endpoints.failed(&endpoints.pick(at(0)), at(0));
+        assert_eq!(endpoints.pick(at(1)).address(), "b");
+        assert_eq!(endpoints.pick(at(60_000)).address(), "b", "it answers, so there is no reason to go back");
     }
 
     #[test]
     fn when_all_failed_the_one_is_asked_whose_time_is_over_first() {
-        let pool = pool(0);
+        let endpoints = endpoints(0);
         for now in [0, 10, 20] {
-            pool.failed(&pool.pick(at(now)), at(now));
+            endpoints.failed(&endpoints.pick(at(now)), at(now));
         }
-        assert_eq!(pool.pick(at(30)).address(), "a");
+        assert_eq!(endpoints.pick(at(30)).address(), "a");
     }
 
     #[test]
     fn a_member_that_goes_on_failing_is_avoided_longer_and_an_answer_forgives() {
-        let pool = pool(0);
-        let member = pool.pick(at(0));
+        let endpoints = endpoints(0);
+        let member = endpoints.pick(at(0));
         for _ in 0..20 {
-            pool.failed(&member, at(0));
+            endpoints.failed(&member, at(0));
         }
-        let until = pool.avoided_until(0).unwrap();
+        let until = endpoints.avoided_until(0).unwrap();
         assert_eq!(until, at(0) + AVOIDED_MOST);
-        pool.answered(&member);
-        assert_eq!(pool.avoided_until(0), None);
+        endpoints.answered(&member);
+        assert_eq!(endpoints.avoided_until(0), None);
     }
 
     #[test]
     fn the_member_beside_a_busy_one_is_another_one() {
-        let pool = pool(0);
-        let busy = pool.pick(at(0));
-        assert_ne!(pool.pick_beside(&busy, at(0)).address(), busy.address());
+        let endpoints = endpoints(0);
+        let busy = endpoints.pick(at(0));
+        assert_ne!(endpoints.pick_beside(&busy, at(0)).address(), busy.address());
     }
 }

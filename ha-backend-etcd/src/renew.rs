@@ -9,7 +9,7 @@ use ha_core::spi::Renewal;
 use tokio::sync::mpsc;
 
 use crate::client::{Connection, Failure, FailureKind, Read};
-use crate::link::{Grant, Link};
+use crate::link::{GrantedLease, SessionInner};
 use crate::over::Why;
 use crate::pool::{Lane, Member};
 use crate::sync::lock;
@@ -21,7 +21,7 @@ fn patience(ttl: Duration) -> Duration {
     (ttl / 6).min(Duration::from_secs(1))
 }
 
-impl Link {
+impl SessionInner {
     /// Renews the lease once, through as many members as it takes: the next one is asked when one has not answered in time, and
     /// whichever answers first counts. All of it is sent after the call, so that any answer proves life from the call on.
     pub(crate) async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
@@ -30,18 +30,18 @@ impl Link {
         let _renewing = Renewing::begin(self, grant.ttl)?;
         let (answers, mut answered) = mpsc::unbounded_channel();
         let (mut asked, mut open) = (0, 0);
-        let mut busy: Option<Asked> = None;
+        let mut busy: Option<Contacted> = None;
         loop {
-            if asked <= self.caller.pool.len() {
+            if asked <= self.client.endpoints.len() {
                 let next = self.ask(grant, busy.take(), answers.clone()).await;
                 busy = Some(next.map_err(|failure| failure.into_error(OPERATION))?);
                 asked += 1;
                 open += 1;
             }
-            let is_last = asked > self.caller.pool.len();
+            let is_last = asked > self.client.endpoints.len();
             let usual = busy.as_ref().map_or(Duration::ZERO, |asked| asked.member.usual_wait());
-            let wait = if is_last { grant.ttl } else { self.caller.prolong(patience(grant.ttl), usual) };
-            let late = self.runtime().sleep_until(self.caller.now() + wait);
+            let wait = if is_last { grant.ttl } else { self.client.prolong(patience(grant.ttl), usual) };
+            let late = self.runtime().sleep_until(self.client.now() + wait);
             let answer = tokio::select! {
                 biased;
                 answer = answered.recv() => answer,
@@ -62,8 +62,8 @@ impl Link {
             if failure.kind == FailureKind::LeaseNotFound {
                 return Err(self.end(Why::Lost).0.error(OPERATION));
             }
-            if self.caller.is_doubtful() {
-                self.suspect_history().await;
+            if self.client.suspects_rollback() {
+                self.check_for_rollback().await;
             }
             self.check(OPERATION)?;
             // The others may still answer.
@@ -77,36 +77,39 @@ impl Link {
     /// Asks the member whose turn it is; another one than `busy`, which has not answered and whose connection may be dead.
     async fn ask(
         self: &Arc<Self>,
-        grant: Grant,
-        busy: Option<Asked>,
+        grant: GrantedLease,
+        busy: Option<Contacted>,
         answers: mpsc::UnboundedSender<Result<(), Failure>>,
-    ) -> Result<Asked, Failure> {
-        let pool = &self.caller.pool;
+    ) -> Result<Contacted, Failure> {
+        let endpoints = &self.client.endpoints;
         let member = match &busy {
-            None => pool.pick(self.caller.now()),
+            None => endpoints.pick(self.client.now()),
             Some(busy) => {
                 busy.member.leave(Lane::Renewals, busy.number);
-                pool.failed(&busy.member, self.caller.now());
-                pool.pick_beside(&busy.member, self.caller.now())
+                endpoints.failed(&busy.member, self.client.now());
+                endpoints.pick_beside(&busy.member, self.client.now())
             }
         };
         let (number, connection) = member.connection(Lane::Renewals)?;
-        let (link, asked) = (Arc::clone(self), Arc::clone(&member));
+        let (session, asked) = (Arc::clone(self), Arc::clone(&member));
         self.spawn("etcd-renew", async move {
-            let began = link.caller.now();
-            let answer =
-                within(&**link.runtime(), grant.ttl, Box::pin(link.renew_at(&asked, connection, grant)))
-                    .await;
+            let began = session.client.now();
+            let answer = within(
+                &**session.runtime(),
+                grant.ttl,
+                Box::pin(session.renew_at(&asked, connection, grant)),
+            )
+            .await;
             let late = || Err(Failure::new(FailureKind::Unknown, "no answer within the ttl"));
             let answer = answer.unwrap_or_else(late);
             if answer.is_ok() {
-                asked.answered_after(link.caller.now().saturating_since(began));
-                link.caller.pool.answered(&asked);
+                asked.answered_after(session.client.now().saturating_since(began));
+                session.client.endpoints.answered(&asked);
             }
             // The renewal may have been answered by another member meanwhile.
             answers.send(answer).ok();
         });
-        Ok(Asked { member, number })
+        Ok(Contacted { member, number })
     }
 
     /// Renews, and reads the record behind that. The renewal counts only if the record is there, because a server can answer
@@ -116,17 +119,17 @@ impl Link {
         &self,
         member: &Member,
         connection: Arc<Connection>,
-        grant: Grant,
+        grant: GrantedLease,
     ) -> Result<(), Failure> {
-        let floor = self.caller.continuity.known();
+        let floor = self.client.rollback.known();
         let renewed = connection.keep_alive(grant.lease).await?;
-        self.caller.judge_cluster(member, floor, renewed.header)?;
-        let floor = self.caller.continuity.known();
+        self.client.verify_cluster(member, floor, renewed.header)?;
+        let floor = self.client.rollback.known();
         let (header, found) = connection.read(Read::revisions(self.record.clone())).await?;
-        self.caller.judge(member, floor, header)?;
-        self.past.note(header.revision, self.caller.now());
+        self.client.verify(member, floor, header)?;
+        self.stale_filter.note(header.revision, self.client.now());
         let unproven =
-            |why| Err(Failure::new(FailureKind::Unknown, format_args!("{}: {why}", member.address())));
+            |reason| Err(Failure::new(FailureKind::Unknown, format_args!("{}: {reason}", member.address())));
         if found.kvs.is_empty() {
             Err(Failure::new(FailureKind::LeaseNotFound, "the record of the session is gone"))
         } else if !renewed.is_known {
@@ -141,37 +144,38 @@ impl Link {
 
 /// A renewal that is under way.
 struct Renewing<'a> {
-    link: &'a Link,
+    session: &'a SessionInner,
     since: Instant,
 }
 
 impl<'a> Renewing<'a> {
     /// Refuses to repeat a renewal whose answer a slow member can still be expected to give. If all
     /// sessions did that, an overloaded server would get three times as many renewals as usual.
-    fn begin(link: &'a Link, ttl: Duration) -> Result<Self, Error> {
-        let now = link.caller.now();
-        let member = link.caller.pool.pick(now);
-        let expected = link.caller.prolong(patience(ttl), member.usual_wait());
-        let mut since = lock(&link.renewing_since);
+    fn begin(session: &'a SessionInner, ttl: Duration) -> Result<Self, Error> {
+        let now = session.client.now();
+        let member = session.client.endpoints.pick(now);
+        let expected = session.client.prolong(patience(ttl), member.usual_wait());
+        let mut since = lock(&session.renewing_since);
         let waited = since.map(|since| now.saturating_since(since));
         if let Some(waited) = waited.filter(|waited| expected > patience(ttl) && *waited < expected) {
             let address = member.address();
-            let why = format_args!("{address} is slow, and has not answered the last renewal in {waited:?}");
-            return Err(Failure::new(FailureKind::Busy, why).into_error(OPERATION));
+            let reason =
+                format_args!("{address} is slow, and has not answered the last renewal in {waited:?}");
+            return Err(Failure::new(FailureKind::Busy, reason).into_error(OPERATION));
         }
         *since = Some(now);
-        Ok(Self { link, since: now })
+        Ok(Self { session, since: now })
     }
 }
 
 impl Drop for Renewing<'_> {
     fn drop(&mut self) {
-        lock(&self.link.renewing_since).take_if(|since| *since == self.since);
+        lock(&self.session.renewing_since).take_if(|since| *since == self.since);
     }
 }
 
 /// A member that was asked, on its connection with this number.
-struct Asked {
+struct Contacted {
     member: Arc<Member>,
     number: u64,
 }

@@ -13,56 +13,56 @@ use ha_core::spi::{
 
 use crate::backend::capabilities;
 use crate::hub::Hub;
-use crate::link::Link;
+use crate::link::SessionInner;
 
 /// A session on etcd.
 #[derive(Debug)]
 pub(crate) struct EtcdSession {
-    link: Arc<Link>,
+    session: Arc<SessionInner>,
     hub: Hub,
 }
 
 impl EtcdSession {
-    pub(crate) fn new(link: Arc<Link>) -> Self {
-        Self { hub: Hub::new(Arc::clone(&link)), link }
+    pub(crate) fn new(session: Arc<SessionInner>) -> Self {
+        Self { hub: Hub::new(Arc::clone(&session)), session }
     }
 }
 
 #[async_trait]
 impl Session for EtcdSession {
     fn id(&self) -> &SessionId {
-        &self.link.id
+        &self.session.id
     }
 
     fn ttl(&self) -> Option<Duration> {
-        self.link.grant.map(|grant| grant.ttl)
+        self.session.grant.map(|grant| grant.ttl)
     }
 
     async fn renew(&self) -> Result<Renewal, Error> {
-        self.link.renew().await
+        self.session.renew().await
     }
 
     async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
-        self.link.require_lease("commit")?;
+        self.session.require_lease("commit")?;
         txn.check(capabilities())?;
-        self.link.commit(txn)?.await
+        self.session.commit(txn)?.await
     }
 
     fn doubts(&self) -> u64 {
-        self.link.doubts.load(Ordering::Relaxed)
+        self.session.doubts.load(Ordering::Relaxed)
     }
 
     async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        self.link.check("list")?;
-        let listing = self.link.list(collection, page).await.map_err(|failure| failure.into_error("list"));
-        self.link.check("list")?;
+        self.session.check("list")?;
+        let listing = self.session.list(collection, page).await.map_err(|failure| failure.into_error("list"));
+        self.session.check("list")?;
         listing
     }
 
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
-        self.link.check("list collections")?;
-        let names = self.link.collections(&page).await;
-        self.link.check("list collections")?;
+        self.session.check("list collections")?;
+        let names = self.session.collections(&page).await;
+        self.session.check("list collections")?;
         names.map_err(|failure| failure.into_error("list collections"))
     }
 
@@ -71,10 +71,10 @@ impl Session for EtcdSession {
     }
 
     async fn end(&self, other: &SessionId) -> Result<(), Error> {
-        self.link.end_other(other).await
+        self.session.end_other(other).await
     }
 
     async fn close(&self) -> Result<(), Error> {
-        self.link.close().await
+        self.session.close().await
     }
 }

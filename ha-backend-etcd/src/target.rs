@@ -57,12 +57,12 @@ enum Opening {
 
 /// What the consumer is to be told.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Tell {
+pub(crate) enum Update {
     Snapshot(BTreeMap<Name, Entry>, u64),
     Changed(Vec<(Name, Change)>, u64),
 }
 
-impl Tell {
+impl Update {
     /// The revision of the state that it tells.
     pub(crate) fn revision(&self) -> u64 {
         match self {
@@ -73,8 +73,8 @@ impl Tell {
 
 /// What to do next.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Next {
-    pub(crate) tell: Vec<Tell>,
+pub(crate) struct Effects {
+    pub(crate) updates: Vec<Update>,
     /// The incarnations that events showed to be gone, and at which revision. What a reading does not show any more is not among them: the session was alive then.
     pub(crate) gone: Vec<(Stamp, u64)>,
     /// What was read is too old: read the range again.
@@ -142,7 +142,7 @@ impl Target {
     }
 
     /// The server acknowledged the watch: it sees everything behind `revision`.
-    pub(crate) fn acknowledged(&mut self, revision: u64, layout: &Layout) -> Next {
+    pub(crate) fn acknowledged(&mut self, revision: u64, layout: &Layout) -> Effects {
         if let Stage::Opening { needs, .. } = &mut self.stage {
             *needs = Some((*needs).unwrap_or(0).max(revision));
         }
@@ -150,9 +150,9 @@ impl Target {
     }
 
     /// The range was read at `revision`.
-    pub(crate) fn read(&mut self, revision: u64, kvs: Vec<Kv>, layout: &Layout) -> Next {
+    pub(crate) fn read(&mut self, revision: u64, kvs: Vec<Kv>, layout: &Layout) -> Effects {
         match &mut self.stage {
-            Stage::Idle => Next::default(),
+            Stage::Idle => Effects::default(),
             Stage::Opening { read, .. } => {
                 *read = Some((revision, kvs));
                 self.complete(layout)
@@ -162,9 +162,9 @@ impl Target {
     }
 
     /// What a reading shows beyond what events have told is news, and no event tells it again.
-    fn catch_up(&mut self, revision: u64, kvs: &[Kv], layout: &Layout) -> Next {
+    fn catch_up(&mut self, revision: u64, kvs: &[Kv], layout: &Layout) -> Effects {
         if revision <= self.floor {
-            return Next::default();
+            return Effects::default();
         }
         self.floor = revision;
         let found: BTreeMap<Name, Entry> = kvs.iter().filter_map(|kv| self.entry(kv, layout)).collect();
@@ -175,16 +175,16 @@ impl Target {
             gone.map(|(name, stamp)| (name.clone(), Change::Removed(stamp.clone()))).collect();
         let is_news = |(name, entry): &(Name, Entry)| before.get(name) != Some(entry.stamp());
         changes.extend(found.into_iter().filter(is_news).map(|(name, entry)| (name, Change::Put(entry))));
-        let tell = (!changes.is_empty()).then_some(Tell::Changed(changes, revision));
-        Next { tell: tell.into_iter().collect(), ..Next::default() }
+        let updates = (!changes.is_empty()).then_some(Update::Changed(changes, revision));
+        Effects { updates: updates.into_iter().collect(), ..Effects::default() }
     }
 
     /// Events arrived.
-    pub(crate) fn events(&mut self, mut arrived: Vec<Event>, layout: &Layout) -> Next {
+    pub(crate) fn events(&mut self, mut arrived: Vec<Event>, layout: &Layout) -> Effects {
         self.heard = arrived.iter().map(Event::modified).fold(self.heard, u64::max);
         arrived.retain(|event| !self.is_one() || event.key() == self.range.key);
         match &mut self.stage {
-            Stage::Idle => Next::default(),
+            Stage::Idle => Effects::default(),
             Stage::Opening { needs, events, .. } => {
                 events.extend(arrived);
                 if events.len() > BUFFERED_MAX {
@@ -192,19 +192,19 @@ impl Target {
                     *needs = (*needs).max(last);
                     events.clear();
                 }
-                Next::default()
+                Effects::default()
             }
             Stage::Live => self.apply(arrived, layout),
         }
     }
 
-    fn complete(&mut self, layout: &Layout) -> Next {
+    fn complete(&mut self, layout: &Layout) -> Effects {
         let Stage::Opening { how, needs: Some(needs), read, events } = &mut self.stage else {
-            return Next::default();
+            return Effects::default();
         };
-        let Some((revision, kvs)) = read.take() else { return Next::default() };
+        let Some((revision, kvs)) = read.take() else { return Effects::default() };
         if revision < *needs {
-            return Next { read: true, ..Next::default() };
+            return Effects { read: true, ..Effects::default() };
         }
         let since = (*how == Opening::First).then_some(*needs);
         let events = std::mem::take(events);
@@ -213,12 +213,12 @@ impl Target {
         let entries: BTreeMap<Name, Entry> = kvs.iter().filter_map(|kv| self.entry(kv, layout)).collect();
         self.live = entries.iter().map(|(name, entry)| (name.clone(), entry.stamp().clone())).collect();
         let changed = self.apply(events, layout);
-        let tell = [Tell::Snapshot(entries, revision)].into_iter().chain(changed.tell).collect();
-        Next { tell, gone: changed.gone, read: false, since }
+        let updates = [Update::Snapshot(entries, revision)].into_iter().chain(changed.updates).collect();
+        Effects { updates, gone: changed.gone, read: false, since }
     }
 
     /// Takes the events that are new, in their order; the last one of each entry is told.
-    fn apply(&mut self, events: Vec<Event>, layout: &Layout) -> Next {
+    fn apply(&mut self, events: Vec<Event>, layout: &Layout) -> Effects {
         let mut gone = Vec::new();
         let mut changes: BTreeMap<Name, Change> = BTreeMap::new();
         let floor = self.floor;
@@ -238,8 +238,9 @@ impl Target {
                 }
             }
         }
-        let tell = (!changes.is_empty()).then(|| Tell::Changed(changes.into_iter().collect(), self.floor));
-        Next { tell: tell.into_iter().collect(), gone, ..Next::default() }
+        let updates =
+            (!changes.is_empty()).then(|| Update::Changed(changes.into_iter().collect(), self.floor));
+        Effects { updates: updates.into_iter().collect(), gone, ..Effects::default() }
     }
 
     fn entry(&self, kv: &Kv, layout: &Layout) -> Option<(Name, Entry)> {

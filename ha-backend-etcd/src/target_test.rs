@@ -1,6 +1,6 @@
 use ha_core::spi::{Change, Collection, Name};
 
-use super::{BUFFERED_MAX, Target, Tell};
+use super::{BUFFERED_MAX, Target, Update};
 use crate::client::{Event, Kv};
 use crate::keys::Layout;
 
@@ -31,14 +31,14 @@ fn deleted(name: &str, modified: u64) -> Event {
 }
 
 /// What was told, as a text: names and revisions.
-fn told(tell: &[Tell]) -> Vec<String> {
-    let one = |tell: &Tell| match tell {
-        Tell::Snapshot(entries, revision) => {
+fn told(updates: &[Update]) -> Vec<String> {
+    let one = |update: &Update| match update {
+        Update::Snapshot(entries, revision) => {
             let entries: Vec<String> =
                 entries.values().map(|entry| format!("{}", entry.key().name())).collect();
             format!("snapshot {} at {revision}", entries.join(","))
         }
-        Tell::Changed(changes, revision) => {
+        Update::Changed(changes, revision) => {
             let changes = changes.iter().map(|(name, change)| match change {
                 Change::Put(entry) => format!("+{name}@{}", entry.created()),
                 Change::Removed(stamp) => format!("-{name}@{}", stamp.created()),
@@ -47,16 +47,16 @@ fn told(tell: &[Tell]) -> Vec<String> {
             format!("{} to {revision}", changes.collect::<Vec<_>>().join(","))
         }
     };
-    tell.iter().map(one).collect()
+    updates.iter().map(one).collect()
 }
 
 /// A target whose view is complete, with the entries `a` and `b` of revision 5.
 fn live() -> Target {
     let mut target = target();
     target.ordered();
-    assert!(target.acknowledged(5, &layout()).tell.is_empty());
+    assert!(target.acknowledged(5, &layout()).updates.is_empty());
     let next = target.read(5, vec![kv("a", 5, 5), kv("b", 5, 5)], &layout());
-    assert_eq!(told(&next.tell), ["snapshot a,b at 5"]);
+    assert_eq!(told(&next.updates), ["snapshot a,b at 5"]);
     assert!(target.is_live());
     target
 }
@@ -66,8 +66,8 @@ fn a_view_is_complete_once_it_is_acknowledged_and_read_in_either_order() {
     live();
     let mut target = target();
     target.ordered();
-    assert!(target.read(6, vec![], &layout()).tell.is_empty());
-    assert_eq!(told(&target.acknowledged(6, &layout()).tell), ["snapshot  at 6"]);
+    assert!(target.read(6, vec![], &layout()).updates.is_empty());
+    assert_eq!(told(&target.acknowledged(6, &layout()).updates), ["snapshot  at 6"]);
 }
 
 #[test]
@@ -76,8 +76,8 @@ fn what_was_read_before_the_watch_began_is_read_again() {
     target.ordered();
     target.acknowledged(6, &layout());
     let next = target.read(5, vec![], &layout());
-    assert!(next.read && next.tell.is_empty(), "between revision 5 and 6 something may have happened");
-    assert_eq!(told(&target.read(7, vec![kv("a", 6, 6)], &layout()).tell), ["snapshot a at 7"]);
+    assert!(next.read && next.updates.is_empty(), "between revision 5 and 6 something may have happened");
+    assert_eq!(told(&target.read(7, vec![kv("a", 6, 6)], &layout()).updates), ["snapshot a at 7"]);
 }
 
 #[test]
@@ -86,19 +86,22 @@ fn events_that_arrive_while_the_range_is_read_follow_the_snapshot_and_old_ones_d
     target.ordered();
     target.acknowledged(5, &layout());
     assert!(
-        target.events(vec![put("old", 6, 6), deleted("a", 8), put("new", 9, 9)], &layout()).tell.is_empty()
+        target
+            .events(vec![put("old", 6, 6), deleted("a", 8), put("new", 9, 9)], &layout())
+            .updates
+            .is_empty()
     );
     let next = target.read(7, vec![kv("a", 5, 5), kv("old", 6, 6)], &layout());
-    assert_eq!(told(&next.tell), ["snapshot a,old at 7", "-a@5,+new@9 to 9"]);
+    assert_eq!(told(&next.updates), ["snapshot a,old at 7", "-a@5,+new@9 to 9"]);
 }
 
 #[test]
 fn a_removal_names_the_incarnation_that_vanished() {
     let mut target = live();
     let next = target.events(vec![deleted("a", 6), put("a", 7, 7)], &layout());
-    assert_eq!(told(&next.tell), ["+a@7 to 7"]);
+    assert_eq!(told(&next.updates), ["+a@7 to 7"]);
     let next = target.events(vec![deleted("a", 8)], &layout());
-    assert_eq!(told(&next.tell), ["-a@7 to 8"]);
+    assert_eq!(told(&next.updates), ["-a@7 to 8"]);
 }
 
 #[test]
@@ -106,7 +109,7 @@ fn events_that_the_server_sends_again_change_nothing() {
     let mut target = live();
     target.events(vec![deleted("a", 8)], &layout());
     for again in [put("a", 5, 5), deleted("a", 8), put("b", 5, 7)] {
-        assert!(target.events(vec![again.clone()], &layout()).tell.is_empty(), "{again:?}");
+        assert!(target.events(vec![again.clone()], &layout()).updates.is_empty(), "{again:?}");
     }
 }
 
@@ -115,10 +118,10 @@ fn nothing_is_told_of_a_void_watch() {
     let mut target = live();
     assert!(target.interrupted());
     assert!(!target.interrupted(), "it was told once");
-    assert!(target.events(vec![deleted("a", 6)], &layout()).tell.is_empty());
+    assert!(target.events(vec![deleted("a", 6)], &layout()).updates.is_empty());
     target.ordered();
     target.acknowledged(9, &layout());
-    assert_eq!(told(&target.read(9, vec![], &layout()).tell), ["snapshot  at 9"]);
+    assert_eq!(told(&target.read(9, vec![], &layout()).updates), ["snapshot  at 9"]);
 }
 
 #[test]
@@ -128,7 +131,7 @@ fn a_refresh_shows_what_the_server_lost() {
     assert!(!target.refresh(), "one is under way");
     target.events(vec![put("c", 7, 7)], &layout());
     let next = target.read(6, vec![kv("b", 5, 5)], &layout());
-    assert_eq!(told(&next.tell), ["snapshot b at 6", "+c@7 to 7"]);
+    assert_eq!(told(&next.updates), ["snapshot b at 6", "+c@7 to 7"]);
 }
 
 #[test]
@@ -139,9 +142,9 @@ fn too_many_events_while_the_range_is_read_cost_another_reading_and_no_memory() 
     let count = u64::try_from(BUFFERED_MAX).unwrap() + 1;
     target.events((0..count).map(|at| put("a", 6, 6 + at)).collect(), &layout());
     let next = target.read(10, vec![], &layout());
-    assert!(next.read && next.tell.is_empty());
+    assert!(next.read && next.updates.is_empty());
     let next = target.read(6 + count, vec![kv("a", 6, 5 + count)], &layout());
-    assert_eq!(told(&next.tell), [format!("snapshot a at {}", 6 + count)]);
+    assert_eq!(told(&next.updates), [format!("snapshot a at {}", 6 + count)]);
 }
 
 #[test]
@@ -160,15 +163,15 @@ fn a_new_watch_says_from_which_revision_on_it_sees() {
 #[test]
 fn what_a_reading_shows_before_the_watch_does_is_news_once() {
     let mut target = live();
-    assert!(target.read(5, vec![], &layout()).tell.is_empty(), "that was read before");
-    assert_eq!(told(&target.read(6, vec![kv("a", 5, 5)], &layout()).tell), ["-b@5 to 6"]);
-    assert!(target.read(7, vec![kv("a", 5, 5)], &layout()).tell.is_empty(), "nothing happened");
-    assert_eq!(told(&target.read(9, vec![kv("a", 5, 8)], &layout()).tell), ["+a@5 to 9"]);
-    assert!(target.events(vec![put("a", 5, 8)], &layout()).tell.is_empty(), "the late event");
-    assert_eq!(told(&target.read(11, vec![], &layout()).tell), ["-a@5 to 11"]);
-    assert!(target.events(vec![deleted("a", 10)], &layout()).tell.is_empty());
-    assert!(target.read(10, vec![kv("a", 5, 8)], &layout()).tell.is_empty(), "an older state");
-    assert_eq!(told(&target.events(vec![put("a", 12, 12)], &layout()).tell), ["+a@12 to 12"]);
+    assert!(target.read(5, vec![], &layout()).updates.is_empty(), "that was read before");
+    assert_eq!(told(&target.read(6, vec![kv("a", 5, 5)], &layout()).updates), ["-b@5 to 6"]);
+    assert!(target.read(7, vec![kv("a", 5, 5)], &layout()).updates.is_empty(), "nothing happened");
+    assert_eq!(told(&target.read(9, vec![kv("a", 5, 8)], &layout()).updates), ["+a@5 to 9"]);
+    assert!(target.events(vec![put("a", 5, 8)], &layout()).updates.is_empty(), "the late event");
+    assert_eq!(told(&target.read(11, vec![], &layout()).updates), ["-a@5 to 11"]);
+    assert!(target.events(vec![deleted("a", 10)], &layout()).updates.is_empty());
+    assert!(target.read(10, vec![kv("a", 5, 8)], &layout()).updates.is_empty(), "an older state");
+    assert_eq!(told(&target.events(vec![put("a", 12, 12)], &layout()).updates), ["+a@12 to 12"]);
 }
 
 #[test]
@@ -179,9 +182,9 @@ fn of_an_entry_that_is_watched_with_others_only_itself_is_told() {
     target.ordered();
     target.acknowledged(5, &layout());
     target.events(vec![put("b", 6, 6)], &layout());
-    assert_eq!(told(&target.read(5, vec![kv("a", 5, 5)], &layout()).tell), ["snapshot a at 5"]);
+    assert_eq!(told(&target.read(5, vec![kv("a", 5, 5)], &layout()).updates), ["snapshot a at 5"]);
     let next = target.events(vec![put("b", 6, 7), deleted("a", 7)], &layout());
-    assert_eq!(told(&next.tell), ["-a@5 to 7"]);
+    assert_eq!(told(&next.updates), ["-a@5 to 7"]);
     target.events(vec![put("b", 6, 8)], &layout());
     assert_eq!(target.heard(), 8, "whoever needs the watch next for b is not told of that again");
 }
@@ -191,16 +194,16 @@ fn what_a_watch_told_before_it_was_needed_is_read() {
     let mut target = target();
     target.adopted(7);
     assert!(target.read(6, vec![kv("a", 6, 6)], &layout()).read, "something was told since");
-    assert_eq!(told(&target.read(7, vec![], &layout()).tell), ["snapshot  at 7"]);
+    assert_eq!(told(&target.read(7, vec![], &layout()).updates), ["snapshot  at 7"]);
 }
 
 #[test]
 fn a_watch_that_goes_on_has_seen_everything_before_the_range_is_read() {
     let mut target = target();
     target.adopted(0);
-    assert!(target.events(vec![put("old", 5, 5), deleted("a", 8)], &layout()).tell.is_empty());
+    assert!(target.events(vec![put("old", 5, 5), deleted("a", 8)], &layout()).updates.is_empty());
     let next = target.read(6, vec![kv("a", 6, 6)], &layout());
-    assert_eq!(told(&next.tell), ["snapshot a at 6", "-a@6 to 8"]);
+    assert_eq!(told(&next.updates), ["snapshot a at 6", "-a@6 to 8"]);
 }
 
 #[test]

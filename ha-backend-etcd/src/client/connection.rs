@@ -154,7 +154,7 @@ impl Connection {
         if self.login.is_some() {
             // The member refuses a stale token only within the stream, which then has to be opened
             // again. A read replaces such a token first.
-            self.read(Read { alone: true, ..Read::revisions(range.key.clone()) }).await?;
+            self.read(Read { serializable: true, ..Read::revisions(range.key.clone()) }).await?;
         }
         let (orders, ordered) = mpsc::unbounded_channel();
         let token = self.login.as_ref().and_then(LoginAt::token);

@@ -14,17 +14,17 @@ use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tower::{BoxError, Service};
 
-use super::together::Together;
+use super::together::BufferedStream;
 
 /// A stream of bytes, with or without TLS.
-pub(super) trait Bytes: AsyncRead + AsyncWrite + Send + Unpin {}
+pub(super) trait ByteStream: AsyncRead + AsyncWrite + Send + Unpin {}
 
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Bytes for T {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> ByteStream for T {}
 
 /// Makes one connection to a member.
 #[derive(Clone)]
 pub(super) struct Connector {
-    tcp: HttpConnector<Turns>,
+    tcp: HttpConnector<RotatingResolver>,
     tls: Option<TlsClient>,
     timeout: Duration,
 }
@@ -33,7 +33,8 @@ impl Connector {
     /// Connecting may take `timeout`; a silent connection is probed every `keepalive`. Among the addresses of a name
     /// `turn` chooses the first one to try.
     pub(super) fn new(timeout: Duration, keepalive: Duration, tls: Option<TlsClient>, turn: u64) -> Self {
-        let mut tcp = HttpConnector::new_with_resolver(Turns { resolver: GaiResolver::new(), turn });
+        let mut tcp =
+            HttpConnector::new_with_resolver(RotatingResolver { resolver: GaiResolver::new(), turn });
         // What is spoken on the connection is not its concern.
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
@@ -44,7 +45,7 @@ impl Connector {
 }
 
 impl Service<Uri> for Connector {
-    type Response = TokioIo<Together<Box<dyn Bytes>>>;
+    type Response = TokioIo<BufferedStream<Box<dyn ByteStream>>>;
     type Error = BoxError;
     type Future = BoxFuture<'static, Result<Self::Response, BoxError>>;
 
@@ -58,11 +59,11 @@ impl Service<Uri> for Connector {
         let (tls, timeout) = (self.tls.clone(), self.timeout);
         Box::pin(async move {
             let tcp = connecting.await?.into_inner();
-            let bytes: Box<dyn Bytes> = match tls {
+            let bytes: Box<dyn ByteStream> = match tls {
                 None => Box::new(tcp),
                 Some(tls) => Box::new(tokio::time::timeout(timeout, tls.connect(&host, tcp)).await??),
             };
-            Ok(TokioIo::new(Together::new(bytes)))
+            Ok(TokioIo::new(BufferedStream::new(bytes)))
         })
     }
 }
@@ -72,12 +73,12 @@ impl Service<Uri> for Connector {
 /// Behind one name there may be several members, of which one is frozen: it still accepts connections, and a resolver
 /// that always says the same would lead there each time.
 #[derive(Clone)]
-struct Turns {
+struct RotatingResolver {
     resolver: GaiResolver,
     turn: u64,
 }
 
-impl Service<Name> for Turns {
+impl Service<Name> for RotatingResolver {
     type Response = std::vec::IntoIter<SocketAddr>;
     type Error = io::Error;
     type Future = BoxFuture<'static, io::Result<Self::Response>>;

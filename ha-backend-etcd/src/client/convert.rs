@@ -10,8 +10,8 @@ use super::grpc::{self, call};
 use super::messages as wire;
 use super::transport::{Renewed, Token, Transport, WatchAnswers, signed, unsigned};
 use super::{
-    Compare, Event, Found, Header, Is, KeyRange, Kv, Lease, Read, Sort, Step, Told, TxnAnswer, TxnRequest,
-    WatchAnswer, WatchOrder,
+    Compare, Event, Found, Header, Is, KeyRange, Kv, Lease, Read, Sort, Step, TxnAnswer, TxnRequest,
+    WatchAnswer, WatchContent, WatchOrder,
 };
 
 /// The transport on this crate's own messages. It builds without `protoc`.
@@ -119,7 +119,7 @@ pub(super) fn read(read: Read) -> wire::RangeRequest {
         revision: signed(read.revision),
         sort_order: order.into(),
         sort_target: target.into(),
-        serializable: read.alone,
+        serializable: read.serializable,
         keys_only: read.keys_only,
         min_create_revision: signed(read.created_from),
         max_create_revision: signed(read.created_to),
@@ -184,16 +184,16 @@ pub(super) fn watch_request(order: WatchOrder) -> wire::WatchRequest {
 }
 
 pub(super) fn watch_answer(raw: wire::WatchResponse) -> WatchAnswer {
-    let told = if raw.canceled {
-        Told::ended(raw.compact_revision, &raw.cancel_reason)
+    let content = if raw.canceled {
+        WatchContent::ended(raw.compact_revision, &raw.cancel_reason)
     } else if raw.created {
-        Told::Created
+        WatchContent::Created
     } else if raw.events.is_empty() {
-        Told::Progress
+        WatchContent::Progress
     } else {
-        Told::Events(raw.events.into_iter().filter_map(event).collect())
+        WatchContent::Events(raw.events.into_iter().filter_map(event).collect())
     };
-    WatchAnswer { id: raw.watch_id, header: header(raw.header), told }
+    WatchAnswer { id: raw.watch_id, header: header(raw.header), content }
 }
 
 /// An event of a kind that this release does not know is left out.

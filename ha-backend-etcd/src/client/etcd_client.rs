@@ -34,8 +34,8 @@ use tower::{BoxError, Service, ServiceExt as _, service_fn};
 use super::budget::{self, ANSWER_BYTES_MAX};
 use super::transport::{Renewed, Token, Transport, WatchAnswers, signed, unsigned, without_token};
 use super::{
-    Compare, Event, Found, Header, Is, KeyRange, Kv, Lease, Read, Sort, Step, Told, TxnAnswer, TxnRequest,
-    WatchAnswer, WatchOrder,
+    Compare, Event, Found, Header, Is, KeyRange, Kv, Lease, Read, Sort, Step, TxnAnswer, TxnRequest,
+    WatchAnswer, WatchContent, WatchOrder,
 };
 
 const KEEP_ALIVE: &str = "/etcdserverpb.Lease/LeaseKeepAlive";
@@ -319,7 +319,7 @@ fn get(read: Read) -> (Vec<u8>, GetOptions) {
     if read.keys_only {
         options = options.with_keys_only();
     }
-    if read.alone {
+    if read.serializable {
         options = options.with_serializable();
     }
     (read.range.key, options)
@@ -362,16 +362,16 @@ fn txn_answer(raw: PbTxnResponse, header: Header) -> TxnAnswer {
 }
 
 fn watch_answer(raw: PbWatchResponse) -> WatchAnswer {
-    let told = if raw.canceled {
-        Told::ended(raw.compact_revision, &raw.cancel_reason)
+    let content = if raw.canceled {
+        WatchContent::ended(raw.compact_revision, &raw.cancel_reason)
     } else if raw.created {
-        Told::Created
+        WatchContent::Created
     } else if raw.events.is_empty() {
-        Told::Progress
+        WatchContent::Progress
     } else {
-        Told::Events(raw.events.into_iter().filter_map(event).collect())
+        WatchContent::Events(raw.events.into_iter().filter_map(event).collect())
     };
-    WatchAnswer { id: raw.watch_id, header: header(raw.header), told }
+    WatchAnswer { id: raw.watch_id, header: header(raw.header), content }
 }
 
 /// Returns `None` for a kind of event that this release does not know.

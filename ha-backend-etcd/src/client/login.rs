@@ -18,7 +18,7 @@ use super::{Failure, FailureKind, Header};
 use crate::sync::lock;
 
 /// When another member is asked as well. For as long a refusal counts for all.
-const ALONE: Duration = Duration::from_secs(1);
+const HEDGE_AFTER: Duration = Duration::from_secs(1);
 /// How long a login may take at first; twice as long after each one that took longer.
 const PATIENCE_FIRST: Duration = Duration::from_secs(4);
 const PATIENCE_MOST: Duration = Duration::from_secs(32);
@@ -54,7 +54,7 @@ struct State {
 
 /// What to do for a token.
 #[derive(Debug)]
-enum Turn {
+enum LoginStep {
     /// Nothing: this one is there.
     Token(u64),
     Refused(Failure),
@@ -76,24 +76,24 @@ impl State {
     }
 
     /// What somebody does who wants a later token than the `stale`th, and can ask `member`.
-    fn turn(&mut self, stale: u64, member: &str, now: Instant) -> Turn {
+    fn next_step(&mut self, stale: u64, member: &str, now: Instant) -> LoginStep {
         if self.count > stale && self.is_good(now) {
-            return Turn::Token(self.count);
+            return LoginStep::Token(self.count);
         }
         if let Some((at, failure)) = &self.refused
-            && now < *at + ALONE
+            && now < *at + HEDGE_AFTER
         {
-            return Turn::Refused(failure.duplicate());
+            return LoginStep::Refused(failure.duplicate());
         }
         if self.asked.iter().any(|asked| asked == member) {
-            return Turn::Wait(now + ALONE);
+            return LoginStep::Wait(now + HEDGE_AFTER);
         }
         if !self.asked.is_empty() && now < self.next {
-            return Turn::Wait(self.next);
+            return LoginStep::Wait(self.next);
         }
         self.asked.push(member.to_owned());
-        self.next = now + ALONE;
-        Turn::Ask(self.patience, self.count)
+        self.next = now + HEDGE_AFTER;
+        LoginStep::Ask(self.patience, self.count)
     }
 
     /// Takes what a member gave that was asked when `count` logins were done.
@@ -174,15 +174,15 @@ impl LoginAt {
         let mut ended = self.login.ended.subscribe();
         loop {
             ended.mark_unchanged();
-            let turn = lock(&self.login.state).turn(stale, &self.address, Instant::now());
-            match turn {
-                Turn::Token(count) => return Ok(count),
-                Turn::Refused(failure) => return Err(failure),
-                Turn::Wait(until) => drop(tokio::time::timeout_at(until, ended.changed()).await),
-                Turn::Ask(patience, count) => {
-                    let (told, failed) = oneshot::channel();
-                    let asking = Asking { login: Arc::clone(&self.login), address: self.address.clone() };
-                    tokio::spawn(asking.log_in(Arc::clone(&self.member), patience, count, told));
+            let next_step = lock(&self.login.state).next_step(stale, &self.address, Instant::now());
+            match next_step {
+                LoginStep::Token(count) => return Ok(count),
+                LoginStep::Refused(failure) => return Err(failure),
+                LoginStep::Wait(until) => drop(tokio::time::timeout_at(until, ended.changed()).await),
+                LoginStep::Ask(patience, count) => {
+                    let (report, failed) = oneshot::channel();
+                    let asking = LoginTask { login: Arc::clone(&self.login), address: self.address.clone() };
+                    tokio::spawn(asking.log_in(Arc::clone(&self.member), patience, count, report));
                     tokio::select! {
                         biased;
                         Ok(failure) = failed => return Err(failure),
@@ -195,23 +195,23 @@ impl LoginAt {
 }
 
 /// A member is being asked. It ends with the task that asks, in whatever way that ends.
-struct Asking {
+struct LoginTask {
     login: Arc<Login>,
     address: String,
 }
 
-impl Asking {
+impl LoginTask {
     /// Asks, and tells a failure to whoever needed the token if they still wait.
     async fn log_in(
         self,
         member: Arc<dyn Transport>,
         patience: Duration,
         count: u64,
-        told: oneshot::Sender<Failure>,
+        report: oneshot::Sender<Failure>,
     ) {
         let state = &self.login.state;
         let token = match tokio::time::timeout(patience, ask(&self.login, &*member)).await {
-            Ok(Ok((_, token))) => sealed(&token).map(Some),
+            Ok(Ok((_, token))) => to_header(&token).map(Some),
             // Authentication was turned off, or is not turned on yet. Once it is, requests without a token are refused, and then it is asked for again.
             Ok(Err(failure)) if failure.kind == FailureKind::Unprotected => Ok(None),
             Ok(Err(failure)) => Err(failure),
@@ -225,13 +225,13 @@ impl Asking {
             Ok(token) => lock(state).take(token, count),
             Err(failure) => {
                 lock(state).fail(&failure, Instant::now());
-                told.send(failure.before_sending()).ok();
+                report.send(failure.before_sending()).ok();
             }
         }
     }
 }
 
-impl Drop for Asking {
+impl Drop for LoginTask {
     fn drop(&mut self) {
         lock(&self.login.state).asked.retain(|asked| *asked != self.address);
         self.login.ended.send_replace(());
@@ -246,7 +246,7 @@ async fn ask(
 }
 
 /// The token as it is sent.
-fn sealed(token: &str) -> Result<AsciiMetadataValue, Failure> {
+fn to_header(token: &str) -> Result<AsciiMetadataValue, Failure> {
     let mut token = AsciiMetadataValue::try_from(token)
         .map_err(|error| Failure::new(FailureKind::Incompatible, format_args!("its token: {error}")))?;
     token.set_sensitive(true);
@@ -255,7 +255,7 @@ fn sealed(token: &str) -> Result<AsciiMetadataValue, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use super::{ALONE, Failure, FailureKind, PATIENCE_FIRST, SILENCE, State, Turn};
+    use super::{Failure, FailureKind, HEDGE_AFTER, LoginStep, PATIENCE_FIRST, SILENCE, State};
     use tokio::time::Instant;
     use tonic::metadata::AsciiMetadataValue;
 
@@ -267,11 +267,13 @@ mod tests {
     fn each_member_is_asked_once_at_a_time_and_another_one_only_when_it_takes_long() {
         let begun = Instant::now();
         let mut state = State::new(begun);
-        assert!(matches!(state.turn(0, "a", begun), Turn::Ask(PATIENCE_FIRST, 0)));
-        assert!(matches!(state.turn(0, "b", begun), Turn::Wait(until) if until == begun + ALONE));
-        assert!(matches!(state.turn(0, "a", begun + ALONE), Turn::Wait(_)));
-        assert!(matches!(state.turn(0, "b", begun + ALONE), Turn::Ask(..)));
-        assert!(matches!(state.turn(0, "c", begun + ALONE), Turn::Wait(_)));
+        assert!(matches!(state.next_step(0, "a", begun), LoginStep::Ask(PATIENCE_FIRST, 0)));
+        assert!(
+            matches!(state.next_step(0, "b", begun), LoginStep::Wait(until) if until == begun + HEDGE_AFTER)
+        );
+        assert!(matches!(state.next_step(0, "a", begun + HEDGE_AFTER), LoginStep::Wait(_)));
+        assert!(matches!(state.next_step(0, "b", begun + HEDGE_AFTER), LoginStep::Ask(..)));
+        assert!(matches!(state.next_step(0, "c", begun + HEDGE_AFTER), LoginStep::Wait(_)));
     }
 
     #[test]
@@ -279,8 +281,8 @@ mod tests {
         let begun = Instant::now();
         let mut state = State::new(begun);
         state.take(token("token"), 0);
-        assert!(matches!(state.turn(0, "b", begun), Turn::Token(1)));
-        assert!(matches!(state.turn(1, "b", begun), Turn::Ask(..)));
+        assert!(matches!(state.next_step(0, "b", begun), LoginStep::Token(1)));
+        assert!(matches!(state.next_step(1, "b", begun), LoginStep::Ask(..)));
     }
 
     #[test]
@@ -289,10 +291,10 @@ mod tests {
         let mut state = State::new(begun);
         state.take(token("token"), 0);
         state.unanswered = Some(begun);
-        assert!(matches!(state.turn(0, "a", begun + SILENCE / 2), Turn::Token(1)));
-        assert!(matches!(state.turn(0, "a", begun + SILENCE), Turn::Ask(..)));
+        assert!(matches!(state.next_step(0, "a", begun + SILENCE / 2), LoginStep::Token(1)));
+        assert!(matches!(state.next_step(0, "a", begun + SILENCE), LoginStep::Ask(..)));
         state.take(token("next"), state.count);
-        assert!(matches!(state.turn(0, "b", begun + SILENCE), Turn::Token(2)));
+        assert!(matches!(state.next_step(0, "b", begun + SILENCE), LoginStep::Token(2)));
     }
 
     #[test]
@@ -310,9 +312,9 @@ mod tests {
         state.fail(&Failure::new(FailureKind::Denied, "wrong password"), begun);
         for member in ["a", "b"] {
             assert!(
-                matches!(state.turn(0, member, begun), Turn::Refused(failure) if failure.kind == FailureKind::Denied)
+                matches!(state.next_step(0, member, begun), LoginStep::Refused(failure) if failure.kind == FailureKind::Denied)
             );
         }
-        assert!(matches!(state.turn(0, "a", begun + ALONE), Turn::Ask(..)));
+        assert!(matches!(state.next_step(0, "a", begun + HEDGE_AFTER), LoginStep::Ask(..)));
     }
 }

@@ -26,7 +26,7 @@ use tokio::sync::mpsc;
 pub(crate) use connection::{Connection, Endpoint};
 pub(crate) use failure::{Failure, FailureKind};
 pub(crate) use login::Login;
-pub(crate) use stream::{Event, Told, WatchAnswer, WatchOrder, WatchReader};
+pub(crate) use stream::{Event, WatchAnswer, WatchContent, WatchOrder, WatchReader};
 
 /// To the stream that carries watches.
 pub(crate) type Orders = mpsc::UnboundedSender<WatchOrder>;
@@ -94,7 +94,7 @@ pub(crate) struct Read {
     pub(crate) revision: u64,
     pub(crate) keys_only: bool,
     /// What the member that is asked has, without the others (etcd: serializable). It may be behind them.
-    pub(crate) alone: bool,
+    pub(crate) serializable: bool,
 }
 
 impl Read {

@@ -17,9 +17,9 @@ const WAIT: Duration = Duration::from_millis(100);
 
 /// When the next answer goes at the latest. The alarm goes on when an answer has gone with a request: to set one costs as much as what is saved.
 #[derive(Debug, Default)]
-pub(super) struct Answer(Option<Pin<Box<Sleep>>>);
+pub(super) struct DelayedAck(Option<Pin<Box<Sleep>>>);
 
-impl Answer {
+impl DelayedAck {
     /// Whether `bytes`, which are to be sent, are an answer and wait on.
     pub(super) fn waits(&mut self, bytes: &[u8], cx: &mut Context<'_>) -> bool {
         if bytes.len() != BYTES || !bytes.starts_with(&HEAD) {

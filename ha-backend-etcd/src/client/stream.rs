@@ -27,12 +27,12 @@ pub(crate) struct WatchAnswer {
     /// The watch that it is about; -1 for none, also in a refusal.
     pub(crate) id: i64,
     pub(crate) header: Header,
-    pub(crate) told: Told,
+    pub(crate) content: WatchContent,
 }
 
 /// What an answer tells.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Told {
+pub(crate) enum WatchContent {
     /// The watch sees everything behind the revision of the header.
     Created,
     /// The watch was not created, or is ended by the server.
@@ -43,10 +43,10 @@ pub(crate) enum Told {
     Progress,
 }
 
-impl Told {
+impl WatchContent {
     /// The server ended or refused a watch.
     pub(super) fn ended(compact_revision: i64, reason: &str) -> Self {
-        Self::Ended { kind: why(compact_revision, reason), reason: readable(reason) }
+        Self::Ended { kind: end_kind(compact_revision, reason), reason: readable(reason) }
     }
 }
 
@@ -98,7 +98,7 @@ impl fmt::Debug for WatchReader {
 }
 
 /// A refusal comes as an answer with a text, not as a status.
-fn why(compact_revision: i64, reason: &str) -> FailureKind {
+fn end_kind(compact_revision: i64, reason: &str) -> FailureKind {
     if compact_revision != 0 || reason.contains("has been compacted") {
         FailureKind::Compacted
     } else if reason.contains("permission denied") {
@@ -112,7 +112,7 @@ fn why(compact_revision: i64, reason: &str) -> FailureKind {
 
 #[cfg(test)]
 mod tests {
-    use super::{FailureKind, why};
+    use super::{FailureKind, end_kind};
 
     #[test]
     fn the_text_of_a_refused_watch_says_why() {
@@ -130,7 +130,7 @@ mod tests {
             (0, "etcdserver: no leader", FailureKind::Refused),
             (0, "", FailureKind::Refused),
         ] {
-            assert_eq!(why(compacted, reason), kind, "{compacted} {reason}");
+            assert_eq!(end_kind(compacted, reason), kind, "{compacted} {reason}");
         }
     }
 }

@@ -11,7 +11,7 @@ use std::task::{Context, Poll, ready};
 use bytes::{Buf as _, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::pings::Answer;
+use super::pings::DelayedAck;
 
 /// How many bytes are kept at most.
 const KEPT_MAX: usize = 64 * 1024;
@@ -19,17 +19,17 @@ const KEPT_MAX: usize = 64 * 1024;
 const TURNS: u8 = 2;
 
 /// A stream of bytes that keeps what is written until it is flushed for the second time.
-pub(super) struct Together<T> {
+pub(super) struct BufferedStream<T> {
     inner: T,
     kept: BytesMut,
     /// How often others had their turn since the flush began.
     turns: u8,
-    answer: Answer,
+    ack: DelayedAck,
 }
 
-impl<T: AsyncWrite + Unpin> Together<T> {
+impl<T: AsyncWrite + Unpin> BufferedStream<T> {
     pub(super) fn new(inner: T) -> Self {
-        Self { inner, kept: BytesMut::new(), turns: 0, answer: Answer::default() }
+        Self { inner, kept: BytesMut::new(), turns: 0, ack: DelayedAck::default() }
     }
 
     fn poll_pass_on(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -44,25 +44,25 @@ impl<T: AsyncWrite + Unpin> Together<T> {
     }
 }
 
-impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Together<T> {
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for BufferedStream<T> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         into: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         // Whoever has the connection reads whenever it is woken.
-        if self.answer.is_due(cx)
+        if self.ack.is_due(cx)
             && self.poll_pass_on(cx).is_ready()
             && Pin::new(&mut self.inner).poll_flush(cx).is_ready()
         {
             // If it failed the next flush says so: what the server sent before is still to be read.
-            self.answer.is_sent();
+            self.ack.is_sent();
         }
         Pin::new(&mut self.inner).poll_read(cx, into)
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for Together<T> {
+impl<T: AsyncWrite + Unpin> AsyncWrite for BufferedStream<T> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         if self.kept.len() >= KEPT_MAX {
             ready!(self.poll_pass_on(cx))?;
@@ -73,8 +73,8 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Together<T> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let Self { kept, answer, .. } = &mut *self;
-        if answer.waits(kept, cx) {
+        let Self { kept, ack, .. } = &mut *self;
+        if ack.waits(kept, cx) {
             return Poll::Ready(Ok(()));
         }
         if !self.kept.is_empty() && self.turns < TURNS {
@@ -96,7 +96,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Together<T> {
 
 #[cfg(test)]
 mod tests {
-    use super::{KEPT_MAX, Together};
+    use super::{BufferedStream, KEPT_MAX};
     use std::io;
     use std::pin::Pin;
     use std::task::{Context, Poll, Waker};
@@ -135,13 +135,13 @@ mod tests {
         }
     }
 
-    fn together(most: usize) -> Together<Writes> {
-        Together::new(Writes { writes: Vec::new(), most })
+    fn stream(most: usize) -> BufferedStream<Writes> {
+        BufferedStream::new(Writes { writes: Vec::new(), most })
     }
 
     #[tokio::test]
     async fn what_is_written_while_a_flush_lets_others_run_goes_with_it() {
-        let mut stream = together(usize::MAX);
+        let mut stream = stream(usize::MAX);
         stream.write_all(b"head").await.unwrap();
         let mut once = Context::from_waker(Waker::noop());
         assert!(Pin::new(&mut stream).poll_flush(&mut once).is_pending());
@@ -152,7 +152,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_flush_ends_though_nobody_else_wakes_it_and_the_next_one_too() {
-        let mut stream = together(usize::MAX);
+        let mut stream = stream(usize::MAX);
         for piece in [b"one", b"two"] {
             stream.write_all(piece).await.unwrap();
             stream.flush().await.unwrap();
@@ -162,7 +162,7 @@ mod tests {
 
     #[tokio::test]
     async fn more_than_is_kept_and_more_than_is_taken_at_once_arrives_whole() {
-        let mut stream = together(1_000);
+        let mut stream = stream(1_000);
         let bytes: Vec<u8> = (0..3 * KEPT_MAX + 7).map(|at| (at % 251) as u8).collect();
         stream.write_all(&bytes).await.unwrap();
         assert!(stream.kept.len() <= KEPT_MAX);
@@ -170,30 +170,30 @@ mod tests {
         assert_eq!(stream.inner.writes.concat(), bytes);
     }
 
-    const ANSWER: &[u8] = b"\0\0\x08\x06\x01\0\0\0\0measured";
+    const ACK: &[u8] = b"\0\0\x08\x06\x01\0\0\0\0measured";
 
     #[tokio::test]
     async fn an_answer_to_a_ping_goes_with_the_next_request() {
-        let mut stream = together(usize::MAX);
-        stream.write_all(ANSWER).await.unwrap();
+        let mut stream = stream(usize::MAX);
+        stream.write_all(ACK).await.unwrap();
         stream.flush().await.unwrap();
         assert_eq!(stream.inner.writes, [b""; 0]);
         stream.write_all(b"request").await.unwrap();
         stream.flush().await.unwrap();
-        assert_eq!(stream.inner.writes, [[ANSWER, b"request"].concat()]);
+        assert_eq!(stream.inner.writes, [[ACK, b"request"].concat()]);
     }
 
     #[tokio::test]
     async fn an_answer_to_a_ping_goes_alone_if_nothing_else_does() {
         // The second time it is broken in two.
         for most in [usize::MAX, 10] {
-            let mut stream = together(most);
+            let mut stream = stream(most);
             for _ in 0..2 {
-                stream.write_all(ANSWER).await.unwrap();
+                stream.write_all(ACK).await.unwrap();
                 stream.flush().await.unwrap();
                 let reading = tokio::time::timeout(Duration::from_secs(1), stream.read_u8());
                 assert!(reading.await.is_err(), "nothing comes");
-                assert_eq!(stream.inner.writes.concat(), ANSWER);
+                assert_eq!(stream.inner.writes.concat(), ACK);
                 stream.inner.writes.clear();
             }
         }
@@ -201,7 +201,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_ping_is_no_answer_and_goes_at_once() {
-        let mut stream = together(usize::MAX);
+        let mut stream = stream(usize::MAX);
         let ping = b"\0\0\x08\x06\0\0\0\0\0are you?";
         stream.write_all(ping).await.unwrap();
         stream.flush().await.unwrap();

@@ -17,7 +17,7 @@ use tower::{BoxError, service_fn};
 use super::{CrateTransport, PREFIX_BYTES};
 use crate::client::transport::{Renewed, Transport as _};
 use crate::client::{
-    Compare, Header, Is, KeyRange, Lease, Read, Sort, Step, Told, TxnRequest, WatchAnswer, WatchOrder,
+    Compare, Header, Is, KeyRange, Lease, Read, Sort, Step, TxnRequest, WatchAnswer, WatchContent, WatchOrder,
 };
 use crate::client::{convert as own, messages as wire};
 
@@ -104,7 +104,7 @@ fn both_transports_encode_a_transaction_alike() {
         then: [Lease::None, Lease::Of(8), Lease::Keep].map(put).into(),
         otherwise: reads.into(),
     };
-    let one = Step::Read(Read { alone: true, ..Read::revisions(b"r".into()) });
+    let one = Step::Read(Read { serializable: true, ..Read::revisions(b"r".into()) });
     let request = TxnRequest { then: vec![Step::Txn(part.clone()), Step::Delete(b"d".into()), one], ..part };
     let member = Member::answering(b"");
     now(member.transport.txn(request.clone(), None)).unwrap();
@@ -186,7 +186,7 @@ fn an_empty_result_and_an_unknown_event_are_left_out() {
     assert!(answer.found.is_empty() && answer.parts.is_empty());
     let event = wire::Event { kind: 7, kv: Some(wire::KeyValue::default()) }.encode_to_vec();
     let answer = Member::answering(&field(11, &event)).first_watch_answer().unwrap().unwrap();
-    assert_eq!(answer.told, Told::Events(Vec::new()));
+    assert_eq!(answer.content, WatchContent::Events(Vec::new()));
 }
 
 #[test]
