@@ -5,8 +5,9 @@ use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use ha_core::Error;
+use ha_core::backend::check_ttl;
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionRequest};
-use ha_core::{Error, ErrorKind};
 
 use crate::client::Login;
 use crate::config::EtcdConfig;
@@ -56,7 +57,7 @@ impl Backend for EtcdBackend {
     }
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        check_ttl(request.ttl)?;
+        check_ttl(capabilities(), request.ttl)?;
         let session = open::open(self, request).await?;
         Ok(Arc::new(EtcdSession::new(session)))
     }
@@ -78,16 +79,4 @@ pub(crate) fn capabilities() -> &'static Capabilities {
         capabilities
     });
     &CAPABILITIES
-}
-
-fn check_ttl(ttl: Option<Duration>) -> Result<(), Error> {
-    let Capabilities { ttl_min, ttl_max, .. } = capabilities();
-    match ttl {
-        Some(ttl) if ttl < *ttl_min || ttl > *ttl_max => {
-            Err(Error::new(ErrorKind::InvalidInput, "open a session")
-                .on(format_args!("with a ttl of {ttl:?}"))
-                .because(format_args!("etcd takes a ttl of {ttl_min:?} to {ttl_max:?}")))
-        }
-        _ => Ok(()),
-    }
 }

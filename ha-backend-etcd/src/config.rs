@@ -92,29 +92,26 @@ impl EtcdConfig {
                 );
             }
         }
-        if let Some(prefix) = url.option("prefix") {
+        if let Some(prefix) = options.text("prefix") {
             config = config.prefix(prefix)?;
         }
-        if let Some(timeout) = url.duration("timeout")? {
+        if let Some(timeout) = options.duration("timeout")? {
             config = config.timeout(timeout)?;
         }
-        if let Some(hold) = url.duration("hold")? {
+        if let Some(hold) = options.duration("hold")? {
             config = config.recovery_hold(hold);
         }
         if let Some(transport) = options.choice("client", TRANSPORTS)? {
             config = config.transport(transport)?;
         }
-        let path = |key: &str| url.option(key).map(Into::into);
-        let tls = EtcdTls {
-            ca: path("ca"),
-            certificate: path("cert"),
-            key: path("key"),
-            domain: url.option("domain").map(str::to_owned),
-        };
+        options.require_tls_for(&["ca", "cert", "key", "domain"], "etcds:")?;
         if url.scheme().is_tls() {
-            config = config.tls(tls)?;
-        } else if tls != EtcdTls::default() {
-            return Err(invalid("ca, cert, key and domain are for etcds:, and this is etcd:").on(url));
+            config = config.tls(EtcdTls {
+                ca: options.path("ca"),
+                certificate: options.path("cert"),
+                key: options.path("key"),
+                domain: options.text("domain").map(str::to_owned),
+            })?;
         }
         Ok(config)
     }

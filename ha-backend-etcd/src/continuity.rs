@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::runtime::Instant;
 use ha_core::spi::Lineage;
 
 use crate::client::Header;
-use crate::sync::lock;
 
 /// For how long at least no answer may have continued a history before that is proof enough.
 const DOUBTED_MIN: Duration = Duration::from_secs(5);

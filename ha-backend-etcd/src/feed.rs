@@ -9,9 +9,8 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
 use futures_core::Stream;
+use ha_core::backend::lock;
 use ha_core::spi::{Change, Entry, Lineage, Name, Revision, WatchEvent};
-
-use crate::sync::lock;
 
 /// How many entries with untold changes are remembered.
 const UNTOLD_MAX: usize = 1_024;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::runtime::{Backoff, Instant, Runtime};
 use ha_core::spi::{
     Collection, CollectionNames, CollectionPage, Cursor, Lineage, Listing, Page, Revision, SessionId,
@@ -24,7 +25,6 @@ use crate::page::{PageRead, Shown};
 use crate::past::StaleFilter;
 use crate::pool::Member;
 use crate::slots::Slots;
-use crate::sync::lock;
 
 /// How much of what a commit reads back is remembered.
 const LATEST_MAX: usize = 4;

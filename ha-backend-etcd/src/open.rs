@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use ha_core::backend::{lock, session_record};
 use ha_core::runtime::Backoff;
 use ha_core::spi::{SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
@@ -18,8 +19,6 @@ use crate::over::Why;
 use crate::page::session_text;
 use crate::plan::STEPS_MAX;
 use crate::pool::{Endpoints, Lane};
-use crate::record;
-use crate::sync::lock;
 use crate::version::Version;
 
 const OPERATION: &str = "open a session";
@@ -101,7 +100,7 @@ async fn attempt(
     ttl: Duration,
 ) -> Result<Result<Arc<SessionInner>, Failure>, Error> {
     let lease = id(request);
-    let label = record::encode(&request.node, ttl);
+    let label = session_record(&request.node, ttl);
     let wanted = GrantedLease { lease, ttl };
     let member = client.endpoints.pick(client.now());
     let seconds = i64::try_from(ttl.as_secs() + u64::from(ttl.subsec_nanos() > 0)).unwrap_or(i64::MAX);

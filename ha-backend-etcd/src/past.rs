@@ -6,9 +6,8 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::runtime::Instant;
-
-use crate::sync::lock;
 
 /// How far a member may be behind.
 const LATE: Duration = Duration::from_millis(500);

@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::runtime::Instant;
 
 use crate::client::{Connection, Endpoint, Failure};
-use crate::sync::lock;
 
 /// How long a member is avoided after its first failure; twice as long after each further one.
 const AVOIDED_FIRST: Duration = Duration::from_millis(200);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::Error;
+use ha_core::backend::lock;
 use ha_core::runtime::{Instant, within};
 use ha_core::spi::Renewal;
 use tokio::sync::mpsc;
@@ -12,7 +13,6 @@ use crate::client::{Connection, Failure, FailureKind, Read};
 use crate::link::{GrantedLease, SessionInner};
 use crate::over::Why;
 use crate::pool::{Lane, Member};
-use crate::sync::lock;
 
 const OPERATION: &str = "renew the session";
 

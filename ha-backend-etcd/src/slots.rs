@@ -1,9 +1,8 @@
 //! Which slots of a session are free.
 
+use ha_core::backend::lock;
 use std::collections::BTreeSet;
 use std::sync::Mutex;
-
-use crate::sync::lock;
 
 /// The slots of one session. A slot belongs to one operation until that is resolved; then the next one overwrites it.
 #[derive(Debug, Default)]

@@ -9,13 +9,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha_core::Secret;
+use ha_core::backend::lock;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 use tonic::metadata::AsciiMetadataValue;
 
 use super::transport::Transport;
 use super::{Failure, FailureKind, Header};
-use crate::sync::lock;
 
 /// When another member is asked as well. For as long a refusal counts for all.
 const HEDGE_AFTER: Duration = Duration::from_secs(1);
