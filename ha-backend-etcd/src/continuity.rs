@@ -192,7 +192,7 @@ mod tests {
         assert_eq!((verify(101, 59), verify(42, 60), verify(43, 69)), (0, 0, 0), "it was");
         assert_eq!(verify(44, 70), 1);
         assert_eq!((verify(45, 71), rollback.known().revision), (1, 45));
-        assert_eq!(rollback.hold(at(71)), Some(at(80)), "holders elsewhere are not asked");
+        assert_eq!(rollback.lineage(at(71)).hold_until(), Some(at(80)), "holders elsewhere are not asked");
     }
 
     #[test]
@@ -203,12 +203,15 @@ mod tests {
         assert!(rollback.roll_back(0, header(7, 40), at(0)));
         assert!(!rollback.roll_back(0, header(7, 41), at(1)), "it is the same break");
         assert_eq!(rollback.lineage(at(0)).generation(), 1);
-        assert_eq!(rollback.hold(at(9)), Some(at(10)));
-        assert_eq!(rollback.hold(at(20)), Some(at(21)), "tokens would be given out again");
+        assert_eq!(rollback.lineage(at(9)).hold_until(), Some(at(10)));
+        assert_eq!(rollback.lineage(at(20)).hold_until(), Some(at(21)), "tokens would be given out again");
         assert_eq!(rollback.verify(rollback.known(), header(7, 100), at(0)), Verdict::Continued);
-        assert!(rollback.hold(at(20)).is_some(), "the next token has to be larger, not the same");
+        assert!(
+            rollback.lineage(at(20)).hold_until().is_some(),
+            "the next token has to be larger, not the same"
+        );
         rollback.verify(rollback.known(), header(7, 101), at(0));
-        assert_eq!(rollback.hold(at(20)), None);
+        assert_eq!(rollback.lineage(at(20)).hold_until(), None);
         assert!(rollback.roll_back(1, header(9, 300), at(30)), "another cluster");
         assert_eq!(rollback.lineage(at(30)).hold_until(), Some(at(40)));
     }
