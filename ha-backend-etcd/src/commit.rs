@@ -37,23 +37,11 @@ impl SessionInner {
     pub(crate) fn commit(self: &Arc<Self>, txn: Txn) -> Result<Finish, Error> {
         self.check(OPERATION)?;
         let grant = self.require_lease(OPERATION)?;
-        self.refuse_grants(&txn)?;
+        self.client.rollback.admit_grants(&txn, self.client.now())?;
         let plan = Plan::new(txn, self.next_operation(), grant.lease, &self.layout)?;
         let session = Arc::clone(self);
         let work: BoxFuture<'static, _> = Box::pin(async move { session.carry_out(&plan).await });
         Ok(Finish { session: Arc::clone(self), work: Some(work) })
-    }
-
-    fn refuse_grants(&self, txn: &Txn) -> Result<(), Error> {
-        match self.client.rollback.hold(self.client.now()) {
-            Some(until) if txn.is_granting() => Err(Error::new(ErrorKind::Recovering, OPERATION)
-                .because(
-                    "the store went back to an older state and new grants are held back; \
-                     raise the base of the tokens and restart, or try again later",
-                )
-                .with_until(until)),
-            _ => Ok(()),
-        }
     }
 
     async fn carry_out(self: &Arc<Self>, plan: &Plan) -> Result<Outcome, Error> {

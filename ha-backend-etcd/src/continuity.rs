@@ -9,17 +9,15 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use ha_core::backend::lock;
+use ha_core::Error;
+use ha_core::backend::{RollbackState, lock};
 use ha_core::runtime::Instant;
-use ha_core::spi::Lineage;
+use ha_core::spi::{Lineage, Txn};
 
 use crate::client::Header;
 
 /// For how long at least no answer may have continued a history before that is proof enough.
 const DOUBTED_MIN: Duration = Duration::from_secs(5);
-
-/// How far ahead `until` lies while the revision has not come back to where it was.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
 
 /// What one backend, with all its sessions, knows of the store.
 #[derive(Debug, Default)]
@@ -31,16 +29,11 @@ pub(crate) struct RollbackDetector {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct State {
-    /// The latest that was answered in this history.
-    known: Header,
-    /// Since when there were answers, and none that continued the history.
+    history: RollbackState,
+    /// The id of the cluster that has this history; 0 before its first answer.
+    cluster: u64,
+    /// Since when no answer has continued the history.
     doubted_since: Option<Instant>,
-    generation: u64,
-    hold_until: Option<Instant>,
-    /// The revision that has to be passed before anything is granted again.
-    barrier: u64,
-    /// For how long a holder that the store forgot may go on believing in its grant.
-    hold: Duration,
 }
 
 /// What an answer says about the history.
@@ -56,13 +49,13 @@ pub(crate) enum Verdict {
 impl RollbackDetector {
     /// Notes that grants can last for `ttl`.
     pub(crate) fn expect_ttl(&self, ttl: Duration) {
-        let mut state = lock(&self.state);
-        state.hold = state.hold.max(ttl);
+        lock(&self.state).history.expect_ttl(ttl);
     }
 
     /// What is known now. An answer to a request that is sent from now on has to be as new.
     pub(crate) fn known(&self) -> Header {
-        lock(&self.state).known
+        let state = lock(&self.state);
+        Header { cluster: state.cluster, revision: state.history.revision(), term: 0 }
     }
 
     /// Judges a linearizable answer to a request that was sent when `floor` was known, and learns from it.
@@ -71,13 +64,12 @@ impl RollbackDetector {
         let verdict = state.verdict(floor, answer);
         if verdict == Verdict::Continued {
             state.doubted_since = None;
-            state.known.cluster = answer.cluster;
-            state.known.revision = state.known.revision.max(answer.revision);
-            state.known.term = state.known.term.max(answer.term);
+            state.cluster = answer.cluster;
+            state.history.saw(answer.revision);
             return verdict;
         }
         let since = *state.doubted_since.get_or_insert(now);
-        if now.saturating_since(since) >= state.hold.max(DOUBTED_MIN) {
+        if now.saturating_since(since) >= state.history.longest_ttl().max(DOUBTED_MIN) {
             // No session was renewed for so long: there is none that could prove it by a write, and none that it takes anything from.
             state.roll_back(answer, now);
         }
@@ -87,7 +79,7 @@ impl RollbackDetector {
     /// The history of `generation` is over, as the proven answer shows. True for the first one to say so.
     pub(crate) fn roll_back(&self, generation: u64, answer: Header, now: Instant) -> bool {
         let mut state = lock(&self.state);
-        if state.generation != generation {
+        if state.history.generation() != generation {
             return false;
         }
         state.roll_back(answer, now);
@@ -107,26 +99,23 @@ impl RollbackDetector {
 
     /// The generation of the history.
     pub(crate) fn generation(&self) -> u64 {
-        lock(&self.state).generation
+        lock(&self.state).history.generation()
     }
 
     /// The lineage of an answer that is given now.
     pub(crate) fn lineage(&self, now: Instant) -> Lineage {
-        let lineage = Lineage::new(self.generation());
-        self.hold(now).map_or(lineage, |until| lineage.held_until(until))
+        lock(&self.state).history.lineage(now)
     }
 
-    /// Until when nothing is granted.
-    pub(crate) fn hold(&self, now: Instant) -> Option<Instant> {
-        let state = lock(&self.state);
-        let behind = (state.known.revision <= state.barrier && state.barrier > 0).then_some(now + ASK_AGAIN);
-        state.hold_until.filter(|until| *until > now).max(behind)
+    /// Refuses a transaction that grants something while grants are held back.
+    pub(crate) fn admit_grants(&self, txn: &Txn, now: Instant) -> Result<(), Error> {
+        lock(&self.state).history.admit_grants(txn, now)
     }
 }
 
 impl State {
     fn verdict(&self, floor: Header, answer: Header) -> Verdict {
-        if self.known.cluster != 0 && answer.cluster != self.known.cluster {
+        if self.cluster != 0 && answer.cluster != self.cluster {
             Verdict::Foreign
         } else if floor.cluster == answer.cluster && answer.revision < floor.revision {
             Verdict::WentBack
@@ -136,17 +125,16 @@ impl State {
     }
 
     fn roll_back(&mut self, answer: Header, now: Instant) {
-        tracing::error!(
-            known = ?self.known, ?answer,
-            "the store went back: was it restored from a backup? all grants are given up, and new ones are held back; \
-             raise the base of the tokens, or restore with a bumped revision"
-        );
-        self.barrier = self.barrier.max(self.known.revision);
-        self.known = answer;
+        if answer.cluster != self.cluster {
+            tracing::warn!(
+                known = format_args!("{:x}", self.cluster),
+                "another cluster has replaced the known one: {:x}",
+                answer.cluster
+            );
+        }
+        self.history.roll_back(answer.revision, now);
+        self.cluster = answer.cluster;
         self.doubted_since = None;
-        self.generation += 1;
-        let until = now + self.hold;
-        self.hold_until = Some(self.hold_until.map_or(until, |held| held.max(until)));
     }
 }
 
