@@ -7,16 +7,15 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use ha_core::backend::{WatchBuffer, WatchNotice, WatchSender, watch_channel};
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{WatchStream, WatchTarget};
 use tokio::sync::mpsc;
 
 use crate::client::{KeyRange, Orders, WatchAnswer, WatchContent, WatchOrder, WatchReader};
-use crate::feed::{Feed, FeedStream, Notice};
 use crate::learn::Fetched;
 use crate::link::SessionInner;
 use crate::pool::{Lane, Member};
-use crate::target::Target;
 use crate::watches::WatchTable;
 
 /// The watch of the session's own record, the first one of each stream.
@@ -33,7 +32,7 @@ const USEFUL: Duration = Duration::from_secs(1);
 /// What the consumers ask for.
 #[derive(Debug)]
 pub(crate) enum Command {
-    Watch { id: i64, target: Box<Target>, feed: Arc<Feed> },
+    Watch { id: i64, target: WatchTarget, buffer: WatchSender },
     Refresh(i64),
     Drop(i64),
 }
@@ -53,36 +52,21 @@ impl Hub {
 
     /// Watches `target`.
     pub(crate) fn watch(&self, target: WatchTarget) -> WatchStream {
-        let layout = &self.session.layout;
-        let feed = Arc::new(Feed::default());
         let id = self.next.fetch_add(1, Ordering::Relaxed);
         let commands = self.commands.get_or_init(|| self.start());
-        let target = match target {
-            WatchTarget::Entry(key) => {
-                let range = KeyRange::one(layout.entry(&key));
-                Some(Target::new(key.collection().clone(), range, layout.watched_range(&key)))
-            }
-            WatchTarget::Collection(collection) => {
-                let range = layout.entries(&collection, None);
-                Some(Target::new(collection, range.clone(), range))
-            }
-            // The contract may grow; of what is not understood nothing can be shown.
-            _ => None,
-        };
-        let watch =
-            target.map(|target| Command::Watch { id, target: Box::new(target), feed: Arc::clone(&feed) });
-        if watch.is_none_or(|watch| commands.send(watch).is_err()) {
-            feed.end(None);
-        }
-        let commands = commands.clone();
-        WatchStream::new(FeedStream::new(feed, move |notice| {
+        let notices = commands.clone();
+        let (buffer, stream) = watch_channel(move |notice| {
             let command = match notice {
-                Notice::Refresh => Command::Refresh(id),
-                Notice::Dropped => Command::Drop(id),
+                WatchNotice::SnapshotNeeded => Command::Refresh(id),
+                WatchNotice::Dropped => Command::Drop(id),
             };
-            // Once the session is over nobody needs to know.
-            commands.send(command).ok();
-        }))
+            // The dispatcher ends with the session.
+            notices.send(command).ok();
+        });
+        if commands.send(Command::Watch { id, target, buffer: buffer.clone() }).is_err() {
+            buffer.update(WatchBuffer::end);
+        }
+        stream
     }
 
     fn start(&self) -> mpsc::UnboundedSender<Command> {

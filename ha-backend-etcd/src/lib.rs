@@ -43,7 +43,6 @@ mod closing;
 mod commit;
 mod config;
 mod continuity;
-mod feed;
 mod hosts;
 mod hub;
 mod joint;

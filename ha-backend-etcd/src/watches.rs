@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use ha_core::backend::{WatchBuffer, WatchSender};
 use ha_core::runtime::Instant;
-use ha_core::spi::Stamp;
+use ha_core::spi::{Revision, Stamp, WatchTarget};
 
-use crate::client::{Event, FailureKind, Orders, WatchAnswer, WatchContent, WatchOrder};
-use crate::feed::Feed;
+use crate::client::{Event, FailureKind, KeyRange, Orders, WatchAnswer, WatchContent, WatchOrder};
 use crate::hub::{Command, RECORD};
 use crate::late::{PollSchedule, Unsynced};
 use crate::learn::{self, FetchSender, Fetched, Reading};
@@ -26,7 +26,7 @@ const IDLE_MAX: usize = 1;
 #[derive(Debug)]
 struct Watch {
     target: Target,
-    feed: Arc<Feed>,
+    buffer: WatchSender,
     /// What the server calls it.
     wire_id: i64,
     /// Whether its events may come late.
@@ -79,18 +79,12 @@ impl WatchTable {
     /// Does what a consumer asks for; what has to be ordered waits if there is no stream.
     pub(crate) fn command(&mut self, command: Command, orders: Option<&Orders>) {
         match command {
-            Command::Watch { id, target, feed } => {
+            Command::Watch { id, target, buffer } => {
+                let Some(target) = self.target(target) else { return buffer.update(WatchBuffer::end) };
                 let refresh_at = self.next_refresh();
                 let held = VecDeque::new();
-                let watch = Watch {
-                    target: *target,
-                    feed,
-                    wire_id: id,
-                    unsynced: None,
-                    reading: 0,
-                    held,
-                    refresh_at,
-                };
+                let watch =
+                    Watch { target, buffer, wire_id: id, unsynced: None, reading: 0, held, refresh_at };
                 self.watches.insert(id, watch);
                 if let Some(orders) = orders
                     && !self.adopt(id)
@@ -108,6 +102,22 @@ impl WatchTable {
                     self.drop_watch(&watch, orders);
                 }
             }
+        }
+    }
+
+    /// Returns `None` for a kind of target that this release does not know.
+    fn target(&self, target: WatchTarget) -> Option<Target> {
+        let layout = &self.session.layout;
+        match target {
+            WatchTarget::Entry(key) => {
+                let range = KeyRange::one(layout.entry(&key));
+                Some(Target::new(key.collection().clone(), range, layout.watched_range(&key)))
+            }
+            WatchTarget::Collection(collection) => {
+                let range = layout.entries(&collection, None);
+                Some(Target::new(collection, range.clone(), range))
+            }
+            _ => None,
         }
     }
 
@@ -279,7 +289,7 @@ impl WatchTable {
         };
         tracing::warn!(session = %self.session.id, reason, "the server ended a watch");
         if watch.interrupted() {
-            watch.feed.interrupt();
+            watch.buffer.update(WatchBuffer::interrupt);
         }
         if kind != FailureKind::Compacted {
             // Permission or token: a new stream logs in again, after a pause.
@@ -338,7 +348,7 @@ impl WatchTable {
         if unproven.is_some() || !watch.held.is_empty() {
             watch.held.extend(updates.into_iter().map(|update| (self.checks_begun, update)));
         } else {
-            updates.into_iter().for_each(|update| watch.feed(&self.session, update));
+            updates.into_iter().for_each(|update| watch.push(&self.session, update));
         }
     }
 
@@ -346,7 +356,7 @@ impl WatchTable {
         for watch in self.watches.values_mut() {
             let proven = watch.held.partition_point(|(needs, _)| *needs <= check);
             let proven: Vec<_> = watch.held.drain(..proven).collect();
-            proven.into_iter().for_each(|(_, update)| watch.feed(&self.session, update));
+            proven.into_iter().for_each(|(_, update)| watch.push(&self.session, update));
         }
     }
 
@@ -355,7 +365,7 @@ impl WatchTable {
         self.ordered.clear();
         for watch in self.watches.values_mut() {
             watch.interrupted();
-            watch.feed.interrupt();
+            watch.buffer.update(WatchBuffer::interrupt);
         }
     }
 
@@ -363,7 +373,12 @@ impl WatchTable {
     pub(crate) fn end(&mut self) {
         let history = self.session.over.why() == Some(Why::History);
         let discontinuity = history.then(|| self.session.lineage());
-        self.watches.values().for_each(|watch| watch.feed.end(discontinuity));
+        for watch in self.watches.values() {
+            watch.buffer.update(|buffer| {
+                discontinuity.into_iter().for_each(|lineage| buffer.discontinuity(lineage));
+                buffer.end();
+            });
+        }
     }
 
     /// Reads anew what was not read for long.
@@ -403,13 +418,15 @@ impl WatchTable {
 }
 
 impl Watch {
-    fn feed(&self, session: &SessionInner, update: Update) {
+    fn push(&self, session: &SessionInner, update: Update) {
         session.show(update.revision());
-        let lineage = session.lineage();
-        match update {
-            Update::Snapshot(entries, revision) => self.feed.snapshot(entries, revision, lineage),
-            Update::Changed(changes, revision) => self.feed.changed(changes, revision, lineage),
-        }
+        let (revision, lineage) = (Revision::new(update.revision()), session.lineage());
+        self.buffer.update(|buffer| match update {
+            Update::Snapshot(entries, _) => buffer.snapshot(entries.into_values(), revision, lineage),
+            Update::Changed(changes, _) => {
+                buffer.changed(changes.into_iter().map(|(_, change)| change), revision, lineage)
+            }
+        });
     }
 
     /// What happens now nobody sees. True if somebody believes in the view.

@@ -4,7 +4,7 @@ use std::fmt;
 use std::marker::PhantomData;
 
 use bytes::Buf;
-use futures_core::Stream;
+use futures_util::Stream;
 use http::uri::PathAndQuery;
 use prost::Message;
 use tonic::client::Grpc;
