@@ -6,14 +6,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::Error;
-use ha_core::backend::check_ttl;
+use ha_core::backend::{CheckedSession, check_ttl};
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionRequest};
 
 use crate::client::Login;
 use crate::config::EtcdConfig;
 use crate::continuity::RollbackDetector;
-use crate::open;
-use crate::session::EtcdSession;
+use crate::open::Opener;
 
 /// An etcd cluster as a store.
 ///
@@ -58,8 +57,8 @@ impl Backend for EtcdBackend {
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         check_ttl(capabilities(), request.ttl)?;
-        let session = open::open(self, request).await?;
-        Ok(Arc::new(EtcdSession::new(session)))
+        let session = Opener::new(self, request)?.open().await?;
+        Ok(Arc::new(CheckedSession::new(session)))
     }
 }
 

@@ -4,14 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use ha_core::runtime::{Backoff, Instant, Runtime, within};
+use ha_core::backend::{Retry, SessionContext};
+use ha_core::runtime::{Instant, Runtime, within};
 
 use crate::client::{Connection, Failure, FailureKind, Found, Header, Read, TxnAnswer, TxnRequest};
 use crate::continuity::{RollbackDetector, Verdict};
 use crate::pool::{Endpoints, Lane, Member};
-
-/// For how long a request is tried whose caller waits, before it is said to be not done.
-const PATIENCE: Duration = Duration::from_secs(5);
 
 /// No attempt is prolonged beyond this for a slow member.
 const LONGEST: Duration = Duration::from_secs(4);
@@ -54,11 +52,6 @@ impl Client {
     /// `limit`, or as much of `wanted` as a slow member is given.
     pub(crate) fn prolong(&self, limit: Duration, wanted: Duration) -> Duration {
         limit.max(wanted.min(self.longest))
-    }
-
-    /// When a request that begins now is given up.
-    pub(crate) fn give_up_at(&self) -> Instant {
-        self.now() + PATIENCE.max(self.timeout * 3)
     }
 
     /// One attempt at `member`. A timeout leaves unknown whether it was done, and the connection is not used again.
@@ -142,31 +135,21 @@ impl Client {
     }
 
     /// Reads, on one member after the other, until one answers or patience is over.
-    pub(crate) async fn read(&self, read: Read) -> Result<(Header, Found), Failure> {
-        self.insist(|| self.read_once(&read)).await
+    pub(crate) async fn read(
+        &self,
+        context: &SessionContext,
+        read: Read,
+    ) -> Result<(Header, Found), Failure> {
+        retry_read(context, || self.read_once(&read)).await
     }
 
     /// The same for several things at one instant: a transaction that changes nothing.
-    pub(crate) async fn read_txn(&self, reads: TxnRequest) -> Result<TxnAnswer, Failure> {
-        self.insist(|| self.txn(reads.clone())).await
-    }
-
-    async fn insist<T, F>(&self, attempt: impl Fn() -> F) -> Result<T, Failure>
-    where
-        F: Future<Output = Result<T, Failure>>,
-    {
-        let give_up = self.give_up_at();
-        let mut backoff = Backoff::urgent();
-        loop {
-            let failure = match attempt().await {
-                Ok(answer) => return Ok(answer),
-                Err(failure) => failure,
-            };
-            if !failure.is_transient() || self.now() >= give_up {
-                return Err(failure);
-            }
-            backoff.wait(&*self.runtime).await;
-        }
+    pub(crate) async fn read_txn(
+        &self,
+        context: &SessionContext,
+        reads: TxnRequest,
+    ) -> Result<TxnAnswer, Failure> {
+        retry_read(context, || self.txn(reads.clone())).await
     }
 
     /// Reads, on one member.
@@ -253,4 +236,22 @@ impl Client {
 
 fn is_as_new(header: Header, floor: Header) -> bool {
     header.cluster == floor.cluster && header.revision >= floor.revision
+}
+
+/// Repeats a read after transient failures, until the deadline or the end of the session.
+async fn retry_read<T, F>(context: &SessionContext, attempt: impl Fn() -> F) -> Result<T, Failure>
+where
+    F: Future<Output = Result<T, Failure>>,
+{
+    let mut retry = Retry::new(context, "read");
+    loop {
+        let failure = match attempt().await {
+            Err(failure) if failure.is_transient() => failure,
+            result => return result,
+        };
+        // The caller needs the class of the failure, which an `Error` does not keep.
+        if retry.after(failure.duplicate().into_error("read")).await.is_err() {
+            return Err(failure);
+        }
+    }
 }

@@ -1,315 +1,299 @@
-//! A commit: sent, resolved where its answer is lost, and finished also when nobody waits for it any more.
+//! The steps of a commit. [`CommitProtocol`] explains why they apply it exactly once.
 //!
-//! There is at most one copy of a transaction that can be done. Its answer decides. Without an answer the copy is killed first:
-//! the record of the session, which guards it, is modified. Then a look at what it would have left shows whether it was done before
-//! that; if not it is sent again. "Time out, read, conclude" would be wrong: what is absent now can appear later.
+//! The epoch is the revision at which the session's record was last modified. Every transaction
+//! compares it, so a write to the record fences off all copies that are under way.
 //!
-//! A proxy on the way may break the rule and send a transaction twice. Then the answer that comes is that to the second copy,
-//! which is refused because of what the first one did. So a refusal is compared with the mark that the transaction leaves.
+//! A proxy may send a copy twice. The answer is then that to the second copy, which conflicts with
+//! the first one. So each refusal is compared with the mark that the transaction leaves.
 
-use std::future::Future;
-use std::pin::Pin;
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
-use std::task::{Context, Poll, ready};
+use std::sync::{Arc, Weak};
 
-use ha_core::runtime::{Backoff, BoxFuture, Runtime};
-use ha_core::spi::{Committed, Conflict, Key, Outcome, Revision, Stamp, Txn};
-use ha_core::{Effect, Error, ErrorKind};
+use ha_core::backend::{Attempt, CommitProtocol, EndReason, OpSlot, find_commit};
+use ha_core::spi::{Committed, Conflict, Lineage, Listing, Outcome, Revision, Stamp, Txn};
+use ha_core::{Error, ErrorKind};
 
-use crate::client::{Compare, Failure, FailureKind, Found, Is, Read, Step, TxnAnswer, TxnRequest};
-use crate::link::{Ended, SessionInner};
-use crate::over::Why;
-use crate::page::Detail;
+use crate::client::{
+    Compare, Failure, FailureKind, Found, Header, Is, Lease, Read, Step, TxnAnswer, TxnRequest,
+};
+use crate::joint::BatchQueue;
+use crate::link::SessionInner;
 use crate::plan::{Decided, Evidence, Plan};
 
 const OPERATION: &str = "commit";
 
-/// What is known once no copy of a request can be done any more.
-enum Looked {
-    /// It was done, at this revision.
-    Applied(u64),
-    NotDone,
+/// A transaction, with what its attempts share.
+#[derive(Debug)]
+pub(crate) struct Commit {
+    plan: Plan,
+    slot: Option<OpSlot>,
+    /// Whether the next copy may go in a batch.
+    may_batch: bool,
 }
 
-impl SessionInner {
-    /// Commits `txn`. Dropped before its end, it is finished in the background and what it created is deleted.
-    pub(crate) fn commit(self: &Arc<Self>, txn: Txn) -> Result<Finish, Error> {
-        self.check(OPERATION)?;
+impl Commit {
+    fn slot(&self) -> Option<u32> {
+        self.slot.as_ref().map(OpSlot::number)
+    }
+}
+
+impl AsRef<Txn> for Commit {
+    fn as_ref(&self) -> &Txn {
+        self.plan.txn()
+    }
+}
+
+impl CommitProtocol for SessionInner {
+    type Plan = Commit;
+
+    fn lineage(&self) -> Lineage {
+        self.client.rollback.lineage(self.client.now())
+    }
+
+    async fn plan(self: &Arc<Self>, txn: Txn) -> Result<Commit, Error> {
         let grant = self.require_lease(OPERATION)?;
         self.client.rollback.admit_grants(&txn, self.client.now())?;
-        let plan = Plan::new(txn, self.next_operation(), grant.lease, &self.layout)?;
-        let session = Arc::clone(self);
-        let work: BoxFuture<'static, _> = Box::pin(async move { session.carry_out(&plan).await });
-        Ok(Finish { session: Arc::clone(self), work: Some(work) })
+        let operation = format!("{}.{:x}", self.id(), self.context.next_operation());
+        let plan = Plan::new(txn, operation, grant.lease, &self.layout)?;
+        let slot = if plan.evidence == Evidence::Slot { Some(self.slots.take().await) } else { None };
+        Ok(Commit { may_batch: plan.is_batchable(), plan, slot })
     }
 
-    async fn carry_out(self: &Arc<Self>, plan: &Plan) -> Result<Outcome, Error> {
-        let slot = (plan.evidence == Evidence::Slot).then(|| self.slots.take());
-        let number = slot.as_ref().map(|slot| slot.number);
-        let give_up = self.client.give_up_at();
-        let mut backoff = Backoff::urgent();
-        let mut joins = plan.is_batchable();
-        loop {
-            // Nothing of it is under way here.
-            self.check(OPERATION)?;
-            self.lineage().admit(plan.txn())?;
-            let fence = self.fence.load(Ordering::Acquire);
-            let request = plan.request(&self.layout, &self.record, fence, number);
-            let answer = match joins {
-                true => self.send_batched(plan, request).await,
-                false => self.client.txn(request).await,
-            };
-            let failure = match answer {
-                Ok(answer) => match self.decided(plan, number, fence, answer).await? {
-                    Decided::Applied { revision, found } => {
-                        self.note_alive(revision);
-                        self.read_back(revision, &found);
-                        return self.committed(plan, revision, found).await;
-                    }
-                    Decided::AppliedBefore(revision) => return self.committed_late(plan, revision).await,
-                    Decided::Refused(keys) if !keys.is_empty() => return Ok(self.conflict(keys)),
-                    // What was in the way is gone, or the fence is known now.
-                    Decided::Refused(_) | Decided::Unexplained | Decided::Fenced(_) => continue,
-                    Decided::SessionOver => return Err(self.end(Why::Lost).0.error(OPERATION)),
-                },
-                Err(failure) => failure,
-            };
-            let failure = match self.after(plan, number, fence, failure).await? {
-                Ok(revision) => return self.committed_late(plan, revision).await,
-                Err(failure) => failure,
-            };
-            // It may have been another one in the same request that was refused.
-            let joined = std::mem::replace(&mut joins, false);
-            if !(failure.is_transient() || joined) || self.client.now() >= give_up {
-                return Err(failure.into_error(OPERATION));
-            }
-            backoff.wait(&**self.runtime()).await;
-        }
-    }
-
-    /// What an answer decided, also where that takes another look.
-    async fn decided(
-        self: &Arc<Self>,
-        plan: &Plan,
-        slot: Option<u32>,
-        fence: u64,
-        answer: TxnAnswer,
-    ) -> Result<Decided, Error> {
-        match plan.decided(&self.record, fence, answer) {
-            Decided::Unexplained => self.explain(plan).await.map_err(|failure| failure.into_error(OPERATION)),
-            Decided::Fenced(current) => {
-                self.learn_fence(fence, current).await;
-                if !plan.is_marked() {
-                    return Ok(Decided::Fenced(current));
-                }
-                // A copy that went ahead may have been done under the fence before.
-                match self.look(plan, slot, current).await {
-                    Ok(Looked::Applied(revision)) => Ok(Decided::AppliedBefore(revision)),
-                    Ok(Looked::NotDone) => Ok(Decided::Fenced(current)),
-                    Err(Ended(why)) => Err(why.error(OPERATION).with_effect(effect_of(plan.txn()))),
-                }
-            }
-            decided => Ok(decided),
-        }
-    }
-
-    fn conflict(&self, keys: Vec<Key>) -> Outcome {
-        Outcome::Conflict(Conflict::new(keys, self.lineage()))
-    }
-
-    /// Looks which conditions are in the way of a transaction that was refused. As of then it would be refused because of them, whatever it was before.
-    /// None if the session is over by then: its entries are gone with it, and that is in nobody's way.
-    async fn explain(&self, plan: &Plan) -> Result<Decided, Failure> {
-        let mut guard_reads = plan.guard_reads();
-        if plan.evidence == Evidence::Entries && plan.is_marked() {
-            let marks = plan.mark_keys(&self.layout, None);
-            guard_reads.extend(marks.into_iter().map(|key| Step::Read(Read::key(key))));
-        }
-        guard_reads.push(Step::Read(Read::revisions(self.record.clone())));
-        let guard_reads = TxnRequest { then: guard_reads, ..TxnRequest::default() };
-        let found = self.client.read_txn(guard_reads).await?.found;
-        let is_alive = found.last().is_some_and(|record| !record.kvs.is_empty());
-        Ok(match plan.mark(&found) {
-            Some(revision) => Decided::AppliedBefore(revision),
-            None if is_alive => Decided::Refused(plan.contradicted(&found)),
-            None => Decided::Refused(Vec::new()),
-        })
-    }
-
-    /// Finds out what a failure leaves: `Ok` for a commit at that revision, or the failure if nothing was or will be done.
-    async fn after(
-        self: &Arc<Self>,
-        plan: &Plan,
-        slot: Option<u32>,
-        fence: u64,
-        failure: Failure,
-    ) -> Result<Result<u64, Failure>, Error> {
-        if failure.kind == FailureKind::LeaseNotFound {
-            return Err(self.end(Why::Lost).0.error(OPERATION));
-        }
-        if plan.evidence == Evidence::None || failure.is_not_applied() {
-            return Ok(Err(failure));
-        }
-        let killed = match failure.kind {
-            // The server answered, so that nothing is under way; but full servers are known to do what they refuse.
-            FailureKind::NoSpace => Ok(fence),
-            _ => self.kill(fence).await,
-        };
-        let looked = match killed {
-            Ok(killed) => self.look(plan, slot, killed).await,
-            Err(ended) => Err(ended),
-        };
-        self.doubts.fetch_add(u64::from(looked.is_ok()), Ordering::Relaxed);
-        match looked {
-            Ok(Looked::Applied(revision)) => Ok(Ok(revision)),
-            Ok(Looked::NotDone) => Ok(Err(failure)),
-            Err(Ended(why)) => {
-                let error = Error::new(ErrorKind::SessionLost, OPERATION).with_effect(effect_of(plan.txn()));
-                Err(error.because(format_args!("{}; its answer was lost before: {failure}", why.reason())))
-            }
-        }
-    }
-
-    /// Looks for what the request left. Every copy of it is dead.
-    async fn look(self: &Arc<Self>, plan: &Plan, slot: Option<u32>, killed: u64) -> Result<Looked, Ended> {
-        let mut backoff = Backoff::patient();
-        loop {
-            if let Some(why) = self.over.why() {
-                return Err(Ended(why));
-            }
-            let keys = plan.mark_keys(&self.layout, slot);
-            let reads = keys.into_iter().map(|key| Step::Read(Read::key(key))).collect();
-            let alive = Compare { key: self.record.clone(), is: Is::Present };
-            let request = TxnRequest { when: vec![alive], then: reads, otherwise: Vec::new() };
-            match self.client.txn(request).await {
-                Ok(answer) if answer.succeeded => {
-                    return Ok(plan
-                        .applied_at(&answer.found, killed)
-                        .map_or(Looked::NotDone, Looked::Applied));
-                }
-                // What the session had is gone with it, and the traces too.
-                Ok(_) => return Err(self.end(Why::Lost)),
-                Err(failure) => tracing::debug!(session = %self.id, %failure, "cannot look yet"),
-            }
-            backoff.wait(&**self.runtime()).await;
-        }
-    }
-
-    /// Another fence than the one sent is in force. One from before it is a sign that the store went back.
-    async fn learn_fence(self: &Arc<Self>, sent: u64, current: u64) {
-        if current > sent {
-            self.fence.fetch_max(current, Ordering::AcqRel);
+    async fn send(self: &Arc<Self>, commit: &mut Commit, epoch: u64) -> Result<Attempt, Error> {
+        let request = commit.plan.request(&self.layout, &self.record, epoch, commit.slot());
+        let answer = if commit.may_batch {
+            send_batched(self, &commit.plan, request).await
         } else {
-            self.check_for_rollback().await;
-        }
-    }
-
-    async fn committed(
-        self: &Arc<Self>,
-        plan: &Plan,
-        revision: u64,
-        found: Vec<Found>,
-    ) -> Result<Outcome, Error> {
-        let mut found = found.into_iter();
-        let mut reads = Vec::with_capacity(plan.reads.len());
-        for page in &plan.reads {
-            if !page.is_possible() {
-                reads.push(page.nothing(revision, self.lineage()));
-                continue;
-            }
-            let shown = self.shown(page, found.next().unwrap_or_default(), revision).await;
-            match shown {
-                Ok(listing) => reads.push(listing),
-                Err(_) => return self.committed_late(plan, revision).await,
-            }
-        }
-        let stamps = plan.stamps(revision);
-        Ok(Outcome::Committed(Committed::new(Revision::new(revision), stamps, reads, self.lineage())))
-    }
-
-    /// The commit is done and its read-backs are not: they are read now, however long that takes.
-    async fn committed_late(self: &Arc<Self>, plan: &Plan, revision: u64) -> Result<Outcome, Error> {
-        let mut reads = Vec::with_capacity(plan.reads.len());
-        let mut backoff = Backoff::patient();
-        for page in &plan.reads {
-            let page = page.at_commit(revision);
-            let listing = loop {
-                if let Some(why) = self.over.why() {
-                    // What was created is gone; of what was persistent only the effect is known.
-                    return Err(why.error(OPERATION).with_effect(effect_of(plan.txn())));
-                }
-                match self.page(&page).await {
-                    Ok(listing) => break listing,
-                    Err(failure) => tracing::debug!(session = %self.id, %failure, "cannot read back yet"),
-                }
-                backoff.wait(&**self.runtime()).await;
-            };
-            reads.push(listing);
-        }
-        let stamps = plan.stamps(revision);
-        Ok(Outcome::Committed(Committed::new(Revision::new(revision), stamps, reads, self.lineage())))
-    }
-
-    /// Deletes incarnations that this session created and nobody was told of. The guards make repeating safe: a revision of
-    /// creation never comes again.
-    async fn undo(self: &Arc<Self>, created: Vec<Stamp>) {
-        for stamp in created {
-            let key = self.layout.entry(stamp.key());
-            let is = Is::CreatedAt(stamp.created().as_u64());
-            let mut backoff = Backoff::patient();
-            while self.over.why().is_none() {
-                let when = vec![Compare { key: key.clone(), is }];
-                let then = vec![Step::Delete(key.clone())];
-                match self.client.txn(TxnRequest { when, then, otherwise: Vec::new() }).await {
-                    Ok(_) => break,
-                    Err(failure) => tracing::debug!(session = %self.id, %failure, "cannot undo yet"),
-                }
-                backoff.wait(&**self.runtime()).await;
-            }
-        }
-    }
-}
-
-/// What is left of a transaction of which only is known that its session is over.
-fn effect_of(txn: &Txn) -> Effect {
-    if txn.writes_persistent() { Effect::Unknown } else { Effect::NotApplied }
-}
-
-/// What a commit created that vanishes with the session: an update keeps the revision of creation, a persistent entry has no lease.
-fn created_owned(committed: Committed) -> Vec<Stamp> {
-    let revision = committed.revision;
-    let is_own = |stamp: &Stamp| stamp.created() == revision && Detail::of(stamp).lease != 0;
-    committed.stamps.into_iter().flatten().filter(is_own).collect()
-}
-
-/// A commit under way. It does not end because nobody waits for it any more.
-pub(crate) struct Finish {
-    session: Arc<SessionInner>,
-    work: Option<BoxFuture<'static, Result<Outcome, Error>>>,
-}
-
-impl Future for Finish {
-    type Output = Result<Outcome, Error>;
-
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let Some(work) = &mut self.work else { return Poll::Pending };
-        let outcome = ready!(work.as_mut().poll(cx));
-        self.work = None;
-        Poll::Ready(outcome)
-    }
-}
-
-impl Drop for Finish {
-    fn drop(&mut self) {
-        let Some(work) = self.work.take() else { return };
-        let session = Arc::clone(&self.session);
-        let runtime: Arc<dyn Runtime> = Arc::clone(self.session.runtime());
-        let rest = async move {
-            if let Ok(Outcome::Committed(committed)) = work.await {
-                session.undo(created_owned(committed)).await;
-            }
+            self.client.txn(request).await
         };
-        runtime.spawn("etcd-abandoned", Box::pin(rest));
+        match answer {
+            Ok(answer) => after_answer(self, commit, epoch, answer).await,
+            Err(failure) => Box::pin(after_failure(self, commit, epoch, failure)).await,
+        }
     }
+
+    /// Writes the record again. The write compares `epoch` too, so only one copy of it is applied.
+    async fn fence(self: &Arc<Self>, epoch: u64) -> Result<u64, Error> {
+        let lease = Lease::Of(self.require_lease(OPERATION)?.lease);
+        let request = TxnRequest {
+            when: vec![Compare { key: self.record.clone(), is: Is::ModifiedAt(epoch) }],
+            then: vec![Step::Put { key: self.record.clone(), value: self.label.clone(), lease }],
+            otherwise: vec![Step::Read(Read::revisions(self.record.clone()))],
+        };
+        let floor = self.client.rollback.known();
+        let (member, answer) = match self.client.txn_unverified(request).await {
+            Err(failure) if failure.kind == FailureKind::LeaseNotFound => return Err(lost(self)),
+            answer => answer.map_err(into_error)?,
+        };
+        if let Err(failure) = self.client.verify(&member, floor.floor_of(answer.succeeded), answer.header) {
+            // An answer of another cluster says nothing about ours. Ours may be slow just now, while
+            // the address of one member was given away.
+            let is_ours = floor.cluster == answer.header.cluster;
+            return Err(if is_ours { rolled_back(self, answer.header) } else { into_error(failure) });
+        }
+        if answer.succeeded {
+            return Ok(answer.header.revision);
+        }
+        match answer.found.first().and_then(|found| found.kvs.first()) {
+            None => Err(lost(self)),
+            // The record was restored, and the store has been written to since.
+            Some(record) if record.modified < epoch => Err(rolled_back(self, answer.header)),
+            Some(record) => Ok(record.modified),
+        }
+    }
+
+    async fn find(self: &Arc<Self>, commit: &Commit, epoch: u64) -> Result<Option<Revision>, Error> {
+        let keys = commit.plan.mark_keys(&self.layout, commit.slot());
+        let reads = keys.into_iter().map(|key| Step::Read(Read::key(key))).collect();
+        let alive = Compare { key: self.record.clone(), is: Is::Present };
+        let request = TxnRequest { when: vec![alive], then: reads, otherwise: Vec::new() };
+        let answer = self.client.txn(request).await.map_err(into_error)?;
+        if !answer.succeeded {
+            // The marks vanished with the session.
+            return Err(lost(self));
+        }
+        Ok(commit.plan.applied_at(&answer.found, epoch).map(Revision::new))
+    }
+
+    async fn read_back(self: &Arc<Self>, commit: &Commit, revision: Revision) -> Result<Committed, Error> {
+        let mut reads = Vec::with_capacity(commit.plan.reads.len());
+        for page in &commit.plan.reads {
+            // No failure is final, not even a CORRUPT alarm: the entries of this commit exist.
+            let again = |failure| Error::new(ErrorKind::Unavailable, OPERATION).because(failure);
+            reads.push(self.page(&page.at_commit(revision.as_u64())).await.map_err(again)?);
+        }
+        Ok(Committed::new(revision, commit.plan.stamps(revision.as_u64()), reads, self.lineage()))
+    }
+
+    /// A repeat is harmless, because a revision of creation never comes again.
+    async fn undo(self: &Arc<Self>, created: &Stamp) -> Result<(), Error> {
+        let key = self.layout.entry(created.key());
+        let when = vec![Compare { key: key.clone(), is: Is::CreatedAt(created.created().as_u64()) }];
+        let request = TxnRequest { when, then: vec![Step::Delete(key)], otherwise: Vec::new() };
+        self.client.txn(request).await.map(drop).map_err(into_error)
+    }
+}
+
+/// Sends a transaction at once if no other one is under way, and otherwise in the next batch.
+async fn send_batched(
+    session: &Arc<SessionInner>,
+    plan: &Plan,
+    request: TxnRequest,
+) -> Result<TxnAnswer, Failure> {
+    if let Some(_unbatched) = session.batcher.try_unbatched() {
+        return session.client.txn(request).await;
+    }
+    let start = |queue| session.context.spawn("etcd-batches", send_batches(Arc::downgrade(session), queue));
+    session.batcher.send(request, plan.touched(), start).await
+}
+
+/// Sends one batch after the other, until the session is dropped.
+async fn send_batches(session: Weak<SessionInner>, mut queue: BatchQueue) {
+    while let Some(batch) = queue.next().await
+        && let Some(session) = session.upgrade()
+    {
+        // The session may have ended while the batch waited.
+        match session.check_open(OPERATION) {
+            Ok(()) => batch.send(&session.client, &session.record).await,
+            Err(error) => batch.refuse(&error),
+        }
+    }
+}
+
+/// What `answer` means for the copy that was sent in `epoch`. A refusal may take another request.
+async fn after_answer(
+    session: &Arc<SessionInner>,
+    commit: &Commit,
+    epoch: u64,
+    answer: TxnAnswer,
+) -> Result<Attempt, Error> {
+    let plan = &commit.plan;
+    let decided = match plan.decided(&session.record, epoch, answer) {
+        Decided::Unexplained => Box::pin(explain(session, plan)).await.map_err(into_error)?,
+        decided => decided,
+    };
+    Ok(match decided {
+        Decided::Applied { revision, found } => {
+            session.note_alive(revision);
+            session.cache_read_back(revision, &found);
+            let at = Revision::new(revision);
+            match listings(session, plan, revision, found).await {
+                Ok(reads) => Attempt::Decided(Outcome::Committed(Committed::new(
+                    at,
+                    plan.stamps(revision),
+                    reads,
+                    session.lineage(),
+                ))),
+                Err(_) => Attempt::Applied(at),
+            }
+        }
+        Decided::AppliedBefore(revision) => Attempt::Applied(Revision::new(revision)),
+        Decided::Refused(keys) if !keys.is_empty() => {
+            Attempt::Decided(Outcome::Conflict(Conflict::new(keys, session.lineage())))
+        }
+        // The entry that was in the way is gone.
+        Decided::Refused(_) | Decided::Unexplained => Attempt::Again,
+        Decided::Fenced(current) => Box::pin(after_fence(session, commit, epoch, current)).await?,
+        Decided::SessionOver => return Err(lost(session)),
+    })
+}
+
+/// The read-backs of a commit at `revision`, from what its answer has `found`.
+async fn listings(
+    session: &Arc<SessionInner>,
+    plan: &Plan,
+    revision: u64,
+    found: Vec<Found>,
+) -> Result<Vec<Listing>, Failure> {
+    let mut found = found.into_iter();
+    let mut listings = Vec::with_capacity(plan.reads.len());
+    for page in &plan.reads {
+        listings.push(if page.is_possible() {
+            session.shown(page, found.next().unwrap_or_default(), revision).await?
+        } else {
+            page.nothing(revision, session.lineage())
+        });
+    }
+    Ok(listings)
+}
+
+/// Reads which guards of a refused transaction fail now. They would refuse it now, so the original
+/// cause does not matter. No guard is named once the session is over: its end deleted its entries,
+/// which is no conflict.
+async fn explain(session: &SessionInner, plan: &Plan) -> Result<Decided, Failure> {
+    let mut reads = plan.guard_reads();
+    if plan.evidence == Evidence::Entries && plan.is_marked() {
+        let marks = plan.mark_keys(&session.layout, None);
+        reads.extend(marks.into_iter().map(|key| Step::Read(Read::key(key))));
+    }
+    reads.push(Step::Read(Read::revisions(session.record.clone())));
+    let reads = TxnRequest { then: reads, ..TxnRequest::default() };
+    let found = session.client.read_txn(&session.context, reads).await?.found;
+    let is_alive = found.last().is_some_and(|record| !record.kvs.is_empty());
+    Ok(match plan.mark(&found) {
+        Some(revision) => Decided::AppliedBefore(revision),
+        None if is_alive => Decided::Refused(plan.contradicted(&found)),
+        None => Decided::Refused(Vec::new()),
+    })
+}
+
+/// The store refused a copy of the epoch `sent`, because it is in the epoch `current`.
+async fn after_fence(
+    session: &Arc<SessionInner>,
+    commit: &Commit,
+    sent: u64,
+    current: u64,
+) -> Result<Attempt, Error> {
+    if current > sent {
+        session.context.learn_epoch(sent, current);
+    } else {
+        session.check_for_rollback().await;
+    }
+    if !commit.plan.is_marked() {
+        return Ok(Attempt::Again);
+    }
+    // A proxy may have sent a copy ahead, which was applied before the fence.
+    Ok(find_commit(session, commit, current).await?.map_or(Attempt::Again, Attempt::Applied))
+}
+
+/// What `failure` means for the copy that was sent in `epoch`.
+async fn after_failure(
+    session: &Arc<SessionInner>,
+    commit: &mut Commit,
+    epoch: u64,
+    failure: Failure,
+) -> Result<Attempt, Error> {
+    // Another transaction of the batch may be the cause, so this one is tried alone.
+    let may_pass = std::mem::take(&mut commit.may_batch) || failure.is_transient();
+    if failure.kind == FailureKind::LeaseNotFound {
+        return Err(lost(session));
+    }
+    if commit.plan.evidence == Evidence::None || failure.is_not_applied() {
+        return if may_pass {
+            Ok(Attempt::NotApplied(into_error(failure)))
+        } else {
+            Err(into_error(failure))
+        };
+    }
+    if failure.kind == FailureKind::NoSpace {
+        // A full server can apply what it refuses. It has answered, so no copy is under way, and it
+        // would refuse a fence too.
+        let found = find_commit(session, commit, epoch).await?;
+        return Ok(found.map_or_else(|| Attempt::NotApplied(into_error(failure)), Attempt::Applied));
+    }
+    Ok(Attempt::Unknown(into_error(failure)))
+}
+
+fn into_error(failure: Failure) -> Error {
+    failure.into_error(OPERATION)
+}
+
+/// Ends the session, whose lease or record is gone.
+fn lost(session: &Arc<SessionInner>) -> Error {
+    session.end(EndReason::Lost).error(OPERATION)
+}
+
+/// Ends the history. A majority decides a write, so its `answer` proves the rollback.
+fn rolled_back(session: &Arc<SessionInner>, answer: Header) -> Error {
+    session.client.rollback.roll_back(session.generation, answer, session.client.now());
+    session.end(EndReason::RolledBack).error(OPERATION)
 }

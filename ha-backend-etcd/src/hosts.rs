@@ -11,6 +11,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use ha_core::backend::EndReason;
 use ha_core::runtime::Backoff;
 use ha_core::{Error, ErrorKind};
 use tokio::net::lookup_host;
@@ -20,9 +21,12 @@ use tokio::time::{Instant, timeout_at};
 use crate::caller::Client;
 use crate::client::{Connection, Endpoint};
 use crate::link::SessionInner;
-use crate::over::Why;
 
 const OPERATION: &str = "open a session";
+
+const MIXED: EndReason = EndReason::Other(
+    "the hosts of the URL belong to several clusters, which do not know of each other's locks",
+);
 
 /// The addresses that answered, by the ids of their clusters.
 type Clusters = BTreeMap<u64, Vec<Responder>>;
@@ -60,13 +64,13 @@ pub(crate) async fn check_hosts(client: &Client, patience: Duration) -> Result<V
 /// Asks the hosts that were silent until each has answered, and ends the session if one belongs to another cluster.
 pub(crate) fn check_later(session: &Arc<SessionInner>, silent: Vec<Endpoint>) {
     if !silent.is_empty() {
-        session.spawn("etcd-hosts", ask_until_answered(Arc::downgrade(session), silent));
+        session.context.spawn("etcd-hosts", ask_until_answered(Arc::downgrade(session), silent));
     }
 }
 
 async fn ask_until_answered(session: Weak<SessionInner>, mut silent: Vec<Endpoint>) {
     let mut backoff = Backoff::patient();
-    while let Some(session) = session.upgrade().filter(|session| session.over.why().is_none()) {
+    while let Some(session) = session.upgrade().filter(|session| !session.is_over()) {
         let (runtime, patience) = (Arc::clone(session.runtime()), session.client.timeout());
         let clusters = ask_hosts(silent.iter().cloned(), patience).await;
         let ours = session.client.rollback.known().cluster;
@@ -76,8 +80,8 @@ async fn ask_until_answered(session: Weak<SessionInner>, mut silent: Vec<Endpoin
         if clusters.keys().any(|cluster| *cluster != ours)
             && let Err(error) = check_hosts(&session.client, patience).await
         {
-            tracing::error!(session = %session.id, %error, "the session ends");
-            session.end(Why::Mixed);
+            tracing::error!(session = %session.id(), %error, "the session ends");
+            session.end(MIXED);
             return;
         }
         if silent.is_empty() {

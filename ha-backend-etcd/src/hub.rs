@@ -3,23 +3,21 @@
 //! One stream, so that one probe shows that all of them are alive, and ten thousand waiters cost one. The record of the session is
 //! watched with them, so that they end with it.
 
-use std::sync::atomic::{AtomicI64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use ha_core::backend::{WatchBuffer, WatchNotice, WatchSender, watch_channel};
+use ha_core::backend::{WatchBuffer, WatchNotice, lock, watch_channel};
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{WatchStream, WatchTarget};
 use tokio::sync::mpsc;
 
 use crate::client::{KeyRange, Orders, WatchAnswer, WatchContent, WatchOrder, WatchReader};
 use crate::learn::Fetched;
-use crate::link::SessionInner;
+use crate::link::{SessionInner, WatchCommand};
 use crate::pool::{Lane, Member};
-use crate::watches::WatchTable;
+use crate::watches::{RECORD, WatchTable};
 
-/// The watch of the session's own record, the first one of each stream.
-pub(crate) const RECORD: i64 = 0;
 /// How often the stream is asked to show that it is alive, and how long it may take. Independent of how much is watched.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 const PROBE_PATIENCE: Duration = Duration::from_secs(3);
@@ -29,52 +27,23 @@ const PROBE_AGAIN: Duration = Duration::from_secs(1);
 /// A stream that ends sooner may be refused each time, which is only told once it is there.
 const USEFUL: Duration = Duration::from_secs(1);
 
-/// What the consumers ask for.
-#[derive(Debug)]
-pub(crate) enum Command {
-    Watch { id: i64, target: WatchTarget, buffer: WatchSender },
-    Refresh(i64),
-    Drop(i64),
-}
-
-/// The watches of a session. Its task starts with the first one.
-#[derive(Debug)]
-pub(crate) struct Hub {
-    session: Arc<SessionInner>,
-    commands: OnceLock<mpsc::UnboundedSender<Command>>,
-    next: AtomicI64,
-}
-
-impl Hub {
-    pub(crate) fn new(session: Arc<SessionInner>) -> Self {
-        Self { session, commands: OnceLock::new(), next: (RECORD + 1).into() }
+/// Watches `target`. The first watch of a session starts its dispatcher.
+pub(crate) fn watch(session: &Arc<SessionInner>, target: WatchTarget) -> WatchStream {
+    let id = session.next_watch.fetch_add(1, Ordering::Relaxed);
+    let commands = lock(&session.watch_commands).get_or_insert_with(|| Dispatcher::start(session)).clone();
+    let notices = commands.clone();
+    let (buffer, stream) = watch_channel(move |notice| {
+        let command = match notice {
+            WatchNotice::SnapshotNeeded => WatchCommand::Refresh(id),
+            WatchNotice::Dropped => WatchCommand::Drop(id),
+        };
+        // The dispatcher ends with the session.
+        notices.send(command).ok();
+    });
+    if commands.send(WatchCommand::Watch { id, target, buffer: buffer.clone() }).is_err() {
+        buffer.update(WatchBuffer::end);
     }
-
-    /// Watches `target`.
-    pub(crate) fn watch(&self, target: WatchTarget) -> WatchStream {
-        let id = self.next.fetch_add(1, Ordering::Relaxed);
-        let commands = self.commands.get_or_init(|| self.start());
-        let notices = commands.clone();
-        let (buffer, stream) = watch_channel(move |notice| {
-            let command = match notice {
-                WatchNotice::SnapshotNeeded => Command::Refresh(id),
-                WatchNotice::Dropped => Command::Drop(id),
-            };
-            // The dispatcher ends with the session.
-            notices.send(command).ok();
-        });
-        if commands.send(Command::Watch { id, target, buffer: buffer.clone() }).is_err() {
-            buffer.update(WatchBuffer::end);
-        }
-        stream
-    }
-
-    fn start(&self) -> mpsc::UnboundedSender<Command> {
-        let (commands, receiver) = mpsc::unbounded_channel();
-        let session = Arc::clone(&self.session);
-        self.session.spawn("etcd-watches", async move { Dispatcher::new(session, receiver).run().await });
-        commands
-    }
+    stream
 }
 
 /// The connection of the stream.
@@ -113,15 +82,20 @@ enum Exit {
 
 struct Dispatcher {
     session: Arc<SessionInner>,
-    commands: mpsc::UnboundedReceiver<Command>,
+    commands: mpsc::UnboundedReceiver<WatchCommand>,
     watches: WatchTable,
     fetched: mpsc::UnboundedReceiver<Fetched>,
 }
 
 impl Dispatcher {
-    fn new(session: Arc<SessionInner>, commands: mpsc::UnboundedReceiver<Command>) -> Self {
-        let (sender, fetched) = mpsc::unbounded_channel();
-        Self { watches: WatchTable::new(Arc::clone(&session), sender), session, commands, fetched }
+    fn start(session: &Arc<SessionInner>) -> mpsc::UnboundedSender<WatchCommand> {
+        let (sender, commands) = mpsc::unbounded_channel();
+        let (results, fetched) = mpsc::unbounded_channel();
+        let watches = WatchTable::new(Arc::clone(session), results);
+        session
+            .context
+            .spawn("etcd-watches", Self { session: Arc::clone(session), commands, watches, fetched }.run());
+        sender
     }
 
     /// Keeps a stream until the session is over or nobody can watch any more.
@@ -139,7 +113,7 @@ impl Dispatcher {
                 }
                 None => Exit::Broken,
             };
-            if matches!(exit, Exit::Finished) || self.session.over.why().is_some() {
+            if matches!(exit, Exit::Finished) || self.session.is_over() {
                 break;
             }
             self.watches.interrupt();
@@ -174,7 +148,7 @@ impl Dispatcher {
         let (orders, reader) = match opened.await {
             Ok(opened) => opened,
             Err(failure) => {
-                tracing::debug!(session = %session.id, member = member.address(), %failure, "cannot watch yet");
+                tracing::debug!(session = %session.id(), member = member.address(), %failure, "cannot watch yet");
                 return None;
             }
         };
@@ -189,10 +163,10 @@ impl Dispatcher {
             let wake = self.session.runtime().sleep_until(wake);
             tokio::select! {
                 biased;
-                () = self.session.over.wait() => return Exit::Finished,
+                () = self.session.context.end().begun() => return Exit::Finished,
                 answer = on.reader.next() => match answer {
                     Ok(answer) if self.is_stale(&answer) => {
-                        tracing::warn!(session = %self.session.id, member = on.member.address(), "the stream of watches tells of the past");
+                        tracing::warn!(session = %self.session.id(), member = on.member.address(), "the stream of watches tells of the past");
                         self.session.client.endpoints.failed(&on.member, self.session.client.now());
                         return Exit::Broken;
                     }
@@ -203,7 +177,7 @@ impl Dispatcher {
                         }
                     }
                     Err(failure) => {
-                        tracing::debug!(session = %self.session.id, member = on.member.address(), %failure, "the stream of watches broke");
+                        tracing::debug!(session = %self.session.id(), member = on.member.address(), %failure, "the stream of watches broke");
                         self.session.client.endpoints.failed(&on.member, self.session.client.now());
                         return Exit::Broken;
                     }
@@ -245,7 +219,7 @@ impl Dispatcher {
                 on.orders.send(WatchOrder::Progress).is_ok()
             }
             Probe::Asked { .. } => {
-                tracing::warn!(session = %self.session.id, member = on.member.address(), "the stream of watches is silent or behind");
+                tracing::warn!(session = %self.session.id(), member = on.member.address(), "the stream of watches is silent or behind");
                 self.session.client.endpoints.failed(&on.member, now);
                 false
             }
@@ -274,7 +248,7 @@ impl Dispatcher {
         let over = async {
             tokio::select! {
                 biased;
-                () = self.session.over.wait() => true,
+                () = self.session.context.end().begun() => true,
                 () = self.session.runtime().sleep_until(until) => false,
             }
         };

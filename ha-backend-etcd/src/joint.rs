@@ -7,15 +7,15 @@
 //! by it: they have no collection in common, and change nothing but own entries with unique names, which are the places in queues. ADR 9 has the reasons.
 
 use std::collections::{HashSet, VecDeque};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock, Weak};
 
+use ha_core::Error;
 use ha_core::spi::Collection;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::caller::Client;
 use crate::client::{Failure, FailureKind, Lease, Step, TxnAnswer, TxnRequest};
-use crate::link::SessionInner;
-use crate::plan::Plan;
 
 /// How many go together. A server takes 128 steps on all levels together, and each of these has a few of its own.
 const PARTS_MAX: usize = 64;
@@ -43,7 +43,7 @@ pub(crate) struct Batcher {
 }
 
 /// The one that is under way by itself. Whether its future is polled is up to its caller, so that nobody waits for it.
-struct Unbatched<'a>(&'a Batcher);
+pub(crate) struct Unbatched<'a>(&'a Batcher);
 
 impl Drop for Unbatched<'_> {
     fn drop(&mut self) {
@@ -51,72 +51,95 @@ impl Drop for Unbatched<'_> {
     }
 }
 
-impl SessionInner {
-    /// Sends a transaction that may go together with others: at once if none is under way.
-    pub(crate) async fn send_batched(self: &Arc<Self>, plan: &Plan, request: TxnRequest) -> Answer {
-        if !self.batcher.busy.swap(true, Ordering::AcqRel) {
-            let _unbatched = Unbatched(&self.batcher);
-            return self.client.txn(request).await;
-        }
-        let parts = self.batcher.parts.get_or_init(|| {
-            let (parts, receiver) = mpsc::unbounded_channel();
-            self.spawn("etcd-joint", send_batches(Arc::downgrade(self), receiver));
-            parts
-        });
-        let (answer, answered) = oneshot::channel();
-        // Without the task nobody answers, which is an answer.
-        parts.send(Part { request, touched: plan.touched(), answer }).ok();
-        answered.await.unwrap_or_else(|_gone| Err(Failure::new(FailureKind::Unknown, "the runtime ends")))
+impl Batcher {
+    /// Lets one transaction go by itself. Returns `None` while another one does.
+    pub(crate) fn try_unbatched(&self) -> Option<Unbatched<'_>> {
+        (!self.busy.swap(true, Ordering::AcqRel)).then(|| Unbatched(self))
     }
 
-    async fn send_batch(self: &Arc<Self>, parts: Vec<Part>) {
+    /// Sends `request` in a batch. The first call gives the queue to `start`, which serves it.
+    pub(crate) async fn send(
+        &self,
+        request: TxnRequest,
+        touched: Vec<Collection>,
+        start: impl FnOnce(BatchQueue),
+    ) -> Answer {
+        let parts = self.parts.get_or_init(|| {
+            let (sender, parts) = mpsc::unbounded_channel();
+            start(BatchQueue { parts, waiting: VecDeque::new() });
+            sender
+        });
+        let (answer, answered) = oneshot::channel();
+        // If the batch task has ended, the outcome is unknown.
+        parts.send(Part { request, touched, answer }).ok();
+        answered.await.unwrap_or_else(|_gone| Err(Failure::new(FailureKind::Unknown, "the runtime ends")))
+    }
+}
+
+/// The transactions that wait for a batch.
+pub(crate) struct BatchQueue {
+    parts: mpsc::UnboundedReceiver<Part>,
+    waiting: VecDeque<Part>,
+}
+
+impl BatchQueue {
+    /// Waits for the next batch. Returns `None` once the session is dropped.
+    pub(crate) async fn next(&mut self) -> Option<Batch> {
+        if self.waiting.is_empty() {
+            self.waiting.push_back(self.parts.recv().await?);
+        }
+        while let Ok(part) = self.parts.try_recv() {
+            self.waiting.push_back(part);
+        }
+        Some(Batch(next_batch(&mut self.waiting)))
+    }
+}
+
+/// Transactions that share a request.
+pub(crate) struct Batch(Vec<Part>);
+
+impl Batch {
+    /// Sends the batch once, and gives each transaction its answer. `record` is a key that the
+    /// session may write.
+    pub(crate) async fn send(self, client: &Client, record: &[u8]) {
         let (requests, senders): (Vec<_>, Vec<_>) =
-            parts.into_iter().map(|part| (part.request, part.answer)).unzip();
-        let answers: Vec<Answer> = match self.request_batch(requests).await {
+            self.0.into_iter().map(|part| (part.request, part.answer)).unzip();
+        let answers: Vec<Answer> = match request_batch(client, record, requests).await {
             Ok(answers) => answers.into_iter().map(Ok).collect(),
             Err(failure) => senders.iter().map(|_| Err(failure.duplicate())).collect(),
         };
         for (sender, answer) in senders.into_iter().zip(answers) {
-            // Commits are finished also when nobody waits for them, unless the runtime ends.
+            // Even a dropped commit waits for its answer, unless the runtime ends.
             sender.send(answer).ok();
         }
     }
 
-    async fn request_batch(
-        self: &Arc<Self>,
-        mut requests: Vec<TxnRequest>,
-    ) -> Result<Vec<TxnAnswer>, Failure> {
-        // They have waited. Who asked for them finds out why it is over.
-        self.check("commit").map_err(|error| Failure::new(FailureKind::NotSent, error))?;
-        if requests.len() == 1
-            && let Some(only) = requests.pop()
-        {
-            return Ok(vec![self.client.txn(only).await?]);
+    /// Tells each transaction that it was not sent.
+    pub(crate) fn refuse(self, reason: &Error) {
+        for part in self.0 {
+            part.answer.send(Err(Failure::new(FailureKind::NotSent, reason))).ok();
         }
-        let has_put = |request: &TxnRequest| request.then.iter().any(|step| matches!(step, Step::Put { .. }));
-        // Never done, because there is no condition that could fail. Up to 3.5.32 and 3.6.13 a server does not count what the parts
-        // put, and takes them though the store is full, unless there is something here that it counts.
-        let counted = Step::Put { key: self.record.clone(), value: Vec::new(), lease: Lease::None };
-        let otherwise = if requests.iter().any(has_put) { vec![counted] } else { Vec::new() };
-        let then = requests.into_iter().map(Step::Txn).collect();
-        Ok(self.client.txn(TxnRequest { when: Vec::new(), then, otherwise }).await?.parts)
     }
 }
 
-/// Sends what waits, again and again, until the session is dropped.
-async fn send_batches(session: Weak<SessionInner>, mut parts: mpsc::UnboundedReceiver<Part>) {
-    let mut waiting = VecDeque::new();
-    loop {
-        if waiting.is_empty() {
-            let Some(part) = parts.recv().await else { return };
-            waiting.push_back(part);
-        }
-        while let Ok(part) = parts.try_recv() {
-            waiting.push_back(part);
-        }
-        let Some(session) = session.upgrade() else { return };
-        session.send_batch(next_batch(&mut waiting)).await;
+async fn request_batch(
+    client: &Client,
+    record: &[u8],
+    mut requests: Vec<TxnRequest>,
+) -> Result<Vec<TxnAnswer>, Failure> {
+    if requests.len() == 1
+        && let Some(only) = requests.pop()
+    {
+        return Ok(vec![client.txn(only).await?]);
     }
+    let has_put = |request: &TxnRequest| request.then.iter().any(|step| matches!(step, Step::Put { .. }));
+    // Up to 3.5.32 and 3.6.13, a server does not count what nested transactions put, and applies
+    // them although the store is full. It does count this step, which never runs: the outer
+    // transaction has no condition that could fail.
+    let counted = Step::Put { key: record.to_vec(), value: Vec::new(), lease: Lease::None };
+    let otherwise = if requests.iter().any(has_put) { vec![counted] } else { Vec::new() };
+    let then = requests.into_iter().map(Step::Txn).collect();
+    Ok(client.txn(TxnRequest { when: Vec::new(), then, otherwise }).await?.parts)
 }
 
 /// Takes those that can go together, the first one in any case. The others keep their order.

@@ -3,12 +3,12 @@
 use std::future::Future;
 use std::sync::Arc;
 
+use ha_core::backend::EndReason;
 use ha_core::runtime::Backoff;
 use tokio::sync::mpsc;
 
 use crate::client::{Failure, FailureKind, KeyRange, Kv, Read};
 use crate::link::SessionInner;
-use crate::over::Why;
 
 /// How much a watch reads at once.
 const PAGE: usize = 1_000;
@@ -64,7 +64,7 @@ pub(crate) fn fetch_liveness(session: &Arc<SessionInner>, results: &FetchSender,
             return Err(Failure::new(FailureKind::Unknown, text));
         }
         if found.kvs.is_empty() {
-            session.end(Why::Lost);
+            session.end(EndReason::Lost);
             return Ok(None);
         }
         session.note_alive(header.revision);
@@ -83,9 +83,9 @@ fn fetch<F>(
 {
     let (session, results) = (Arc::clone(session), results.clone());
     let spawner = Arc::clone(&session);
-    spawner.spawn(task, async move {
+    spawner.context.spawn(task, async move {
         let mut backoff = Backoff::patient();
-        while session.over.why().is_none() && !results.is_closed() {
+        while !session.is_over() && !results.is_closed() {
             match attempt(Arc::clone(&session)).await {
                 Ok(fetched) => {
                     // Nobody may watch any more.
@@ -93,7 +93,7 @@ fn fetch<F>(
                     return;
                 }
                 Err(failure) => {
-                    tracing::debug!(session = %session.id, %failure, task, "cannot find out yet")
+                    tracing::debug!(session = %session.id(), %failure, task, "cannot find out yet")
                 }
             }
             backoff.wait(&**session.runtime()).await;

@@ -1,68 +1,63 @@
-//! What the parts of one session share.
+//! The state that all tasks of one session share, and the end of that session.
 
 use std::fmt;
-use std::future::Future;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ha_core::backend::lock;
+use ha_core::Error;
+use ha_core::backend::{EndReason, OpSlots, SessionContext, WatchSender, fence_off, lock};
 use ha_core::runtime::{Backoff, Instant, Runtime};
 use ha_core::spi::{
-    Collection, CollectionNames, CollectionPage, Cursor, Lineage, Listing, Page, Revision, SessionId,
+    Capabilities, Collection, CollectionNames, CollectionPage, Cursor, Lineage, Listing, Page, Revision,
+    SessionId, WatchTarget,
 };
-use ha_core::{Error, ErrorKind};
-use tokio::sync::Mutex;
+use tokio::sync::mpsc;
 
 use crate::caller::Client;
-use crate::client::{
-    Failure, FailureKind, Found, Header, Kv, Lease, Read, Sort, Step, TxnAnswer, TxnRequest,
-};
+use crate::client::{Failure, FailureKind, Found, Header, Kv, Read, Sort, Step, TxnAnswer, TxnRequest};
 use crate::joint::Batcher;
 use crate::keys::Layout;
-use crate::over::{Over, Why};
-use crate::page::{PageRead, Shown};
+use crate::page::{PageRead, Shown, session_text};
 use crate::past::StaleFilter;
-use crate::pool::Member;
-use crate::slots::Slots;
+use crate::pool::Lane;
 
-/// How much of what a commit reads back is remembered.
+/// The longest read-back that is cached, in entries.
 const LATEST_MAX: usize = 4;
 
 /// How many keys one request reads to find collections.
 const KEYS_READ: usize = 1_000;
 
-/// A session, or an observer, as everything that belongs to it sees it.
+/// The state that all tasks of a session, or of an observer, share.
 pub(crate) struct SessionInner {
+    /// Its epoch is the revision at which the record was last modified.
+    pub(crate) context: SessionContext,
+    pub(crate) capabilities: &'static Capabilities,
     pub(crate) client: Client,
     pub(crate) layout: Layout,
-    pub(crate) id: SessionId,
-    /// What was granted; `None` for an observer.
+    /// `None` for an observer.
     pub(crate) grant: Option<GrantedLease>,
-    /// The key of the session's record; of an observer, one where nothing ever is.
+    /// The key of the session's record. An observer never writes it.
     pub(crate) record: Vec<u8>,
     /// The value of the record.
     pub(crate) label: Vec<u8>,
-    /// At which revision the record was modified last: what every transaction is guarded by.
-    pub(crate) fence: AtomicU64,
-    pub(crate) slots: Slots,
+    pub(crate) slots: OpSlots,
     pub(crate) batcher: Batcher,
-    /// How many transactions were in doubt, because their answers were lost, until it was found out what became of them.
-    pub(crate) doubts: AtomicU64,
-    pub(crate) over: Over,
     /// When the latest renewal began, while it is under way.
-    pub(crate) renewing_since: std::sync::Mutex<Option<Instant>>,
-    /// The history that the session belongs to. In another one it is over.
-    generation: u64,
-    operations: AtomicU64,
+    pub(crate) renewing_since: Mutex<Option<Instant>>,
+    /// The way to the watch dispatcher, from the first watch until the session is dropped.
+    pub(crate) watch_commands: Mutex<Option<mpsc::UnboundedSender<WatchCommand>>>,
+    pub(crate) next_watch: AtomicI64,
+    pub(crate) stale_filter: StaleFilter,
+    /// The history that the session belongs to. The session ends with it.
+    pub(crate) generation: u64,
     /// The latest revision at which the session is known to have been alive.
     alive_at: AtomicU64,
-    pub(crate) stale_filter: StaleFilter,
-    /// The latest revision that was shown, by a watch or by a member that was asked alone: answers that the others agreed to are not older anyway.
+    /// The latest revision that a watch or a serializable read has shown. Linearizable reads are
+    /// never older anyway.
     latest_shown: AtomicU64,
-    killing: Mutex<()>,
-    /// What the latest commit that read a little back has shown, and its revision.
-    latest: std::sync::Mutex<(u64, Vec<Kv>)>,
+    /// The latest short read-back of a commit, and its revision.
+    latest: Mutex<(u64, Vec<Kv>)>,
 }
 
 /// The lease of a session.
@@ -72,43 +67,52 @@ pub(crate) struct GrantedLease {
     pub(crate) ttl: Duration,
 }
 
-/// The session is over, so that nothing can be found out any more.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Ended(pub(crate) Why);
+/// What the consumer of a watch asks of the dispatcher.
+#[derive(Debug)]
+pub(crate) enum WatchCommand {
+    Watch { id: i64, target: WatchTarget, buffer: WatchSender },
+    Refresh(i64),
+    Drop(i64),
+}
 
 impl SessionInner {
     pub(crate) fn new(
+        id: SessionId,
+        capabilities: &'static Capabilities,
         client: Client,
         layout: Layout,
-        id: SessionId,
         grant: Option<GrantedLease>,
         label: Vec<u8>,
     ) -> Self {
+        let record = layout.session(id.as_str());
+        let context = SessionContext::new(id, grant.map(|grant| grant.ttl), Arc::clone(&client.runtime));
         Self {
-            record: layout.session(id.as_str()),
+            context: context.with_attempt_timeout(client.timeout()),
             generation: client.rollback.generation(),
+            capabilities,
             client,
             layout,
-            id,
             grant,
+            record,
             label,
-            fence: AtomicU64::new(0),
-            slots: Slots::default(),
+            slots: OpSlots::new(0..=u32::MAX),
             batcher: Batcher::default(),
-            doubts: AtomicU64::new(0),
-            over: Over::default(),
-            renewing_since: std::sync::Mutex::default(),
-            operations: AtomicU64::new(0),
-            alive_at: AtomicU64::new(0),
+            renewing_since: Mutex::default(),
+            watch_commands: Mutex::default(),
+            next_watch: AtomicI64::new(0),
             stale_filter: StaleFilter::default(),
+            alive_at: AtomicU64::new(0),
             latest_shown: AtomicU64::new(0),
-            killing: Mutex::default(),
-            latest: std::sync::Mutex::default(),
+            latest: Mutex::default(),
         }
     }
 
+    pub(crate) fn id(&self) -> &SessionId {
+        self.context.id()
+    }
+
     pub(crate) fn runtime(&self) -> &Arc<dyn Runtime> {
-        &self.client.runtime
+        self.context.runtime()
     }
 
     /// The lineage of an answer that is given now.
@@ -116,44 +120,84 @@ impl SessionInner {
         self.client.rollback.lineage(self.client.now())
     }
 
-    /// Refuses `operation` once the session is over, or its history is.
-    pub(crate) fn check(self: &Arc<Self>, operation: &'static str) -> Result<(), Error> {
-        self.check_history();
-        self.over.check(operation)
-    }
-
-    /// Ends the session once its history is over.
-    fn check_history(self: &Arc<Self>) {
-        if self.generation != self.client.rollback.generation() {
-            self.end(Why::History);
-        }
-    }
-
-    /// The session is over. Whatever its lease still has is ended in the background.
-    pub(crate) fn end(self: &Arc<Self>, why: Why) -> Ended {
-        if self.over.set(why) && why != Why::Closed && self.grant.is_some() {
-            let session = Arc::clone(self);
-            self.spawn("etcd-revoke", async move { session.revoke_own_lease().await });
-        }
-        Ended(self.over.why().unwrap_or(why))
-    }
-
-    /// The lease, for what an observer cannot do.
+    /// The lease, for an `operation` that an observer cannot do.
     pub(crate) fn require_lease(&self, operation: &'static str) -> Result<GrantedLease, Error> {
-        self.grant.ok_or_else(|| {
-            Error::new(ErrorKind::Unsupported, operation)
-                .because("an observer has no lease and only reads and watches; open a session with a ttl")
-        })
+        let ttl = self.context.require_ttl(operation)?;
+        Ok(GrantedLease { lease: self.grant.map_or(0, |grant| grant.lease), ttl })
     }
 
-    /// A name that no other operation of any session has.
-    pub(crate) fn next_operation(&self) -> String {
-        format!("{}.{:x}", self.id, self.operations.fetch_add(1, Ordering::Relaxed))
+    pub(crate) fn is_over(&self) -> bool {
+        self.context.end().reason().is_some()
     }
 
-    /// Starts a task.
-    pub(crate) fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
-        self.runtime().spawn(name, Box::pin(task));
+    /// Refuses `operation` once the session is over, or its history is.
+    pub(crate) fn check_open(self: &Arc<Self>, operation: &'static str) -> Result<(), Error> {
+        self.check_history();
+        self.context.end().check(operation)
+    }
+
+    /// Ends the session if the store has rolled back. Another session may have found that out.
+    pub(crate) fn check_history(self: &Arc<Self>) {
+        if self.generation != self.client.rollback.generation() {
+            self.end(EndReason::RolledBack);
+        }
+    }
+
+    /// Answers do not continue the history. A session finds out by a write whether the store has
+    /// rolled back. An observer has nothing to lose, and ends.
+    pub(crate) async fn check_for_rollback(self: &Arc<Self>) {
+        if self.grant.is_none() {
+            self.end(EndReason::RolledBack);
+        } else if let Ok(epoch) = Box::pin(fence_off(self, self.context.epoch())).await {
+            tracing::debug!(session = %self.id(), epoch, "the history continues");
+        }
+    }
+
+    /// Ends the session, and revokes its lease in the background. Returns the first reason given.
+    pub(crate) fn end(self: &Arc<Self>, reason: EndReason) -> EndReason {
+        if self.context.end().set(reason) && reason != EndReason::Closed && self.grant.is_some() {
+            let session = Arc::clone(self);
+            self.context.spawn("etcd-revoke", async move { session.revoke_own_lease().await });
+        }
+        self.context.end().reason().unwrap_or(reason)
+    }
+
+    /// Revokes the own lease, however long that takes. Without renewals the lease ends by itself in the end, and then that is the answer.
+    pub(crate) async fn revoke_own_lease(self: &Arc<Self>) {
+        let Some(grant) = self.grant else { return };
+        let mut backoff = Backoff::patient();
+        while let Err(failure) = self.revoke(grant.lease).await {
+            tracing::debug!(session = %self.id(), %failure, "cannot end the session yet");
+            backoff.wait(&**self.runtime()).await;
+        }
+    }
+
+    /// One attempt. A lease that is not there is revoked; ids are used once, so that it cannot come again.
+    pub(crate) async fn revoke(&self, lease: i64) -> Result<(), Failure> {
+        let member = self.client.endpoints.pick(self.client.now());
+        let revoked =
+            self.client.attempt(&member, Lane::Requests, self.client.timeout(), |connection| async move {
+                connection.revoke(lease).await
+            });
+        match revoked.await {
+            Err(failure) if failure.kind == FailureKind::LeaseNotFound => self.expect_gone(lease).await,
+            result => result,
+        }
+    }
+
+    /// Any cluster says that it knows no such lease. Whether it is gone the record tells, whose absence counts only in our own.
+    async fn expect_gone(&self, lease: i64) -> Result<(), Failure> {
+        let record = self.layout.session(&session_text(lease));
+        match self.client.read_once(&Read::revisions(record)).await {
+            Ok((_, found)) if found.kvs.is_empty() => Ok(()),
+            Ok(_) => Err(Failure::new(
+                FailureKind::Unknown,
+                "a member does not know the lease, and its record is there",
+            )),
+            Err(failure) if failure.is_transient() => Err(failure),
+            // Nobody who may not read it can find out more.
+            Err(_) => Ok(()),
+        }
     }
 
     /// The session was alive at `revision`: its record was there.
@@ -168,7 +212,7 @@ impl SessionInner {
     }
 
     /// A commit at `revision` has read this back.
-    pub(crate) fn read_back(&self, revision: u64, found: &[Found]) {
+    pub(crate) fn cache_read_back(&self, revision: u64, found: &[Found]) {
         if let [Found { kvs, .. }] = found
             && kvs.len() <= LATEST_MAX
         {
@@ -186,7 +230,7 @@ impl SessionInner {
 
     /// Reads, and notices when the history is over.
     pub(crate) async fn read(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
-        let result = self.client.read(read).await;
+        let result = self.client.read(&self.context, read).await;
         if result.is_err() && self.client.suspects_rollback() {
             self.check_for_rollback().await;
         }
@@ -233,7 +277,7 @@ impl SessionInner {
             self.show(answer.header.revision);
             return Ok(self.living(answer));
         }
-        let answer = self.client.read_txn(reads(false)).await;
+        let answer = self.client.read_txn(&self.context, reads(false)).await;
         if answer.is_err() && self.client.suspects_rollback() {
             self.check_for_rollback().await;
         }
@@ -243,7 +287,7 @@ impl SessionInner {
     fn living(self: &Arc<Self>, mut answer: TxnAnswer) -> Option<(Header, Found)> {
         let record = answer.found.pop()?;
         if record.kvs.is_empty() {
-            self.end(Why::Lost);
+            self.end(EndReason::Lost);
             return None;
         }
         self.note_alive(answer.header.revision);
@@ -255,20 +299,8 @@ impl SessionInner {
         self.latest_shown.fetch_max(revision, Ordering::AcqRel);
     }
 
-    /// Answers do not continue the history. A session finds out by a write; for an observer nothing is at stake.
-    pub(crate) async fn check_for_rollback(self: &Arc<Self>) {
-        if self.grant.is_none() {
-            self.end(Why::History);
-            return;
-        }
-        let fence = self.fence.load(Ordering::Acquire);
-        if let Ok(killed) = self.kill(fence).await {
-            tracing::debug!(session = %self.id, killed, "the history continues");
-        }
-    }
-
     /// Reads a page at one instant, not before this call unless it is relaxed.
-    pub(crate) async fn list(
+    pub(crate) async fn list_page(
         self: &Arc<Self>,
         collection: &Collection,
         page: Page,
@@ -283,7 +315,7 @@ impl SessionInner {
     }
 
     /// Finds collections. The server cannot skip what is below a name, so that a page takes the names among the keys of one answer; the next one skips.
-    pub(crate) async fn collections(
+    pub(crate) async fn list_collections(
         self: &Arc<Self>,
         page: &CollectionPage,
     ) -> Result<CollectionNames, Failure> {
@@ -323,103 +355,23 @@ impl SessionInner {
         }
     }
 
-    /// Kills every copy of a request that was guarded by `fence` and is not done yet. Returns the fence to use from now on.
-    ///
-    /// All copies of this kill are guarded by the same fence, so that only one is done, whatever becomes of the answers.
-    pub(crate) async fn kill(self: &Arc<Self>, fence: u64) -> Result<u64, Ended> {
-        let grant = self.grant.ok_or(Ended(Why::Closed))?;
-        let _one_at_a_time = self.killing.lock().await;
-        let mut backoff = Backoff::urgent();
-        loop {
-            // It may be found out by time that another cluster has taken the place of ours.
-            self.check_history();
-            let current = self.fence.load(Ordering::Acquire);
-            if current != fence {
-                return Ok(current);
-            }
-            if let Some(why) = self.over.why() {
-                return Err(Ended(why));
-            }
-            let floor = self.client.rollback.known();
-            match self.client.txn_unverified(self.bump(fence, grant.lease)).await {
-                Ok((member, answer)) => match self.bumped(&member, fence, floor, &answer) {
-                    Some(Ok(next)) => {
-                        self.fence.store(next, Ordering::Release);
-                        return Ok(next);
-                    }
-                    Some(Err(why)) => return Err(self.end(why)),
-                    None => {}
-                },
-                Err(failure) if failure.kind == FailureKind::LeaseNotFound => return Err(self.end(Why::Lost)),
-                Err(failure) => tracing::debug!(session = %self.id, %failure, "cannot resolve yet"),
-            }
-            backoff.wait(&**self.runtime()).await;
-        }
-    }
-
-    /// What the answer to a bump says: the fence in force, or why the session is over; `None` if it was one member's mistake.
-    fn bumped(
-        &self,
-        member: &Member,
-        fence: u64,
-        floor: Header,
-        answer: &TxnAnswer,
-    ) -> Option<Result<u64, Why>> {
-        if self.client.verify(member, floor.floor_of(answer.succeeded), answer.header).is_err() {
-            // What another cluster has decided says nothing about ours, which may be slow just now while the address of one member was given away.
-            let is_ours = floor.cluster == answer.header.cluster;
-            return is_ours.then(|| Err(self.roll_back(answer.header)));
-        }
-        if answer.succeeded {
-            return Some(Ok(answer.header.revision));
-        }
-        let record = answer.found.first().and_then(|found| found.kvs.first());
-        Some(match record {
-            None => Err(Why::Lost),
-            // A restored record, in a store that has been written to since.
-            Some(kv) if kv.modified < fence => Err(self.roll_back(answer.header)),
-            Some(kv) => Ok(kv.modified),
-        })
-    }
-
-    /// A write is decided by the majority: what its answer says about the history is proven.
-    fn roll_back(&self, answer: Header) -> Why {
-        self.client.rollback.roll_back(self.generation, answer, self.client.now());
-        Why::History
-    }
-
-    fn bump(&self, fence: u64, lease: i64) -> TxnRequest {
-        TxnRequest {
-            when: vec![self.fenced(fence)],
-            then: vec![Step::Put {
-                key: self.record.clone(),
-                value: self.label.clone(),
-                lease: Lease::Of(lease),
-            }],
-            otherwise: vec![Step::Read(Read::revisions(self.record.clone()))],
-        }
-    }
-
     /// Sees to it that an observer knows of new revisions, too. A session learns of them with each renewal.
     pub(crate) fn learn_revision(self: &Arc<Self>) {
         if self.grant.is_some() {
             return;
         }
         let session = Arc::clone(self);
-        self.spawn(
-            "etcd-look",
-            async move { drop(session.read(Read::revisions(session.record.clone())).await) },
-        );
-    }
-
-    /// The condition that the session lives and nothing was killed since `fence`.
-    pub(crate) fn fenced(&self, fence: u64) -> crate::client::Compare {
-        crate::client::Compare { key: self.record.clone(), is: crate::client::Is::ModifiedAt(fence) }
+        self.context.spawn("etcd-look", async move {
+            drop(session.read(Read::revisions(session.record.clone())).await)
+        });
     }
 }
 
 impl fmt::Debug for SessionInner {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Link").field("id", &self.id).field("grant", &self.grant).finish_non_exhaustive()
+        f.debug_struct("EtcdSession")
+            .field("id", self.id())
+            .field("grant", &self.grant)
+            .finish_non_exhaustive()
     }
 }

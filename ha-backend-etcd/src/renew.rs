@@ -4,14 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::Error;
-use ha_core::backend::lock;
+use ha_core::backend::{EndReason, lock};
 use ha_core::runtime::{Instant, within};
 use ha_core::spi::Renewal;
 use tokio::sync::mpsc;
 
 use crate::client::{Connection, Failure, FailureKind, Read};
 use crate::link::{GrantedLease, SessionInner};
-use crate::over::Why;
 use crate::pool::{Lane, Member};
 
 const OPERATION: &str = "renew the session";
@@ -24,8 +23,7 @@ fn patience(ttl: Duration) -> Duration {
 impl SessionInner {
     /// Renews the lease once, through as many members as it takes: the next one is asked when one has not answered in time, and
     /// whichever answers first counts. All of it is sent after the call, so that any answer proves life from the call on.
-    pub(crate) async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
-        self.check(OPERATION)?;
+    pub(crate) async fn renew_lease(self: &Arc<Self>) -> Result<Renewal, Error> {
         let grant = self.require_lease(OPERATION)?;
         let _renewing = Renewing::begin(self, grant.ttl)?;
         let (answers, mut answered) = mpsc::unbounded_channel();
@@ -50,7 +48,7 @@ impl SessionInner {
             let is_late = answer.is_none();
             let failure = match answer {
                 Some(Ok(())) => {
-                    self.check(OPERATION)?;
+                    self.check_open(OPERATION)?;
                     return Ok(Renewal::new(self.lineage()));
                 }
                 Some(Err(failure)) => {
@@ -60,17 +58,17 @@ impl SessionInner {
                 None => Failure::new(FailureKind::Unknown, format_args!("no answer in {wait:?}")),
             };
             if failure.kind == FailureKind::LeaseNotFound {
-                return Err(self.end(Why::Lost).0.error(OPERATION));
+                return Err(self.end(EndReason::Lost).error(OPERATION));
             }
             if self.client.suspects_rollback() {
                 self.check_for_rollback().await;
             }
-            self.check(OPERATION)?;
+            self.check_open(OPERATION)?;
             // The others may still answer.
             if !failure.is_transient() || is_last && (open == 0 || is_late) {
                 return Err(failure.into_error(OPERATION));
             }
-            tracing::debug!(session = %self.id, %failure, "another member is asked to renew");
+            tracing::debug!(session = %self.id(), %failure, "another member is asked to renew");
         }
     }
 
@@ -92,7 +90,7 @@ impl SessionInner {
         };
         let (number, connection) = member.connection(Lane::Renewals)?;
         let (session, asked) = (Arc::clone(self), Arc::clone(&member));
-        self.spawn("etcd-renew", async move {
+        self.context.spawn("etcd-renew", async move {
             let began = session.client.now();
             let answer = within(
                 &**session.runtime(),

@@ -4,20 +4,20 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::backend::{WatchBuffer, WatchSender};
+use ha_core::backend::{EndReason, WatchBuffer, WatchSender};
 use ha_core::runtime::Instant;
 use ha_core::spi::{Revision, Stamp, WatchTarget};
 
 use crate::client::{Event, FailureKind, KeyRange, Orders, WatchAnswer, WatchContent, WatchOrder};
-use crate::hub::{Command, RECORD};
 use crate::late::{PollSchedule, Unsynced};
 use crate::learn::{self, FetchSender, Fetched, Reading};
-use crate::link::SessionInner;
-use crate::over::Why;
+use crate::link::{SessionInner, WatchCommand};
 use crate::page::Detail;
 use crate::retained::IdleWatch;
 use crate::target::{Effects, Target, Update};
 
+/// The watch of the session's own record, the first one of each stream.
+pub(crate) const RECORD: i64 = 0;
 /// How often each watched range is read anew, because servers were seen to lose events.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(300);
 /// How many watches of single entries the server keeps that nobody needs any more: what the next turn in a queue needs. Each of them brings what one session does there.
@@ -77,9 +77,9 @@ impl WatchTable {
     }
 
     /// Does what a consumer asks for; what has to be ordered waits if there is no stream.
-    pub(crate) fn command(&mut self, command: Command, orders: Option<&Orders>) {
+    pub(crate) fn command(&mut self, command: WatchCommand, orders: Option<&Orders>) {
         match command {
-            Command::Watch { id, target, buffer } => {
+            WatchCommand::Watch { id, target, buffer } => {
                 let Some(target) = self.target(target) else { return buffer.update(WatchBuffer::end) };
                 let refresh_at = self.next_refresh();
                 let held = VecDeque::new();
@@ -92,12 +92,12 @@ impl WatchTable {
                     self.order(id, orders);
                 }
             }
-            Command::Refresh(id) => {
+            WatchCommand::Refresh(id) => {
                 if self.watches.get_mut(&id).is_some_and(|watch| watch.target.refresh()) {
                     self.begin_reading(id);
                 }
             }
-            Command::Drop(id) => {
+            WatchCommand::Drop(id) => {
                 if let (Some(watch), Some(orders)) = (self.watches.remove(&id), orders) {
                     self.drop_watch(&watch, orders);
                 }
@@ -245,7 +245,7 @@ impl WatchTable {
             WatchContent::Created => {
                 let Some(at) = self.ordered.iter().position(|wire_id| *wire_id == answer.id) else {
                     tracing::error!(
-                        session = %self.session.id, id = answer.id, ordered = ?self.ordered.front(),
+                        session = %self.session.id(), id = answer.id, ordered = ?self.ordered.front(),
                         "a watch was given another number than asked for, so that nobody who waits is told anything: is there \
                          a proxy on the way? connect to the members"
                     );
@@ -259,7 +259,7 @@ impl WatchTable {
             }
             WatchContent::Events(events) if answer.id == RECORD => {
                 if events.iter().any(|event| matches!(event, Event::Deleted { .. })) {
-                    self.session.end(Why::Lost);
+                    self.session.end(EndReason::Lost);
                 }
                 true
             }
@@ -287,7 +287,7 @@ impl WatchTable {
             // One that was cancelled here; or the first one, without which the stream is nothing.
             return wire_id != Some(RECORD);
         };
-        tracing::warn!(session = %self.session.id, reason, "the server ended a watch");
+        tracing::warn!(session = %self.session.id(), reason, "the server ended a watch");
         if watch.interrupted() {
             watch.buffer.update(WatchBuffer::interrupt);
         }
@@ -371,7 +371,7 @@ impl WatchTable {
 
     /// The session is over.
     pub(crate) fn end(&mut self) {
-        let history = self.session.over.why() == Some(Why::History);
+        let history = self.session.context.end().reason() == Some(EndReason::RolledBack);
         let discontinuity = history.then(|| self.session.lineage());
         for watch in self.watches.values() {
             watch.buffer.update(|buffer| {
