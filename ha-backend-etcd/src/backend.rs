@@ -1,30 +1,41 @@
 //! The backend of the contract.
 
+use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, LazyLock, Mutex};
+use std::net::SocketAddr;
+use std::sync::{Arc, LazyLock, Mutex, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use ha_core::Error;
-use ha_core::backend::{CheckedSession, check_ttl};
-use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionRequest};
+use ha_core::backend::{CheckedSession, EndReason, Retry, SessionContext, check_ttl, lock, session_record};
+use ha_core::runtime::Backoff;
+use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
+use ha_core::{Error, ErrorKind};
+use tokio::net::lookup_host;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
 
-use crate::client::Login;
-use crate::config::EtcdConfig;
-use crate::continuity::RollbackDetector;
-use crate::open::Opener;
+use crate::client::{
+    Client, Compare, Connection, Endpoint, Endpoints, Is, Lane, Lease, Login, Read, Step, TxnRequest,
+};
+use crate::config::{EtcdConfig, EtcdTls};
+use crate::error::{Failure, FailureKind};
+use crate::inner::{GrantedLease, SessionInner};
+use crate::keys::{Layout, session_text};
+use crate::rollback::RollbackDetector;
+use crate::txn::STEPS_MAX;
 
 /// An etcd cluster as a store.
 ///
 /// All sessions of one value share what is known of the history of the store, and one login, so a process makes one value for a cluster.
 #[derive(Clone)]
 pub struct EtcdBackend {
-    pub(crate) config: Arc<EtcdConfig>,
-    pub(crate) rollback: Arc<RollbackDetector>,
+    config: Arc<EtcdConfig>,
+    rollback: Arc<RollbackDetector>,
     /// One for all sessions.
-    pub(crate) login: Option<Arc<Login>>,
+    login: Option<Arc<Login>>,
     /// How long the last attempt to open a session took, if it failed. The next one gets more time.
-    pub(crate) failed_open_took: Arc<Mutex<Duration>>,
+    failed_open_took: Arc<Mutex<Duration>>,
 }
 
 impl EtcdBackend {
@@ -63,7 +74,7 @@ impl Backend for EtcdBackend {
 }
 
 /// What every supported etcd can do, with the default limits of a server.
-pub(crate) fn capabilities() -> &'static Capabilities {
+fn capabilities() -> &'static Capabilities {
     static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
         let mut capabilities = Capabilities::new("etcd", Scope::Hosts);
         capabilities.ttl_step = Duration::from_secs(1);
@@ -78,4 +89,476 @@ pub(crate) fn capabilities() -> &'static Capabilities {
         capabilities
     });
     &CAPABILITIES
+}
+
+const OPERATION: &str = "open a session";
+
+/// Opens one session: a lease with a new id, and a record that lives as long.
+struct Opener<'a> {
+    backend: &'a EtcdBackend,
+    request: SessionRequest,
+    layout: Layout,
+    /// Paces the retries while there is no session yet.
+    context: SessionContext,
+}
+
+/// Why an attempt to open a session failed.
+enum OpenError {
+    /// A request failed. Its class tells whether another attempt can succeed.
+    Request(Failure),
+    Final(Error),
+}
+
+impl From<Failure> for OpenError {
+    fn from(failure: Failure) -> Self {
+        Self::Request(failure)
+    }
+}
+
+impl From<Error> for OpenError {
+    fn from(error: Error) -> Self {
+        Self::Final(error)
+    }
+}
+
+impl<'a> Opener<'a> {
+    fn new(backend: &'a EtcdBackend, request: SessionRequest) -> Result<Self, Error> {
+        let layout = Layout::new(&backend.config.prefix, &request.namespace);
+        let context =
+            SessionContext::new(SessionId::parse(&session_text(0))?, None, Arc::clone(&request.runtime));
+        Ok(Self { backend, request, layout, context: context.with_attempt_timeout(backend.config.timeout) })
+    }
+
+    /// Opens a session, or an observer.
+    async fn open(&self) -> Result<Arc<SessionInner>, Error> {
+        let Some(ttl) = self.request.ttl else { return self.observer().await };
+        let mut retry = Retry::new(&self.context, OPERATION);
+        loop {
+            let client = self.client()?;
+            let waited = std::mem::take(&mut *lock(&self.backend.failed_open_took));
+            client.endpoints.members().iter().for_each(|member| member.timed_out_after(waited));
+            let began = self.context.now();
+            let failure = match self.attempt(client, ttl).await {
+                Ok(session) => return Ok(session),
+                Err(OpenError::Final(error)) => return Err(error),
+                Err(OpenError::Request(failure)) => failure,
+            };
+            *lock(&self.backend.failed_open_took) = self.context.now().saturating_since(began);
+            // The next attempt has another lease.
+            let is_of_lease = matches!(failure.kind, FailureKind::LeaseExists | FailureKind::LeaseNotFound);
+            if !(failure.is_transient() || is_of_lease) {
+                return Err(failure.into_error(OPERATION));
+            }
+            self.request.attempt_failed(failure.duplicate().into_error(OPERATION));
+            retry.after(failure.into_error(OPERATION)).await?;
+        }
+    }
+
+    async fn observer(&self) -> Result<Arc<SessionInner>, Error> {
+        let session = self.session(self.client()?, self.new_id(), None, Vec::new())?;
+        let (silent, ()) = tokio::try_join!(
+            Box::pin(check_hosts(&session.client, session.client.timeout())),
+            Box::pin(check_server(&session.client, &self.context, &session.record)),
+        )?;
+        check_later(&session, silent);
+        Ok(session)
+    }
+
+    /// Each attempt has an id of its own, so the late effect of an earlier one cannot be mistaken
+    /// for it. The lease of a failed attempt owns nothing, and is revoked in the background.
+    async fn attempt(&self, client: Client, ttl: Duration) -> Result<Arc<SessionInner>, OpenError> {
+        let (lease, label) = (self.new_id(), session_record(&self.request.node, ttl));
+        let member = client.endpoints.pick(client.now());
+        let seconds = i64::try_from(ttl.as_secs() + u64::from(ttl.subsec_nanos() > 0)).unwrap_or(i64::MAX);
+        let granting = client.attempt(&member, Lane::Requests, client.timeout(), |connection| async move {
+            connection.grant(lease, seconds).await
+        });
+        // The checks run beside the grant, because the lease is running out meanwhile.
+        let record = self.layout.session(&session_text(lease));
+        let granted = tokio::try_join!(
+            biased;
+            Box::pin(async { granting.await.map_err(OpenError::Request) }),
+            Box::pin(async { Ok(check_server(&client, &self.context, &record).await?) }),
+            Box::pin(async { Ok(check_hosts(&client, client.timeout().min(ttl / 4)).await?) }),
+        );
+        let ((header, granted), silent) = match granted {
+            Ok((granted, (), silent)) => (granted, silent),
+            Err(OpenError::Request(failure)) if failure.is_not_applied() => return Err(failure.into()),
+            Err(error) => {
+                abandon(self.session(client, lease, Some(GrantedLease { lease, ttl }), label)?);
+                return Err(error);
+            }
+        };
+        let grant = GrantedLease { lease, ttl: Duration::from_secs(granted) };
+        let session = self.session(client, lease, Some(grant), label)?;
+        let unfinished = Unfinished(Some(Arc::clone(&session)));
+        session.client.verify_cluster(&member, session.client.rollback.known(), header)?;
+        if grant.ttl < ttl {
+            let reason = format!("the server granted a ttl of {:?} instead of {ttl:?}", grant.ttl);
+            return Err(Error::new(ErrorKind::Unsupported, OPERATION).because(reason).into());
+        }
+        // The ttl is noted before the session has anything that a rollback could forget.
+        session.client.rollback.expect_ttl(grant.ttl);
+        write_record(&session, lease).await?;
+        unfinished.finished();
+        check_later(&session, silent);
+        Ok(session)
+    }
+
+    fn client(&self) -> Result<Client, Error> {
+        let EtcdBackend { config, rollback, login, .. } = self.backend;
+        let tls = config.tls.clone().map(Arc::new);
+        // Files that cannot be used are reported at once.
+        tls.as_deref().map(EtcdTls::client).transpose()?;
+        let endpoint = |address: &String| Endpoint {
+            address: address.clone(),
+            tls: tls.clone(),
+            login: login.clone(),
+            transport: config.transport,
+        };
+        let runtime = Arc::clone(&self.request.runtime);
+        let endpoints = Endpoints::new(config.endpoints.iter().map(endpoint).collect(), runtime.random());
+        Ok(Client::new(endpoints, runtime, Arc::clone(rollback), config.timeout, self.request.ttl))
+    }
+
+    /// A random positive number. The server refuses it if a lease has it now.
+    fn new_id(&self) -> i64 {
+        i64::try_from(self.request.runtime.random() >> 1).unwrap_or(1).max(1)
+    }
+
+    fn session(
+        &self,
+        client: Client,
+        id: i64,
+        grant: Option<GrantedLease>,
+        label: Vec<u8>,
+    ) -> Result<Arc<SessionInner>, Error> {
+        let id = SessionId::parse(&session_text(id))?;
+        Ok(Arc::new(SessionInner::new(id, capabilities(), client, self.layout.clone(), grant, label)))
+    }
+}
+
+async fn write_record(session: &SessionInner, lease: i64) -> Result<(), Failure> {
+    let absent = Compare { key: session.record.clone(), is: Is::CreatedAt(0) };
+    let put =
+        Step::Put { key: session.record.clone(), value: session.label.clone(), lease: Lease::Of(lease) };
+    let request = TxnRequest { when: vec![absent], then: vec![put], otherwise: Vec::new() };
+    let answer = session.client.txn(request).await?;
+    if !answer.succeeded {
+        return Err(Failure::new(FailureKind::LeaseExists, "there is a record of a session with this id"));
+    }
+    session.context.set_epoch(answer.header.revision);
+    Ok(())
+}
+
+/// Whether the server is one that this backend can work with. Learns what it knows of the history, too.
+async fn check_server(client: &Client, context: &SessionContext, record: &[u8]) -> Result<(), Error> {
+    let (taken, is_known) =
+        tokio::join!(biased; Box::pin(check_limit(client, context, record)), Box::pin(check_version(client)));
+    taken.and(is_known)
+}
+
+/// Refuses servers that take shorter transactions than will be sent.
+async fn check_limit(client: &Client, context: &SessionContext, record: &[u8]) -> Result<(), Error> {
+    let absent = Compare { key: record.to_vec(), is: Is::CreatedAt(0) };
+    let read = Step::Read(Read::revisions(record.to_vec()));
+    // As long a transaction as any: a server that was configured to take less refuses it now.
+    let request = TxnRequest { when: vec![absent; STEPS_MAX], then: vec![read], otherwise: Vec::new() };
+    match client.read_txn(context, request).await {
+        Ok(_) => Ok(()),
+        Err(failure) if failure.kind == FailureKind::TooLarge => {
+            Err(Error::new(ErrorKind::Unsupported, OPERATION)
+                .because(format_args!("{failure}; start the servers with --max-txn-ops={STEPS_MAX} or more")))
+        }
+        Err(failure) => Err(failure.into_error(OPERATION)),
+    }
+}
+
+/// Refuses servers that are too old. One that does not tell its version is taken: the rest of it works.
+async fn check_version(client: &Client) -> Result<(), Error> {
+    let member = client.endpoints.pick(client.now());
+    let told =
+        client
+            .attempt(&member, Lane::Requests, client.timeout(), |connection| async move {
+                connection.version().await
+            })
+            .await;
+    match told {
+        Ok(text) => Version::parse(&text).map_or(Ok(()), |version| version.check(member.address())),
+        Err(failure) => {
+            // Some releases tell it only to root once authentication is on.
+            tracing::info!(member = member.address(), %failure, "the server does not tell its version, which is not checked");
+            Ok(())
+        }
+    }
+}
+
+/// Tries once, in the background, to revoke the lease that an attempt may have left.
+///
+/// The lease owns no entry, and ends by its ttl. Retries would pile up with each failed attempt,
+/// and keep an overloaded server from ever recovering.
+fn abandon(session: Arc<SessionInner>) {
+    let runtime = Arc::clone(session.runtime());
+    let revoking = async move {
+        let Some(grant) = session.grant else { return };
+        if let Err(failure) = session.revoke(grant.lease).await {
+            tracing::debug!(session = %session.id(), %failure, "the unused lease is left to its ttl");
+        }
+    };
+    runtime.spawn("etcd-abandon", Box::pin(revoking));
+}
+
+/// An attempt that is not finished: dropped like that, its lease is revoked.
+struct Unfinished(Option<Arc<SessionInner>>);
+
+impl Unfinished {
+    fn finished(mut self) {
+        self.0 = None;
+    }
+}
+
+impl Drop for Unfinished {
+    fn drop(&mut self) {
+        if let Some(session) = self.0.take() {
+            session.end(EndReason::Closed);
+            abandon(session);
+        }
+    }
+}
+
+// Whether all hosts of the URL belong to one cluster.
+//
+// No server refuses a client of another cluster. Where one host of the URL belongs to another one, by a mistake or
+// because its address was given away, processes that use it would hold the same locks as those that use the others.
+// So each host is asked before a session is used. One that is silent is asked until it answers, and the session ends if
+// that shows two clusters.
+
+const MIXED: EndReason = EndReason::Other(
+    "the hosts of the URL belong to several clusters, which do not know of each other's locks",
+);
+
+/// The addresses that answered, by the ids of their clusters.
+type Clusters = BTreeMap<u64, Vec<Responder>>;
+
+/// An address that answered.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Responder {
+    /// The host, as the URL has it.
+    host: String,
+    /// One of its addresses, if it is a name.
+    address: SocketAddr,
+}
+
+/// Asks all hosts which cluster they belong to, unless that is known. Returns those that were silent for `patience`.
+///
+/// # Errors
+/// `InvalidInput` if they belong to several clusters.
+async fn check_hosts(client: &Client, patience: Duration) -> Result<Vec<Endpoint>, Error> {
+    let hosts = || client.endpoints.members().iter().map(|member| member.endpoint().clone());
+    // There is nothing to compare a single address with.
+    let is_one =
+        client.endpoints.len() == 1 && hosts().all(|host| host.address.parse::<SocketAddr>().is_ok());
+    if is_one || hosts().all(|host| client.rollback.is_host_known(&host.address)) {
+        return Ok(Vec::new());
+    }
+    let clusters = ask_hosts(hosts(), patience).await;
+    require_one_cluster(&clusters)?;
+    for (cluster, responders) in &clusters {
+        responders.iter().for_each(|each| client.rollback.note_host(&each.host, *cluster));
+    }
+    let has_answered = |host: &Endpoint| clusters.values().flatten().any(|each| each.host == host.address);
+    Ok(hosts().filter(|host| !has_answered(host)).collect())
+}
+
+/// Asks the hosts that were silent until each has answered, and ends the session if one belongs to another cluster.
+fn check_later(session: &Arc<SessionInner>, silent: Vec<Endpoint>) {
+    if !silent.is_empty() {
+        session.context.spawn("etcd-hosts", ask_until_answered(Arc::downgrade(session), silent));
+    }
+}
+
+async fn ask_until_answered(session: Weak<SessionInner>, mut silent: Vec<Endpoint>) {
+    let mut backoff = Backoff::patient();
+    while let Some(session) = session.upgrade().filter(|session| !session.is_over()) {
+        let (runtime, patience) = (Arc::clone(session.runtime()), session.client.timeout());
+        let clusters = ask_hosts(silent.iter().cloned(), patience).await;
+        let ours = session.client.rollback.known().cluster;
+        let of_ours = clusters.get(&ours).map_or(&[][..], Vec::as_slice);
+        silent.retain(|host| !of_ours.iter().any(|each| each.host == host.address));
+        // Another cluster may also have taken the place of ours: then none of our hosts says otherwise.
+        if clusters.keys().any(|cluster| *cluster != ours)
+            && let Err(error) = check_hosts(&session.client, patience).await
+        {
+            tracing::error!(session = %session.id(), %error, "the session ends");
+            session.end(MIXED);
+            return;
+        }
+        if silent.is_empty() {
+            return;
+        }
+        // A session that nobody has any more is not kept by this.
+        drop(session);
+        backoff.wait(&*runtime).await;
+    }
+}
+
+/// Asks each address of each host, on connections that are not kept.
+async fn ask_hosts(hosts: impl Iterator<Item = Endpoint>, patience: Duration) -> Clusters {
+    let until = Instant::now() + patience;
+    let mut asking: JoinSet<_> = hosts.map(|host| ask_host(host, until)).collect();
+    let mut clusters = Clusters::new();
+    while let Some(answers) = asking.join_next().await {
+        for (cluster, responder) in answers.unwrap_or_default() {
+            clusters.entry(cluster).or_default().push(responder);
+        }
+    }
+    clusters
+}
+
+async fn ask_host(host: Endpoint, until: Instant) -> Vec<(u64, Responder)> {
+    let Ok(Ok(addresses)) = timeout_at(until, lookup_host(host.address.clone())).await else {
+        return Vec::new();
+    };
+    let ask_one = |address: SocketAddr| {
+        let (at, host) = (host.at(address), host.address.clone());
+        async move {
+            let cluster = async { Connection::open(&at, 0)?.cluster().await };
+            let cluster = timeout_at(until, cluster).await.ok()?.ok()?;
+            // Some proxies leave the id out.
+            (cluster != 0).then_some((cluster, Responder { host, address }))
+        }
+    };
+    let asking: JoinSet<_> = addresses.map(ask_one).collect();
+    asking.join_all().await.into_iter().flatten().collect()
+}
+
+/// Refuses more than one cluster.
+fn require_one_cluster(clusters: &Clusters) -> Result<(), Error> {
+    if clusters.len() <= 1 {
+        return Ok(());
+    }
+    let named = clusters.iter().map(|(cluster, responders)| {
+        let mut responders = responders.clone();
+        responders.sort_unstable();
+        let responders: Vec<String> = responders.iter().map(ToString::to_string).collect();
+        format!("{} to {cluster:x}", responders.join(" and "))
+    });
+    let named: Vec<String> = named.collect();
+    Err(Error::new(ErrorKind::InvalidInput, OPERATION).because(format_args!(
+        "the hosts of the URL belong to {} clusters, which do not know of each other's locks: {}; name members of one \
+         cluster only",
+        clusters.len(),
+        named.join(", ")
+    )))
+}
+
+impl fmt::Display for Responder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.host)?;
+        if self.address.to_string() == self.host { Ok(()) } else { write!(f, " ({})", self.address) }
+    }
+}
+
+/// The oldest series whose transactions and watches work as this backend needs them.
+const OLDEST: (u64, u64) = (3, 4);
+
+/// The version of a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Version {
+    major: u64,
+    minor: u64,
+    patch: u64,
+}
+
+impl Version {
+    /// Reads `3.5.16`, also with something behind it, such as `3.6.0-rc.1`.
+    fn parse(text: &str) -> Option<Self> {
+        let core = text.split(['-', '+']).next()?;
+        let mut parts = core.split('.').map(|part| part.parse().ok());
+        Some(Self { major: parts.next()??, minor: parts.next()??, patch: parts.next()?? })
+    }
+
+    /// Refuses what is too old, and warns of what has defects that this backend can only work around.
+    fn check(self, member: &str) -> Result<(), Error> {
+        let Self { major, minor, patch } = self;
+        if (major, minor) < OLDEST {
+            return Err(Error::new(ErrorKind::Incompatible, "open a session")
+                .on(format_args!("at {member}"))
+                .because(format_args!(
+                    "it runs etcd {major}.{minor}.{patch}, and 3.4 is the oldest that works; update it"
+                )));
+        }
+        if !self.is_recommended() {
+            tracing::warn!(
+                member,
+                version = format_args!("{major}.{minor}.{patch}"),
+                "this etcd has known defects in leases, watches and reads; 3.5.28, 3.6.9 or later is recommended"
+            );
+        }
+        Ok(())
+    }
+
+    /// Whether the defects are fixed that show here: leases that are lost, watches that are late, and reads that are stale after a pause.
+    fn is_recommended(self) -> bool {
+        match (self.major, self.minor) {
+            (3, 4) => false,
+            (3, 5) => self.patch >= 28,
+            (3, 6) => self.patch >= 9,
+            _ => true,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ha_core::ErrorKind;
+
+    use super::{Clusters, Responder, Version, require_one_cluster};
+
+    fn responder(host: &str, address: &str) -> Responder {
+        Responder { host: host.into(), address: address.parse().unwrap() }
+    }
+
+    #[test]
+    fn hosts_of_two_clusters_are_refused_by_name_and_id() {
+        let ours = vec![responder("b:2379", "10.0.0.2:2379"), responder("10.0.0.1:2379", "10.0.0.1:2379")];
+        let mut clusters = Clusters::from([(0xa1, ours)]);
+        assert!(require_one_cluster(&clusters).is_ok() && require_one_cluster(&Clusters::new()).is_ok());
+        // Behind one name there can be two clusters, too.
+        clusters.insert(0xb2, vec![responder("b:2379", "10.0.0.3:2379")]);
+        let error = require_one_cluster(&clusters).unwrap_err().to_string();
+        let named = "10.0.0.1:2379 and b:2379 (10.0.0.2:2379) to a1, b:2379 (10.0.0.3:2379) to b2";
+        assert!(error.contains(named), "{error}");
+    }
+
+    fn version(text: &str) -> Version {
+        Version::parse(text).unwrap()
+    }
+
+    #[test]
+    fn versions_are_read_with_and_without_a_suffix() {
+        assert!(version("3.6.0-rc.1") > version("3.5.16"));
+        assert!(version("3.10.0") > version("3.4.23+git"));
+        assert_eq!(Version::parse("unknown"), None);
+    }
+
+    #[test]
+    fn servers_older_than_3_4_are_refused() {
+        assert_eq!(version("3.3.27").check("h:2379").unwrap_err().kind(), ErrorKind::Incompatible);
+        assert!(version("3.4.0").check("h:2379").is_ok());
+    }
+
+    #[test]
+    fn only_versions_with_the_fixes_are_recommended() {
+        for (text, recommended) in [
+            ("3.4.38", false),
+            ("3.5.27", false),
+            ("3.5.28", true),
+            ("3.6.8", false),
+            ("3.6.9", true),
+            ("3.7.0", true),
+        ] {
+            assert_eq!(version(text).is_recommended(), recommended, "{text}");
+        }
+    }
 }

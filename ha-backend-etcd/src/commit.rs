@@ -12,12 +12,12 @@ use ha_core::backend::{Attempt, CommitProtocol, EndReason, OpSlot, find_commit};
 use ha_core::spi::{Committed, Conflict, Lineage, Listing, Outcome, Revision, Stamp, Txn};
 use ha_core::{Error, ErrorKind};
 
-use crate::client::{
-    Compare, Failure, FailureKind, Found, Header, Is, Lease, Read, Step, TxnAnswer, TxnRequest,
-};
-use crate::joint::BatchQueue;
-use crate::link::SessionInner;
-use crate::plan::{Decided, Evidence, Plan};
+use crate::batch::BatchQueue;
+use crate::client::{Compare, Found, Is, Lease, Read, Step, TxnAnswer, TxnRequest};
+use crate::error::{Failure, FailureKind};
+use crate::inner::SessionInner;
+use crate::rollback::Header;
+use crate::txn::{Decided, Evidence, Plan};
 
 const OPERATION: &str = "commit";
 

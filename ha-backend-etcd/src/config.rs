@@ -1,12 +1,12 @@
 //! What the backend is configured with.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use ha_core::backend::UrlOptions;
+use ha_core::tls::{TlsClient, TlsFiles};
 use ha_core::{Error, ErrorKind, Scheme, Secret, StoreUrl};
-
-use crate::tls::EtcdTls;
 
 const DEFAULT_PREFIX: &str = "/ha";
 /// Long enough for a busy server, short enough to try another member within the shortest ttl.
@@ -215,11 +215,36 @@ fn invalid(reason: &'static str) -> Error {
     Error::new(ErrorKind::InvalidInput, "configure etcd").because(reason)
 }
 
+/// The files that a TLS connection needs, in PEM.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct EtcdTls {
+    /// The certificate authority that signed the servers' certificates; otherwise those that the system trusts.
+    pub ca: Option<PathBuf>,
+    /// Our own certificate, where the servers ask for one. etcd takes its common name for the user.
+    pub certificate: Option<PathBuf>,
+    /// The private key of the certificate.
+    pub key: Option<PathBuf>,
+    /// The name that the servers' certificates carry, if it is not the host name of the URL.
+    pub domain: Option<String>,
+}
+
+impl EtcdTls {
+    /// Reads the files, and offers HTTP/2, which gRPC needs.
+    pub(crate) fn client(&self) -> Result<TlsClient, Error> {
+        let files = TlsFiles::new(self.ca.clone(), self.certificate.clone(), self.key.clone());
+        let client = files.load("configure TLS for etcd")?;
+        Ok(client.domain(self.domain.clone()).protocol(b"h2"))
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use super::EtcdConfig;
-    use ha_core::{Error, ErrorKind, StoreUrl};
     use std::time::Duration;
+
+    use ha_core::{Error, ErrorKind, StoreUrl};
+
+    use super::EtcdConfig;
 
     fn parse(url: &str) -> Result<EtcdConfig, Error> {
         EtcdConfig::from_url(&StoreUrl::parse(url).unwrap())

@@ -10,11 +10,11 @@
 //! collection's range contains the entries of another one, and the name behind it can stand as it is: byte by byte,
 //! in the order of names.
 
-use ha_core::spi::{Collection, CollectionPage, Key, Name};
+use bytes::{BufMut, Bytes, BytesMut};
+use ha_core::spi::{Collection, CollectionPage, Entry, Key, Name, Naming, Revision, SessionId, Stamp};
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, utf8_percent_encode};
 
-use crate::client::KeyRange;
-use crate::page::SESSION_DIGITS;
+use crate::client::{KeyRange, Kv};
 
 /// What would end a segment, and what writes it otherwise.
 const ESCAPED: &AsciiSet = &CONTROLS.add(b'/').add(b'%');
@@ -166,10 +166,94 @@ fn with_prefix(prefix: Vec<u8>) -> KeyRange {
     KeyRange { key: prefix, end }
 }
 
+// What stands in front of a value: who wrote it, and whether its name can come again.
+//
+// One line of text, so that `etcdctl get` shows it and the value below it: `ha1 u 694d8f2a01c3b5e7.1a`.
+
+const UNIQUE: &str = "ha1 u ";
+const REUSABLE: &str = "ha1 r ";
+
+/// A value with what this backend needs to know about it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Stored {
+    /// The operation that wrote it; empty if it was written by hand.
+    pub(crate) operation: String,
+    pub(crate) naming: Naming,
+    pub(crate) value: Bytes,
+}
+
+/// The bytes to store.
+pub(crate) fn seal(naming: Naming, operation: &str, value: &[u8]) -> Vec<u8> {
+    let mark = if naming == Naming::Unique { UNIQUE } else { REUSABLE };
+    let mut bytes = Vec::with_capacity(mark.len() + operation.len() + 1 + value.len());
+    bytes.extend_from_slice(mark.as_bytes());
+    bytes.extend_from_slice(operation.as_bytes());
+    bytes.push(b'\n');
+    bytes.extend_from_slice(value);
+    bytes
+}
+
+/// What the stored bytes say. Bytes without a first line of ours are a value that somebody wrote by hand.
+pub(crate) fn unseal(bytes: &Bytes) -> Stored {
+    let by_hand = || Stored { operation: String::new(), naming: Naming::Reusable, value: bytes.clone() };
+    let naming = match bytes.get(..UNIQUE.len()) {
+        Some(mark) if mark == UNIQUE.as_bytes() => Naming::Unique,
+        Some(mark) if mark == REUSABLE.as_bytes() => Naming::Reusable,
+        _ => return by_hand(),
+    };
+    let Some(end) = bytes.iter().position(|byte| *byte == b'\n') else { return by_hand() };
+    let Ok(operation) = std::str::from_utf8(&bytes[UNIQUE.len()..end]) else { return by_hand() };
+    Stored { operation: operation.to_owned(), naming, value: bytes.slice(end + 1..) }
+}
+
+/// What the detail of a stamp tells: whether the name can come again, and the lease of the owner.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Detail {
+    pub(crate) naming: Naming,
+    pub(crate) lease: i64,
+}
+
+impl Detail {
+    /// The bytes of the detail. Reads and commits have to make the same ones.
+    pub(crate) fn encode(self) -> Bytes {
+        let mut bytes = BytesMut::with_capacity(9);
+        bytes.put_u8(u8::from(self.naming == Naming::Unique));
+        bytes.put_i64(self.lease);
+        bytes.freeze()
+    }
+
+    /// The detail of a stamp that this backend made; of another one, that of a persistent, reusable entry.
+    pub(crate) fn of(stamp: &Stamp) -> Self {
+        let bytes = stamp.detail();
+        let lease = bytes.get(1..9).and_then(|lease| lease.try_into().ok()).map_or(0, i64::from_be_bytes);
+        let naming = if bytes.first() == Some(&1) { Naming::Unique } else { Naming::Reusable };
+        Self { naming, lease }
+    }
+}
+
+/// How long the id of a session is.
+pub(crate) const SESSION_DIGITS: usize = 16;
+
+/// The text of the session that has a lease.
+pub(crate) fn session_text(lease: i64) -> String {
+    format!("{lease:0SESSION_DIGITS$x}")
+}
+
+/// The entry at `key`, as read.
+pub(crate) fn entry(key: Key, kv: &Kv) -> Entry {
+    let stored = unseal(&kv.value);
+    let detail = Detail { naming: stored.naming, lease: kv.lease };
+    let (created, modified) = (Revision::new(kv.created), Revision::new(kv.modified));
+    let owner = if kv.lease == 0 { None } else { SessionId::parse(&session_text(kv.lease)).ok() };
+    Entry::new(Stamp::new(key, created, modified, detail.encode()), stored.value, owner)
+}
+
 #[cfg(test)]
 mod tests {
-    use super::Layout;
-    use ha_core::spi::{Collection, CollectionPage, Cursor, Name};
+    use bytes::Bytes;
+    use ha_core::spi::{Collection, CollectionPage, Cursor, Name, Naming, Revision, Stamp};
+
+    use super::{Detail, Layout, seal, unseal};
 
     fn layout(namespace: &str) -> Layout {
         Layout::new("/ha", &Name::parse(namespace).unwrap())
@@ -293,6 +377,39 @@ mod tests {
         let (layout, collection) = (layout("ns"), Collection::parse(&["c"]).unwrap());
         for key in [&b"/ha/ns/e/c//"[..], b"/ha/ns/e/c//\xff", b"/ha/ns/e/d//a"] {
             assert_eq!(layout.name(&collection, key), None);
+        }
+    }
+
+    #[test]
+    fn a_sealed_value_opens_as_it_was() {
+        for value in [&b""[..], b"\n", b"ha1 u x\ny", b"\0\xff", b"{}"] {
+            for naming in [Naming::Unique, Naming::Reusable] {
+                let stored = unseal(&Bytes::from(seal(naming, "s.1", value)));
+                assert_eq!(
+                    (stored.operation.as_str(), stored.naming, &stored.value[..]),
+                    ("s.1", naming, value)
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_value_written_by_hand_is_the_value() {
+        for value in [&b""[..], b"{}", b"ha1 u no end of line", b"ha1 x s.1\n", b"ha1 u \xff\n"] {
+            let stored = unseal(&Bytes::from_static(value));
+            assert_eq!((stored.operation.as_str(), &stored.value[..]), ("", value));
+        }
+    }
+
+    #[test]
+    fn the_detail_of_a_stamp_comes_back() {
+        let key = Collection::parse(&["c"]).unwrap().key(Name::parse("a").unwrap());
+        for detail in [
+            Detail { naming: Naming::Unique, lease: i64::MAX },
+            Detail { naming: Naming::Reusable, lease: 0 },
+        ] {
+            let stamp = Stamp::new(key.clone(), Revision::new(1), Revision::new(1), detail.encode());
+            assert_eq!(Detail::of(&stamp), detail);
         }
     }
 }

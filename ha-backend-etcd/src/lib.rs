@@ -35,34 +35,31 @@
 //!
 //! The README of the crate lists the settings, the permissions that a user needs, and the defects of servers that are worked around.
 
+// The layers, from the bottom. A module imports only those above it in this list.
+//
+//   config, error, rollback   options, classes of failures, the known history
+//   client                    members, timeouts, the login, the two transports
+//   keys, batch               the stored layout; transactions that share a request
+//   inner                     the state that the tasks of a session share
+//   read, txn                 pages; a transaction in the form of etcd
+//   commit, watch             the kit's `CommitProtocol`; the watch dispatcher
+//   session, backend          the kit's `SessionProtocol`; opening, and checks of servers
+//
+// One call leads upwards, through the kit: `inner` tests a suspected rollback with `fence_off`.
 mod backend;
-mod caller;
+mod batch;
 #[doc(hidden)]
 pub mod client;
 mod commit;
 mod config;
-mod continuity;
-mod hosts;
-mod hub;
-mod joint;
+mod error;
+mod inner;
 mod keys;
-mod late;
-mod learn;
-mod link;
-mod open;
-mod page;
-mod past;
-mod plan;
-mod pool;
-mod renew;
-mod retained;
+mod read;
+mod rollback;
 mod session;
-mod target;
-mod tls;
-mod value;
-mod version;
-mod watches;
+mod txn;
+mod watch;
 
 pub use backend::EtcdBackend;
-pub use config::{EtcdConfig, EtcdTransport};
-pub use tls::EtcdTls;
+pub use config::{EtcdConfig, EtcdTls, EtcdTransport};

@@ -1,16 +1,21 @@
 //! A session as the kit sees it: it renews, closes, and ends other sessions.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use ha_core::backend::{self, EndReason, Retry, SessionContext, SessionProtocol, lock};
+use ha_core::runtime::{Instant, within};
 use ha_core::spi::{
     Capabilities, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, SessionId,
     Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
+use tokio::sync::mpsc;
 
-use crate::hub;
-use crate::link::SessionInner;
+use crate::client::{Connection, Lane, Member, Read};
+use crate::error::{Failure, FailureKind};
+use crate::inner::{GrantedLease, SessionInner};
+use crate::watch;
 
 const END: &str = "end the session";
 
@@ -44,7 +49,7 @@ impl SessionProtocol for SessionInner {
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
-        hub::watch(self, target)
+        watch::watch(self, target)
     }
 
     async fn end_other(self: &Arc<Self>, other: &SessionId) -> Result<(), Error> {
@@ -83,4 +88,169 @@ impl SessionProtocol for SessionInner {
     fn dropped(self: &Arc<Self>) {
         lock(&self.watch_commands).take();
     }
+}
+
+const RENEW: &str = "renew the session";
+
+/// After how long another member is asked as well. A renewal can hang for seven seconds behind a leader that is frozen.
+fn patience(ttl: Duration) -> Duration {
+    (ttl / 6).min(Duration::from_secs(1))
+}
+
+impl SessionInner {
+    /// Renews the lease once, through as many members as it takes: the next one is asked when one has not answered in time, and
+    /// whichever answers first counts. All of it is sent after the call, so that any answer proves life from the call on.
+    pub(crate) async fn renew_lease(self: &Arc<Self>) -> Result<Renewal, Error> {
+        let grant = self.require_lease(RENEW)?;
+        let _renewing = Renewing::begin(self, grant.ttl)?;
+        let (answers, mut answered) = mpsc::unbounded_channel();
+        let (mut asked, mut open) = (0, 0);
+        let mut busy: Option<Contacted> = None;
+        loop {
+            if asked <= self.client.endpoints.len() {
+                let next = self.ask(grant, busy.take(), answers.clone()).await;
+                busy = Some(next.map_err(|failure| failure.into_error(RENEW))?);
+                asked += 1;
+                open += 1;
+            }
+            let is_last = asked > self.client.endpoints.len();
+            let usual = busy.as_ref().map_or(Duration::ZERO, |asked| asked.member.usual_wait());
+            let wait = if is_last { grant.ttl } else { self.client.prolong(patience(grant.ttl), usual) };
+            let late = self.runtime().sleep_until(self.client.now() + wait);
+            let answer = tokio::select! {
+                biased;
+                answer = answered.recv() => answer,
+                () = late => None,
+            };
+            let is_late = answer.is_none();
+            let failure = match answer {
+                Some(Ok(())) => {
+                    self.check_open(RENEW)?;
+                    return Ok(Renewal::new(self.lineage()));
+                }
+                Some(Err(failure)) => {
+                    open -= 1;
+                    failure
+                }
+                None => Failure::new(FailureKind::Unknown, format_args!("no answer in {wait:?}")),
+            };
+            if failure.kind == FailureKind::LeaseNotFound {
+                return Err(self.end(EndReason::Lost).error(RENEW));
+            }
+            if self.client.suspects_rollback() {
+                self.check_for_rollback().await;
+            }
+            self.check_open(RENEW)?;
+            // The others may still answer.
+            if !failure.is_transient() || is_last && (open == 0 || is_late) {
+                return Err(failure.into_error(RENEW));
+            }
+            tracing::debug!(session = %self.id(), %failure, "another member is asked to renew");
+        }
+    }
+
+    /// Asks the member whose turn it is; another one than `busy`, which has not answered and whose connection may be dead.
+    async fn ask(
+        self: &Arc<Self>,
+        grant: GrantedLease,
+        busy: Option<Contacted>,
+        answers: mpsc::UnboundedSender<Result<(), Failure>>,
+    ) -> Result<Contacted, Failure> {
+        let endpoints = &self.client.endpoints;
+        let member = match &busy {
+            None => endpoints.pick(self.client.now()),
+            Some(busy) => {
+                busy.member.leave(Lane::Renewals, busy.number);
+                endpoints.failed(&busy.member, self.client.now());
+                endpoints.pick_beside(&busy.member, self.client.now())
+            }
+        };
+        let (number, connection) = member.connection(Lane::Renewals)?;
+        let (session, asked) = (Arc::clone(self), Arc::clone(&member));
+        self.context.spawn("etcd-renew", async move {
+            let began = session.client.now();
+            let answer = within(
+                &**session.runtime(),
+                grant.ttl,
+                Box::pin(session.renew_at(&asked, connection, grant)),
+            )
+            .await;
+            let late = || Err(Failure::new(FailureKind::Unknown, "no answer within the ttl"));
+            let answer = answer.unwrap_or_else(late);
+            if answer.is_ok() {
+                asked.answered_after(session.client.now().saturating_since(began));
+                session.client.endpoints.answered(&asked);
+            }
+            // The renewal may have been answered by another member meanwhile.
+            answers.send(answer).ok();
+        });
+        Ok(Contacted { member, number })
+    }
+
+    /// Renews, and reads the record behind that. The renewal counts only if the record is there, because a server can answer
+    /// for a lease that it has just revoked, and only if no leader was elected meanwhile: a deposed one that was paused still
+    /// answers renewals, of which its successor does not hear.
+    async fn renew_at(
+        &self,
+        member: &Member,
+        connection: Arc<Connection>,
+        grant: GrantedLease,
+    ) -> Result<(), Failure> {
+        let floor = self.client.rollback.known();
+        let renewed = connection.keep_alive(grant.lease).await?;
+        self.client.verify_cluster(member, floor, renewed.header)?;
+        let floor = self.client.rollback.known();
+        let (header, found) = connection.read(Read::revisions(self.record.clone())).await?;
+        self.client.verify(member, floor, header)?;
+        self.stale_filter.note(header.revision, self.client.now());
+        let unproven =
+            |reason| Err(Failure::new(FailureKind::Unknown, format_args!("{}: {reason}", member.address())));
+        if found.kvs.is_empty() {
+            Err(Failure::new(FailureKind::LeaseNotFound, "the record of the session is gone"))
+        } else if !renewed.is_known {
+            unproven("it does not know the lease, and the record of the session is there")
+        } else if renewed.header.term != header.term {
+            unproven("the cluster has elected a leader since the renewal was sent")
+        } else {
+            Ok(())
+        }
+    }
+}
+
+/// A renewal that is under way.
+struct Renewing<'a> {
+    session: &'a SessionInner,
+    since: Instant,
+}
+
+impl<'a> Renewing<'a> {
+    /// Refuses to repeat a renewal whose answer a slow member can still be expected to give. If all
+    /// sessions did that, an overloaded server would get three times as many renewals as usual.
+    fn begin(session: &'a SessionInner, ttl: Duration) -> Result<Self, Error> {
+        let now = session.client.now();
+        let member = session.client.endpoints.pick(now);
+        let expected = session.client.prolong(patience(ttl), member.usual_wait());
+        let mut since = lock(&session.renewing_since);
+        let waited = since.map(|since| now.saturating_since(since));
+        if let Some(waited) = waited.filter(|waited| expected > patience(ttl) && *waited < expected) {
+            let address = member.address();
+            let reason =
+                format_args!("{address} is slow, and has not answered the last renewal in {waited:?}");
+            return Err(Failure::new(FailureKind::Busy, reason).into_error(RENEW));
+        }
+        *since = Some(now);
+        Ok(Self { session, since: now })
+    }
+}
+
+impl Drop for Renewing<'_> {
+    fn drop(&mut self) {
+        lock(&self.session.renewing_since).take_if(|since| *since == self.since);
+    }
+}
+
+/// A member that was asked, on its connection with this number.
+struct Contacted {
+    member: Arc<Member>,
+    number: u64,
 }

@@ -9,15 +9,16 @@ use tokio::sync::mpsc;
 use tonic::Status;
 
 use super::connector::Connector;
-use super::convert::OwnTransport;
 #[cfg(feature = "etcd-client")]
 use super::etcd_client::CrateTransport;
+use super::grpc::OwnTransport;
 use super::login::{Login, LoginAt};
-use super::stream::{WatchOrder, WatchReader};
-use super::transport::{Renewed, Token, Transport};
-use super::{Failure, FailureKind, Found, Header, KeyRange, Read, TxnAnswer, TxnRequest};
-use crate::config::EtcdTransport;
-use crate::tls::EtcdTls;
+use super::transport::{
+    Found, KeyRange, Read, Renewed, Token, Transport, TxnAnswer, TxnRequest, WatchOrder, WatchReader,
+};
+use crate::config::{EtcdTls, EtcdTransport};
+use crate::error::{Failure, FailureKind};
+use crate::rollback::Header;
 
 /// How long making a connection may take. Another member is tried meanwhile or next.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);

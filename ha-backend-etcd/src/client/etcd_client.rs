@@ -32,11 +32,11 @@ use tower::util::BoxCloneSyncService;
 use tower::{BoxError, Service, ServiceExt as _, service_fn};
 
 use super::budget::{self, ANSWER_BYTES_MAX};
-use super::transport::{Renewed, Token, Transport, WatchAnswers, signed, unsigned, without_token};
-use super::{
-    Compare, Event, Found, Header, Is, KeyRange, Kv, Lease, Read, Sort, Step, TxnAnswer, TxnRequest,
-    WatchAnswer, WatchContent, WatchOrder,
+use super::transport::{
+    Compare, Event, Found, Is, KeyRange, Kv, Lease, Read, Renewed, Sort, Step, Token, Transport, TxnAnswer,
+    TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed, unsigned, without_token,
 };
+use crate::rollback::Header;
 
 const KEEP_ALIVE: &str = "/etcdserverpb.Lease/LeaseKeepAlive";
 

@@ -6,7 +6,7 @@ use prost::Message;
 
 use super::budget::{Shape, parts};
 use super::messages::{Done, Header, KeyValue, OpAnswer, RangeResponse, ResponseOp, TxnResponse};
-use crate::value;
+use crate::keys::{seal, unseal};
 
 pub(super) fn transaction(random: &mut Random, depth: usize) -> TxnResponse {
     let header = Some(Header { cluster_id: random.number(), revision: 7, raft_term: 2 });
@@ -49,10 +49,10 @@ fn no_answer_decodes_to_more_parts_than_were_counted() {
 fn a_value_is_read_back_and_a_mutated_one_keeps_its_end() {
     fuzz::run(|random| {
         let (naming, bytes) = (random.pick(&[Naming::Unique, Naming::Reusable]), random.bytes());
-        let sealed = value::seal(naming, "694d8f2a01c3b5e7.1a", &bytes);
+        let sealed = seal(naming, "694d8f2a01c3b5e7.1a", &bytes);
         let mutated = random.mutate(&sealed);
-        assert!(mutated.ends_with(&value::open(&mutated.clone().into()).value));
-        let stored = value::open(&sealed.into());
+        assert!(mutated.ends_with(&unseal(&mutated.clone().into()).value));
+        let stored = unseal(&sealed.into());
         assert_eq!((stored.naming, &*stored.value), (naming, &*bytes));
     });
 }

@@ -15,7 +15,8 @@ use tokio::time::Instant;
 use tonic::metadata::AsciiMetadataValue;
 
 use super::transport::Transport;
-use super::{Failure, FailureKind, Header};
+use crate::error::{Failure, FailureKind};
+use crate::rollback::Header;
 
 /// When another member is asked as well. For as long a refusal counts for all.
 const HEDGE_AFTER: Duration = Duration::from_secs(1);
@@ -255,9 +256,10 @@ fn to_header(token: &str) -> Result<AsciiMetadataValue, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Failure, FailureKind, HEDGE_AFTER, LoginStep, PATIENCE_FIRST, SILENCE, State};
     use tokio::time::Instant;
     use tonic::metadata::AsciiMetadataValue;
+
+    use super::{Failure, FailureKind, HEDGE_AFTER, LoginStep, PATIENCE_FIRST, SILENCE, State};
 
     fn token(text: &'static str) -> Option<AsciiMetadataValue> {
         Some(AsciiMetadataValue::from_static(text))

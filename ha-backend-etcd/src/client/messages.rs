@@ -383,5 +383,4 @@ methods! {
 }
 
 #[cfg(test)]
-#[path = "messages_test.rs"]
 mod tests;

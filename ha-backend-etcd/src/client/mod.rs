@@ -6,206 +6,274 @@
 mod budget;
 mod connection;
 mod connector;
-mod convert;
+mod endpoints;
 #[cfg(feature = "etcd-client")]
 mod etcd_client;
-mod failure;
 #[cfg(test)]
 mod fuzz_test;
 pub mod grpc;
 mod login;
 pub mod messages;
-mod pings;
-mod stream;
-mod together;
 mod transport;
 
-use bytes::Bytes;
-use tokio::sync::mpsc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
-pub(crate) use connection::{Connection, Endpoint};
-pub(crate) use failure::{Failure, FailureKind};
-pub(crate) use login::Login;
-pub(crate) use stream::{Event, WatchAnswer, WatchContent, WatchOrder, WatchReader};
+use ha_core::backend::{Retry, SessionContext};
+use ha_core::runtime::{Instant, Runtime, within};
 
-/// To the stream that carries watches.
-pub(crate) type Orders = mpsc::UnboundedSender<WatchOrder>;
+pub(crate) use self::connection::{Connection, Endpoint};
+pub(crate) use self::endpoints::{Endpoints, Lane, Member};
+pub(crate) use self::login::Login;
+pub(crate) use self::transport::{
+    Compare, Event, Found, Is, KeyRange, Kv, Lease, Orders, Read, Sort, Step, TxnAnswer, TxnRequest,
+    WatchAnswer, WatchContent, WatchOrder, WatchReader,
+};
+use crate::error::{Failure, FailureKind};
+use crate::rollback::{Header, RollbackDetector, Verdict};
 
-/// Who answered, as of when.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Header {
-    pub(crate) cluster: u64,
-    pub(crate) revision: u64,
-    pub(crate) term: u64,
+/// No attempt is prolonged beyond this for a slow member.
+const LONGEST: Duration = Duration::from_secs(4);
+
+/// How the requests of one session reach the cluster.
+#[derive(Debug)]
+pub(crate) struct Client {
+    pub(crate) endpoints: Endpoints,
+    pub(crate) runtime: Arc<dyn Runtime>,
+    pub(crate) rollback: Arc<RollbackDetector>,
+    timeout: Duration,
+    /// How long an attempt may take at a member that is slow.
+    longest: Duration,
+    /// Answers of our cluster in a row that do not continue the history.
+    doubts: AtomicU32,
 }
 
-impl Header {
-    /// What an answer has to be as new as, if this was known when it was asked for: a write has a revision of its own.
-    pub(crate) fn floor_of(self, is_write: bool) -> Self {
-        Self { revision: self.revision + u64::from(is_write), ..self }
+impl Client {
+    /// Each attempt of a request may take `timeout`, and up to a third of the ttl at a slow member.
+    pub(crate) fn new(
+        endpoints: Endpoints,
+        runtime: Arc<dyn Runtime>,
+        rollback: Arc<RollbackDetector>,
+        timeout: Duration,
+        ttl: Option<Duration>,
+    ) -> Self {
+        let longest = ttl.map_or(LONGEST, |ttl| ttl / 3).min(LONGEST);
+        Self { endpoints, runtime, rollback, timeout, longest, doubts: AtomicU32::new(0) }
+    }
+
+    pub(crate) fn now(&self) -> Instant {
+        self.runtime.now()
+    }
+
+    /// How long one attempt may take.
+    pub(crate) fn timeout(&self) -> Duration {
+        self.timeout
+    }
+
+    /// `limit`, or as much of `wanted` as a slow member is given.
+    pub(crate) fn prolong(&self, limit: Duration, wanted: Duration) -> Duration {
+        limit.max(wanted.min(self.longest))
+    }
+
+    /// One attempt at `member`. A timeout leaves unknown whether it was done, and the connection is not used again.
+    pub(crate) async fn attempt<T, F>(
+        &self,
+        member: &Member,
+        lane: Lane,
+        limit: Duration,
+        request: impl FnOnce(Arc<Connection>) -> F,
+    ) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Failure>> + Send,
+    {
+        let (number, connection) = member.connection(lane)?;
+        let at_member = |failure: Failure| failure.at(member.address());
+        if !connection.is_logged_in() {
+            Box::pin(self.log_in(member, &connection, limit)).await.map_err(at_member)?;
+        }
+        // A shorter limit than the usual one has a reason of its own.
+        let limit = if limit < self.timeout { limit } else { self.prolong(limit, member.patience()) };
+        let began = self.now();
+        // The futures of requests are large.
+        let answer = within(&*self.runtime, limit, Box::pin(request(connection))).await;
+        let result = answer.map(|result| result.map_err(at_member)).unwrap_or_else(|| {
+            // It may be half open: then it would swallow whatever comes next.
+            member.leave(lane, number);
+            member.timed_out_after(limit);
+            let address = member.address();
+            Err(Failure::new(FailureKind::Unknown, format_args!("no answer of {address} in {limit:?}")))
+        });
+        match &result {
+            Err(failure) if failure.is_transient() => {
+                tracing::debug!(member = member.address(), %failure, "request failed");
+                // One name or address can stand for several members, and only a new connection meets another one. With TLS our
+                // certificate may be another one by now.
+                if member.has_tls() || failure.kind == FailureKind::Refused {
+                    member.leave(lane, number);
+                }
+                if failure.kind == FailureKind::NotSent {
+                    member.note_down();
+                }
+                self.endpoints.failed(member, self.now());
+            }
+            _ => {
+                member.answered_after(self.now().saturating_since(began));
+                self.endpoints.answered(member);
+            }
+        }
+        result
+    }
+
+    /// Logs in before the request, whose time does not pass meanwhile: until then nothing of it is sent.
+    async fn log_in(&self, member: &Member, connection: &Connection, limit: Duration) -> Result<(), Failure> {
+        let late = || Err(Failure::new(FailureKind::NotSent, format_args!("no login in {limit:?}")));
+        let result = within(&*self.runtime, limit, connection.log_in()).await.unwrap_or_else(late);
+        if result.as_ref().is_err_and(Failure::is_transient) {
+            self.endpoints.failed(member, self.now());
+        }
+        result
+    }
+
+    /// One attempt at a transaction. An answer that does not continue the history is none: it leaves unknown what was done.
+    pub(crate) async fn txn(&self, request: TxnRequest) -> Result<TxnAnswer, Failure> {
+        let (floor, writes) = (self.rollback.known(), request.writes());
+        let (member, answer) = self.txn_unverified(request).await?;
+        self.verify(&member, floor.floor_of(writes.are_in(&answer)), answer.header)?;
+        Ok(answer)
+    }
+
+    /// The same, whatever history the answer belongs to, and the member that gave it.
+    pub(crate) async fn txn_unverified(
+        &self,
+        request: TxnRequest,
+    ) -> Result<(Arc<Member>, TxnAnswer), Failure> {
+        let member = self.endpoints.pick(self.now());
+        let answer = self.attempt(&member, Lane::Requests, self.timeout, |connection| async move {
+            connection.txn(request).await
+        });
+        let answer = answer.await?;
+        Ok((member, answer))
+    }
+
+    /// Reads, on one member after the other, until one answers or patience is over.
+    pub(crate) async fn read(
+        &self,
+        context: &SessionContext,
+        read: Read,
+    ) -> Result<(Header, Found), Failure> {
+        retry_read(context, || self.read_once(&read)).await
+    }
+
+    /// The same for several things at one instant: a transaction that changes nothing.
+    pub(crate) async fn read_txn(
+        &self,
+        context: &SessionContext,
+        reads: TxnRequest,
+    ) -> Result<TxnAnswer, Failure> {
+        retry_read(context, || self.txn(reads.clone())).await
+    }
+
+    /// Reads, on one member.
+    pub(crate) async fn read_once(&self, read: &Read) -> Result<(Header, Found), Failure> {
+        let floor = self.rollback.known();
+        let member = self.endpoints.pick(self.now());
+        let read = read.clone();
+        let answer = self
+            .attempt(&member, Lane::Requests, self.timeout, |connection| async move {
+                connection.read(read).await
+            })
+            .await?;
+        self.verify(&member, floor, answer.0)?;
+        Ok(answer)
+    }
+
+    /// Reads what the preferred member has, without the others. `None` if it does not answer, or if that is older than `floor`: then the others have to be asked. Neither
+    /// proves anything about the history.
+    pub(crate) async fn read_serializable(&self, read: Read, floor: Header) -> Option<(Header, Found)> {
+        let read = Read { serializable: true, ..read };
+        let answer = self.ask_preferred(|connection| async move { connection.read(read).await }).await?;
+        is_as_new(answer.0, floor).then_some(answer)
+    }
+
+    /// The same for several things at one instant. All of them have to be reads that ask one member alone.
+    pub(crate) async fn read_txn_serializable(&self, reads: TxnRequest, floor: Header) -> Option<TxnAnswer> {
+        let answer = self.ask_preferred(|connection| async move { connection.txn(reads).await }).await?;
+        is_as_new(answer.header, floor).then_some(answer)
+    }
+
+    async fn ask_preferred<T, F>(&self, request: impl FnOnce(Arc<Connection>) -> F) -> Option<T>
+    where
+        F: Future<Output = Result<T, Failure>> + Send,
+    {
+        let member = self.endpoints.pick(self.now());
+        self.attempt(&member, Lane::Requests, self.timeout, request).await.ok()
+    }
+
+    /// Refuses an answer that is older than what was known when its request was sent, or of another cluster.
+    pub(crate) fn verify(&self, member: &Member, floor: Header, answer: Header) -> Result<(), Failure> {
+        let verdict = self.rollback.verify(floor, answer, self.now());
+        if verdict == Verdict::Continued {
+            self.doubts.store(0, Ordering::Relaxed);
+            return Ok(());
+        }
+        // It may be one member that is behind, or whose address was given away: the next one is asked.
+        self.endpoints.failed(member, self.now());
+        member.leave_all();
+        let address = member.address();
+        if verdict == Verdict::Foreign {
+            let failure = Failure::new(
+                FailureKind::Unknown,
+                format_args!(
+                    "{address} belongs to the cluster {:x}, and this process uses {:x}",
+                    answer.cluster, floor.cluster
+                ),
+            );
+            tracing::warn!(%failure, "an answer is not believed; is the address still that of a member?");
+            return Err(failure);
+        }
+        self.doubts.fetch_add(1, Ordering::Relaxed);
+        Err(Failure::new(
+            FailureKind::Unknown,
+            format_args!("{address} answers as of revision {}, after {}", answer.revision, floor.revision),
+        ))
+    }
+
+    /// Refuses an answer of another cluster. For those whose revision the member filled in by itself, which proves nothing.
+    pub(crate) fn verify_cluster(
+        &self,
+        member: &Member,
+        floor: Header,
+        answer: Header,
+    ) -> Result<(), Failure> {
+        if answer.cluster == floor.cluster { Ok(()) } else { self.verify(member, floor, answer) }
+    }
+
+    /// Whether it is the whole cluster that does not continue the history, and not one member.
+    pub(crate) fn suspects_rollback(&self) -> bool {
+        let doubts = usize::try_from(self.doubts.load(Ordering::Relaxed)).unwrap_or(usize::MAX);
+        doubts > self.endpoints.len()
     }
 }
 
-/// A key with its value, as etcd shows it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Kv {
-    pub(crate) key: Vec<u8>,
-    pub(crate) value: Bytes,
-    pub(crate) created: u64,
-    pub(crate) modified: u64,
-    /// 0 for none.
-    pub(crate) lease: i64,
+fn is_as_new(header: Header, floor: Header) -> bool {
+    header.cluster == floor.cluster && header.revision >= floor.revision
 }
 
-/// The keys from `key` up to, and without, `end`; only `key` if `end` is empty.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct KeyRange {
-    pub(crate) key: Vec<u8>,
-    pub(crate) end: Vec<u8>,
-}
-
-impl KeyRange {
-    /// One key.
-    pub(crate) fn one(key: Vec<u8>) -> Self {
-        Self { key, end: Vec::new() }
-    }
-}
-
-/// How a read is sorted. By name is the natural order.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Sort {
-    #[default]
-    Name,
-    Oldest,
-    Newest,
-}
-
-/// A read of some keys.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Read {
-    pub(crate) range: KeyRange,
-    pub(crate) sort: Sort,
-    /// 0 for no limit.
-    pub(crate) limit: usize,
-    /// Bounds of the revision of creation, both included; 0 for none.
-    pub(crate) created_from: u64,
-    pub(crate) created_to: u64,
-    /// The revision to read at; 0 for the latest.
-    pub(crate) revision: u64,
-    pub(crate) keys_only: bool,
-    /// What the member that is asked has, without the others (etcd: serializable). It may be behind them.
-    pub(crate) serializable: bool,
-}
-
-impl Read {
-    /// Reads one key.
-    pub(crate) fn key(key: Vec<u8>) -> Self {
-        Self { range: KeyRange::one(key), ..Self::default() }
-    }
-
-    /// Reads what is known of one key but its value.
-    pub(crate) fn revisions(key: Vec<u8>) -> Self {
-        Self { keys_only: true, ..Self::key(key) }
-    }
-}
-
-/// What was read.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Found {
-    pub(crate) kvs: Vec<Kv>,
-    pub(crate) more: bool,
-}
-
-/// A condition on one key.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Compare {
-    pub(crate) key: Vec<u8>,
-    pub(crate) is: Is,
-}
-
-/// What a key has to be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Is {
-    /// Created at this revision; at 0: absent.
-    CreatedAt(u64),
-    ModifiedAt(u64),
-    Present,
-}
-
-impl Is {
-    /// Whether it holds for what was read at the key.
-    pub(crate) fn holds(self, kv: Option<&Kv>) -> bool {
-        match self {
-            Self::CreatedAt(revision) => kv.map_or(0, |kv| kv.created) == revision,
-            Self::ModifiedAt(revision) => kv.map_or(0, |kv| kv.modified) == revision,
-            Self::Present => kv.is_some(),
+/// Repeats a read after transient failures, until the deadline or the end of the session.
+async fn retry_read<T, F>(context: &SessionContext, attempt: impl Fn() -> F) -> Result<T, Failure>
+where
+    F: Future<Output = Result<T, Failure>>,
+{
+    let mut retry = Retry::new(context, "read");
+    loop {
+        let failure = match attempt().await {
+            Err(failure) if failure.is_transient() => failure,
+            result => return result,
+        };
+        // The caller needs the class of the failure, which an `Error` does not keep.
+        if retry.after(failure.duplicate().into_error("read")).await.is_err() {
+            return Err(failure);
         }
     }
-}
-
-/// Which lease a put key gets.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Lease {
-    None,
-    Of(i64),
-    /// The one that it has.
-    Keep,
-}
-
-/// A step of a transaction.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
-    Put {
-        key: Vec<u8>,
-        value: Vec<u8>,
-        lease: Lease,
-    },
-    Delete(Vec<u8>),
-    Read(Read),
-    /// A transaction of its own. What it and its siblings compare is compared before any of them does anything.
-    Txn(TxnRequest),
-}
-
-/// Steps that are done if all of `when` holds, or else others.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct TxnRequest {
-    pub(crate) when: Vec<Compare>,
-    pub(crate) then: Vec<Step>,
-    pub(crate) otherwise: Vec<Step>,
-}
-
-/// Which of the transactions in a request write whenever their conditions hold.
-pub(crate) struct Writes {
-    itself: bool,
-    parts: Vec<bool>,
-}
-
-impl TxnRequest {
-    /// What shows in the answer whether anything was written. Deletions do not count: there may have been nothing.
-    pub(crate) fn writes(&self) -> Writes {
-        let puts = |request: &Self| request.then.iter().any(|step| matches!(step, Step::Put { .. }));
-        let parts = self.then.iter().filter_map(|step| match step {
-            Step::Txn(part) => Some(puts(part)),
-            _ => None,
-        });
-        Writes { itself: puts(self), parts: parts.collect() }
-    }
-}
-
-impl Writes {
-    /// Whether the store certainly has a revision of this transaction, the one that `answer` tells.
-    pub(crate) fn are_in(&self, answer: &TxnAnswer) -> bool {
-        let mut parts = self.parts.iter().zip(&answer.parts);
-        answer.succeeded && (self.itself || parts.any(|(writes, part)| *writes && part.succeeded))
-    }
-}
-
-/// What became of a transaction: which way it went, and what that way read, in order.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct TxnAnswer {
-    pub(crate) header: Header,
-    pub(crate) succeeded: bool,
-    pub(crate) found: Vec<Found>,
-    /// What became of the transactions in it, in order.
-    pub(crate) parts: Vec<Self>,
 }

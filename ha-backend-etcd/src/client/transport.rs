@@ -1,12 +1,17 @@
 //! What a transport does: it encodes requests and decodes answers, on a channel that it is given.
 
+use std::fmt;
+
 use async_trait::async_trait;
+use bytes::Bytes;
+use futures_util::StreamExt as _;
 use futures_util::stream::BoxStream;
 use tokio::sync::mpsc;
 use tonic::Status;
 use tonic::metadata::AsciiMetadataValue;
 
-use super::{Found, Header, KeyRange, Read, TxnAnswer, TxnRequest, WatchAnswer, WatchOrder};
+use crate::error::{Failure, FailureKind, readable};
+use crate::rollback::Header;
 
 /// The token of a login; `None` where the cluster needs none.
 pub(super) type Token = Option<AsciiMetadataValue>;
@@ -76,4 +81,298 @@ pub(super) fn unsigned(number: i64) -> u64 {
 
 pub(super) fn signed(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
+}
+
+/// To the stream that carries watches.
+pub(crate) type Orders = mpsc::UnboundedSender<WatchOrder>;
+
+/// A key with its value, as etcd shows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Kv {
+    pub(crate) key: Vec<u8>,
+    pub(crate) value: Bytes,
+    pub(crate) created: u64,
+    pub(crate) modified: u64,
+    /// 0 for none.
+    pub(crate) lease: i64,
+}
+
+/// The keys from `key` up to, and without, `end`; only `key` if `end` is empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct KeyRange {
+    pub(crate) key: Vec<u8>,
+    pub(crate) end: Vec<u8>,
+}
+
+impl KeyRange {
+    /// One key.
+    pub(crate) fn one(key: Vec<u8>) -> Self {
+        Self { key, end: Vec::new() }
+    }
+}
+
+/// How a read is sorted. By name is the natural order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Sort {
+    #[default]
+    Name,
+    Oldest,
+    Newest,
+}
+
+/// A read of some keys.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Read {
+    pub(crate) range: KeyRange,
+    pub(crate) sort: Sort,
+    /// 0 for no limit.
+    pub(crate) limit: usize,
+    /// Bounds of the revision of creation, both included; 0 for none.
+    pub(crate) created_from: u64,
+    pub(crate) created_to: u64,
+    /// The revision to read at; 0 for the latest.
+    pub(crate) revision: u64,
+    pub(crate) keys_only: bool,
+    /// What the member that is asked has, without the others (etcd: serializable). It may be behind them.
+    pub(crate) serializable: bool,
+}
+
+impl Read {
+    /// Reads one key.
+    pub(crate) fn key(key: Vec<u8>) -> Self {
+        Self { range: KeyRange::one(key), ..Self::default() }
+    }
+
+    /// Reads what is known of one key but its value.
+    pub(crate) fn revisions(key: Vec<u8>) -> Self {
+        Self { keys_only: true, ..Self::key(key) }
+    }
+}
+
+/// What was read.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Found {
+    pub(crate) kvs: Vec<Kv>,
+    pub(crate) more: bool,
+}
+
+/// A condition on one key.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Compare {
+    pub(crate) key: Vec<u8>,
+    pub(crate) is: Is,
+}
+
+/// What a key has to be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Is {
+    /// Created at this revision; at 0: absent.
+    CreatedAt(u64),
+    ModifiedAt(u64),
+    Present,
+}
+
+impl Is {
+    /// Whether it holds for what was read at the key.
+    pub(crate) fn holds(self, kv: Option<&Kv>) -> bool {
+        match self {
+            Self::CreatedAt(revision) => kv.map_or(0, |kv| kv.created) == revision,
+            Self::ModifiedAt(revision) => kv.map_or(0, |kv| kv.modified) == revision,
+            Self::Present => kv.is_some(),
+        }
+    }
+}
+
+/// Which lease a put key gets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lease {
+    None,
+    Of(i64),
+    /// The one that it has.
+    Keep,
+}
+
+/// A step of a transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    Put {
+        key: Vec<u8>,
+        value: Vec<u8>,
+        lease: Lease,
+    },
+    Delete(Vec<u8>),
+    Read(Read),
+    /// A transaction of its own. What it and its siblings compare is compared before any of them does anything.
+    Txn(TxnRequest),
+}
+
+/// Steps that are done if all of `when` holds, or else others.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct TxnRequest {
+    pub(crate) when: Vec<Compare>,
+    pub(crate) then: Vec<Step>,
+    pub(crate) otherwise: Vec<Step>,
+}
+
+/// Which of the transactions in a request write whenever their conditions hold.
+pub(crate) struct Writes {
+    itself: bool,
+    parts: Vec<bool>,
+}
+
+impl TxnRequest {
+    /// What shows in the answer whether anything was written. Deletions do not count: there may have been nothing.
+    pub(crate) fn writes(&self) -> Writes {
+        let puts = |request: &Self| request.then.iter().any(|step| matches!(step, Step::Put { .. }));
+        let parts = self.then.iter().filter_map(|step| match step {
+            Step::Txn(part) => Some(puts(part)),
+            _ => None,
+        });
+        Writes { itself: puts(self), parts: parts.collect() }
+    }
+}
+
+impl Writes {
+    /// Whether the store certainly has a revision of this transaction, the one that `answer` tells.
+    pub(crate) fn are_in(&self, answer: &TxnAnswer) -> bool {
+        let mut parts = self.parts.iter().zip(&answer.parts);
+        answer.succeeded && (self.itself || parts.any(|(writes, part)| *writes && part.succeeded))
+    }
+}
+
+/// What became of a transaction: which way it went, and what that way read, in order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct TxnAnswer {
+    pub(crate) header: Header,
+    pub(crate) succeeded: bool,
+    pub(crate) found: Vec<Found>,
+    /// What became of the transactions in it, in order.
+    pub(crate) parts: Vec<Self>,
+}
+
+/// What to do on the stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum WatchOrder {
+    /// Watch from now on.
+    Watch {
+        id: i64,
+        range: KeyRange,
+    },
+    Cancel(i64),
+    /// Answer, to show that the stream is alive.
+    Progress,
+}
+
+/// One answer on the stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct WatchAnswer {
+    /// The watch that it is about; -1 for none, also in a refusal.
+    pub(crate) id: i64,
+    pub(crate) header: Header,
+    pub(crate) content: WatchContent,
+}
+
+/// What an answer tells.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum WatchContent {
+    /// The watch sees everything behind the revision of the header.
+    Created,
+    /// The watch was not created, or is ended by the server.
+    Ended { kind: FailureKind, reason: String },
+    /// All events of one or more revisions, in their order.
+    Events(Vec<Event>),
+    /// Nothing; but the stream is alive.
+    Progress,
+}
+
+impl WatchContent {
+    /// The server ended or refused a watch.
+    pub(super) fn ended(compact_revision: i64, reason: &str) -> Self {
+        Self::Ended { kind: end_kind(compact_revision, reason), reason: readable(reason) }
+    }
+}
+
+/// A change of a key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Event {
+    Put(Kv),
+    Deleted { key: Vec<u8>, modified: u64 },
+}
+
+impl Event {
+    /// The key that was changed.
+    pub(crate) fn key(&self) -> &[u8] {
+        match self {
+            Self::Put(kv) => &kv.key,
+            Self::Deleted { key, .. } => key,
+        }
+    }
+
+    /// The revision of the change.
+    pub(crate) fn modified(&self) -> u64 {
+        match self {
+            Self::Put(kv) => kv.modified,
+            Self::Deleted { modified, .. } => *modified,
+        }
+    }
+}
+
+/// The half of the stream that carries answers.
+pub(crate) struct WatchReader(pub(super) WatchAnswers);
+
+impl WatchReader {
+    /// The next answer. The end of the stream is a failure: nothing is ever told again.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost when the future is dropped.
+    pub(crate) async fn next(&mut self) -> Result<WatchAnswer, Failure> {
+        match self.0.next().await {
+            Some(answer) => Ok(answer?),
+            None => Err(Failure::new(FailureKind::Refused, "the server ended the stream of watches")),
+        }
+    }
+}
+
+impl fmt::Debug for WatchReader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("WatchReader")
+    }
+}
+
+/// A refusal comes as an answer with a text, not as a status.
+fn end_kind(compact_revision: i64, reason: &str) -> FailureKind {
+    if compact_revision != 0 || reason.contains("has been compacted") {
+        FailureKind::Compacted
+    } else if reason.contains("permission denied") {
+        FailureKind::Denied
+    } else if reason.contains("auth token") || reason.contains("auth store is old") {
+        FailureKind::StaleToken
+    } else {
+        FailureKind::Refused
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FailureKind, end_kind};
+
+    #[test]
+    fn the_text_of_a_refused_watch_says_why() {
+        for (compacted, reason, kind) in [
+            (7, "", FailureKind::Compacted),
+            (-1, "", FailureKind::Compacted),
+            (0, "etcdserver: mvcc: required revision has been compacted", FailureKind::Compacted),
+            (0, "etcdserver: permission denied", FailureKind::Denied),
+            (
+                0,
+                "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
+                FailureKind::StaleToken,
+            ),
+            (0, "etcdserver: revision of auth store is old", FailureKind::StaleToken),
+            (0, "etcdserver: no leader", FailureKind::Refused),
+            (0, "", FailureKind::Refused),
+        ] {
+            assert_eq!(end_kind(compacted, reason), kind, "{compacted} {reason}");
+        }
+    }
 }

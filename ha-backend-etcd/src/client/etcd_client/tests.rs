@@ -15,11 +15,12 @@ use tonic::{GrpcMethod, Status};
 use tower::{BoxError, service_fn};
 
 use super::{CrateTransport, PREFIX_BYTES};
-use crate::client::transport::{Renewed, Transport as _};
-use crate::client::{
-    Compare, Header, Is, KeyRange, Lease, Read, Sort, Step, TxnRequest, WatchAnswer, WatchContent, WatchOrder,
+use crate::client::transport::{
+    Compare, Is, KeyRange, Lease, Read, Renewed, Sort, Step, Transport as _, TxnRequest, WatchAnswer,
+    WatchContent, WatchOrder,
 };
-use crate::client::{convert as own, messages as wire};
+use crate::client::{grpc as own, messages as wire};
+use crate::rollback::Header;
 
 const HEADER: wire::Header = wire::Header { cluster_id: 300, revision: 7, raft_term: 2 };
 
@@ -202,9 +203,9 @@ mod fuzz_test {
     use prost::Message as _;
 
     use super::{HEADER, Member, PREFIX_BYTES, framed, now, own, wire};
-    use crate::client::TxnRequest;
     use crate::client::fuzz_test::transaction;
     use crate::client::transport::Transport as _;
+    use crate::client::transport::TxnRequest;
 
     #[test]
     fn both_transports_decode_a_transaction_alike() {

@@ -8,25 +8,17 @@ use std::time::Duration;
 use ha_core::Error;
 use ha_core::backend::{EndReason, OpSlots, SessionContext, WatchSender, fence_off, lock};
 use ha_core::runtime::{Backoff, Instant, Runtime};
-use ha_core::spi::{
-    Capabilities, Collection, CollectionNames, CollectionPage, Cursor, Lineage, Listing, Page, Revision,
-    SessionId, WatchTarget,
-};
+use ha_core::spi::{Capabilities, Lineage, SessionId, WatchTarget};
 use tokio::sync::mpsc;
 
-use crate::caller::Client;
-use crate::client::{Failure, FailureKind, Found, Header, Kv, Read, Sort, Step, TxnAnswer, TxnRequest};
-use crate::joint::Batcher;
-use crate::keys::Layout;
-use crate::page::{PageRead, Shown, session_text};
-use crate::past::StaleFilter;
-use crate::pool::Lane;
+use crate::batch::Batcher;
+use crate::client::{Client, Found, Kv, Lane, Read};
+use crate::error::{Failure, FailureKind};
+use crate::keys::{Layout, session_text};
+use crate::rollback::Header;
 
 /// The longest read-back that is cached, in entries.
 const LATEST_MAX: usize = 4;
-
-/// How many keys one request reads to find collections.
-const KEYS_READ: usize = 1_000;
 
 /// The state that all tasks of a session, or of an observer, share.
 pub(crate) struct SessionInner {
@@ -228,142 +220,16 @@ impl SessionInner {
         Some((latest.0, kv.clone()))
     }
 
-    /// Reads, and notices when the history is over.
-    pub(crate) async fn read(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
-        let result = self.client.read(&self.context, read).await;
-        if result.is_err() && self.client.suspects_rollback() {
-            self.check_for_rollback().await;
-        }
-        // Somebody else may have found that out: an observer only reads.
-        self.check_history();
-        result
-    }
-
-    /// Reads what is not older than whatever the session has committed or was shown, at one member alone if that has it.
-    pub(crate) async fn read_seen(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
-        match self.client.read_serializable(read.clone(), self.seen()).await {
-            Some((header, found)) => {
-                self.show(header.revision);
-                Ok((header, found))
-            }
-            None => self.read(read).await,
-        }
-    }
-
     /// What is known of the store, and what the session was shown of it.
-    fn seen(&self) -> Header {
+    pub(crate) fn seen(&self) -> Header {
         let mut seen = self.client.rollback.known();
         seen.revision = seen.revision.max(self.latest_shown.load(Ordering::Acquire));
         seen
     }
 
-    /// Reads at an instant at which the session was alive; `None` if it is over. Its end takes its entries along, which must not be taken for deletions.
-    ///
-    /// If `is_seen`, what is read may be as old as [what the session has seen](Self::read_seen).
-    pub(crate) async fn read_living(
-        self: &Arc<Self>,
-        read: Read,
-        is_seen: bool,
-    ) -> Result<Option<(Header, Found)>, Failure> {
-        if self.grant.is_none() {
-            return if is_seen { self.read_seen(read).await } else { self.read(read).await }.map(Some);
-        }
-        let reads = |serializable| {
-            let record = Read::revisions(self.record.clone());
-            let steps = [read.clone(), record].map(|read| Step::Read(Read { serializable, ..read }));
-            TxnRequest { then: steps.into(), ..TxnRequest::default() }
-        };
-        if is_seen && let Some(answer) = self.client.read_txn_serializable(reads(true), self.seen()).await {
-            self.show(answer.header.revision);
-            return Ok(self.living(answer));
-        }
-        let answer = self.client.read_txn(&self.context, reads(false)).await;
-        if answer.is_err() && self.client.suspects_rollback() {
-            self.check_for_rollback().await;
-        }
-        Ok(self.living(answer?))
-    }
-
-    fn living(self: &Arc<Self>, mut answer: TxnAnswer) -> Option<(Header, Found)> {
-        let record = answer.found.pop()?;
-        if record.kvs.is_empty() {
-            self.end(EndReason::Lost);
-            return None;
-        }
-        self.note_alive(answer.header.revision);
-        Some((answer.header, answer.found.pop()?))
-    }
-
     /// Somebody is about to be shown the state at `revision`.
     pub(crate) fn show(&self, revision: u64) {
         self.latest_shown.fetch_max(revision, Ordering::AcqRel);
-    }
-
-    /// Reads a page at one instant, not before this call unless it is relaxed.
-    pub(crate) async fn list_page(
-        self: &Arc<Self>,
-        collection: &Collection,
-        page: Page,
-    ) -> Result<Listing, Failure> {
-        let read = PageRead::new(collection.clone(), page);
-        loop {
-            match self.page(&read).await {
-                Err(failure) if failure.kind == FailureKind::Compacted => {}
-                result => return result,
-            }
-        }
-    }
-
-    /// Finds collections. The server cannot skip what is below a name, so that a page takes the names among the keys of one answer; the next one skips.
-    pub(crate) async fn list_collections(
-        self: &Arc<Self>,
-        page: &CollectionPage,
-    ) -> Result<CollectionNames, Failure> {
-        let range = self.layout.below(page);
-        let read = Read { range, sort: Sort::Name, limit: KEYS_READ, keys_only: true, ..Read::default() };
-        let (header, found) = self.read(read).await?;
-        let keys = found.kvs.iter().map(|kv| kv.key.as_slice());
-        let (names, next) = self.layout.segments(page, keys, found.more);
-        let next = next.and_then(|next| Cursor::new(next).ok());
-        Ok(CollectionNames::new(names, next, Revision::new(header.revision), self.lineage()))
-    }
-
-    /// Reads a page.
-    pub(crate) async fn page(self: &Arc<Self>, page: &PageRead) -> Result<Listing, Failure> {
-        let Some(read) = page.read(&self.layout) else {
-            let (header, _) = self.read(Read::revisions(self.record.clone())).await?;
-            return Ok(page.nothing(header.revision, self.lineage()));
-        };
-        let read = if page.is_relaxed() { self.read_seen(read).await } else { self.read(read).await };
-        let (header, found) = read?;
-        self.shown(page, found, header.revision).await
-    }
-
-    /// The listing from what was read at `revision`, and from a second read at the same revision where that takes one.
-    pub(crate) async fn shown(
-        self: &Arc<Self>,
-        page: &PageRead,
-        found: Found,
-        revision: u64,
-    ) -> Result<Listing, Failure> {
-        match page.shown(&self.layout, found, revision, self.lineage()) {
-            Shown::Whole(listing) => Ok(listing),
-            Shown::Siblings { found, read } => {
-                let (_, siblings) = self.read(read).await?;
-                Ok(page.with_siblings(&self.layout, found, siblings, revision, self.lineage()))
-            }
-        }
-    }
-
-    /// Sees to it that an observer knows of new revisions, too. A session learns of them with each renewal.
-    pub(crate) fn learn_revision(self: &Arc<Self>) {
-        if self.grant.is_some() {
-            return;
-        }
-        let session = Arc::clone(self);
-        self.context.spawn("etcd-look", async move {
-            drop(session.read(Read::revisions(session.record.clone())).await)
-        });
     }
 }
 
@@ -373,5 +239,79 @@ impl fmt::Debug for SessionInner {
             .field("id", self.id())
             .field("grant", &self.grant)
             .finish_non_exhaustive()
+    }
+}
+
+// Whether what a watch tells is long past.
+//
+// A member that was frozen goes on where it was, and tells its watches of one old event after the other. Everybody else has gone on meanwhile: that the one ahead has released a lock
+// may be seconds old, and the session of whoever waited for it over since. So what a watch tells is compared with what the session knew a while ago by other ways.
+
+/// How far a member may be behind.
+const LATE: Duration = Duration::from_millis(500);
+
+/// Revisions that the store had reached, and when that was known.
+#[derive(Debug, Default)]
+pub(crate) struct StaleFilter(Mutex<Seen>);
+
+#[derive(Debug, Default)]
+struct Seen {
+    /// Known for long enough.
+    settled: u64,
+    /// The first one that was learnt since, and the latest.
+    next: Option<(u64, Instant)>,
+    latest: Option<(u64, Instant)>,
+}
+
+impl StaleFilter {
+    /// The store has reached this revision by now.
+    pub(crate) fn note(&self, revision: u64, now: Instant) {
+        let mut seen = lock(&self.0);
+        seen.settle(now);
+        if seen.next.is_none() {
+            seen.next = Some((revision, now));
+        } else {
+            let latest = seen.latest.map_or(0, |(latest, _)| latest);
+            seen.latest = Some((latest.max(revision), now));
+        }
+    }
+
+    /// Whether the store had left this revision behind a while ago.
+    pub(crate) fn is_stale(&self, revision: u64, now: Instant) -> bool {
+        let mut seen = lock(&self.0);
+        seen.settle(now);
+        revision < seen.settled
+    }
+}
+
+impl Seen {
+    fn settle(&mut self, now: Instant) {
+        while let Some((revision, _)) = self.next.take_if(|(_, since)| *since + LATE <= now) {
+            self.settled = self.settled.max(revision);
+            self.next = self.latest.take();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use ha_core::runtime::Instant;
+
+    use super::StaleFilter;
+
+    #[test]
+    fn what_was_known_a_while_ago_makes_older_news_the_past() {
+        let filter = StaleFilter::default();
+        let at = |millis| Instant::from_start(Duration::from_millis(millis));
+        assert!(!filter.is_stale(1, at(0)), "nothing is known");
+        filter.note(10, at(0));
+        filter.note(20, at(400));
+        assert!(!filter.is_stale(9, at(499)), "it may just have been on its way");
+        assert!(filter.is_stale(9, at(500)) && !filter.is_stale(10, at(500)));
+        assert!(filter.is_stale(19, at(900)) && !filter.is_stale(20, at(5_000)));
+        filter.note(30, at(5_000));
+        assert!(filter.is_stale(29, at(5_500)) && !filter.is_stale(30, at(9_000)));
     }
 }

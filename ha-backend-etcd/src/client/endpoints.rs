@@ -10,7 +10,8 @@ use std::time::Duration;
 use ha_core::backend::lock;
 use ha_core::runtime::Instant;
 
-use crate::client::{Connection, Endpoint, Failure};
+use super::connection::{Connection, Endpoint};
+use crate::error::Failure;
 
 /// How long a member is avoided after its first failure; twice as long after each further one.
 const AVOIDED_FIRST: Duration = Duration::from_millis(200);
@@ -213,11 +214,13 @@ impl Endpoints {
 
 #[cfg(test)]
 mod tests {
-    use super::{AVOIDED_MOST, Endpoints};
-    use crate::client::Endpoint;
-    use crate::config::EtcdTransport;
-    use ha_core::runtime::Instant;
     use std::time::Duration;
+
+    use ha_core::runtime::Instant;
+
+    use super::{AVOIDED_MOST, Endpoints};
+    use crate::client::connection::Endpoint;
+    use crate::config::EtcdTransport;
 
     fn endpoints(random: u64) -> Endpoints {
         let endpoint = |name: &str| Endpoint {

@@ -3,10 +3,9 @@ use ha_core::ErrorKind;
 use ha_core::spi::{Collection, Key, Name, Naming, Page, Revision, Stamp, Txn};
 
 use super::{Decided, Evidence, Plan};
-use crate::client::{Found, Header, Is, Kv, Lease, Step, TxnAnswer};
-use crate::keys::Layout;
-use crate::page::Detail;
-use crate::value::seal;
+use crate::client::{Found, Is, Kv, Lease, Step, TxnAnswer};
+use crate::keys::{Detail, Layout, seal};
+use crate::rollback::Header;
 
 const LEASE: i64 = 7;
 const RECORD: &[u8] = b"/ha/ns/s/7";

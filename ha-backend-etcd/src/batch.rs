@@ -14,8 +14,8 @@ use ha_core::Error;
 use ha_core::spi::Collection;
 use tokio::sync::{mpsc, oneshot};
 
-use crate::caller::Client;
-use crate::client::{Failure, FailureKind, Lease, Step, TxnAnswer, TxnRequest};
+use crate::client::{Client, Lease, Step, TxnAnswer, TxnRequest};
+use crate::error::{Failure, FailureKind};
 
 /// How many go together. A server takes 128 steps on all levels together, and each of these has a few of its own.
 const PARTS_MAX: usize = 64;

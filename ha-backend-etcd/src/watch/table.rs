@@ -1,23 +1,23 @@
 //! The watches of one session and how they stand: what to order, what to read, whom to tell.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::backend::{EndReason, WatchBuffer, WatchSender};
-use ha_core::runtime::Instant;
+use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{Revision, Stamp, WatchTarget};
+use tokio::sync::mpsc;
 
-use crate::client::{Event, FailureKind, KeyRange, Orders, WatchAnswer, WatchContent, WatchOrder};
-use crate::late::{PollSchedule, Unsynced};
-use crate::learn::{self, FetchSender, Fetched, Reading};
-use crate::link::{SessionInner, WatchCommand};
-use crate::page::Detail;
-use crate::retained::IdleWatch;
-use crate::target::{Effects, Target, Update};
+use super::target::{Effects, Target, Update};
+use crate::client::{Event, KeyRange, Kv, Orders, Read, WatchAnswer, WatchContent, WatchOrder};
+use crate::error::{Failure, FailureKind};
+use crate::inner::{SessionInner, WatchCommand};
+use crate::keys::{Detail, Layout};
 
 /// The watch of the session's own record, the first one of each stream.
-pub(crate) const RECORD: i64 = 0;
+pub(super) const RECORD: i64 = 0;
 /// How often each watched range is read anew, because servers were seen to lose events.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(300);
 /// How many watches of single entries the server keeps that nobody needs any more: what the next turn in a queue needs. Each of them brings what one session does there.
@@ -40,7 +40,7 @@ struct Watch {
 
 /// All watches but that of the record.
 #[derive(Debug)]
-pub(crate) struct WatchTable {
+pub(super) struct WatchTable {
     session: Arc<SessionInner>,
     fetched: FetchSender,
     watches: BTreeMap<i64, Watch>,
@@ -61,7 +61,7 @@ pub(crate) struct WatchTable {
 }
 
 impl WatchTable {
-    pub(crate) fn new(session: Arc<SessionInner>, fetched: FetchSender) -> Self {
+    pub(super) fn new(session: Arc<SessionInner>, fetched: FetchSender) -> Self {
         Self {
             session,
             fetched,
@@ -77,7 +77,7 @@ impl WatchTable {
     }
 
     /// Does what a consumer asks for; what has to be ordered waits if there is no stream.
-    pub(crate) fn command(&mut self, command: WatchCommand, orders: Option<&Orders>) {
+    pub(super) fn command(&mut self, command: WatchCommand, orders: Option<&Orders>) {
         match command {
             WatchCommand::Watch { id, target, buffer } => {
                 let Some(target) = self.target(target) else { return buffer.update(WatchBuffer::end) };
@@ -140,7 +140,7 @@ impl WatchTable {
     }
 
     /// Cancels what is retained, the oldest first, until no more than `most` are left.
-    pub(crate) fn cancel_idle(&mut self, most: usize, orders: &Orders) {
+    pub(super) fn cancel_idle(&mut self, most: usize, orders: &Orders) {
         while self.idle.len() > most {
             let Some(IdleWatch { wire_id, .. }) = self.idle.pop_front() else { return };
             orders.send(WatchOrder::Cancel(wire_id)).ok();
@@ -175,12 +175,12 @@ impl WatchTable {
     }
 
     /// When the next look at an entry is due whose watch may be late.
-    pub(crate) fn next_poll(&self) -> Option<Instant> {
+    pub(super) fn next_poll(&self) -> Option<Instant> {
         self.schedule.next()
     }
 
     /// Reads the entries that are due.
-    pub(crate) fn poll_unsynced(&mut self, now: Instant) {
+    pub(super) fn poll_unsynced(&mut self, now: Instant) {
         while let Some(id) = self.schedule.take_due(now) {
             let Some(watch) = self.watches.get(&id).filter(|watch| watch.unsynced.is_some()) else {
                 continue;
@@ -208,7 +208,7 @@ impl WatchTable {
     }
 
     /// Orders everything on a new stream, which was opened with the watch of the record.
-    pub(crate) fn order_all(&mut self, orders: &Orders) {
+    pub(super) fn order_all(&mut self, orders: &Orders) {
         self.ordered = VecDeque::from([RECORD]);
         self.next_wire_id = RECORD + 1;
         self.by_wire_id.clear();
@@ -233,13 +233,13 @@ impl WatchTable {
     }
 
     /// Whether somebody would be told any of these events now.
-    pub(crate) fn is_news(&self, wire_id: i64, events: &[Event]) -> bool {
+    pub(super) fn is_news(&self, wire_id: i64, events: &[Event]) -> bool {
         let watch = self.by_wire_id.get(&wire_id).and_then(|id| self.watches.get(id));
         watch.is_some_and(|watch| watch.target.is_news(events))
     }
 
     /// Takes an answer of the stream. False: the stream is of no use.
-    pub(crate) fn answered(&mut self, answer: WatchAnswer, orders: &Orders) -> bool {
+    pub(super) fn answered(&mut self, answer: WatchAnswer, orders: &Orders) -> bool {
         match answer.content {
             WatchContent::Progress => true,
             WatchContent::Created => {
@@ -300,7 +300,7 @@ impl WatchTable {
     }
 
     /// Takes what was learnt.
-    pub(crate) fn fetched(&mut self, fetched: Fetched) {
+    pub(super) fn fetched(&mut self, fetched: Fetched) {
         match fetched {
             Fetched::Range(reading) => self.read(reading),
             Fetched::Alive(check) => self.is_alive(check),
@@ -321,7 +321,7 @@ impl WatchTable {
     }
 
     /// Takes a step of the watch that the server calls `wire`, if anybody needs it.
-    fn advance(&mut self, wire_id: i64, step: impl FnOnce(&mut Target, &crate::keys::Layout) -> Effects) {
+    fn advance(&mut self, wire_id: i64, step: impl FnOnce(&mut Target, &Layout) -> Effects) {
         let Some(&id) = self.by_wire_id.get(&wire_id) else { return };
         let Some(watch) = self.watches.get_mut(&id) else { return };
         let next = step(&mut watch.target, &self.session.layout);
@@ -361,7 +361,7 @@ impl WatchTable {
     }
 
     /// The stream broke: nobody knows what happens.
-    pub(crate) fn interrupt(&mut self) {
+    pub(super) fn interrupt(&mut self) {
         self.ordered.clear();
         for watch in self.watches.values_mut() {
             watch.interrupted();
@@ -370,7 +370,7 @@ impl WatchTable {
     }
 
     /// The session is over.
-    pub(crate) fn end(&mut self) {
+    pub(super) fn end(&mut self) {
         let history = self.session.context.end().reason() == Some(EndReason::RolledBack);
         let discontinuity = history.then(|| self.session.lineage());
         for watch in self.watches.values() {
@@ -382,7 +382,7 @@ impl WatchTable {
     }
 
     /// Reads anew what was not read for long.
-    pub(crate) fn refresh_due(&mut self, now: Instant) {
+    pub(super) fn refresh_due(&mut self, now: Instant) {
         let next = self.next_refresh();
         let mut due = Vec::new();
         for (id, watch) in &mut self.watches {
@@ -404,7 +404,7 @@ impl WatchTable {
         let number = self.readings_begun;
         let Some(watch) = self.watches.get_mut(&id) else { return };
         watch.reading = number;
-        learn::fetch_range(&self.session, &self.fetched, id, number, watch.target.range().clone());
+        fetch_range(&self.session, &self.fetched, id, number, watch.target.range().clone());
     }
 
     /// Finds out whether the session was alive at `revision`, or is now: its record may have gone while no stream was there to tell.
@@ -413,7 +413,7 @@ impl WatchTable {
         if self.session.grant.is_none() {
             return;
         }
-        learn::fetch_liveness(&self.session, &self.fetched, self.checks_begun, revision);
+        fetch_liveness(&self.session, &self.fetched, self.checks_begun, revision);
     }
 }
 
@@ -433,5 +433,224 @@ impl Watch {
     fn interrupted(&mut self) -> bool {
         self.held.clear();
         self.target.interrupted()
+    }
+}
+
+/// How much a watch reads at once.
+const PAGE: usize = 1_000;
+
+pub(super) type FetchSender = mpsc::UnboundedSender<Fetched>;
+
+/// What was read of a watched range. `number` tells a reading from an earlier one that is void.
+#[derive(Debug)]
+pub(super) struct Reading {
+    pub(super) id: i64,
+    pub(super) number: u64,
+    pub(super) revision: u64,
+    pub(super) kvs: Vec<Kv>,
+}
+
+/// What a watch was waiting for.
+#[derive(Debug)]
+pub(super) enum Fetched {
+    /// What there is.
+    Range(Reading),
+    /// The session was alive when this look at its record was begun, or later.
+    Alive(u64),
+}
+
+/// Reads a range for the watch `id`.
+pub(super) fn fetch_range(
+    session: &Arc<SessionInner>,
+    results: &FetchSender,
+    id: i64,
+    number: u64,
+    range: KeyRange,
+) {
+    fetch(session, results, "etcd-snapshot", move |session| {
+        let range = range.clone();
+        async move {
+            let read = read_all(&session, &range).await?;
+            Ok(read.map(|(revision, kvs)| Fetched::Range(Reading { id, number, revision, kvs })))
+        }
+    });
+}
+
+/// Finds out whether the session was alive at `revision`, and ends it if its record is gone.
+pub(super) fn fetch_liveness(session: &Arc<SessionInner>, results: &FetchSender, check: u64, revision: u64) {
+    fetch(session, results, "etcd-look", move |session| async move {
+        // An answer to a commit of its own may have come meanwhile.
+        if revision > 0 && session.was_alive(revision) {
+            return Ok(Some(Fetched::Alive(check)));
+        }
+        let (header, found) = session.read(Read::revisions(session.record.clone())).await?;
+        if header.revision < revision {
+            // Members were seen to answer from the past after a pause.
+            let text = format_args!("the answer is of revision {}, before {revision}", header.revision);
+            return Err(Failure::new(FailureKind::Unknown, text));
+        }
+        if found.kvs.is_empty() {
+            session.end(EndReason::Lost);
+            return Ok(None);
+        }
+        session.note_alive(header.revision);
+        Ok(Some(Fetched::Alive(check)))
+    });
+}
+
+/// Asks in the background until there is an answer, the session is over, or nobody watches any more.
+fn fetch<F>(
+    session: &Arc<SessionInner>,
+    results: &FetchSender,
+    task: &'static str,
+    attempt: impl Fn(Arc<SessionInner>) -> F + Send + 'static,
+) where
+    F: Future<Output = Result<Option<Fetched>, Failure>> + Send,
+{
+    let (session, results) = (Arc::clone(session), results.clone());
+    let spawner = Arc::clone(&session);
+    spawner.context.spawn(task, async move {
+        let mut backoff = Backoff::patient();
+        while !session.is_over() && !results.is_closed() {
+            match attempt(Arc::clone(&session)).await {
+                Ok(fetched) => {
+                    // Nobody may watch any more.
+                    fetched.into_iter().for_each(|fetched| drop(results.send(fetched)));
+                    return;
+                }
+                Err(failure) => {
+                    tracing::debug!(session = %session.id(), %failure, task, "cannot find out yet")
+                }
+            }
+            backoff.wait(&**session.runtime()).await;
+        }
+    });
+}
+
+/// Reads a whole range as of one revision, page by page; `None` if the session is over.
+async fn read_all(session: &Arc<SessionInner>, range: &KeyRange) -> Result<Option<(u64, Vec<Kv>)>, Failure> {
+    let is_one = range.end.is_empty();
+    let limit = if is_one { 0 } else { PAGE };
+    let read = Read { range: range.clone(), limit, ..Read::default() };
+    // Of one entry it is enough to know what the session may have seen of it: what comes later the watch tells.
+    let Some((header, mut found)) = session.read_living(read, is_one).await? else { return Ok(None) };
+    let (revision, mut kvs) = (header.revision, Vec::new());
+    loop {
+        let next = found.kvs.last().map(|last| [&last.key[..], &[0]].concat());
+        kvs.append(&mut found.kvs);
+        let key = match next {
+            _ if !found.more => return Ok(Some((revision, kvs))),
+            Some(key) => key,
+            // Otherwise it would be asked for the same page for ever, or a part be taken for all.
+            None => {
+                let text = "the server says that there is more, and shows nothing of it";
+                return Err(Failure::new(FailureKind::Unknown, text));
+            }
+        };
+        let range = KeyRange { key, end: range.end.clone() };
+        found = session.read(Read { range, limit, revision, ..Read::default() }).await?.1;
+    }
+}
+
+/// After how long the entry of a watch that may be served late is looked at first. The next looks are as far apart as the watch is old.
+const FIRST_POLL: Duration = Duration::from_millis(2);
+/// For how long events can be late: the server goes through such watches ten times a second.
+const LATE_MAX: Duration = Duration::from_millis(120);
+
+/// A new watch that the server may take for one that starts in the past, because the store was written to while it was made. Such a one is served by a slow loop, until that has come to it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Unsynced {
+    pub(super) since: Instant,
+    /// A store that is still at this revision was not written to.
+    pub(super) revision: u64,
+}
+
+/// When to look at the entries of such watches, by their numbers.
+#[derive(Debug, Default)]
+pub(super) struct PollSchedule(BTreeSet<(Instant, i64)>);
+
+impl PollSchedule {
+    /// When the next look is due.
+    pub(super) fn next(&self) -> Option<Instant> {
+        self.0.first().map(|(at, _)| *at)
+    }
+
+    /// The next one whose entry is to be looked at now.
+    pub(super) fn take_due(&mut self, now: Instant) -> Option<i64> {
+        let (_, id) = self.0.first().copied().filter(|(at, _)| *at <= now)?;
+        self.0.pop_first();
+        Some(id)
+    }
+
+    /// The entry of `id` is looked at again, unless the watch is too old to be late.
+    pub(super) fn poll_later(&mut self, id: i64, unsynced: Unsynced, now: Instant) {
+        let age = now.saturating_since(unsynced.since);
+        if age < LATE_MAX {
+            self.0.insert((now + age.max(FIRST_POLL), id));
+        }
+    }
+}
+
+/// A watch of a single entry that nobody needs.
+#[derive(Debug)]
+pub(super) struct IdleWatch {
+    pub(super) wire_id: i64,
+    pub(super) unsynced: Option<Unsynced>,
+    pub(super) range: KeyRange,
+    /// What it told up to this revision is not remembered.
+    pub(super) floor: u64,
+    /// The latest that it told since: whoever needs it next may know an older state.
+    pub(super) latest: VecDeque<Event>,
+}
+
+impl IdleWatch {
+    /// What a session does in two turns.
+    const LATEST: usize = 8;
+
+    /// The watch told this.
+    pub(super) fn events(&mut self, events: Vec<Event>) {
+        self.unsynced = None;
+        self.latest.extend(events);
+        let surplus = self.latest.len().saturating_sub(Self::LATEST);
+        let forgotten = self.latest.drain(..surplus).map(|event| event.modified());
+        self.floor = forgotten.fold(self.floor, u64::max);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::VecDeque;
+    use std::time::Duration;
+
+    use ha_core::runtime::Instant;
+
+    use super::{IdleWatch, LATE_MAX, PollSchedule, Unsynced};
+    use crate::client::{Event, KeyRange};
+
+    #[test]
+    fn looks_become_rare_and_end_once_the_server_has_come_to_the_watch() {
+        let start = Instant::from_start(Duration::from_secs(1));
+        let unsynced = Unsynced { since: start, revision: 1 };
+        let (mut schedule, mut polls) = (PollSchedule::default(), Vec::new());
+        schedule.poll_later(7, unsynced, start);
+        while let Some(at) = schedule.next() {
+            assert_eq!(schedule.take_due(at - Duration::from_nanos(1)), None);
+            assert_eq!(schedule.take_due(at), Some(7));
+            polls.push(at.saturating_since(start).as_millis());
+            schedule.poll_later(7, unsynced, at);
+        }
+        assert_eq!(polls, [2, 4, 8, 16, 32, 64, 128]);
+        assert!(polls[6] >= LATE_MAX.as_millis());
+    }
+
+    #[test]
+    fn whoever_needs_the_watch_next_reads_what_it_does_not_remember() {
+        let range = KeyRange::one(b"a".to_vec());
+        let mut idle = IdleWatch { wire_id: 2, unsynced: None, range, floor: 5, latest: VecDeque::new() };
+        let told = |modified| vec![Event::Deleted { key: b"a".to_vec(), modified }];
+        (6..6 + IdleWatch::LATEST as u64).for_each(|modified| idle.events(told(modified)));
+        assert_eq!((idle.floor, idle.latest.len()), (5, IdleWatch::LATEST), "nothing is forgotten yet");
+        idle.events(told(20));
+        assert_eq!((idle.floor, idle.latest.len()), (6, IdleWatch::LATEST));
     }
 }

@@ -14,10 +14,23 @@ use ha_core::backend::{RollbackState, lock};
 use ha_core::runtime::Instant;
 use ha_core::spi::{Lineage, Txn};
 
-use crate::client::Header;
-
 /// For how long at least no answer may have continued a history before that is proof enough.
 const DOUBTED_MIN: Duration = Duration::from_secs(5);
+
+/// Who answered, as of when.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Header {
+    pub(crate) cluster: u64,
+    pub(crate) revision: u64,
+    pub(crate) term: u64,
+}
+
+impl Header {
+    /// What an answer has to be as new as, if this was known when it was asked for: a write has a revision of its own.
+    pub(crate) fn floor_of(self, is_write: bool) -> Self {
+        Self { revision: self.revision + u64::from(is_write), ..self }
+    }
+}
 
 /// What one backend, with all its sessions, knows of the store.
 #[derive(Debug, Default)]
@@ -140,10 +153,11 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    use super::{RollbackDetector, Verdict};
-    use crate::client::Header;
-    use ha_core::runtime::Instant;
     use std::time::Duration;
+
+    use ha_core::runtime::Instant;
+
+    use super::{Header, RollbackDetector, Verdict};
 
     const HOLD: Duration = Duration::from_secs(10);
 

@@ -58,7 +58,7 @@ impl Failure {
 
     /// A failed login of `user`. A proxy may repeat the request in its answer, with the password. So only
     /// the code of the answer is kept, and those words of it that are known here.
-    pub(super) fn of_login(user: &str, status: Status) -> Self {
+    pub(crate) fn of_login(user: &str, status: Status) -> Self {
         // An answer has no source. A connection that failed has one.
         if std::error::Error::source(&status).is_some() {
             return status.into();
@@ -81,7 +81,7 @@ impl Failure {
     }
 
     /// The same for a request that was to be sent only afterwards.
-    pub(super) fn before_sending(self) -> Self {
+    pub(crate) fn before_sending(self) -> Self {
         if self.is_transient() { Self { kind: FailureKind::NotSent, ..self } } else { self }
     }
 
@@ -169,7 +169,7 @@ fn connect_error(status: &Status) -> Option<String> {
 }
 
 /// A server's text for people: on one line, without what a terminal would obey, and not endless.
-pub(super) fn readable(text: &str) -> String {
+pub(crate) fn readable(text: &str) -> String {
     text.chars().take(TEXT_MAX).map(|each| if each.is_control() { ' ' } else { each }).collect()
 }
 
@@ -203,7 +203,7 @@ const TEXTS: &[(Code, &str, FailureKind)] = &[
 ];
 
 /// The class of a status. What is not known for sure to have refused the request is [`FailureKind::Unknown`].
-pub(super) fn of_status(code: Code, message: &str) -> FailureKind {
+pub(crate) fn of_status(code: Code, message: &str) -> FailureKind {
     let proves = |&&(expected, text, _): &&(Code, &str, FailureKind)| {
         // Some servers, and proxies, send a text without its code.
         let is_uncoded = code == Code::Unknown && !text.is_empty();
@@ -214,9 +214,10 @@ pub(super) fn of_status(code: Code, message: &str) -> FailureKind {
 
 #[cfg(test)]
 mod tests {
-    use super::{Failure, FailureKind, of_status};
     use ha_core::{Effect, ErrorKind};
     use tonic::{Code, Status};
+
+    use super::{Failure, FailureKind, of_status};
 
     /// Codes and texts as etcd 3.4 and 3.5 send them, and what each one proves.
     const TABLE: &[(Code, &str, FailureKind)] = &[

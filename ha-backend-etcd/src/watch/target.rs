@@ -9,15 +9,14 @@ use std::collections::BTreeMap;
 use ha_core::spi::{Change, Collection, Entry, Name, Revision, Stamp};
 
 use crate::client::{Event, KeyRange, Kv};
-use crate::keys::Layout;
-use crate::page::entry;
+use crate::keys::{Layout, entry};
 
 /// How many events are kept while the range is read. With more of them it is read again.
 const BUFFERED_MAX: usize = 4_096;
 
 /// What is watched, and what is known of it.
 #[derive(Debug)]
-pub(crate) struct Target {
+pub(super) struct Target {
     collection: Collection,
     /// What is read.
     range: KeyRange,
@@ -57,14 +56,14 @@ enum Opening {
 
 /// What the consumer is to be told.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Update {
+pub(super) enum Update {
     Snapshot(BTreeMap<Name, Entry>, u64),
     Changed(Vec<(Name, Change)>, u64),
 }
 
 impl Update {
     /// The revision of the state that it tells.
-    pub(crate) fn revision(&self) -> u64 {
+    pub(super) fn revision(&self) -> u64 {
         match self {
             Self::Snapshot(_, revision) | Self::Changed(_, revision) => *revision,
         }
@@ -73,62 +72,62 @@ impl Update {
 
 /// What to do next.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Effects {
-    pub(crate) updates: Vec<Update>,
+pub(super) struct Effects {
+    pub(super) updates: Vec<Update>,
     /// The incarnations that events showed to be gone, and at which revision. What a reading does not show any more is not among them: the session was alive then.
-    pub(crate) gone: Vec<(Stamp, u64)>,
+    pub(super) gone: Vec<(Stamp, u64)>,
     /// What was read is too old: read the range again.
-    pub(crate) read: bool,
+    pub(super) read: bool,
     /// The view is complete for the first time, by a watch that sees everything behind this revision.
-    pub(crate) since: Option<u64>,
+    pub(super) since: Option<u64>,
 }
 
 impl Target {
     /// The entries in `range`, of which the server tells if it watches `watched`.
-    pub(crate) fn new(collection: Collection, range: KeyRange, watched: KeyRange) -> Self {
+    pub(super) fn new(collection: Collection, range: KeyRange, watched: KeyRange) -> Self {
         Self { collection, range, watched, stage: Stage::Idle, live: BTreeMap::new(), floor: 0, heard: 0 }
     }
 
     /// Whether it is a single entry.
-    pub(crate) fn is_one(&self) -> bool {
+    pub(super) fn is_one(&self) -> bool {
         self.range.end.is_empty()
     }
 
-    pub(crate) fn range(&self) -> &KeyRange {
+    pub(super) fn range(&self) -> &KeyRange {
         &self.range
     }
 
-    pub(crate) fn watched(&self) -> &KeyRange {
+    pub(super) fn watched(&self) -> &KeyRange {
         &self.watched
     }
 
     /// The watch tells nothing up to this revision again.
-    pub(crate) fn heard(&self) -> u64 {
+    pub(super) fn heard(&self) -> u64 {
         self.floor.max(self.heard)
     }
 
     /// Whether any of these events would be told now. What comes before the view is complete is compared with that.
-    pub(crate) fn is_news(&self, events: &[Event]) -> bool {
+    pub(super) fn is_news(&self, events: &[Event]) -> bool {
         self.is_live() && events.iter().any(|event| event.modified() > self.heard())
     }
 
     /// Whether the view is complete and follows the store.
-    pub(crate) fn is_live(&self) -> bool {
+    pub(super) fn is_live(&self) -> bool {
         matches!(self.stage, Stage::Live)
     }
 
     /// The watch was ordered, and the range is being read.
-    pub(crate) fn ordered(&mut self) {
+    pub(super) fn ordered(&mut self) {
         self.stage = opening(Opening::First, None);
     }
 
     /// A watch that goes on serves this target from now on, and the range is being read. What it told up to `floor` nobody remembers.
-    pub(crate) fn adopted(&mut self, floor: u64) {
+    pub(super) fn adopted(&mut self, floor: u64) {
         self.stage = opening(Opening::Reading, Some(floor));
     }
 
     /// The watch goes on, and the range is being read anew. False if it is being read anyway.
-    pub(crate) fn refresh(&mut self) -> bool {
+    pub(super) fn refresh(&mut self) -> bool {
         if !self.is_live() {
             return false;
         }
@@ -137,12 +136,12 @@ impl Target {
     }
 
     /// The watch is void. True if somebody believes in the view.
-    pub(crate) fn interrupted(&mut self) -> bool {
+    pub(super) fn interrupted(&mut self) -> bool {
         !matches!(std::mem::replace(&mut self.stage, Stage::Idle), Stage::Idle)
     }
 
     /// The server acknowledged the watch: it sees everything behind `revision`.
-    pub(crate) fn acknowledged(&mut self, revision: u64, layout: &Layout) -> Effects {
+    pub(super) fn acknowledged(&mut self, revision: u64, layout: &Layout) -> Effects {
         if let Stage::Opening { needs, .. } = &mut self.stage {
             *needs = Some((*needs).unwrap_or(0).max(revision));
         }
@@ -150,7 +149,7 @@ impl Target {
     }
 
     /// The range was read at `revision`.
-    pub(crate) fn read(&mut self, revision: u64, kvs: Vec<Kv>, layout: &Layout) -> Effects {
+    pub(super) fn read(&mut self, revision: u64, kvs: Vec<Kv>, layout: &Layout) -> Effects {
         match &mut self.stage {
             Stage::Idle => Effects::default(),
             Stage::Opening { read, .. } => {
@@ -180,7 +179,7 @@ impl Target {
     }
 
     /// Events arrived.
-    pub(crate) fn events(&mut self, mut arrived: Vec<Event>, layout: &Layout) -> Effects {
+    pub(super) fn events(&mut self, mut arrived: Vec<Event>, layout: &Layout) -> Effects {
         self.heard = arrived.iter().map(Event::modified).fold(self.heard, u64::max);
         arrived.retain(|event| !self.is_one() || event.key() == self.range.key);
         match &mut self.stage {
@@ -256,5 +255,4 @@ fn opening(how: Opening, needs: Option<u64>) -> Stage {
 }
 
 #[cfg(test)]
-#[path = "target_test.rs"]
 mod tests;

@@ -1,54 +1,147 @@
 //! Pages of a collection as reads of a range, and what was read as a listing.
 
-use bytes::{BufMut, Bytes, BytesMut};
+use std::sync::Arc;
+
+use ha_core::backend::EndReason;
 use ha_core::spi::{
-    Collection, Entry, Key, Lineage, Listing, Naming, Order, Page, Revision, SessionId, Stamp,
+    Collection, CollectionNames, CollectionPage, Cursor, Lineage, Listing, Order, Page, Revision,
 };
 
-use crate::client::{Found, Kv, Read, Sort};
-use crate::keys::Layout;
-use crate::value;
+use crate::client::{Found, Kv, Read, Sort, Step, TxnAnswer, TxnRequest};
+use crate::error::{Failure, FailureKind};
+use crate::inner::SessionInner;
+use crate::keys::{Layout, entry};
+use crate::rollback::Header;
 
-/// What the detail of a stamp tells: whether the name can come again, and the lease of the owner.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Detail {
-    pub(crate) naming: Naming,
-    pub(crate) lease: i64,
-}
+/// How many keys one request reads to find collections.
+const KEYS_READ: usize = 1_000;
 
-impl Detail {
-    /// The bytes of the detail. Reads and commits have to make the same ones.
-    pub(crate) fn encode(self) -> Bytes {
-        let mut bytes = BytesMut::with_capacity(9);
-        bytes.put_u8(u8::from(self.naming == Naming::Unique));
-        bytes.put_i64(self.lease);
-        bytes.freeze()
+impl SessionInner {
+    /// Reads a page at one instant, not before this call unless it is relaxed.
+    pub(crate) async fn list_page(
+        self: &Arc<Self>,
+        collection: &Collection,
+        page: Page,
+    ) -> Result<Listing, Failure> {
+        let read = PageRead::new(collection.clone(), page);
+        loop {
+            match self.page(&read).await {
+                Err(failure) if failure.kind == FailureKind::Compacted => {}
+                result => return result,
+            }
+        }
     }
 
-    /// The detail of a stamp that this backend made; of another one, that of a persistent, reusable entry.
-    pub(crate) fn of(stamp: &Stamp) -> Self {
-        let bytes = stamp.detail();
-        let lease = bytes.get(1..9).and_then(|lease| lease.try_into().ok()).map_or(0, i64::from_be_bytes);
-        let naming = if bytes.first() == Some(&1) { Naming::Unique } else { Naming::Reusable };
-        Self { naming, lease }
+    /// Finds collections. The server cannot skip what is below a name, so that a page takes the names among the keys of one answer; the next one skips.
+    pub(crate) async fn list_collections(
+        self: &Arc<Self>,
+        page: &CollectionPage,
+    ) -> Result<CollectionNames, Failure> {
+        let range = self.layout.below(page);
+        let read = Read { range, sort: Sort::Name, limit: KEYS_READ, keys_only: true, ..Read::default() };
+        let (header, found) = self.read(read).await?;
+        let keys = found.kvs.iter().map(|kv| kv.key.as_slice());
+        let (names, next) = self.layout.segments(page, keys, found.more);
+        let next = next.and_then(|next| Cursor::new(next).ok());
+        Ok(CollectionNames::new(names, next, Revision::new(header.revision), self.lineage()))
     }
-}
 
-/// How long the id of a session is.
-pub(crate) const SESSION_DIGITS: usize = 16;
+    /// Reads a page.
+    pub(crate) async fn page(self: &Arc<Self>, page: &PageRead) -> Result<Listing, Failure> {
+        let Some(read) = page.read(&self.layout) else {
+            let (header, _) = self.read(Read::revisions(self.record.clone())).await?;
+            return Ok(page.nothing(header.revision, self.lineage()));
+        };
+        let read = if page.is_relaxed() { self.read_seen(read).await } else { self.read(read).await };
+        let (header, found) = read?;
+        self.shown(page, found, header.revision).await
+    }
 
-/// The text of the session that has a lease.
-pub(crate) fn session_text(lease: i64) -> String {
-    format!("{lease:0SESSION_DIGITS$x}")
-}
+    /// The listing from what was read at `revision`, and from a second read at the same revision where that takes one.
+    pub(crate) async fn shown(
+        self: &Arc<Self>,
+        page: &PageRead,
+        found: Found,
+        revision: u64,
+    ) -> Result<Listing, Failure> {
+        match page.shown(&self.layout, found, revision, self.lineage()) {
+            Shown::Whole(listing) => Ok(listing),
+            Shown::Siblings { found, read } => {
+                let (_, siblings) = self.read(read).await?;
+                Ok(page.with_siblings(&self.layout, found, siblings, revision, self.lineage()))
+            }
+        }
+    }
 
-/// The entry at `key`, as read.
-pub(crate) fn entry(key: Key, kv: &Kv) -> Entry {
-    let stored = value::open(&kv.value);
-    let detail = Detail { naming: stored.naming, lease: kv.lease };
-    let (created, modified) = (Revision::new(kv.created), Revision::new(kv.modified));
-    let owner = if kv.lease == 0 { None } else { SessionId::parse(&session_text(kv.lease)).ok() };
-    Entry::new(Stamp::new(key, created, modified, detail.encode()), stored.value, owner)
+    /// Reads, and notices when the history is over.
+    pub(crate) async fn read(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
+        let result = self.client.read(&self.context, read).await;
+        if result.is_err() && self.client.suspects_rollback() {
+            self.check_for_rollback().await;
+        }
+        // Somebody else may have found that out: an observer only reads.
+        self.check_history();
+        result
+    }
+
+    /// Reads what is not older than whatever the session has committed or was shown, at one member alone if that has it.
+    pub(crate) async fn read_seen(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
+        match self.client.read_serializable(read.clone(), self.seen()).await {
+            Some((header, found)) => {
+                self.show(header.revision);
+                Ok((header, found))
+            }
+            None => self.read(read).await,
+        }
+    }
+
+    /// Reads at an instant at which the session was alive; `None` if it is over. Its end takes its entries along, which must not be taken for deletions.
+    ///
+    /// If `is_seen`, what is read may be as old as [what the session has seen](Self::read_seen).
+    pub(crate) async fn read_living(
+        self: &Arc<Self>,
+        read: Read,
+        is_seen: bool,
+    ) -> Result<Option<(Header, Found)>, Failure> {
+        if self.grant.is_none() {
+            return if is_seen { self.read_seen(read).await } else { self.read(read).await }.map(Some);
+        }
+        let reads = |serializable| {
+            let record = Read::revisions(self.record.clone());
+            let steps = [read.clone(), record].map(|read| Step::Read(Read { serializable, ..read }));
+            TxnRequest { then: steps.into(), ..TxnRequest::default() }
+        };
+        if is_seen && let Some(answer) = self.client.read_txn_serializable(reads(true), self.seen()).await {
+            self.show(answer.header.revision);
+            return Ok(self.living(answer));
+        }
+        let answer = self.client.read_txn(&self.context, reads(false)).await;
+        if answer.is_err() && self.client.suspects_rollback() {
+            self.check_for_rollback().await;
+        }
+        Ok(self.living(answer?))
+    }
+
+    fn living(self: &Arc<Self>, mut answer: TxnAnswer) -> Option<(Header, Found)> {
+        let record = answer.found.pop()?;
+        if record.kvs.is_empty() {
+            self.end(EndReason::Lost);
+            return None;
+        }
+        self.note_alive(answer.header.revision);
+        Some((answer.header, answer.found.pop()?))
+    }
+
+    /// Sees to it that an observer knows of new revisions, too. A session learns of them with each renewal.
+    pub(crate) fn learn_revision(self: &Arc<Self>) {
+        if self.grant.is_some() {
+            return;
+        }
+        let session = Arc::clone(self);
+        self.context.spawn("etcd-look", async move {
+            drop(session.read(Read::revisions(session.record.clone())).await)
+        });
+    }
 }
 
 /// A page to read, of a collection.
@@ -189,10 +282,11 @@ impl PageRead {
 
 #[cfg(test)]
 mod tests {
-    use super::{Detail, PageRead, Shown};
+    use ha_core::spi::{Collection, Lineage, Name, Page, Revision};
+
+    use super::{PageRead, Shown};
     use crate::client::{Found, Kv};
     use crate::keys::Layout;
-    use ha_core::spi::{Collection, Lineage, Name, Naming, Page, Revision, Stamp};
 
     fn kv(layout: &Layout, collection: &Collection, name: &str, created: u64) -> Kv {
         let key = layout.entry(&collection.key(Name::parse(name).unwrap()));
@@ -242,17 +336,5 @@ mod tests {
             |revision| PageRead::new(collection.clone(), Page::newest_up_to(Revision::new(revision), 5));
         assert!(read(0).read(&layout).is_none());
         assert_eq!(read(7).read(&layout).unwrap().created_to, 7);
-    }
-
-    #[test]
-    fn the_detail_of_a_stamp_comes_back() {
-        let key = Collection::parse(&["c"]).unwrap().key(Name::parse("a").unwrap());
-        for detail in [
-            Detail { naming: Naming::Unique, lease: i64::MAX },
-            Detail { naming: Naming::Reusable, lease: 0 },
-        ] {
-            let stamp = Stamp::new(key.clone(), Revision::new(1), Revision::new(1), detail.encode());
-            assert_eq!(Detail::of(&stamp), detail);
-        }
     }
 }

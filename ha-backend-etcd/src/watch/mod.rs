@@ -3,6 +3,9 @@
 //! One stream, so that one probe shows that all of them are alive, and ten thousand waiters cost one. The record of the session is
 //! watched with them, so that they end with it.
 
+mod table;
+mod target;
+
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -12,11 +15,9 @@ use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{WatchStream, WatchTarget};
 use tokio::sync::mpsc;
 
-use crate::client::{KeyRange, Orders, WatchAnswer, WatchContent, WatchOrder, WatchReader};
-use crate::learn::Fetched;
-use crate::link::{SessionInner, WatchCommand};
-use crate::pool::{Lane, Member};
-use crate::watches::{RECORD, WatchTable};
+use self::table::{Fetched, RECORD, WatchTable};
+use crate::client::{KeyRange, Lane, Member, Orders, WatchAnswer, WatchContent, WatchOrder, WatchReader};
+use crate::inner::{SessionInner, WatchCommand};
 
 /// How often the stream is asked to show that it is alive, and how long it may take. Independent of how much is watched.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);

@@ -6,9 +6,8 @@ use ha_core::spi::{Collection, Guard, Key, Naming, Operation, Revision, Stamp, T
 use ha_core::{Error, ErrorKind};
 
 use crate::client::{Compare, Found, Is, Kv, Lease, Read, Step, TxnAnswer, TxnRequest};
-use crate::keys::Layout;
-use crate::page::{Detail, PageRead};
-use crate::value;
+use crate::keys::{Detail, Layout, seal, session_text, unseal};
+use crate::read::PageRead;
 
 /// What a server with the default limit takes in one request, less what its envelope may need.
 const REQUEST_BYTES_MAX: usize = 1_572_864 - 8 * 1024;
@@ -154,7 +153,7 @@ impl Plan {
             self.txn.operations().iter().filter_map(|operation| self.step(operation, layout)).collect();
         let mut otherwise = vec![Step::Read(Read::revisions(record.to_vec()))];
         if self.evidence == Evidence::Slot {
-            let session = crate::page::session_text(self.lease);
+            let session = session_text(self.lease);
             let key = layout.slot(&session, slot.unwrap_or(0));
             let value = self.operation.clone().into_bytes();
             otherwise.push(Step::Read(Read::key(key.clone())));
@@ -183,7 +182,7 @@ impl Plan {
         Some(match operation {
             Operation::Create { value, owned, naming, .. } => Step::Put {
                 key,
-                value: value::seal(*naming, &self.operation, value),
+                value: seal(*naming, &self.operation, value),
                 lease: if *owned { Lease::Of(self.lease) } else { Lease::None },
             },
             Operation::Update { stamp, value } => {
@@ -194,7 +193,7 @@ impl Plan {
                     own if own == self.lease => Lease::Of(own),
                     _ => Lease::Keep,
                 };
-                Step::Put { key, value: value::seal(detail.naming, &self.operation, value), lease }
+                Step::Put { key, value: seal(detail.naming, &self.operation, value), lease }
             }
             Operation::Delete { .. } => Step::Delete(key),
             // Refused before.
@@ -250,7 +249,7 @@ impl Plan {
             Evidence::None => None,
             Evidence::Slot => kvs.find(|kv| kv.value == self.operation).map(|kv| kv.modified),
             Evidence::Entries => {
-                kvs.find(|kv| value::open(&kv.value).operation == self.operation).map(|kv| kv.created)
+                kvs.find(|kv| unseal(&kv.value).operation == self.operation).map(|kv| kv.created)
             }
         }
     }
@@ -258,7 +257,7 @@ impl Plan {
     /// The keys that show whether it was done.
     pub(crate) fn mark_keys(&self, layout: &Layout, slot: Option<u32>) -> Vec<Vec<u8>> {
         if let Some(slot) = slot {
-            return vec![layout.slot(&crate::page::session_text(self.lease), slot)];
+            return vec![layout.slot(&session_text(self.lease), slot)];
         }
         let creation = self.txn.operations().iter().find(|each| matches!(each, Operation::Create { .. }));
         match creation {
@@ -373,5 +372,4 @@ fn state_of(guard: &Guard) -> Option<(&Key, &Stamp)> {
 }
 
 #[cfg(test)]
-#[path = "plan_test.rs"]
 mod tests;
