@@ -1,4 +1,4 @@
-//! The backend of the contract.
+//! The backend: its capabilities, how it opens a session, and which servers it accepts.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,19 +27,20 @@ use crate::txn::STEPS_MAX;
 
 /// An etcd cluster as a store.
 ///
-/// All sessions of one value share what is known of the history of the store, and one login, so a process makes one value for a cluster.
+/// All sessions of one value share one login and the known history of the store. So a process makes
+/// one value for each cluster.
 #[derive(Clone)]
 pub struct EtcdBackend {
     config: Arc<EtcdConfig>,
     rollback: Arc<RollbackDetector>,
-    /// One for all sessions.
+    /// All sessions share this login.
     login: Option<Arc<Login>>,
     /// How long the last attempt to open a session took, if it failed. The next one gets more time.
     failed_open_took: Arc<Mutex<Duration>>,
 }
 
 impl EtcdBackend {
-    /// The cluster that `config` names. Connects to nothing.
+    /// Makes the backend for the cluster that `config` names. Connects to nothing.
     #[must_use]
     pub fn new(config: EtcdConfig) -> Self {
         let rollback = RollbackDetector::default();
@@ -78,13 +79,15 @@ fn capabilities() -> &'static Capabilities {
     static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
         let mut capabilities = Capabilities::new("etcd", Scope::Hosts);
         capabilities.ttl_step = Duration::from_secs(1);
-        // ADR 9: what a restored backup still knows of a session is not trusted.
+        // The backend does not trust the sessions in a restored backup (ADR 9).
         capabilities.sessions_outlive_discontinuity = false;
-        // A read walks over all names of its range that the history still has: those of a busy lock are hundreds of thousands before the next compaction.
+        // A read walks over all names of its range that the history still has: those of a busy lock
+        // are hundreds of thousands before the next compaction.
         capabilities.remembers_names = true;
         capabilities.lists_collections = true;
         capabilities.watches_tell_values = true;
-        // The server takes 128 conditions, one for each entry and one for the session; and as many steps, of which the slot is one.
+        // The server takes 128 conditions: one for each entry, and one for the session. It takes as
+        // many steps, and the slot needs one.
         capabilities.operations_max = 120;
         capabilities
     });
@@ -245,24 +248,24 @@ async fn write_record(session: &SessionInner, lease: i64) -> Result<(), Failure>
     let request = TxnRequest { when: vec![absent], then: vec![put], otherwise: Vec::new() };
     let answer = session.client.txn(request).await?;
     if !answer.succeeded {
-        return Err(Failure::new(FailureKind::LeaseExists, "there is a record of a session with this id"));
+        return Err(Failure::new(FailureKind::LeaseExists, "another session has this id"));
     }
     session.context.set_epoch(answer.header.revision);
     Ok(())
 }
 
-/// Whether the server is one that this backend can work with. Learns what it knows of the history, too.
+/// Refuses a server that this backend cannot work with. Its answer also shows the current revision.
 async fn check_server(client: &Client, context: &SessionContext, record: &[u8]) -> Result<(), Error> {
     let (taken, is_known) =
         tokio::join!(biased; Box::pin(check_limit(client, context, record)), Box::pin(check_version(client)));
     taken.and(is_known)
 }
 
-/// Refuses servers that take shorter transactions than will be sent.
+/// Refuses a server that does not take the longest transaction of this backend.
 async fn check_limit(client: &Client, context: &SessionContext, record: &[u8]) -> Result<(), Error> {
     let absent = Compare { key: record.to_vec(), is: Is::CreatedAt(0) };
     let read = Step::Read(Read::revisions(record.to_vec()));
-    // As long a transaction as any: a server that was configured to take less refuses it now.
+    // A server with a lower limit refuses this now, and not a commit later.
     let request = TxnRequest { when: vec![absent; STEPS_MAX], then: vec![read], otherwise: Vec::new() };
     match client.read_txn(context, request).await {
         Ok(_) => Ok(()),
@@ -274,7 +277,7 @@ async fn check_limit(client: &Client, context: &SessionContext, record: &[u8]) -
     }
 }
 
-/// Refuses servers that are too old. One that does not tell its version is taken: the rest of it works.
+/// Refuses a server that is too old. A server that does not tell its version is accepted.
 async fn check_version(client: &Client) -> Result<(), Error> {
     let member = client.endpoints.pick(client.now());
     let told =
@@ -286,7 +289,7 @@ async fn check_version(client: &Client) -> Result<(), Error> {
     match told {
         Ok(text) => Version::parse(&text).map_or(Ok(()), |version| version.check(member.address())),
         Err(failure) => {
-            // Some releases tell it only to root once authentication is on.
+            // With authentication on, some releases tell their version only to root.
             tracing::info!(member = member.address(), %failure, "the server does not tell its version, which is not checked");
             Ok(())
         }
@@ -308,7 +311,7 @@ fn abandon(session: Arc<SessionInner>) {
     runtime.spawn("etcd-abandon", Box::pin(revoking));
 }
 
-/// An attempt that is not finished: dropped like that, its lease is revoked.
+/// Revokes the lease of an attempt that is dropped before it has finished.
 struct Unfinished(Option<Arc<SessionInner>>);
 
 impl Unfinished {
@@ -326,12 +329,12 @@ impl Drop for Unfinished {
     }
 }
 
-// Whether all hosts of the URL belong to one cluster.
+// All hosts of the URL have to belong to one cluster.
 //
-// No server refuses a client of another cluster. Where one host of the URL belongs to another one, by a mistake or
-// because its address was given away, processes that use it would hold the same locks as those that use the others.
-// So each host is asked before a session is used. One that is silent is asked until it answers, and the session ends if
-// that shows two clusters.
+// No server refuses a client of another cluster. A host can belong to another one by mistake, or
+// because its address was given away. Its clients would then hold the same locks as those of the
+// other hosts. So the backend asks each host before it uses a session. It asks a silent host until
+// that answers, and ends the session if it finds two clusters.
 
 const MIXED: EndReason = EndReason::Other(
     "the hosts of the URL belong to several clusters, which do not know of each other's locks",
@@ -349,13 +352,14 @@ struct Responder {
     address: SocketAddr,
 }
 
-/// Asks all hosts which cluster they belong to, unless that is known. Returns those that were silent for `patience`.
+/// Asks all hosts which cluster they belong to, unless that is known. Returns the hosts that were
+/// silent for `patience`.
 ///
 /// # Errors
 /// `InvalidInput` if they belong to several clusters.
 async fn check_hosts(client: &Client, patience: Duration) -> Result<Vec<Endpoint>, Error> {
     let hosts = || client.endpoints.members().iter().map(|member| member.endpoint().clone());
-    // There is nothing to compare a single address with.
+    // A single address cannot disagree with another one.
     let is_one =
         client.endpoints.len() == 1 && hosts().all(|host| host.address.parse::<SocketAddr>().is_ok());
     if is_one || hosts().all(|host| client.rollback.is_host_known(&host.address)) {
@@ -370,7 +374,7 @@ async fn check_hosts(client: &Client, patience: Duration) -> Result<Vec<Endpoint
     Ok(hosts().filter(|host| !has_answered(host)).collect())
 }
 
-/// Asks the hosts that were silent until each has answered, and ends the session if one belongs to another cluster.
+/// Asks the silent hosts until each has answered. Ends the session if they show two clusters.
 fn check_later(session: &Arc<SessionInner>, silent: Vec<Endpoint>) {
     if !silent.is_empty() {
         session.context.spawn("etcd-hosts", ask_until_answered(Arc::downgrade(session), silent));
@@ -385,7 +389,7 @@ async fn ask_until_answered(session: Weak<SessionInner>, mut silent: Vec<Endpoin
         let ours = session.client.rollback.known().cluster;
         let of_ours = clusters.get(&ours).map_or(&[][..], Vec::as_slice);
         silent.retain(|host| !of_ours.iter().any(|each| each.host == host.address));
-        // Another cluster may also have taken the place of ours: then none of our hosts says otherwise.
+        // Another cluster may have replaced ours. Then all hosts agree on it.
         if clusters.keys().any(|cluster| *cluster != ours)
             && let Err(error) = check_hosts(&session.client, patience).await
         {
@@ -396,7 +400,7 @@ async fn ask_until_answered(session: Weak<SessionInner>, mut silent: Vec<Endpoin
         if silent.is_empty() {
             return;
         }
-        // A session that nobody has any more is not kept by this.
+        // This task must not keep a dropped session alive.
         drop(session);
         backoff.wait(&*runtime).await;
     }
@@ -471,14 +475,15 @@ struct Version {
 }
 
 impl Version {
-    /// Reads `3.5.16`, also with something behind it, such as `3.6.0-rc.1`.
+    /// Parses `3.5.16`, also with a suffix, as in `3.6.0-rc.1`.
     fn parse(text: &str) -> Option<Self> {
         let core = text.split(['-', '+']).next()?;
         let mut parts = core.split('.').map(|part| part.parse().ok());
         Some(Self { major: parts.next()??, minor: parts.next()??, patch: parts.next()?? })
     }
 
-    /// Refuses what is too old, and warns of what has defects that this backend can only work around.
+    /// Refuses a release that is too old. Warns of one whose defects this backend can only work
+    /// around.
     fn check(self, member: &str) -> Result<(), Error> {
         let Self { major, minor, patch } = self;
         if (major, minor) < OLDEST {
@@ -498,7 +503,8 @@ impl Version {
         Ok(())
     }
 
-    /// Whether the defects are fixed that show here: leases that are lost, watches that are late, and reads that are stale after a pause.
+    /// Whether the release has the fixes for lost leases, late watches, and stale reads after a
+    /// pause.
     fn is_recommended(self) -> bool {
         match (self.major, self.minor) {
             (3, 4) => false,
@@ -524,7 +530,7 @@ mod tests {
         let ours = vec![responder("b:2379", "10.0.0.2:2379"), responder("10.0.0.1:2379", "10.0.0.1:2379")];
         let mut clusters = Clusters::from([(0xa1, ours)]);
         assert!(require_one_cluster(&clusters).is_ok() && require_one_cluster(&Clusters::new()).is_ok());
-        // Behind one name there can be two clusters, too.
+        // One name can stand for two clusters, too.
         clusters.insert(0xb2, vec![responder("b:2379", "10.0.0.3:2379")]);
         let error = require_one_cluster(&clusters).unwrap_err().to_string();
         let named = "10.0.0.1:2379 and b:2379 (10.0.0.2:2379) to a1, b:2379 (10.0.0.3:2379) to b2";

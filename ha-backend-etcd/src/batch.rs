@@ -1,10 +1,13 @@
-//! Transactions of one session that wait at the same time go to the server as one request.
+//! Batches: transactions of one session that wait at the same time share a request.
 //!
-//! Most of what a request costs a server does not depend on what is in it. So a transaction goes at once while no other one is under way, and what is asked for
-//! meanwhile is collected and goes together. Nobody waits on purpose: whatever is there goes as soon as the request before it is answered.
+//! Most of a request's cost on the server does not depend on its content. A transaction goes at
+//! once if no other one is under way. Those that arrive meanwhile form a batch, which goes as soon
+//! as the batch before it is answered.
 //!
-//! Each is as atomic as alone, with its own conditions and its own answer. They share their revision, so that only those go together that cannot be told apart
-//! by it: they have no collection in common, and change nothing but own entries with unique names, which are the places in queues. ADR 9 has the reasons.
+//! Each transaction stays atomic, with its own conditions and its own answer. A batch has one
+//! revision, so it takes only transactions that a revision does not have to tell apart. They have
+//! no collection in common, and change only own entries with unique names: the queue entries of
+//! locks. ADR 9 has the reasons.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::OnceLock;
@@ -17,9 +20,11 @@ use tokio::sync::{mpsc, oneshot};
 use crate::client::{Client, Lease, Step, TxnAnswer, TxnRequest};
 use crate::error::{Failure, FailureKind};
 
-/// How many go together. A server takes 128 steps on all levels together, and each of these has a few of its own.
+/// The most transactions in a batch. A server takes 128 steps on all levels together, and each
+/// transaction has a few.
 const PARTS_MAX: usize = 64;
-/// How many that have to stay are passed over to find others: with tens of thousands that want the same lock each request would go through all of them.
+/// The most transactions that a batch skips to find others. Without a bound, each batch would scan
+/// tens of thousands of waiters for the same lock.
 const PASSED_MAX: usize = 4 * PARTS_MAX;
 
 type Answer = Result<TxnAnswer, Failure>;
@@ -28,21 +33,22 @@ type Answer = Result<TxnAnswer, Failure>;
 #[derive(Debug)]
 struct Part {
     request: TxnRequest,
-    /// What it reads, compares or changes something of.
+    /// The collections that it reads, compares or changes.
     touched: Vec<Collection>,
     answer: oneshot::Sender<Answer>,
 }
 
-/// Where the transactions of a session meet.
+/// Forms the batches of one session.
 #[derive(Debug, Default)]
 pub(crate) struct Batcher {
-    /// Whether one is under way by itself.
+    /// Whether a transaction is under way outside a batch.
     busy: AtomicBool,
-    /// To the task that sends the others.
+    /// The way to the task that sends batches.
     parts: OnceLock<mpsc::UnboundedSender<Part>>,
 }
 
-/// The one that is under way by itself. Whether its future is polled is up to its caller, so that nobody waits for it.
+/// Marks the transaction that is under way outside a batch. No batch waits for it, because its
+/// caller may stop polling it.
 pub(crate) struct Unbatched<'a>(&'a Batcher);
 
 impl Drop for Unbatched<'_> {
@@ -142,7 +148,7 @@ async fn request_batch(
     Ok(client.txn(TxnRequest { when: Vec::new(), then, otherwise }).await?.parts)
 }
 
-/// Takes those that can go together, the first one in any case. The others keep their order.
+/// Takes the first transaction, and those that can share its request. The others keep their order.
 fn next_batch(waiting: &mut VecDeque<Part>) -> Vec<Part> {
     let mut touched: HashSet<Collection> = HashSet::new();
     let mut chosen = Vec::new();
@@ -152,7 +158,7 @@ fn next_batch(waiting: &mut VecDeque<Part>) -> Vec<Part> {
         && let Some(part) = waiting.pop_front()
     {
         let is_apart = part.touched.iter().all(|collection| !touched.contains(collection));
-        // What one of those that stay here touches is theirs first.
+        // A skipped transaction reserves its collections, so later ones do not overtake it.
         touched.extend(part.touched.iter().cloned());
         if is_apart { chosen.push(part) } else { left.push(part) }
     }
@@ -180,7 +186,7 @@ mod tests {
         touched.iter().map(part).collect()
     }
 
-    /// What goes in each request.
+    /// The content of each request.
     fn requests(mut waiting: VecDeque<Part>) -> Vec<Vec<String>> {
         let mut requests = Vec::new();
         while !waiting.is_empty() {

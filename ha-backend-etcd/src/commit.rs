@@ -85,8 +85,8 @@ impl CommitProtocol for SessionInner {
             answer => answer.map_err(into_error)?,
         };
         if let Err(failure) = self.client.verify(&member, floor.floor_of(answer.succeeded), answer.header) {
-            // An answer of another cluster says nothing about ours. Ours may be slow just now, while
-            // the address of one member was given away.
+            // An answer of another cluster says nothing about ours. Ours may be slow just now,
+            // while the address of one member was given away.
             let is_ours = floor.cluster == answer.header.cluster;
             return Err(if is_ours { rolled_back(self, answer.header) } else { into_error(failure) });
         }

@@ -1,4 +1,4 @@
-//! What the backend is configured with.
+//! The configuration: URL options, the choice of a transport, and TLS.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -40,14 +40,15 @@ pub struct EtcdConfig {
 }
 
 impl EtcdConfig {
-    /// The members at `endpoints`, each `host:port`. All have to belong to one cluster; not all need be named.
+    /// Names the members, each as `host:port`. All have to belong to one cluster; not all need be
+    /// named.
     ///
     /// # Errors
     /// `InvalidInput` for no endpoint, or one with a scheme, with a user or without a port.
     pub fn new<E: Into<String>>(endpoints: impl IntoIterator<Item = E>) -> Result<Self, Error> {
         let endpoints: Vec<String> = endpoints.into_iter().map(Into::into).collect();
         if endpoints.iter().any(|endpoint| endpoint.contains('@')) {
-            // It may contain a password, which must not be shown.
+            // The endpoint may contain a password, which must not be shown.
             return Err(invalid(
                 "a user and a password are no part of an endpoint; give them to credentials",
             ));
@@ -67,7 +68,7 @@ impl EtcdConfig {
         })
     }
 
-    /// What a URL of the scheme `etcd:` or `etcds:` says.
+    /// Reads a URL of the scheme `etcd:` or `etcds:`.
     ///
     /// # Errors
     /// `InvalidInput` for another scheme, an unknown option, or a value that an option cannot have.
@@ -116,7 +117,7 @@ impl EtcdConfig {
         Ok(config)
     }
 
-    /// What all keys begin with. Two prefixes are two stores.
+    /// Sets what all keys begin with. Two prefixes are two stores.
     ///
     /// # Errors
     /// `InvalidInput` unless it begins with a slash, does not end in one, and has no `//` in it.
@@ -139,8 +140,9 @@ impl EtcdConfig {
         Ok(self)
     }
 
-    /// For how long new grants are held back once the store was seen to have gone back, at least. As long as the longest
-    /// ttl that any node uses; by default the longest one that this process has seen.
+    /// Sets how long new grants are held back at least after a rollback of the store.
+    ///
+    /// Use the longest ttl of any node. The default is the longest one that this process has seen.
     #[must_use]
     pub fn recovery_hold(mut self, hold: Duration) -> Self {
         self.recovery_hold = Some(hold);
@@ -161,17 +163,18 @@ impl EtcdConfig {
         Ok(self)
     }
 
-    /// The user to log in as.
+    /// Sets the user to log in as.
     #[must_use]
     pub fn credentials(mut self, user: impl Into<String>, password: Secret) -> Self {
         self.credentials = Some((user.into(), password));
         self
     }
 
-    /// Uses TLS. Reads the files once, to find out now whether they can be used; sessions read them again when they are opened.
+    /// Turns TLS on. It reads the files now to check them, and each connection reads them again.
     ///
     /// # Errors
-    /// `InvalidInput` for a certificate without its key or a key without its certificate, and for a file that cannot be read.
+    /// `InvalidInput` for a certificate without its key, a key without its certificate, or a file
+    /// that cannot be read.
     pub fn tls(mut self, tls: EtcdTls) -> Result<Self, Error> {
         tls.client()?;
         self.tls = Some(tls);
@@ -219,9 +222,11 @@ fn invalid(reason: &'static str) -> Error {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct EtcdTls {
-    /// The certificate authority that signed the servers' certificates; otherwise those that the system trusts.
+    /// The authority that signed the servers' certificates. The default is those that the system
+    /// trusts.
     pub ca: Option<PathBuf>,
-    /// Our own certificate, where the servers ask for one. etcd takes its common name for the user.
+    /// The client's certificate, if the servers ask for one. etcd takes its common name for the
+    /// user.
     pub certificate: Option<PathBuf>,
     /// The private key of the certificate.
     pub key: Option<PathBuf>,

@@ -1,4 +1,4 @@
-//! What an error of the client says about the request: done, not done, or unknown.
+//! Classes of failures: what a failed request proves, and which error its caller gets.
 
 use std::fmt;
 
@@ -12,11 +12,11 @@ const TEXT_MAX: usize = 300;
 /// The class of a failure, by what it proves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FailureKind {
-    /// Nothing was sent: no connection.
+    /// There was no connection, so nothing was sent.
     NotSent,
-    /// The member refused it before doing anything, and will go on doing so: it has no leader, or no vote. Another one may take it.
+    /// The member has no leader or no vote, and refused the request. Another member may take it.
     Refused,
-    /// The member has too much to do, and refused it before doing anything.
+    /// The member is overloaded, and refused the request.
     Busy,
     /// The token was not accepted; nothing was done.
     StaleToken,
@@ -24,21 +24,21 @@ pub(crate) enum FailureKind {
     LeaseNotFound,
     /// The id of the lease is taken; nothing was done.
     LeaseExists,
-    /// The revision asked for is compacted.
+    /// The requested revision is compacted.
     Compacted,
-    /// The user, its password or its permissions do not allow it; nothing was done.
+    /// The user, its password or its permissions do not allow the request; nothing was done.
     Denied,
-    /// Nobody has to log in, and nobody can.
+    /// The cluster has authentication turned off, and refuses logins.
     Unprotected,
     /// The members no longer agree on what they store, and refuse every write; nothing was done.
     Corrupt,
-    /// Larger than the server takes; nothing was done.
+    /// The request is larger than the server takes; nothing was done.
     TooLarge,
     /// The server does not know, or does not allow, such a request; nothing was done.
     Incompatible,
-    /// The server is full. It refuses, as a rule; it can have done it nevertheless.
+    /// The server is full and refused the request. It may have applied it nevertheless.
     NoSpace,
-    /// It may have been done, or be done later.
+    /// The request may have been applied, or may be applied later.
     Unknown,
 }
 
@@ -51,13 +51,13 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    /// A failure that was noticed here.
+    /// A failure that the client noticed by itself.
     pub(crate) fn new(kind: FailureKind, text: impl fmt::Display) -> Self {
         Self { kind, source: None, text: text.to_string() }
     }
 
-    /// A failed login of `user`. A proxy may repeat the request in its answer, with the password. So only
-    /// the code of the answer is kept, and those words of it that are known here.
+    /// A failed login of `user`. A proxy may repeat the request with its password in the answer. So
+    /// the failure keeps only the code, and a text that is in [`TEXTS`].
     pub(crate) fn of_login(user: &str, status: Status) -> Self {
         // An answer has no source. A connection that failed has one.
         if std::error::Error::source(&status).is_some() {
@@ -70,22 +70,22 @@ impl Failure {
         Self::new(of_status(code, message), format_args!("the login of {user:?} is refused: {said}"))
     }
 
-    /// The same, with the address of the member in front.
+    /// Puts the address of the member in front of the text.
     pub(crate) fn at(self, member: &str) -> Self {
         Self { text: format!("{member}: {}", self.text), ..self }
     }
 
-    /// The same for somebody else whose transaction was in the request.
+    /// A copy without the source, for a second caller.
     pub(crate) fn duplicate(&self) -> Self {
         Self { kind: self.kind, source: None, text: self.text.clone() }
     }
 
-    /// The same for a request that was to be sent only afterwards.
+    /// The failure of a login, as that of the request which waited for it and was not sent.
     pub(crate) fn before_sending(self) -> Self {
         if self.is_transient() { Self { kind: FailureKind::NotSent, ..self } } else { self }
     }
 
-    /// Whether the request was certainly not done, and never will be.
+    /// Whether the request was certainly not applied, and never will be.
     pub(crate) fn is_not_applied(&self) -> bool {
         !matches!(self.kind, FailureKind::Unknown | FailureKind::NoSpace)
     }
@@ -96,7 +96,8 @@ impl Failure {
         matches!(self.kind, NotSent | Refused | Busy | StaleToken | Unknown | NoSpace)
     }
 
-    /// The error that a caller of `operation` is given once nothing of it can be done any more.
+    /// The error for the caller of `operation`, once no copy of the request can be applied any
+    /// more.
     pub(crate) fn into_error(self, operation: &'static str) -> Error {
         let (kind, advice) = match self.kind {
             FailureKind::NotSent => (ErrorKind::Unavailable, "no connection; are the members reachable?"),
@@ -157,7 +158,7 @@ impl From<Status> for Failure {
     }
 }
 
-/// Why the connection was not even made, if it was not: then nothing was sent.
+/// Why connecting failed, if it did. Nothing was sent then.
 fn connect_error(status: &Status) -> Option<String> {
     let mut next = std::error::Error::source(status);
     let (mut is_it, mut cause) = (false, None);
@@ -168,7 +169,7 @@ fn connect_error(status: &Status) -> Option<String> {
     cause.filter(|_| is_it).map(ToString::to_string)
 }
 
-/// A server's text for people: on one line, without what a terminal would obey, and not endless.
+/// Shortens a server's text, and removes line breaks and what a terminal would obey.
 pub(crate) fn readable(text: &str) -> String {
     text.chars().take(TEXT_MAX).map(|each| if each.is_control() { ' ' } else { each }).collect()
 }
@@ -193,7 +194,7 @@ const TEXTS: &[(Code, &str, FailureKind)] = &[
     (Code::OutOfRange, "has been compacted", FailureKind::Compacted),
     (Code::InvalidArgument, "too many operations", FailureKind::TooLarge),
     (Code::InvalidArgument, "request is too large", FailureKind::TooLarge),
-    // A reply that is too large for the server to send says so as well, and its request was done.
+    // A reply that is too large to send has a similar text, but its request was applied.
     (Code::ResourceExhausted, "received message larger than max", FailureKind::TooLarge),
     (Code::ResourceExhausted, "database space exceeded", FailureKind::NoSpace),
     (Code::DataLoss, "corrupt cluster", FailureKind::Corrupt),
@@ -202,7 +203,7 @@ const TEXTS: &[(Code, &str, FailureKind)] = &[
     (Code::FailedPrecondition, "cluster ID mismatch", FailureKind::Incompatible),
 ];
 
-/// The class of a status. What is not known for sure to have refused the request is [`FailureKind::Unknown`].
+/// The class of a status. It is [`FailureKind::Unknown`] unless the status proves a refusal.
 pub(crate) fn of_status(code: Code, message: &str) -> FailureKind {
     let proves = |&&(expected, text, _): &&(Code, &str, FailureKind)| {
         // Some servers, and proxies, send a text without its code.
@@ -253,7 +254,7 @@ mod tests {
         (Code::Unimplemented, "unknown service etcdserverpb.KV", FailureKind::Incompatible),
         (Code::FailedPrecondition, "etcdserver: cluster ID mismatch", FailureKind::Incompatible),
         (Code::DataLoss, "etcdserver: corrupt cluster", FailureKind::Corrupt),
-        // What follows may have been done, or be done later.
+        // These may have been applied, or may be applied later.
         (Code::Unavailable, "etcdserver: request timed out", FailureKind::Unknown),
         (
             Code::Unavailable,

@@ -154,7 +154,8 @@ impl SessionInner {
         self.context.end().reason().unwrap_or(reason)
     }
 
-    /// Revokes the own lease, however long that takes. Without renewals the lease ends by itself in the end, and then that is the answer.
+    /// Revokes the session's lease, however long that takes. Without renewals the lease runs out,
+    /// which ends the loop too.
     pub(crate) async fn revoke_own_lease(self: &Arc<Self>) {
         let Some(grant) = self.grant else { return };
         let mut backoff = Backoff::patient();
@@ -164,7 +165,8 @@ impl SessionInner {
         }
     }
 
-    /// One attempt. A lease that is not there is revoked; ids are used once, so that it cannot come again.
+    /// Tries once to revoke `lease`. A missing lease counts as revoked, because its id is never
+    /// used again.
     pub(crate) async fn revoke(&self, lease: i64) -> Result<(), Failure> {
         let member = self.client.endpoints.pick(self.client.now());
         let revoked =
@@ -177,22 +179,23 @@ impl SessionInner {
         }
     }
 
-    /// Any cluster says that it knows no such lease. Whether it is gone the record tells, whose absence counts only in our own.
+    /// Checks that the record of `lease` is gone. A member of another cluster does not know the
+    /// lease either, but a read is verified to come from ours.
     async fn expect_gone(&self, lease: i64) -> Result<(), Failure> {
         let record = self.layout.session(&session_text(lease));
         match self.client.read_once(&Read::revisions(record)).await {
             Ok((_, found)) if found.kvs.is_empty() => Ok(()),
             Ok(_) => Err(Failure::new(
                 FailureKind::Unknown,
-                "a member does not know the lease, and its record is there",
+                "a member does not know the lease, but its record exists",
             )),
             Err(failure) if failure.is_transient() => Err(failure),
-            // Nobody who may not read it can find out more.
+            // A user that may not read the record cannot find out more.
             Err(_) => Ok(()),
         }
     }
 
-    /// The session was alive at `revision`: its record was there.
+    /// Notes that the session's record existed at `revision`.
     pub(crate) fn note_alive(&self, revision: u64) {
         self.alive_at.fetch_max(revision, Ordering::AcqRel);
         self.stale_filter.note(revision, self.client.now());
@@ -203,7 +206,7 @@ impl SessionInner {
         self.alive_at.load(Ordering::Acquire) >= revision
     }
 
-    /// A commit at `revision` has read this back.
+    /// Caches what a commit at `revision` has read back.
     pub(crate) fn cache_read_back(&self, revision: u64, found: &[Found]) {
         if let [Found { kvs, .. }] = found
             && kvs.len() <= LATEST_MAX
@@ -212,7 +215,8 @@ impl SessionInner {
         }
     }
 
-    /// What there was at `key`, if that is not older than whatever the session has seen: who waits in a queue has just been shown who is ahead.
+    /// The cached entry at `key`, unless the session has seen a later revision. A waiter's commit
+    /// has just read back the queue entry that it watches next.
     pub(crate) fn latest_of(&self, key: &[u8]) -> Option<(u64, Kv)> {
         let seen = self.seen().revision;
         let latest = lock(&self.latest);
@@ -220,14 +224,14 @@ impl SessionInner {
         Some((latest.0, kv.clone()))
     }
 
-    /// What is known of the store, and what the session was shown of it.
+    /// The known state of the store, raised to the latest revision that the session has shown.
     pub(crate) fn seen(&self) -> Header {
         let mut seen = self.client.rollback.known();
         seen.revision = seen.revision.max(self.latest_shown.load(Ordering::Acquire));
         seen
     }
 
-    /// Somebody is about to be shown the state at `revision`.
+    /// Notes that a caller is about to see the state at `revision`.
     pub(crate) fn show(&self, revision: u64) {
         self.latest_shown.fetch_max(revision, Ordering::AcqRel);
     }
@@ -242,10 +246,11 @@ impl fmt::Debug for SessionInner {
     }
 }
 
-// Whether what a watch tells is long past.
+// The filter for stale events.
 //
-// A member that was frozen goes on where it was, and tells its watches of one old event after the other. Everybody else has gone on meanwhile: that the one ahead has released a lock
-// may be seconds old, and the session of whoever waited for it over since. So what a watch tells is compared with what the session knew a while ago by other ways.
+// A frozen member goes on where it was, and sends its watches one old event after the other. The
+// release of a lock may then be seconds old, and the waiter's session may have ended since. So each
+// event is compared with what the session knew a while ago from other requests.
 
 /// How far a member may be behind.
 const LATE: Duration = Duration::from_millis(500);
@@ -256,15 +261,15 @@ pub(crate) struct StaleFilter(Mutex<Seen>);
 
 #[derive(Debug, Default)]
 struct Seen {
-    /// Known for long enough.
+    /// The latest revision that has been known for at least `LATE`.
     settled: u64,
-    /// The first one that was learnt since, and the latest.
+    /// The first revision that was noted after `settled`, and the latest one.
     next: Option<(u64, Instant)>,
     latest: Option<(u64, Instant)>,
 }
 
 impl StaleFilter {
-    /// The store has reached this revision by now.
+    /// Notes that the store has reached `revision` by now.
     pub(crate) fn note(&self, revision: u64, now: Instant) {
         let mut seen = lock(&self.0);
         seen.settle(now);

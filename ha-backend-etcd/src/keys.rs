@@ -6,9 +6,9 @@
 //! <prefix>/<namespace>/e/<segment>/.../<segment>//<name>   an entry, leased if a session owns it
 //! ```
 //!
-//! Namespace and segments are escaped, so that none contains a slash or is empty. So `//` ends a collection, no
-//! collection's range contains the entries of another one, and the name behind it can stand as it is: byte by byte,
-//! in the order of names.
+//! Namespace and segments are escaped, so that none contains a slash or is empty. So `//` ends a
+//! collection, no collection's range contains the entries of another one, and the name behind it
+//! can stand as it is: byte by byte, in the order of names.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use ha_core::spi::{Collection, CollectionPage, Entry, Key, Name, Naming, Revision, SessionId, Stamp};
@@ -16,10 +16,10 @@ use percent_encoding::{AsciiSet, CONTROLS, percent_decode, utf8_percent_encode};
 
 use crate::client::{KeyRange, Kv};
 
-/// What would end a segment, and what writes it otherwise.
+/// The characters that a segment escapes: the slash would end it, and `%` begins an escape.
 const ESCAPED: &AsciiSet = &CONTROLS.add(b'/').add(b'%');
 
-/// What usually follows the root.
+/// The usual length of a key after the root.
 const USUAL_BYTES: usize = 96;
 
 /// The keys of one namespace.
@@ -39,7 +39,7 @@ impl Layout {
         format!("{}/s/{session}", self.root).into_bytes()
     }
 
-    /// A slot for operations that leave no other trace.
+    /// The key of a slot, for operations that leave no other mark.
     pub(crate) fn slot(&self, session: &str, slot: u32) -> Vec<u8> {
         format!("{}/o/{session}/{slot}", self.root).into_bytes()
     }
@@ -51,8 +51,9 @@ impl Layout {
         bytes
     }
 
-    /// What to watch for the sake of an entry: itself, or whatever a session has in the collection if the name begins with the id of one.
-    /// Whoever takes turns has a new place each time, and one watch shows them all.
+    /// The range to watch for an entry. If its name begins with a session id, that is all entries
+    /// of this session in the collection. A contender has a new queue entry in each turn, and one
+    /// watch shows them all.
     pub(crate) fn watched_range(&self, key: &Key) -> KeyRange {
         let is_id = |id: &str| id.len() == SESSION_DIGITS && id.bytes().all(|byte| byte.is_ascii_hexdigit());
         match key.name().as_str().split_once('-') {
@@ -74,14 +75,15 @@ impl Layout {
         range
     }
 
-    /// The keys in which the names of a page of collections stand.
+    /// The range of keys that hold the names of a page of collections.
     pub(crate) fn below(&self, page: &CollectionPage) -> KeyRange {
         let mut range = with_prefix(self.start_of(page));
         range.key.extend_from_slice(page.cursor().map_or(b"", |cursor| cursor.as_bytes()));
         range
     }
 
-    /// What follows the segments of the page in these keys, which come in their order and are `more` if others follow; and where to go on.
+    /// Finds the names after the page's prefix in the sorted `keys`. `more` says that other keys
+    /// follow. Returns the names, and the cursor of the next page.
     pub(crate) fn segments<'a>(
         &self,
         page: &CollectionPage,
@@ -92,7 +94,7 @@ impl Layout {
         let (mut names, mut next, mut last) = (Vec::new(), Vec::new(), None);
         for rest in keys.into_iter().filter_map(|key| key.get(start..)) {
             let Some(length) = rest.iter().position(|byte| *byte == b'/') else {
-                // Put there by somebody else.
+                // Another program wrote this key.
                 next = [rest, b"\0"].concat();
                 continue;
             };
@@ -104,9 +106,9 @@ impl Layout {
                 return (names, Some(next));
             }
             last = Some(segment);
-            // Behind all that begins with the segment and its slash.
+            // The next page starts after all keys that begin with the segment and its slash.
             next = [segment, b"0"].concat();
-            // An empty one ends the collection of the prefix itself.
+            // An empty segment ends the collection of the prefix itself.
             names.extend(segment_name(segment));
         }
         (names, more.then_some(next))
@@ -121,9 +123,9 @@ impl Layout {
         start.into_bytes()
     }
 
-    /// The name of an entry of `collection`, from its key. What is no name was put there by somebody else.
+    /// The name of an entry of `collection`, from its key; `None` for a key of another program.
     pub(crate) fn name(&self, collection: &Collection, key: &[u8]) -> Option<Name> {
-        // Asked for each entry of each answer, so that the prefix is compared and not built.
+        // This runs for each entry of each answer, so it compares the prefix without building it.
         let mut rest = key.strip_prefix(self.root.as_bytes())?.strip_prefix(b"/e")?;
         for segment in collection.segments() {
             rest = rest.strip_prefix(b"/")?;
@@ -135,7 +137,7 @@ impl Layout {
     }
 
     fn collection(&self, collection: &Collection) -> Vec<u8> {
-        // Written for each key of each request, in one piece with the name behind it.
+        // The buffer has room for the name that follows.
         let mut key = Vec::with_capacity(self.root.len() + USUAL_BYTES);
         key.extend_from_slice(self.root.as_bytes());
         key.extend_from_slice(b"/e");
@@ -150,7 +152,7 @@ impl Layout {
     }
 }
 
-/// The segment that is written like this; `None` if we would write it in another way.
+/// Decodes a segment; `None` if this backend would have escaped it differently.
 fn segment_name(escaped: &[u8]) -> Option<Name> {
     let name = Name::parse(&percent_decode(escaped).decode_utf8().ok()?).ok()?;
     let written: String = utf8_percent_encode(name.as_str(), ESCAPED).collect();
@@ -166,14 +168,13 @@ fn with_prefix(prefix: Vec<u8>) -> KeyRange {
     KeyRange { key: prefix, end }
 }
 
-// What stands in front of a value: who wrote it, and whether its name can come again.
-//
-// One line of text, so that `etcdctl get` shows it and the value below it: `ha1 u 694d8f2a01c3b5e7.1a`.
+// The first line of a value names the operation that wrote it, and says whether the entry's name
+// can come again. It is text, so `etcdctl get` shows it: `ha1 u 694d8f2a01c3b5e7.1a`.
 
 const UNIQUE: &str = "ha1 u ";
 const REUSABLE: &str = "ha1 r ";
 
-/// A value with what this backend needs to know about it.
+/// A stored value, with what its first line says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Stored {
     /// The operation that wrote it; empty if it was written by hand.
@@ -182,7 +183,7 @@ pub(crate) struct Stored {
     pub(crate) value: Bytes,
 }
 
-/// The bytes to store.
+/// Puts the first line in front of `value`.
 pub(crate) fn seal(naming: Naming, operation: &str, value: &[u8]) -> Vec<u8> {
     let mark = if naming == Naming::Unique { UNIQUE } else { REUSABLE };
     let mut bytes = Vec::with_capacity(mark.len() + operation.len() + 1 + value.len());
@@ -193,7 +194,7 @@ pub(crate) fn seal(naming: Naming, operation: &str, value: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// What the stored bytes say. Bytes without a first line of ours are a value that somebody wrote by hand.
+/// Splits off the first line. Bytes without such a line are a value that was written by hand.
 pub(crate) fn unseal(bytes: &Bytes) -> Stored {
     let by_hand = || Stored { operation: String::new(), naming: Naming::Reusable, value: bytes.clone() };
     let naming = match bytes.get(..UNIQUE.len()) {
@@ -206,7 +207,7 @@ pub(crate) fn unseal(bytes: &Bytes) -> Stored {
     Stored { operation: operation.to_owned(), naming, value: bytes.slice(end + 1..) }
 }
 
-/// What the detail of a stamp tells: whether the name can come again, and the lease of the owner.
+/// The detail of a stamp: whether the name can come again, and the lease of the owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Detail {
     pub(crate) naming: Naming,
@@ -214,7 +215,7 @@ pub(crate) struct Detail {
 }
 
 impl Detail {
-    /// The bytes of the detail. Reads and commits have to make the same ones.
+    /// Encodes the detail. Reads and commits have to make the same bytes.
     pub(crate) fn encode(self) -> Bytes {
         let mut bytes = BytesMut::with_capacity(9);
         bytes.put_u8(u8::from(self.naming == Naming::Unique));
@@ -222,7 +223,7 @@ impl Detail {
         bytes.freeze()
     }
 
-    /// The detail of a stamp that this backend made; of another one, that of a persistent, reusable entry.
+    /// Decodes the detail of `stamp`. A stamp of another backend counts as persistent and reusable.
     pub(crate) fn of(stamp: &Stamp) -> Self {
         let bytes = stamp.detail();
         let lease = bytes.get(1..9).and_then(|lease| lease.try_into().ok()).map_or(0, i64::from_be_bytes);
@@ -234,7 +235,7 @@ impl Detail {
 /// How long the id of a session is.
 pub(crate) const SESSION_DIGITS: usize = 16;
 
-/// The text of the session that has a lease.
+/// The id of the session that has `lease`.
 pub(crate) fn session_text(lease: i64) -> String {
     format!("{lease:0SESSION_DIGITS$x}")
 }
@@ -353,7 +354,7 @@ mod tests {
         keys.dedup();
         let mut expected = AWKWARD.to_vec();
         expected.sort_unstable();
-        // As many keys as one answer has, and as many names as a page.
+        // `read` is the number of keys in one answer, and `limit` that of names on a page.
         for (read, limit) in [(1, 9), (3, 9), (7, 2), (1_000, 3), (1_000, 1_000)] {
             let (mut shown, mut page) = (Vec::new(), CollectionPage::below(&["c"], limit).unwrap());
             loop {

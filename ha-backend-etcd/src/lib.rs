@@ -1,5 +1,5 @@
-//! The etcd backend of the high-availability toolkit: services on several machines share leaders, locks and members through an etcd
-//! cluster.
+//! The etcd backend of the high-availability toolkit: services on several machines share leaders,
+//! locks and members through an etcd cluster.
 //!
 //! Services name it by URL, with the feature `etcd` of `ha-toolkit`:
 //!
@@ -23,17 +23,20 @@
 //!
 //! # How it keeps the contract
 //!
-//! * **A session is a lease**, with an id that is used once, and a record that lives as long. Every transaction compares the revision at
-//!   which the record was modified last.
-//! * **A commit whose answer is lost** is killed first (the record is modified, which kills every copy), then looked for, then sent
-//!   again. So it is done once or never, and the caller knows which.
-//! * **Renewals** have a connection of their own, are sent to another member when one does not answer, and count only while
-//!   the record is there.
-//! * **Watches** share one stream. Each begins now and is read at the same time; after a gap it begins anew.
-//! * **A store that went back** (a restored backup) is noticed by its revision: all grants are given up, and none are made until no holder
-//!   can believe in a forgotten one.
+//! * **A session is a lease**, with an id that is used once, and a record that lives as long. Every
+//!   transaction compares the revision at which the record was modified last.
+//! * **A commit whose answer is lost** is killed first (the record is modified, which kills every
+//!   copy), then looked for, then sent again. So it is done once or never, and the caller knows
+//!   which.
+//! * **Renewals** have a connection of their own, are sent to another member when one does not
+//!   answer, and count only while the record is there.
+//! * **Watches** share one stream. Each begins now and is read at the same time; after a gap it
+//!   begins anew.
+//! * **A store that went back** (a restored backup) is noticed by its revision: all grants are
+//!   given up, and none are made until no holder can believe in a forgotten one.
 //!
-//! The README of the crate lists the settings, the permissions that a user needs, and the defects of servers that are worked around.
+//! The README of the crate lists the settings, the permissions that a user needs, and the defects
+//! of servers that are worked around.
 
 // The layers, from the bottom. A module imports only those above it in this list.
 //

@@ -1,4 +1,4 @@
-//! Pages of a collection as reads of a range, and what was read as a listing.
+//! Reads: pages of a collection, names of collections, and the reads that watches need.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::rollback::Header;
 const KEYS_READ: usize = 1_000;
 
 impl SessionInner {
-    /// Reads a page at one instant, not before this call unless it is relaxed.
+    /// Reads a page at one instant. That is not before this call, unless the page is relaxed.
     pub(crate) async fn list_page(
         self: &Arc<Self>,
         collection: &Collection,
@@ -32,7 +32,8 @@ impl SessionInner {
         }
     }
 
-    /// Finds collections. The server cannot skip what is below a name, so that a page takes the names among the keys of one answer; the next one skips.
+    /// Finds collections. The server cannot skip the keys below a name. So a page takes the names
+    /// among the keys of one answer, and the next page starts after them.
     pub(crate) async fn list_collections(
         self: &Arc<Self>,
         page: &CollectionPage,
@@ -57,7 +58,7 @@ impl SessionInner {
         self.shown(page, found, header.revision).await
     }
 
-    /// The listing from what was read at `revision`, and from a second read at the same revision where that takes one.
+    /// Makes the listing from what was `found` at `revision`. That may take a second read there.
     pub(crate) async fn shown(
         self: &Arc<Self>,
         page: &PageRead,
@@ -73,18 +74,19 @@ impl SessionInner {
         }
     }
 
-    /// Reads, and notices when the history is over.
+    /// Reads linearizably, and notices a rollback.
     pub(crate) async fn read(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
         let result = self.client.read(&self.context, read).await;
         if result.is_err() && self.client.suspects_rollback() {
             self.check_for_rollback().await;
         }
-        // Somebody else may have found that out: an observer only reads.
+        // Another session may have found the rollback. An observer cannot, because it only reads.
         self.check_history();
         result
     }
 
-    /// Reads what is not older than whatever the session has committed or was shown, at one member alone if that has it.
+    /// Reads a state that is not older than what the session has committed or shown. One member
+    /// answers alone if it has that state.
     pub(crate) async fn read_seen(self: &Arc<Self>, read: Read) -> Result<(Header, Found), Failure> {
         match self.client.read_serializable(read.clone(), self.seen()).await {
             Some((header, found)) => {
@@ -95,9 +97,10 @@ impl SessionInner {
         }
     }
 
-    /// Reads at an instant at which the session was alive; `None` if it is over. Its end takes its entries along, which must not be taken for deletions.
+    /// Reads at an instant at which the session was alive; `None` if it is over. The end of a
+    /// session deletes its entries, which a watch must not report as changes.
     ///
-    /// If `is_seen`, what is read may be as old as [what the session has seen](Self::read_seen).
+    /// With `is_seen`, the result may be as old as [what the session has seen](Self::read_seen).
     pub(crate) async fn read_living(
         self: &Arc<Self>,
         read: Read,
@@ -132,7 +135,7 @@ impl SessionInner {
         Some((answer.header, answer.found.pop()?))
     }
 
-    /// Sees to it that an observer knows of new revisions, too. A session learns of them with each renewal.
+    /// Lets an observer learn the current revision. A session learns it with each renewal.
     pub(crate) fn learn_revision(self: &Arc<Self>) {
         if self.grant.is_some() {
             return;
@@ -144,19 +147,19 @@ impl SessionInner {
     }
 }
 
-/// A page to read, of a collection.
+/// A page of a collection that is to be read.
 #[derive(Clone, Debug)]
 pub(crate) struct PageRead {
     collection: Collection,
     page: Page,
 }
 
-/// What a page showed.
+/// The result of the first read of a page.
 #[derive(Debug)]
 pub(crate) enum Shown {
     Whole(Listing),
-    /// The last entry has siblings of the same age, and the server sorted those as it liked: all of that age at this revision
-    /// are to be read too.
+    /// The last entry has siblings of the same age, which the server sorts arbitrarily. `read` gets
+    /// all entries of that age, at the same revision.
     Siblings {
         found: Found,
         read: Read,
@@ -168,7 +171,8 @@ impl PageRead {
         Self { collection, page }
     }
 
-    /// The same page for a read after a commit at `revision`, which has to show what the commit would have shown or later.
+    /// The same page, to be read after a commit at `revision`. It shows what the commit would have
+    /// shown, or a later state.
     pub(crate) fn at_commit(&self, revision: u64) -> Self {
         let page = match self.page.order() {
             Order::Newest { up_to: None } => Page::newest_up_to(Revision::new(revision), self.page.limit()),
@@ -177,7 +181,7 @@ impl PageRead {
         Self { collection: self.collection.clone(), page }
     }
 
-    /// Whether it may be older than the call that asks for it.
+    /// Whether the page may be older than the call that asks for it.
     pub(crate) fn is_relaxed(&self) -> bool {
         self.page.is_relaxed()
     }
@@ -208,7 +212,7 @@ impl PageRead {
         Some(Read {
             range,
             sort,
-            // One more than the page holds, to see whether the last one has siblings.
+            // One more entry shows whether the last one has siblings.
             limit: self.page.limit() + usize::from(sort != Sort::Name),
             created_to,
             ..Read::default()

@@ -1,9 +1,7 @@
-//! Whether the store still has the history that this process has seen.
+//! Rollback detection: whether the store still has the history that this process has seen.
 //!
-//! A cluster that was restored from a backup looks like any other, but its revision has gone back: tokens would be given out
-//! again, and grants that were made after the backup are forgotten. So every answer is compared with what was known when its
-//! request was sent. On a break all sessions of this process are over, and new grants are held back, until every holder that may
-//! have been forgotten has given up *and* the revision has passed the highest one seen.
+//! Each answer is compared with the cluster and the revision that were known when its request was
+//! sent. A rollback ends all sessions of the process. [`RollbackState`] then holds new grants back.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -14,10 +12,10 @@ use ha_core::backend::{RollbackState, lock};
 use ha_core::runtime::Instant;
 use ha_core::spi::{Lineage, Txn};
 
-/// For how long at least no answer may have continued a history before that is proof enough.
+/// The shortest time without an answer that continues the history, after which that history ends.
 const DOUBTED_MIN: Duration = Duration::from_secs(5);
 
-/// Who answered, as of when.
+/// The cluster, revision and term of an answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Header {
     pub(crate) cluster: u64,
@@ -26,13 +24,14 @@ pub(crate) struct Header {
 }
 
 impl Header {
-    /// What an answer has to be as new as, if this was known when it was asked for: a write has a revision of its own.
+    /// The oldest valid answer to a request that was sent when `self` was known. A write has a new
+    /// revision.
     pub(crate) fn floor_of(self, is_write: bool) -> Self {
         Self { revision: self.revision + u64::from(is_write), ..self }
     }
 }
 
-/// What one backend, with all its sessions, knows of the store.
+/// What a backend and all its sessions know of the store's history.
 #[derive(Debug, Default)]
 pub(crate) struct RollbackDetector {
     state: Mutex<State>,
@@ -55,7 +54,7 @@ pub(crate) enum Verdict {
     Continued,
     /// Another cluster answered.
     Foreign,
-    /// The answer is older than what was known when it was asked for.
+    /// The answer is older than what was known when its request was sent.
     WentBack,
 }
 
@@ -65,13 +64,14 @@ impl RollbackDetector {
         lock(&self.state).history.expect_ttl(ttl);
     }
 
-    /// What is known now. An answer to a request that is sent from now on has to be as new.
+    /// The known cluster and revision. No answer to a later request may be older.
     pub(crate) fn known(&self) -> Header {
         let state = lock(&self.state);
         Header { cluster: state.cluster, revision: state.history.revision(), term: 0 }
     }
 
-    /// Judges a linearizable answer to a request that was sent when `floor` was known, and learns from it.
+    /// Verifies a linearizable answer to a request that was sent when `floor` was known, and learns
+    /// from it.
     pub(crate) fn verify(&self, floor: Header, answer: Header, now: Instant) -> Verdict {
         let mut state = lock(&self.state);
         let verdict = state.verdict(floor, answer);
@@ -83,13 +83,15 @@ impl RollbackDetector {
         }
         let since = *state.doubted_since.get_or_insert(now);
         if now.saturating_since(since) >= state.history.longest_ttl().max(DOUBTED_MIN) {
-            // No session was renewed for so long: there is none that could prove it by a write, and none that it takes anything from.
+            // No session was renewed for this long. None is left to prove the rollback by a write,
+            // and none has anything to lose.
             state.roll_back(answer, now);
         }
         verdict
     }
 
-    /// The history of `generation` is over, as the proven answer shows. True for the first one to say so.
+    /// Ends the history of `generation`, which `answer` has disproved. Returns whether this call
+    /// ended it.
     pub(crate) fn roll_back(&self, generation: u64, answer: Header, now: Instant) -> bool {
         let mut state = lock(&self.state);
         if state.history.generation() != generation {
@@ -99,7 +101,7 @@ impl RollbackDetector {
         true
     }
 
-    /// The host at `address` belongs to `cluster`.
+    /// Notes that the host at `address` belongs to `cluster`.
     pub(crate) fn note_host(&self, address: &str, cluster: u64) {
         lock(&self.hosts).insert(address.to_owned(), cluster);
     }

@@ -92,14 +92,17 @@ impl SessionProtocol for SessionInner {
 
 const RENEW: &str = "renew the session";
 
-/// After how long another member is asked as well. A renewal can hang for seven seconds behind a leader that is frozen.
+/// After this time another member is asked as well. A renewal can hang for seven seconds behind a
+/// frozen leader.
 fn patience(ttl: Duration) -> Duration {
     (ttl / 6).min(Duration::from_secs(1))
 }
 
 impl SessionInner {
-    /// Renews the lease once, through as many members as it takes: the next one is asked when one has not answered in time, and
-    /// whichever answers first counts. All of it is sent after the call, so that any answer proves life from the call on.
+    /// Renews the lease once, through as many members as it takes.
+    ///
+    /// The next member is asked when one is late, and the first answer counts. Every request is
+    /// sent after this call began, so any answer proves life from then on.
     pub(crate) async fn renew_lease(self: &Arc<Self>) -> Result<Renewal, Error> {
         let grant = self.require_lease(RENEW)?;
         let _renewing = Renewing::begin(self, grant.ttl)?;
@@ -141,7 +144,7 @@ impl SessionInner {
                 self.check_for_rollback().await;
             }
             self.check_open(RENEW)?;
-            // The others may still answer.
+            // The members that were asked before may still answer.
             if !failure.is_transient() || is_last && (open == 0 || is_late) {
                 return Err(failure.into_error(RENEW));
             }
@@ -149,7 +152,7 @@ impl SessionInner {
         }
     }
 
-    /// Asks the member whose turn it is; another one than `busy`, which has not answered and whose connection may be dead.
+    /// Asks the next member. That is another one than `busy`, whose connection may be dead.
     async fn ask(
         self: &Arc<Self>,
         grant: GrantedLease,
@@ -181,15 +184,17 @@ impl SessionInner {
                 asked.answered_after(session.client.now().saturating_since(began));
                 session.client.endpoints.answered(&asked);
             }
-            // The renewal may have been answered by another member meanwhile.
+            // Another member may have answered meanwhile.
             answers.send(answer).ok();
         });
         Ok(Contacted { member, number })
     }
 
-    /// Renews, and reads the record behind that. The renewal counts only if the record is there, because a server can answer
-    /// for a lease that it has just revoked, and only if no leader was elected meanwhile: a deposed one that was paused still
-    /// answers renewals, of which its successor does not hear.
+    /// Renews the lease, and then reads the record.
+    ///
+    /// The renewal counts only if the record exists, because a server can answer for a lease that
+    /// it has just revoked. It also counts only if no leader was elected meanwhile. A deposed
+    /// leader that was paused still answers renewals, and its successor does not hear of them.
     async fn renew_at(
         &self,
         member: &Member,
@@ -208,7 +213,7 @@ impl SessionInner {
         if found.kvs.is_empty() {
             Err(Failure::new(FailureKind::LeaseNotFound, "the record of the session is gone"))
         } else if !renewed.is_known {
-            unproven("it does not know the lease, and the record of the session is there")
+            unproven("the member does not know the lease, but the session's record exists")
         } else if renewed.header.term != header.term {
             unproven("the cluster has elected a leader since the renewal was sent")
         } else {
@@ -249,7 +254,7 @@ impl Drop for Renewing<'_> {
     }
 }
 
-/// A member that was asked, on its connection with this number.
+/// A member that was asked, and the number of its connection.
 struct Contacted {
     member: Arc<Member>,
     number: u64,

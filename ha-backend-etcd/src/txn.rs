@@ -1,4 +1,4 @@
-//! A transaction of the contract as one of etcd's, and what etcd's answer means for it.
+//! Translates a transaction of the contract into one of etcd's, and interprets the answer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,31 +9,33 @@ use crate::client::{Compare, Found, Is, Kv, Lease, Read, Step, TxnAnswer, TxnReq
 use crate::keys::{Detail, Layout, seal, session_text, unseal};
 use crate::read::PageRead;
 
-/// What a server with the default limit takes in one request, less what its envelope may need.
+/// The longest request of a server with default limits, less room for the envelope.
 const REQUEST_BYTES_MAX: usize = 1_572_864 - 8 * 1024;
 /// What a condition, a step or a key costs beside its own bytes.
 const OVERHEAD_BYTES: usize = 32;
-/// What a server with the default limit takes as steps of one transaction.
+/// The most steps in a transaction of a server with default limits.
 pub(crate) const STEPS_MAX: usize = 128;
-/// What a transaction may have of conditions, of steps and of bytes that goes together with others: 64 of them fit into a request.
+/// The most conditions, steps and bytes of a transaction in a batch. 64 of them fit into a request.
 const BATCHED_STEPS_MAX: usize = 16;
 const BATCHED_BYTES_MAX: usize = 8 * 1024;
-/// How many conditions are looked at by the request itself if one of them fails. The server reads and keeps that part of a request whether it is needed or not: for a
-/// hundred items it costs more than to ask once more in the rare case.
+/// Up to this many guards, a refused request reads their keys itself. The server parses and logs
+/// those reads even if it does not run them. So a larger transaction asks again in the rare case of
+/// a refusal.
 const EXPLAINED_MAX: usize = 8;
 
-/// What shows, after every copy of the request is dead, whether one was done.
+/// What shows whether a transaction was applied, once all its copies are fenced off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Evidence {
-    /// Nothing has to: it changes nothing.
+    /// The transaction changes nothing, so it needs no evidence.
     None,
-    /// The operation stands in a slot of the session, which nobody else writes to.
+    /// The transaction writes its operation into a slot, which only this session writes.
     Slot,
-    /// Nothing was changed but entries that nobody else has a reason to touch: own ones with unique names. What was created or deleted of them shows it.
+    /// The transaction changes only own entries with unique names, which no other session touches.
+    /// Their presence or absence is the evidence.
     Entries,
 }
 
-/// A transaction on its way.
+/// A transaction in the form of etcd.
 #[derive(Debug)]
 pub(crate) struct Plan {
     txn: Txn,
@@ -51,24 +53,24 @@ pub(crate) enum Decided {
         revision: u64,
         found: Vec<Found>,
     },
-    /// An earlier copy was done, at this revision: something on the way has sent it twice.
+    /// An earlier copy was applied at this revision, because a proxy sent it twice.
     AppliedBefore(u64),
     /// These guards were not satisfied.
     Refused(Vec<Key>),
-    /// Some guard was not satisfied, and nobody has looked which.
+    /// A guard failed, and the answer does not say which.
     Unexplained,
-    /// Nothing was done: the fence was another one.
+    /// Nothing was applied, because the session is in this other epoch.
     Fenced(u64),
-    /// Nothing was done: the session has no record any more.
+    /// Nothing was applied, because the session's record is gone.
     SessionOver,
 }
 
 impl Plan {
-    /// Plans `txn` for the session with `lease`, as the operation with this name.
+    /// Plans `txn` for the session with `lease`. `operation` is its unique name.
     ///
     /// # Errors
-    /// `TooLarge` if a server with the default limits would not take it, `Unsupported` for a guard or an operation that this release
-    /// does not know.
+    /// `TooLarge` if a server with default limits would refuse it. `Unsupported` for a guard or an
+    /// operation that this release does not know.
     pub(crate) fn new(txn: Txn, operation: String, lease: i64, layout: &Layout) -> Result<Self, Error> {
         refuse_unknown(&txn)?;
         let evidence = if txn.operations().is_empty() {
@@ -100,14 +102,14 @@ impl Plan {
         Ok(())
     }
 
-    /// Whether it may share a request, and with that a revision, with others that have no collection in common with it.
+    /// Whether it may share a request and a revision with transactions on other collections.
     pub(crate) fn is_batchable(&self) -> bool {
         self.evidence == Evidence::Entries
             && self.steps().max(self.guards.len() + 1) <= BATCHED_STEPS_MAX
             && self.bytes() <= BATCHED_BYTES_MAX
     }
 
-    /// The collections that it reads, compares or changes something of, each once.
+    /// The collections that it reads, compares or changes, each once.
     pub(crate) fn touched(&self) -> Vec<Collection> {
         let mut touched: Vec<Collection> = Vec::with_capacity(1);
         let guarded = self.guards.iter().map(|(key, _)| key.collection());
@@ -130,7 +132,7 @@ impl Plan {
             };
             value.len()
         });
-        // A key stands in a condition, in a step, and in what is read when a condition fails.
+        // A key stands in a condition, in a step, and in the read that explains a refusal.
         let keys = self.guards.iter().map(|(_, compare)| 3 * (compare.key.len() + OVERHEAD_BYTES));
         values.sum::<usize>() + keys.sum::<usize>()
     }
@@ -139,7 +141,8 @@ impl Plan {
         &self.txn
     }
 
-    /// The request: guarded by the record of the session having been modified at `fence`, and marked in `slot`.
+    /// Builds the request. It requires that `record` was last modified at `epoch`, and marks
+    /// `slot`.
     pub(crate) fn request(
         &self,
         layout: &Layout,
@@ -166,12 +169,13 @@ impl Plan {
         TxnRequest { when: when.collect(), then, otherwise }
     }
 
-    /// Whether the request itself looks at what its conditions are about. Nobody contradicts those about own entries with unique names.
+    /// Whether a refused request reads the keys of its guards itself. Guards of own entries with
+    /// unique names hardly ever fail.
     fn explains(&self) -> bool {
         self.evidence != Evidence::Entries && self.guards.len() <= EXPLAINED_MAX
     }
 
-    /// Looks at what the conditions are about.
+    /// Reads of the keys that the guards compare.
     pub(crate) fn guard_reads(&self) -> Vec<Step> {
         let keys: BTreeSet<&[u8]> = self.guards.iter().map(|(_, compare)| compare.key.as_slice()).collect();
         keys.into_iter().map(|key| Step::Read(Read::revisions(key.to_vec()))).collect()
@@ -187,7 +191,8 @@ impl Plan {
             },
             Operation::Update { stamp, value } => {
                 let detail = Detail::of(stamp);
-                // To keep a lease the server looks for the entry twice more. Mostly it is known: the entry is the very one of the stamp.
+                // To keep a lease, the server looks the entry up twice more. The stamp usually
+                // names the lease, and the guard proves that it is the same entry.
                 let lease = match detail.lease {
                     0 => Lease::None,
                     own if own == self.lease => Lease::Of(own),
@@ -196,12 +201,12 @@ impl Plan {
                 Step::Put { key, value: seal(detail.naming, &self.operation, value), lease }
             }
             Operation::Delete { .. } => Step::Delete(key),
-            // Refused before.
+            // `refuse_unknown` has refused it.
             _ => return None,
         })
     }
 
-    /// What `answer` means for the request that was guarded by `fence`.
+    /// What `answer` means for the request that was sent in `epoch`.
     pub(crate) fn decided(&self, record: &[u8], epoch: u64, answer: TxnAnswer) -> Decided {
         if answer.succeeded {
             return Decided::Applied { revision: answer.header.revision, found: answer.found };
@@ -232,7 +237,7 @@ impl Plan {
         keys
     }
 
-    /// Whether it leaves something that tells it from all others.
+    /// Whether it writes its operation's name, which tells it from all other transactions.
     pub(crate) fn is_marked(&self) -> bool {
         let is_creation = |each: &Operation| matches!(each, Operation::Create { .. });
         match self.evidence {
@@ -242,7 +247,7 @@ impl Plan {
         }
     }
 
-    /// At which revision it was done, if what was found has its mark.
+    /// The revision at which it was applied, if `found` has its mark.
     pub(crate) fn mark(&self, found: &[Found]) -> Option<u64> {
         let mut kvs = found.iter().flat_map(|found| &found.kvs);
         match self.evidence {
@@ -254,7 +259,7 @@ impl Plan {
         }
     }
 
-    /// The keys that show whether it was done.
+    /// The keys that show whether it was applied.
     pub(crate) fn mark_keys(&self, layout: &Layout, slot: Option<u32>) -> Vec<Vec<u8>> {
         if let Some(slot) = slot {
             return vec![layout.slot(&session_text(self.lease), slot)];
@@ -266,12 +271,14 @@ impl Plan {
         }
     }
 
-    /// At which revision it was done, from what was found at the traces; every copy was dead at the revision `killed`.
+    /// The revision at which it was applied, by what was `found` at its mark keys. No copy can be
+    /// applied after `fenced_at`.
     pub(crate) fn applied_at(&self, found: &[Found], fenced_at: u64) -> Option<u64> {
         if self.is_marked() {
             return self.mark(found);
         }
-        // Deletions of own entries: they are gone, which nobody else had a reason to do.
+        // It only deletes own entries. If they are gone, no other session had a reason to delete
+        // them.
         let incarnations: Vec<u64> = found.iter().flat_map(|found| &found.kvs).map(|kv| kv.created).collect();
         let is_there = |each: &Operation| match each {
             Operation::Delete { stamp } => incarnations.contains(&stamp.created().as_u64()),
@@ -299,7 +306,8 @@ impl Plan {
     }
 }
 
-/// Whether the entries that it creates or deletes show that it was done: only the session with `lease` has a reason to touch any of them, and their names never come again.
+/// Whether its own entries show that `txn` was applied. Only the session with `lease` has a reason
+/// to touch them, and their names never come again.
 fn leaves_entries(txn: &Txn, lease: i64) -> bool {
     let is_own = |stamp: &Stamp| Detail::of(stamp) == Detail { naming: Naming::Unique, lease };
     let is_private = |operation: &Operation| match operation {
@@ -310,12 +318,12 @@ fn leaves_entries(txn: &Txn, lease: i64) -> bool {
     let is_creation = |operation: &Operation| matches!(operation, Operation::Create { .. });
     let is_update = |operation: &Operation| matches!(operation, Operation::Update { .. });
     let operations = txn.operations();
-    // What was only updated can be deleted before anybody looks.
+    // An entry that was only updated can be deleted before the check reads it.
     operations.iter().all(is_private)
         && (operations.iter().any(is_creation) || !operations.iter().any(is_update))
 }
 
-/// The contract may grow; what is not understood must not be committed.
+/// Refuses guards and operations that the contract gained after this release.
 fn refuse_unknown(txn: &Txn) -> Result<(), Error> {
     let guards = txn.guards().iter().all(|guard| {
         matches!(guard, Guard::Absent(_) | Guard::Present(_) | Guard::Unchanged(_) | Guard::Held(_))
@@ -331,14 +339,15 @@ fn refuse_unknown(txn: &Txn) -> Result<(), Error> {
     ))
 }
 
-/// The conditions of a transaction, explicit and of its operations, one for each entry: the server takes so many.
+/// The conditions of the guards and the operations. An entry gets one if possible, because the
+/// server limits their number.
 fn guards(txn: &Txn, layout: &Layout) -> Vec<(Key, Compare)> {
     let mut guards: BTreeMap<Compare, Key> = BTreeMap::new();
     let mut add = |key: &Key, is: Is| {
         guards.insert(Compare { key: layout.entry(key), is }, key.clone());
     };
     let unchanged = |stamp: &Stamp| Is::ModifiedAt(stamp.modified().as_u64());
-    // What has not been modified is what was created.
+    // An unmodified entry is still the same incarnation, so one condition serves both guards.
     let states: BTreeMap<&Key, &Stamp> = txn.guards().iter().filter_map(state_of).collect();
     let held = |stamp: &Stamp| match states.get(stamp.key()) {
         Some(state) if *state == stamp => unchanged(stamp),
@@ -350,7 +359,7 @@ fn guards(txn: &Txn, layout: &Layout) -> Vec<(Key, Compare)> {
             Guard::Present(key) => add(key, Is::Present),
             Guard::Unchanged(stamp) => add(stamp.key(), unchanged(stamp)),
             Guard::Held(stamp) => add(stamp.key(), held(stamp)),
-            // Refused before.
+            // `refuse_unknown` has refused it.
             _ => {}
         }
     }
@@ -359,14 +368,14 @@ fn guards(txn: &Txn, layout: &Layout) -> Vec<(Key, Compare)> {
             Operation::Create { key, .. } => add(key, Is::CreatedAt(0)),
             Operation::Update { stamp, .. } => add(stamp.key(), unchanged(stamp)),
             Operation::Delete { stamp } => add(stamp.key(), held(stamp)),
-            // Refused before.
+            // `refuse_unknown` has refused it.
             _ => {}
         }
     }
     guards.into_iter().map(|(compare, key)| (key, compare)).collect()
 }
 
-/// The very state that a guard requires an entry to be in.
+/// The exact state that a guard requires of an entry.
 fn state_of(guard: &Guard) -> Option<(&Key, &Stamp)> {
     if let Guard::Unchanged(stamp) = guard { Some((stamp.key(), stamp)) } else { None }
 }

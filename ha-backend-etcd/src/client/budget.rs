@@ -1,7 +1,7 @@
 //! Bounds the memory that an answer takes once it is decoded.
 //!
-//! An empty entry of a list has two bytes on the wire and about eighty in memory, and `prost` has no
-//! limit for their number. So the entries of a long answer are counted before it is decoded.
+//! An empty entry of a list has two bytes on the wire and about eighty in memory, and `prost` has
+//! no limit for their number. So the entries of a long answer are counted before it is decoded.
 
 use tonic::Status;
 
@@ -12,7 +12,7 @@ pub(super) const ANSWER_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// session has an event for each entry that it owned.
 const PARTS_MAX: usize = 1 << 21;
 
-/// The deepest answer to this backend has a read in a transaction in a transaction: five levels.
+/// The deepest real answer has five levels: a read in a transaction in a transaction.
 const DEPTH_MAX: usize = 16;
 
 /// The messages that have lists, or lead to them.

@@ -20,9 +20,10 @@ use crate::config::{EtcdTls, EtcdTransport};
 use crate::error::{Failure, FailureKind};
 use crate::rollback::Header;
 
-/// How long making a connection may take. Another member is tried meanwhile or next.
+/// How long connecting may take. The client tries another member meanwhile or next.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// Finds out that a connection is dead while a watch waits on it. A server refuses pings that come more often than every 5 s.
+/// Pings find a dead connection while a watch waits on it. A server refuses pings that come more
+/// often than every 5 s.
 const PING_INTERVAL: Duration = Duration::from_secs(10);
 const PING_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -31,15 +32,17 @@ const PING_TIMEOUT: Duration = Duration::from_secs(3);
 pub(crate) struct Endpoint {
     /// `host:port`, as a URL has it.
     pub(crate) address: String,
-    /// The files are read for each connection: certificates are renewed while a session lives.
+    /// Each connection reads the files again, because certificates are renewed while a session
+    /// lives.
     pub(crate) tls: Option<Arc<EtcdTls>>,
-    /// None where the URL names no user.
+    /// `None` if the URL names no user.
     pub(crate) login: Option<Arc<Login>>,
     pub(crate) transport: EtcdTransport,
 }
 
 impl Endpoint {
-    /// One address of its name. The server's certificate is still compared with the name.
+    /// The endpoint at one address of its name. The server's certificate is still compared with the
+    /// name.
     pub(crate) fn at(&self, address: SocketAddr) -> Self {
         let name = self.address.rsplit_once(':').map(|(name, _)| name.to_owned());
         let named = |tls: &Arc<EtcdTls>| {
@@ -68,11 +71,12 @@ impl fmt::Debug for Connection {
 }
 
 impl Connection {
-    /// The connection with this number to `endpoint`. Sends nothing yet; has to be called on the runtime that will run it.
+    /// Makes the connection with this `number`. It sends nothing yet, and belongs to the caller's
+    /// runtime.
     ///
-    /// Where a name stands for several addresses, each number begins with another one of them.
+    /// If the name has several addresses, each number begins with another one.
     pub(crate) fn open(endpoint: &Endpoint, number: u64) -> Result<Self, Failure> {
-        // They may be half renewed just now.
+        // The files may be half renewed just now, so the failure is transient.
         let tls = endpoint.tls.as_ref().map(|tls| tls.client()).transpose();
         let tls = tls.map_err(|error| Failure::new(FailureKind::NotSent, error))?;
         let scheme = if tls.is_some() { "https" } else { "http" };
@@ -163,18 +167,19 @@ impl Connection {
         Ok((orders, WatchReader(answers)))
     }
 
-    /// Whether there is no login to be done.
+    /// Whether a request can go without a login first.
     pub(crate) fn is_logged_in(&self) -> bool {
         self.login.as_ref().is_none_or(LoginAt::is_done)
     }
 
-    /// Logs in, unless that is done. What fails was not even sent.
+    /// Logs in, unless that is done. After a failure, the request that needed the login is not
+    /// sent.
     pub(crate) async fn log_in(&self) -> Result<(), Failure> {
         let Some(login) = &self.login else { return Ok(()) };
         login.after(0).await.map(drop)
     }
 
-    /// Sends `message`, with a token where one is needed, and notes whether it is answered.
+    /// Sends `message` with the token, and tells the login whether the member answered.
     async fn ask<M: Clone, T, F>(&self, message: M, send: impl Fn(M, Token) -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Status>>,
@@ -190,7 +195,9 @@ impl Connection {
         result
     }
 
-    /// Sends `message`, which may be answered whatever the token is; once more, with another token, if that was too old.
+    /// Sends `message` with the token. If that was stale, sends it once more with a new one.
+    ///
+    /// Members answer renewals and status requests with any token, so those prove nothing about it.
     async fn with_token<M: Clone, T, F>(&self, message: M, send: impl Fn(M, Token) -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Status>>,

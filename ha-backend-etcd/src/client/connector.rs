@@ -1,4 +1,4 @@
-//! Connects to a member: resolves its name, and speaks TLS if that is wanted.
+//! The socket of a connection: it resolves a name, speaks TLS, and joins small writes.
 
 use std::io;
 use std::net::SocketAddr;
@@ -31,12 +31,12 @@ pub(super) struct Connector {
 }
 
 impl Connector {
-    /// Connecting may take `timeout`; a silent connection is probed every `keepalive`. Among the addresses of a name
-    /// `turn` chooses the first one to try.
+    /// Connecting may take `timeout`. TCP probes a silent connection every `keepalive`. `turn`
+    /// chooses the first address of a name to try.
     pub(super) fn new(timeout: Duration, keepalive: Duration, tls: Option<TlsClient>, turn: u64) -> Self {
         let mut tcp =
             HttpConnector::new_with_resolver(RotatingResolver { resolver: GaiResolver::new(), turn });
-        // What is spoken on the connection is not its concern.
+        // The connector must accept `https` too; TLS is added below.
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
         tcp.set_keepalive(Some(keepalive));
@@ -71,8 +71,8 @@ impl Service<Uri> for Connector {
 
 /// Resolves names, and lets each connection begin with another address.
 ///
-/// Behind one name there may be several members, of which one is frozen: it still accepts connections, and a resolver
-/// that always says the same would lead there each time.
+/// One name may stand for several members. A frozen member still accepts connections, so a fixed
+/// order would lead to it each time.
 #[derive(Clone)]
 struct RotatingResolver {
     resolver: GaiResolver,
@@ -94,29 +94,29 @@ impl Service<Name> for RotatingResolver {
     }
 }
 
-/// The addresses in their order, from the one whose turn it is.
+/// Rotates the addresses so that the one whose turn it is comes first.
 fn beginning_at(turn: u64, mut addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
     let count = u64::try_from(addresses.len().max(1)).unwrap_or(1);
     addresses.rotate_left(usize::try_from(turn % count).unwrap_or(0));
     addresses
 }
 
-// A stream of bytes on which the pieces of a request travel together.
+// Delayed flushes: the pieces of a request share one packet.
 //
-// The HTTP/2 library flushes the head of a request, its body and its end one by one, as soon as it has each of them: three packets, and for each of
-// them the server wakes up and reads. Here a flush first lets those tasks run that are ready, among them the one that brings the next piece or takes an answer, and
-// then writes what has come together. Where no task is ready it writes at once, but for answers to [pings](super::pings), which wait.
+// The HTTP/2 library flushes the head, the body and the end of a request one by one. The server
+// wakes up and reads for each of them. So a flush first yields to the tasks that are ready, one of
+// which brings the next piece. If no task is ready, it writes at once.
 
-/// How many bytes are kept at most.
+/// The most bytes that are buffered.
 const KEPT_MAX: usize = 64 * 1024;
-/// How often a flush lets others run first: the pieces of a request come from two tasks.
+/// How often a flush yields. The pieces of a request come from two tasks.
 const TURNS: u8 = 2;
 
-/// A stream of bytes that keeps what is written until it is flushed for the second time.
+/// A stream that buffers writes until a flush has yielded.
 pub(super) struct BufferedStream<T> {
     inner: T,
     kept: BytesMut,
-    /// How often others had their turn since the flush began.
+    /// How often the current flush has yielded.
     turns: u8,
     ack: DelayedAck,
 }
@@ -144,12 +144,13 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for BufferedStream<T> {
         cx: &mut Context<'_>,
         into: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        // Whoever has the connection reads whenever it is woken.
+        // The connection's task reads each time that it wakes, so the timer is served here.
         if self.ack.is_due(cx)
             && self.poll_pass_on(cx).is_ready()
             && Pin::new(&mut self.inner).poll_flush(cx).is_ready()
         {
-            // If it failed the next flush says so: what the server sent before is still to be read.
+            // The next flush reports a failed write. The server's earlier answers must still be
+            // read.
             self.ack.is_sent();
         }
         Pin::new(&mut self.inner).poll_read(cx, into)
@@ -173,7 +174,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for BufferedStream<T> {
         }
         if !self.kept.is_empty() && self.turns < TURNS {
             self.turns += 1;
-            // Behind all tasks that are ready now.
+            // This yields to all tasks that are ready now.
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
@@ -188,23 +189,25 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for BufferedStream<T> {
     }
 }
 
-// Answers to the pings of a server, which wait for company.
+// Delayed acknowledgements of pings.
 //
-// A server in Go measures each connection: behind whatever it receives it sends a ping. To answer that at once costs both sides a write, a wake-up and a read, while the server works on what it received.
-// So the answer goes with the next request, or after a while.
+// A Go server measures each connection: it sends a ping after each request. An immediate answer
+// costs both sides a write, a wake-up and a read, while the server works on the request. So the
+// acknowledgement goes with the next request, or after a while.
 
-/// How an answer begins (RFC 9113, section 6.7): eight bytes follow, it is a ping, it answers one, and it is about the connection.
+/// The head of an acknowledgement (RFC 9113, section 6.7): length 8, type PING, flag ACK, stream 0.
 const HEAD: [u8; 9] = [0, 0, 8, 6, 1, 0, 0, 0, 0];
 const BYTES: usize = 17;
-/// For how long an answer waits at most. Servers that ask whether somebody is there wait for seconds.
+/// The longest delay. A server that tests a connection by a ping waits for seconds.
 const WAIT: Duration = Duration::from_millis(100);
 
-/// When the next answer goes at the latest. The alarm goes on when an answer has gone with a request: to set one costs as much as what is saved.
+/// The timer for a delayed acknowledgement. It keeps running when that goes with a request, because
+/// setting a timer costs as much as the delay saves.
 #[derive(Debug, Default)]
 pub(super) struct DelayedAck(Option<Pin<Box<Sleep>>>);
 
 impl DelayedAck {
-    /// Whether `bytes`, which are to be sent, are an answer and wait on.
+    /// Whether `bytes` are an acknowledgement that may wait longer.
     pub(super) fn waits(&mut self, bytes: &[u8], cx: &mut Context<'_>) -> bool {
         if bytes.len() != BYTES || !bytes.starts_with(&HEAD) {
             return false;
@@ -213,12 +216,12 @@ impl DelayedAck {
         alarm.as_mut().poll(cx).is_pending()
     }
 
-    /// Whether an answer that waits has to go now.
+    /// Whether the delayed acknowledgement has to go now.
     pub(super) fn is_due(&mut self, cx: &mut Context<'_>) -> bool {
         self.0.as_mut().is_some_and(|alarm| alarm.as_mut().poll(cx).is_ready())
     }
 
-    /// Nothing waits any more.
+    /// Stops the timer.
     pub(super) fn is_sent(&mut self) {
         self.0 = None;
     }
@@ -245,7 +248,7 @@ mod tests {
         assert_eq!(beginning_at(7, Vec::new()), []);
     }
 
-    /// Each write that reached it. It takes no more than `most` bytes at once.
+    /// Records each write. It takes at most `most` bytes at once.
     struct Writes {
         writes: Vec<Vec<u8>>,
         most: usize,
@@ -327,7 +330,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_answer_to_a_ping_goes_alone_if_nothing_else_does() {
-        // The second time it is broken in two.
+        // The second stream takes the acknowledgement in two writes.
         for most in [usize::MAX, 10] {
             let mut stream = stream(most);
             for _ in 0..2 {

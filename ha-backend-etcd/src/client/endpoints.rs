@@ -1,7 +1,7 @@
-//! The members of the cluster: which one to ask, and what to think of one that failed.
+//! The members of the cluster: which one to ask, and how long to avoid one that failed.
 //!
-//! One member is asked as long as it answers. The balancer of `tonic` picks any member that accepts connections, and
-//! goes on sending to one that is silent.
+//! The client stays with one member as long as that answers. The balancer of `tonic` does not fit:
+//! it picks any member that accepts connections, and goes on sending to a silent one.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -13,13 +13,13 @@ use ha_core::runtime::Instant;
 use super::connection::{Connection, Endpoint};
 use crate::error::Failure;
 
-/// How long a member is avoided after its first failure; twice as long after each further one.
+/// How long a member is avoided after its first failure. Each further failure doubles it.
 const AVOIDED_FIRST: Duration = Duration::from_millis(200);
 const AVOIDED_MOST: Duration = Duration::from_secs(5);
-/// The longest latency that is remembered: one freeze is soon forgotten.
+/// The longest latency that is remembered, so that one freeze is soon forgotten.
 const LATENCY_MOST: Duration = Duration::from_millis(1_500);
 
-/// What a connection is for. Renewals have their own, so that they never wait behind other requests.
+/// What a connection is for. Renewals have their own, so they never wait behind other requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lane {
     Requests,
@@ -38,7 +38,8 @@ pub(crate) struct Member {
 
 #[derive(Debug)]
 struct LaneState {
-    /// Of the latest connection. The first one has any number, so that processes spread over the addresses of a name.
+    /// The number of the latest connection. It starts at random, so that processes spread over the
+    /// addresses of a name.
     number: u64,
     connection: Option<Arc<Connection>>,
 }
@@ -55,7 +56,7 @@ struct Health {
 struct Pace {
     /// How long its answers take. It rises at once, and falls by a quarter with each quick answer.
     latency: Duration,
-    /// The longest wait in vain since then.
+    /// The longest timeout that has run out since its last answer.
     timed_out: Duration,
 }
 
@@ -80,12 +81,13 @@ impl Member {
         &self.endpoint.address
     }
 
-    /// Whether a connection that failed is of no use any more, since our certificate may be another one by now.
+    /// Whether the member uses TLS. A failed connection is then replaced, because the client's
+    /// certificate may have been renewed.
     pub(crate) fn has_tls(&self) -> bool {
         self.endpoint.tls.is_some()
     }
 
-    /// The connection for `lane`, with its number. Nothing is sent to make it.
+    /// Returns the connection for `lane`, with its number. Making one sends nothing.
     pub(crate) fn connection(&self, lane: Lane) -> Result<(u64, Arc<Connection>), Failure> {
         let mut state = lock(self.lane(lane));
         if let Some(connection) = &state.connection {
@@ -97,7 +99,7 @@ impl Member {
         Ok((state.number, connection))
     }
 
-    /// Uses another connection from now on than the one with this number. Requests on it go on.
+    /// Stops using the connection with this number. Its requests go on.
     pub(crate) fn leave(&self, lane: Lane, number: u64) {
         let mut state = lock(self.lane(lane));
         if state.number == number {
@@ -105,7 +107,7 @@ impl Member {
         }
     }
 
-    /// Uses other connections from now on: what answered on these is not what it was.
+    /// Stops using all connections, because another server answers on them than before.
     pub(crate) fn leave_all(&self) {
         for lane in [Lane::Requests, Lane::Renewals] {
             lock(self.lane(lane)).connection = None;
@@ -118,7 +120,7 @@ impl Member {
         *pace = Pace { latency, timed_out: Duration::ZERO };
     }
 
-    /// It turns requests away. When it is back all its clients come at once, so it will be slow.
+    /// The member turns connections away. All its clients return at once, so it will be slow then.
     pub(crate) fn note_down(&self) {
         lock(&self.pace).latency = LATENCY_MOST;
     }
@@ -128,12 +130,12 @@ impl Member {
         pace.timed_out = pace.timed_out.max(limit);
     }
 
-    /// Within which time its next answer can be expected.
+    /// The time within which its next answer is expected.
     pub(crate) fn usual_wait(&self) -> Duration {
         lock(&self.pace).latency * 3
     }
 
-    /// The same, and twice as long as the last wait in vain.
+    /// The usual wait, or twice the last timeout if that is longer.
     pub(crate) fn patience(&self) -> Duration {
         let timed_out = lock(&self.pace).timed_out;
         self.usual_wait().max(timed_out * 2)
@@ -155,7 +157,8 @@ pub(crate) struct Endpoints {
 }
 
 impl Endpoints {
-    /// Begins with the member that chance picks, so that the processes of a site spread. There has to be one.
+    /// Starts with a random member, so that the processes of a site spread. `endpoints` is not
+    /// empty.
     pub(crate) fn new(endpoints: Vec<Endpoint>, random: u64) -> Self {
         let count = u64::try_from(endpoints.len().max(1)).unwrap_or(1);
         Self {
@@ -172,7 +175,8 @@ impl Endpoints {
         &self.members
     }
 
-    /// The member to ask: the same as before, unless it failed lately and another one did not.
+    /// Returns the member to ask: the same as before, unless it failed lately and another one did
+    /// not.
     pub(crate) fn pick(&self, now: Instant) -> Arc<Member> {
         let current = self.current.load(Ordering::Relaxed) % self.members.len();
         let best = (0..self.members.len())
@@ -183,7 +187,7 @@ impl Endpoints {
         Arc::clone(&self.members[best])
     }
 
-    /// The member to ask at the same time as, or instead of, `busy`.
+    /// Returns the member to ask beside `busy`, or instead of it.
     pub(crate) fn pick_beside(&self, busy: &Member, now: Instant) -> Arc<Member> {
         let others = self.members.iter().enumerate().filter(|(_, member)| !std::ptr::eq(&***member, busy));
         others
@@ -191,7 +195,7 @@ impl Endpoints {
             .map_or_else(|| self.pick(now), |(_, member)| Arc::clone(member))
     }
 
-    /// The member failed: others are asked for a while.
+    /// Avoids `member` for a while.
     pub(crate) fn failed(&self, member: &Member, now: Instant) {
         let mut health = lock(&member.health);
         let avoided = AVOIDED_FIRST.saturating_mul(1 << health.failures.min(10)).min(AVOIDED_MOST);
@@ -199,7 +203,7 @@ impl Endpoints {
         health.avoided_until = Some(now + avoided);
     }
 
-    /// The member answered.
+    /// Forgets the failures of `member`.
     pub(crate) fn answered(&self, member: &Member) {
         let mut health = lock(&member.health);
         if health.failures > 0 {

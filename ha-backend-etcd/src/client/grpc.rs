@@ -1,4 +1,4 @@
-//! Calls over gRPC: a message there and an answer back, or a stream of both, encoded by `prost`.
+//! The own transport: gRPC calls with the [messages](super::messages) of this crate.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -27,7 +27,7 @@ use crate::rollback::Header;
 pub trait Method: Message + Default + 'static {
     /// What the method answers.
     type Answer: Message + Default + 'static;
-    /// Where it is, such as `/etcdserverpb.KV/Txn`.
+    /// The path of the method, such as `/etcdserverpb.KV/Txn`.
     const PATH: &'static str;
 }
 
@@ -36,7 +36,7 @@ pub trait Method: Message + Default + 'static {
 /// A method that takes a stream gets a stream of one message.
 ///
 /// # Errors
-/// What the server answered instead, or why the connection failed.
+/// The server's refusal, or why the connection failed.
 pub async fn call<M: Method>(
     channel: &Channel,
     message: M,
@@ -47,10 +47,10 @@ pub async fn call<M: Method>(
     Ok(answer.map_err(|status| without_token(token, status))?.into_inner())
 }
 
-/// Opens a stream of `messages`. Returns once the server has begun to answer, which it does after the first message.
+/// Opens a stream of `messages`. Returns when the server begins to answer, after the first message.
 ///
 /// # Errors
-/// What the server answered instead, or why the connection failed.
+/// The server's refusal, or why the connection failed.
 pub async fn stream<M: Method>(
     channel: &Channel,
     messages: impl Stream<Item = M> + Send + 'static,
@@ -73,7 +73,7 @@ async fn ready(channel: &Channel) -> Result<Grpc<Channel>, Status> {
 fn request<T>(content: T, token: Option<AsciiMetadataValue>) -> Request<T> {
     let mut request = Request::new(content);
     let metadata = request.metadata_mut();
-    // Without it a member that is cut off from the others keeps a stream open on which nothing comes.
+    // Otherwise a member that is cut off from the others keeps a silent stream open.
     metadata.insert("hasleader", AsciiMetadataValue::from_static("true"));
     if let Some(token) = token {
         metadata.insert("token", token);
@@ -208,7 +208,7 @@ pub(super) fn txn_answer(raw: wire::TxnResponse) -> TxnAnswer {
     part_answer(raw, header)
 }
 
-/// Transactions within another one are done at its revision; what they say of their own is not filled in.
+/// The server fills in no header for a nested transaction, which shares the outer `header`.
 fn part_answer(raw: wire::TxnResponse, header: Header) -> TxnAnswer {
     let mut answer = TxnAnswer { header, succeeded: raw.succeeded, found: Vec::new(), parts: Vec::new() };
     for response in raw.responses {
@@ -311,7 +311,7 @@ pub(super) fn watch_answer(raw: wire::WatchResponse) -> WatchAnswer {
     WatchAnswer { id: raw.watch_id, header: header(raw.header), content }
 }
 
-/// An event of a kind that this release does not know is left out.
+/// Returns `None` for a kind of event that this release does not know.
 fn event(raw: wire::Event) -> Option<Event> {
     let kv = kv(raw.kv?);
     match wire::EventType::try_from(raw.kind) {

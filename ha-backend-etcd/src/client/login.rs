@@ -1,8 +1,10 @@
 //! The login of a process: one token, which all of its connections use.
 //!
-//! A login takes a server 50 ms and more of work, also when nobody waits for the answer any more. Where every connection logs in, and does so again
-//! whenever an answer is late, a busy server answers none of them in time, and sessions end though every member is well. So a login goes on when the request that
-//! needed it is given up; another member is asked as well only when one takes unusually long, and the same one is not asked twice at a time.
+//! A login takes a server 50 ms or more, even if the client has stopped waiting. If each connection
+//! logged in, and again after each late answer, a busy server would answer none in time. Sessions
+//! would end although every member is well. So a login outlives the request that needed it. Another
+//! member is asked only when the first takes unusually long, and no member is asked twice at a
+//! time.
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -18,50 +20,50 @@ use super::transport::Transport;
 use crate::error::{Failure, FailureKind};
 use crate::rollback::Header;
 
-/// When another member is asked as well. For as long a refusal counts for all.
+/// After this time another member is asked as well. A refusal counts for all members for as long.
 const HEDGE_AFTER: Duration = Duration::from_secs(1);
-/// How long a login may take at first; twice as long after each one that took longer.
+/// How long a login may take at first. Each timeout doubles it.
 const PATIENCE_FIRST: Duration = Duration::from_secs(4);
 const PATIENCE_MOST: Duration = Duration::from_secs(32);
 
-/// After so long without any answer to a request with the token another one is asked for. A token names an index of the log: a member waits until it is there, and a restored cluster
-/// begins anew.
+/// A token is replaced when its requests have had no answer for this long. A token names an index
+/// of the log, and a member waits for that index. The log of a restored cluster begins anew.
 const SILENCE: Duration = Duration::from_secs(3);
 
-/// Who this process is, and the token that proves it.
+/// The user of this process, and its token.
 pub(crate) struct Login {
     user: String,
     password: Secret,
     state: Mutex<State>,
-    /// Changes whenever a login has ended, in whatever way.
+    /// Changes each time that a login ends, with or without a token.
     ended: watch::Sender<()>,
 }
 
 struct State {
-    /// How many logins were done.
+    /// How many logins have succeeded.
     count: u64,
-    /// What the latest one gave: none where the cluster wants none, because its authentication is turned off.
+    /// The latest token; `None` if the cluster has authentication turned off.
     token: Option<AsciiMetadataValue>,
-    /// The first request with it since the last answer.
+    /// When the oldest unanswered request with the token was sent.
     unanswered: Option<Instant>,
     /// The members that are being asked.
     asked: Vec<String>,
-    /// When another one may be asked as well.
+    /// When another member may be asked as well.
     next: Instant,
     patience: Duration,
-    /// Why the user was refused, and when: whoever asked may have given up by then.
+    /// When and why the user was refused. The caller that asked may have given up by then.
     refused: Option<(Instant, Failure)>,
 }
 
-/// What to do for a token.
+/// What a caller does to get a token.
 #[derive(Debug)]
 enum LoginStep {
-    /// Nothing: this one is there.
+    /// It uses the token with this number.
     Token(u64),
     Refused(Failure),
-    /// To ask the member, for so long, for the one behind those that there were.
+    /// It asks its member, with this timeout, for the successor of the token with this number.
     Ask(Duration, u64),
-    /// To wait for what others are told, until then.
+    /// It waits for the login of another caller, until this instant.
     Wait(Instant),
 }
 
@@ -71,12 +73,13 @@ impl State {
         Self { count: 0, token, unanswered: None, asked, next: now, patience: PATIENCE_FIRST, refused }
     }
 
-    /// Whether a login was done, and nothing is known to speak against what it gave.
+    /// Whether a login has succeeded, and its token is not under suspicion.
     fn is_good(&self, now: Instant) -> bool {
         self.count > 0 && self.unanswered.is_none_or(|since| now < since + SILENCE)
     }
 
-    /// What somebody does who wants a later token than the `stale`th, and can ask `member`.
+    /// The next step of a caller that needs a later token than number `stale`, and can ask
+    /// `member`.
     fn next_step(&mut self, stale: u64, member: &str, now: Instant) -> LoginStep {
         if self.count > stale && self.is_good(now) {
             return LoginStep::Token(self.count);
@@ -97,7 +100,7 @@ impl State {
         LoginStep::Ask(self.patience, self.count)
     }
 
-    /// Takes what a member gave that was asked when `count` logins were done.
+    /// Stores the token of a login that began when `count` logins had succeeded.
     fn take(&mut self, token: Option<AsciiMetadataValue>, count: u64) {
         self.patience = PATIENCE_FIRST;
         // Otherwise another member was quicker.
@@ -108,7 +111,7 @@ impl State {
         }
     }
 
-    /// Takes note that a member gave none.
+    /// Notes a failed login.
     fn fail(&mut self, failure: &Failure, now: Instant) {
         if !failure.is_transient() {
             self.refused = Some((now, failure.duplicate()));
@@ -133,10 +136,10 @@ impl Login {
     }
 }
 
-/// The login as one connection does it, where no other one has done it.
+/// The shared login, as one connection takes part in it.
 pub(super) struct LoginAt {
     pub(super) login: Arc<Login>,
-    /// The member that is asked, and the way to it.
+    /// The member that this connection asks.
     pub(super) address: String,
     pub(super) member: Arc<dyn Transport>,
 }
@@ -147,30 +150,30 @@ impl LoginAt {
         lock(&self.login.state).token.clone()
     }
 
-    /// Asks the member of this connection for a token of its own, which nobody else gets.
+    /// Asks the member of this connection for a token that is not shared.
     pub(super) async fn ask(&self) -> Result<(Header, String), Failure> {
         ask(&self.login, &*self.member).await
     }
 
-    /// Whether nothing has to be done before a request is sent.
+    /// Whether a request can go without a login first.
     pub(super) fn is_done(&self) -> bool {
         lock(&self.login.state).is_good(Instant::now())
     }
 
-    /// A request with the token is sent now.
+    /// Notes that a request with the token is sent now.
     pub(super) fn asking(&self) {
         lock(&self.login.state).unanswered.get_or_insert_with(Instant::now);
     }
 
-    /// A request with it was answered.
+    /// Notes that a member answered a request with the token.
     pub(super) fn answered(&self) {
         lock(&self.login.state).unanswered = None;
     }
 
-    /// Waits for a later token than the `stale`th, and says which one it is.
+    /// Waits for a later token than number `stale`, and returns its number.
     ///
     /// # Errors
-    /// If the member of this connection was asked and gave none, or any member refused the user.
+    /// If the member of this connection gave no token, or any member refused the user.
     pub(super) async fn after(&self, stale: u64) -> Result<u64, Failure> {
         let mut ended = self.login.ended.subscribe();
         loop {
@@ -195,14 +198,14 @@ impl LoginAt {
     }
 }
 
-/// A member is being asked. It ends with the task that asks, in whatever way that ends.
+/// A login at one member. Dropping it lets that member be asked again.
 struct LoginTask {
     login: Arc<Login>,
     address: String,
 }
 
 impl LoginTask {
-    /// Asks, and tells a failure to whoever needed the token if they still wait.
+    /// Logs in. A failure goes to `report`, where the caller may still wait.
     async fn log_in(
         self,
         member: Arc<dyn Transport>,
@@ -213,7 +216,8 @@ impl LoginTask {
         let state = &self.login.state;
         let token = match tokio::time::timeout(patience, ask(&self.login, &*member)).await {
             Ok(Ok((_, token))) => to_header(&token).map(Some),
-            // Authentication was turned off, or is not turned on yet. Once it is, requests without a token are refused, and then it is asked for again.
+            // Authentication is off. Once it is on, members refuse requests without a token, which
+            // leads to a new login.
             Ok(Err(failure)) if failure.kind == FailureKind::Unprotected => Ok(None),
             Ok(Err(failure)) => Err(failure),
             Err(_) => {
@@ -246,10 +250,11 @@ async fn ask(
     member.authenticate(user, password.expose()).await.map_err(|status| Failure::of_login(user, status))
 }
 
-/// The token as it is sent.
+/// The token as a header that logs do not show.
 fn to_header(token: &str) -> Result<AsciiMetadataValue, Failure> {
-    let mut token = AsciiMetadataValue::try_from(token)
-        .map_err(|error| Failure::new(FailureKind::Incompatible, format_args!("its token: {error}")))?;
+    let mut token = AsciiMetadataValue::try_from(token).map_err(|error| {
+        Failure::new(FailureKind::Incompatible, format_args!("the token is no valid header: {error}"))
+    })?;
     token.set_sensitive(true);
     Ok(token)
 }

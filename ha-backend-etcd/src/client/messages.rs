@@ -1,7 +1,7 @@
-//! The messages of etcd that this backend uses, by their field numbers, and the methods that take them.
+//! The messages of etcd that this backend uses, by their field numbers, and their methods.
 //!
-//! Fields that nothing here reads or sets are left out. A decoder skips them, and a server takes a
-//! missing field for its default.
+//! Fields that the backend neither reads nor sets are left out. A decoder skips them, and a server
+//! takes a missing field for its default.
 #![expect(
     clippy::exhaustive_enums,
     clippy::exhaustive_structs,
@@ -14,7 +14,7 @@ use prost::{Message, Oneof};
 
 use super::grpc::Method;
 
-/// Who answered, as of when. Every answer has one.
+/// The cluster, revision and term of an answer.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub struct Header {
     #[prost(uint64, tag = "1")]
@@ -225,7 +225,7 @@ pub struct LeaseGrantRequest {
     pub id: i64,
 }
 
-/// Also the answer to a renewal, where a `ttl` of 0 says that the member knows no such lease.
+/// The answer to a grant or a renewal. A `ttl` of 0 says that the member knows no such lease.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub struct LeaseResponse {
     #[prost(message, optional, tag = "1")]

@@ -1,7 +1,7 @@
-//! What this backend asks of etcd, in its own words, and how that is said.
+//! The client: it picks a member, bounds each attempt, and verifies each answer.
 //!
-//! [`messages`] has etcd's messages and [`grpc`] sends them. Nothing outside this folder names either, or a type of
-//! `tonic`; only tests and benchmarks do, to say what the backend never says.
+//! This module is public only for the tests and benchmarks of this workspace, which send bare
+//! requests with [`grpc`] and [`messages`]. It carries no promise: any release may change it.
 
 mod budget;
 mod connection;
@@ -36,7 +36,7 @@ use crate::rollback::{Header, RollbackDetector, Verdict};
 /// No attempt is prolonged beyond this for a slow member.
 const LONGEST: Duration = Duration::from_secs(4);
 
-/// How the requests of one session reach the cluster.
+/// Carries the requests of one session to the cluster.
 #[derive(Debug)]
 pub(crate) struct Client {
     pub(crate) endpoints: Endpoints,
@@ -45,12 +45,12 @@ pub(crate) struct Client {
     timeout: Duration,
     /// How long an attempt may take at a member that is slow.
     longest: Duration,
-    /// Answers of our cluster in a row that do not continue the history.
+    /// How many answers of our cluster in a row have not continued the history.
     doubts: AtomicU32,
 }
 
 impl Client {
-    /// Each attempt of a request may take `timeout`, and up to a third of the ttl at a slow member.
+    /// Each attempt may take `timeout`, and up to a third of the ttl at a slow member.
     pub(crate) fn new(
         endpoints: Endpoints,
         runtime: Arc<dyn Runtime>,
@@ -71,12 +71,13 @@ impl Client {
         self.timeout
     }
 
-    /// `limit`, or as much of `wanted` as a slow member is given.
+    /// Returns `limit`, or as much of `wanted` as a slow member gets.
     pub(crate) fn prolong(&self, limit: Duration, wanted: Duration) -> Duration {
         limit.max(wanted.min(self.longest))
     }
 
-    /// One attempt at `member`. A timeout leaves unknown whether it was done, and the connection is not used again.
+    /// Makes one attempt at `member`. After a timeout the outcome is unknown, and the connection is
+    /// not used again.
     pub(crate) async fn attempt<T, F>(
         &self,
         member: &Member,
@@ -92,13 +93,13 @@ impl Client {
         if !connection.is_logged_in() {
             Box::pin(self.log_in(member, &connection, limit)).await.map_err(at_member)?;
         }
-        // A shorter limit than the usual one has a reason of its own.
+        // A caller that sets a shorter limit than usual has its reason, so that limit stays.
         let limit = if limit < self.timeout { limit } else { self.prolong(limit, member.patience()) };
         let began = self.now();
         // The futures of requests are large.
         let answer = within(&*self.runtime, limit, Box::pin(request(connection))).await;
         let result = answer.map(|result| result.map_err(at_member)).unwrap_or_else(|| {
-            // It may be half open: then it would swallow whatever comes next.
+            // The connection may be half open, and would then swallow the next requests.
             member.leave(lane, number);
             member.timed_out_after(limit);
             let address = member.address();
@@ -107,8 +108,8 @@ impl Client {
         match &result {
             Err(failure) if failure.is_transient() => {
                 tracing::debug!(member = member.address(), %failure, "request failed");
-                // One name or address can stand for several members, and only a new connection meets another one. With TLS our
-                // certificate may be another one by now.
+                // One address can stand for several members, and only a new connection reaches
+                // another one. With TLS, the client's certificate may have been renewed.
                 if member.has_tls() || failure.kind == FailureKind::Refused {
                     member.leave(lane, number);
                 }
@@ -125,7 +126,7 @@ impl Client {
         result
     }
 
-    /// Logs in before the request, whose time does not pass meanwhile: until then nothing of it is sent.
+    /// Logs in before a request. The request is not sent yet, so its timeout does not run.
     async fn log_in(&self, member: &Member, connection: &Connection, limit: Duration) -> Result<(), Failure> {
         let late = || Err(Failure::new(FailureKind::NotSent, format_args!("no login in {limit:?}")));
         let result = within(&*self.runtime, limit, connection.log_in()).await.unwrap_or_else(late);
@@ -135,7 +136,8 @@ impl Client {
         result
     }
 
-    /// One attempt at a transaction. An answer that does not continue the history is none: it leaves unknown what was done.
+    /// Sends a transaction once. An answer that does not continue the history leaves the outcome
+    /// unknown.
     pub(crate) async fn txn(&self, request: TxnRequest) -> Result<TxnAnswer, Failure> {
         let (floor, writes) = (self.rollback.known(), request.writes());
         let (member, answer) = self.txn_unverified(request).await?;
@@ -143,7 +145,7 @@ impl Client {
         Ok(answer)
     }
 
-    /// The same, whatever history the answer belongs to, and the member that gave it.
+    /// Sends a transaction once, and returns the member with its answer. The caller verifies that.
     pub(crate) async fn txn_unverified(
         &self,
         request: TxnRequest,
@@ -156,7 +158,7 @@ impl Client {
         Ok((member, answer))
     }
 
-    /// Reads, on one member after the other, until one answers or patience is over.
+    /// Reads at one member after the other, until one answers or the retries end.
     pub(crate) async fn read(
         &self,
         context: &SessionContext,
@@ -165,7 +167,7 @@ impl Client {
         retry_read(context, || self.read_once(&read)).await
     }
 
-    /// The same for several things at one instant: a transaction that changes nothing.
+    /// Like [`read`](Self::read), for a transaction that reads several ranges and changes nothing.
     pub(crate) async fn read_txn(
         &self,
         context: &SessionContext,
@@ -174,7 +176,7 @@ impl Client {
         retry_read(context, || self.txn(reads.clone())).await
     }
 
-    /// Reads, on one member.
+    /// Reads once, at one member.
     pub(crate) async fn read_once(&self, read: &Read) -> Result<(Header, Found), Failure> {
         let floor = self.rollback.known();
         let member = self.endpoints.pick(self.now());
@@ -188,15 +190,18 @@ impl Client {
         Ok(answer)
     }
 
-    /// Reads what the preferred member has, without the others. `None` if it does not answer, or if that is older than `floor`: then the others have to be asked. Neither
-    /// proves anything about the history.
+    /// Reads the preferred member's own copy, without a round of the cluster.
+    ///
+    /// Returns `None` if the member fails or is behind `floor`. That proves nothing about the
+    /// history, and the caller needs a linearizable read.
     pub(crate) async fn read_serializable(&self, read: Read, floor: Header) -> Option<(Header, Found)> {
         let read = Read { serializable: true, ..read };
         let answer = self.ask_preferred(|connection| async move { connection.read(read).await }).await?;
         is_as_new(answer.0, floor).then_some(answer)
     }
 
-    /// The same for several things at one instant. All of them have to be reads that ask one member alone.
+    /// Like [`read_serializable`](Self::read_serializable), for a transaction of serializable
+    /// reads.
     pub(crate) async fn read_txn_serializable(&self, reads: TxnRequest, floor: Header) -> Option<TxnAnswer> {
         let answer = self.ask_preferred(|connection| async move { connection.txn(reads).await }).await?;
         is_as_new(answer.header, floor).then_some(answer)
@@ -210,14 +215,14 @@ impl Client {
         self.attempt(&member, Lane::Requests, self.timeout, request).await.ok()
     }
 
-    /// Refuses an answer that is older than what was known when its request was sent, or of another cluster.
+    /// Refuses an answer of another cluster, or one that is older than `floor`.
     pub(crate) fn verify(&self, member: &Member, floor: Header, answer: Header) -> Result<(), Failure> {
         let verdict = self.rollback.verify(floor, answer, self.now());
         if verdict == Verdict::Continued {
             self.doubts.store(0, Ordering::Relaxed);
             return Ok(());
         }
-        // It may be one member that is behind, or whose address was given away: the next one is asked.
+        // This member alone may be behind, or its address was given away. The next one is asked.
         self.endpoints.failed(member, self.now());
         member.leave_all();
         let address = member.address();
@@ -229,7 +234,7 @@ impl Client {
                     answer.cluster, floor.cluster
                 ),
             );
-            tracing::warn!(%failure, "an answer is not believed; is the address still that of a member?");
+            tracing::warn!(%failure, "the answer is ignored; does the address still belong to a member?");
             return Err(failure);
         }
         self.doubts.fetch_add(1, Ordering::Relaxed);
@@ -239,7 +244,8 @@ impl Client {
         ))
     }
 
-    /// Refuses an answer of another cluster. For those whose revision the member filled in by itself, which proves nothing.
+    /// Refuses an answer of another cluster. It is for answers whose revision the member fills in
+    /// by itself, which proves nothing.
     pub(crate) fn verify_cluster(
         &self,
         member: &Member,
@@ -249,7 +255,7 @@ impl Client {
         if answer.cluster == floor.cluster { Ok(()) } else { self.verify(member, floor, answer) }
     }
 
-    /// Whether it is the whole cluster that does not continue the history, and not one member.
+    /// Whether the whole cluster fails to continue the history, and not just one member.
     pub(crate) fn suspects_rollback(&self) -> bool {
         let doubts = usize::try_from(self.doubts.load(Ordering::Relaxed)).unwrap_or(usize::MAX);
         doubts > self.endpoints.len()

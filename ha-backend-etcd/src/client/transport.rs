@@ -1,4 +1,4 @@
-//! What a transport does: it encodes requests and decodes answers, on a channel that it is given.
+//! The trait that both transports implement, and the requests and answers that it speaks of.
 
 use std::fmt;
 
@@ -83,7 +83,7 @@ pub(super) fn signed(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
 
-/// To the stream that carries watches.
+/// The sender of a stream of watches.
 pub(crate) type Orders = mpsc::UnboundedSender<WatchOrder>;
 
 /// A key with its value, as etcd shows it.
@@ -97,7 +97,7 @@ pub(crate) struct Kv {
     pub(crate) lease: i64,
 }
 
-/// The keys from `key` up to, and without, `end`; only `key` if `end` is empty.
+/// The keys from `key` up to `end`, which is excluded; only `key` if `end` is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct KeyRange {
     pub(crate) key: Vec<u8>,
@@ -133,7 +133,7 @@ pub(crate) struct Read {
     /// The revision to read at; 0 for the latest.
     pub(crate) revision: u64,
     pub(crate) keys_only: bool,
-    /// What the member that is asked has, without the others (etcd: serializable). It may be behind them.
+    /// Whether the member answers from its own copy, which may be behind the cluster.
     pub(crate) serializable: bool,
 }
 
@@ -143,13 +143,13 @@ impl Read {
         Self { range: KeyRange::one(key), ..Self::default() }
     }
 
-    /// Reads what is known of one key but its value.
+    /// Reads one key without its value.
     pub(crate) fn revisions(key: Vec<u8>) -> Self {
         Self { keys_only: true, ..Self::key(key) }
     }
 }
 
-/// What was read.
+/// The result of a read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Found {
     pub(crate) kvs: Vec<Kv>,
@@ -163,17 +163,17 @@ pub(crate) struct Compare {
     pub(crate) is: Is,
 }
 
-/// What a key has to be.
+/// The state that a condition requires of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Is {
-    /// Created at this revision; at 0: absent.
+    /// The key was created at this revision. 0 means that it is absent.
     CreatedAt(u64),
     ModifiedAt(u64),
     Present,
 }
 
 impl Is {
-    /// Whether it holds for what was read at the key.
+    /// Whether the condition holds for a key that was read as `kv`.
     pub(crate) fn holds(self, kv: Option<&Kv>) -> bool {
         match self {
             Self::CreatedAt(revision) => kv.map_or(0, |kv| kv.created) == revision,
@@ -188,7 +188,7 @@ impl Is {
 pub(crate) enum Lease {
     None,
     Of(i64),
-    /// The one that it has.
+    /// The key keeps its lease.
     Keep,
 }
 
@@ -202,11 +202,12 @@ pub(crate) enum Step {
     },
     Delete(Vec<u8>),
     Read(Read),
-    /// A transaction of its own. What it and its siblings compare is compared before any of them does anything.
+    /// A nested transaction. The server checks the conditions of all siblings before it applies
+    /// any.
     Txn(TxnRequest),
 }
 
-/// Steps that are done if all of `when` holds, or else others.
+/// A transaction: the steps `then` if all of `when` holds, and the steps `otherwise` if not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct TxnRequest {
     pub(crate) when: Vec<Compare>,
@@ -221,7 +222,8 @@ pub(crate) struct Writes {
 }
 
 impl TxnRequest {
-    /// What shows in the answer whether anything was written. Deletions do not count: there may have been nothing.
+    /// Finds the transactions that certainly write. A deletion does not count: its key may be
+    /// absent.
     pub(crate) fn writes(&self) -> Writes {
         let puts = |request: &Self| request.then.iter().any(|step| matches!(step, Step::Put { .. }));
         let parts = self.then.iter().filter_map(|step| match step {
@@ -233,55 +235,55 @@ impl TxnRequest {
 }
 
 impl Writes {
-    /// Whether the store certainly has a revision of this transaction, the one that `answer` tells.
+    /// Whether `answer` proves a write, so that its revision is a new one.
     pub(crate) fn are_in(&self, answer: &TxnAnswer) -> bool {
         let mut parts = self.parts.iter().zip(&answer.parts);
         answer.succeeded && (self.itself || parts.any(|(writes, part)| *writes && part.succeeded))
     }
 }
 
-/// What became of a transaction: which way it went, and what that way read, in order.
+/// The answer to a transaction: which branch ran, and what that branch read, in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct TxnAnswer {
     pub(crate) header: Header,
     pub(crate) succeeded: bool,
     pub(crate) found: Vec<Found>,
-    /// What became of the transactions in it, in order.
+    /// The answers to its nested transactions, in order.
     pub(crate) parts: Vec<Self>,
 }
 
-/// What to do on the stream.
+/// A request on a stream of watches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum WatchOrder {
-    /// Watch from now on.
+    /// Starts a watch at the current revision.
     Watch {
         id: i64,
         range: KeyRange,
     },
     Cancel(i64),
-    /// Answer, to show that the stream is alive.
+    /// Asks for an answer that shows that the stream is alive.
     Progress,
 }
 
 /// One answer on the stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct WatchAnswer {
-    /// The watch that it is about; -1 for none, also in a refusal.
+    /// The id of the watch; -1 for none, which includes a refusal.
     pub(crate) id: i64,
     pub(crate) header: Header,
     pub(crate) content: WatchContent,
 }
 
-/// What an answer tells.
+/// The content of an answer on the stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum WatchContent {
-    /// The watch sees everything behind the revision of the header.
+    /// The watch sees every change after the revision of the header.
     Created,
-    /// The watch was not created, or is ended by the server.
+    /// The server refused or ended the watch.
     Ended { kind: FailureKind, reason: String },
     /// All events of one or more revisions, in their order.
     Events(Vec<Event>),
-    /// Nothing; but the stream is alive.
+    /// The stream is alive.
     Progress,
 }
 
@@ -321,7 +323,7 @@ impl Event {
 pub(crate) struct WatchReader(pub(super) WatchAnswers);
 
 impl WatchReader {
-    /// The next answer. The end of the stream is a failure: nothing is ever told again.
+    /// Waits for the next answer. The end of the stream is a failure.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.

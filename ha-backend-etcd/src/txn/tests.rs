@@ -55,7 +55,7 @@ fn only_what_nobody_else_has_a_reason_to_touch_needs_no_slot() {
         (own("a").update(stamp("b", Naming::Unique, LEASE), ""), Evidence::Entries),
         (own("a").update(stamp("b", Naming::Unique, LEASE + 1), ""), Evidence::Slot),
         (own("a").update(stamp("b", Naming::Reusable, LEASE), ""), Evidence::Slot),
-        // It can be gone before anybody looks.
+        // The entry can be gone before the check reads it.
         (Txn::new().update(stamp("b", Naming::Unique, LEASE), ""), Evidence::Slot),
     ] {
         assert_eq!(plan(txn.clone()).evidence, evidence, "{txn:?}");
@@ -70,7 +70,7 @@ fn every_request_is_guarded_by_the_record_and_by_one_condition_for_each_entry() 
     let conditions: Vec<Is> = request.when.iter().map(|compare| compare.is).collect();
     assert_eq!(request.when[0].key, RECORD);
     assert_eq!(conditions[0], Is::ModifiedAt(10));
-    // What has not been modified is what was created.
+    // An unmodified entry is still the same incarnation.
     assert_eq!(conditions[1..], [Is::ModifiedAt(4), Is::CreatedAt(0)]);
     assert_eq!(request.otherwise.len(), 4, "the record, the slot and two keys are looked at");
 }

@@ -1,7 +1,7 @@
-//! All watches of a session, on one stream.
+//! The watch dispatcher: all watches of a session share one stream.
 //!
-//! One stream, so that one probe shows that all of them are alive, and ten thousand waiters cost one. The record of the session is
-//! watched with them, so that they end with it.
+//! So one probe shows that all are alive, and ten thousand waiters cost the server one stream. The
+//! session's record is watched too, so that the watches end with the session.
 
 mod table;
 mod target;
@@ -19,13 +19,16 @@ use self::table::{Fetched, RECORD, WatchTable};
 use crate::client::{KeyRange, Lane, Member, Orders, WatchAnswer, WatchContent, WatchOrder, WatchReader};
 use crate::inner::{SessionInner, WatchCommand};
 
-/// How often the stream is asked to show that it is alive, and how long it may take. Independent of how much is watched.
+/// How often the dispatcher probes the stream, and how long the answer may take. Neither depends on
+/// the number of watches.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 const PROBE_PATIENCE: Duration = Duration::from_secs(3);
-/// A server says nothing, also later, if it was behind with one of the watches when it was asked. So it is asked again.
+/// A server never answers a probe that arrives while one of its watches is behind. So the probe is
+/// repeated.
 const PROBE_AGAIN: Duration = Duration::from_secs(1);
 
-/// A stream that ends sooner may be refused each time, which is only told once it is there.
+/// A stream that ends sooner does not reset the backoff. The server may refuse each stream, and
+/// says so only after it is open.
 const USEFUL: Duration = Duration::from_secs(1);
 
 /// Watches `target`. The first watch of a session starts its dispatcher.
@@ -47,7 +50,7 @@ pub(crate) fn watch(session: &Arc<SessionInner>, target: WatchTarget) -> WatchSt
     stream
 }
 
-/// The connection of the stream.
+/// An open stream.
 struct Connected {
     member: Arc<Member>,
     orders: Orders,
@@ -58,9 +61,9 @@ struct Connected {
 /// Whether the stream is alive and not behind.
 #[derive(Clone, Copy, Debug)]
 enum Probe {
-    /// The next one is due then.
+    /// The next probe is due at this instant.
     Due(Instant),
-    /// An answer of at least this revision is expected by then; it is asked for again before that.
+    /// An answer of at least `revision` is expected by `until`. The probe is repeated at `again`.
     Asked { revision: u64, again: Instant, until: Instant },
 }
 
@@ -73,11 +76,11 @@ impl Probe {
     }
 }
 
-/// Why the stream is left.
+/// Why the dispatcher leaves a stream.
 enum Exit {
-    /// Nobody watches, or the session is over.
+    /// The session is over, or it and all its watches are dropped.
     Finished,
-    /// It broke, or is behind.
+    /// The stream broke, or is behind.
     Broken,
 }
 
@@ -99,7 +102,7 @@ impl Dispatcher {
         sender
     }
 
-    /// Keeps a stream until the session is over or nobody can watch any more.
+    /// Keeps a stream open until the session is over, or it and all its watches are dropped.
     async fn run(mut self) {
         let mut backoff = Backoff::urgent();
         loop {
@@ -126,7 +129,7 @@ impl Dispatcher {
         self.end().await;
     }
 
-    /// Tells everybody that nothing more will come, also those who asked while the session was ending.
+    /// Ends all watches, including those that were requested while the session was ending.
     async fn end(&mut self) {
         self.commands.close();
         while let Some(command) = self.commands.recv().await {
@@ -167,7 +170,7 @@ impl Dispatcher {
                 () = self.session.context.end().begun() => return Exit::Finished,
                 answer = on.reader.next() => match answer {
                     Ok(answer) if self.is_stale(&answer) => {
-                        tracing::warn!(session = %self.session.id(), member = on.member.address(), "the stream of watches tells of the past");
+                        tracing::warn!(session = %self.session.id(), member = on.member.address(), "the stream of watches sends stale events");
                         self.session.client.endpoints.failed(&on.member, self.session.client.now());
                         return Exit::Broken;
                     }
@@ -203,7 +206,7 @@ impl Dispatcher {
         }
     }
 
-    /// Time has come to ask, or an answer has not come in time. False: the stream is of no use.
+    /// Sends or repeats a probe. Returns false if the stream is of no use.
     fn probe(&mut self, on: &mut Connected) -> bool {
         let now = self.session.client.now();
         match on.probe {
@@ -227,7 +230,8 @@ impl Dispatcher {
         }
     }
 
-    /// Whether it tells as news what the session knows to be long past. That the session is over is news at any time.
+    /// Whether `answer` reports changes that the session knows to be long past. The end of the
+    /// session is never stale.
     fn is_stale(&self, answer: &WatchAnswer) -> bool {
         let WatchContent::Events(events) = &answer.content else { return false };
         self.session.stale_filter.is_stale(answer.header.revision, self.session.client.now())
@@ -243,7 +247,7 @@ impl Dispatcher {
         }
     }
 
-    /// Waits before the next attempt, listening. True: nobody can watch any more.
+    /// Serves commands for the time of `pause`. Returns true if the dispatcher is finished.
     async fn pause(&mut self, pause: Duration) -> bool {
         let until = self.session.client.now() + pause;
         let over = async {

@@ -1,4 +1,4 @@
-//! The watches of one session and how they stand: what to order, what to read, whom to tell.
+//! The watches of one session: what to order from the server, what to read, and what to deliver.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::future::Future;
@@ -16,24 +16,26 @@ use crate::error::{Failure, FailureKind};
 use crate::inner::{SessionInner, WatchCommand};
 use crate::keys::{Detail, Layout};
 
-/// The watch of the session's own record, the first one of each stream.
+/// The id of the watch of the session's record, which is the first one of each stream.
 pub(super) const RECORD: i64 = 0;
-/// How often each watched range is read anew, because servers were seen to lose events.
+/// How often each watched range is read again, because some servers lose events.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(300);
-/// How many watches of single entries the server keeps that nobody needs any more: what the next turn in a queue needs. Each of them brings what one session does there.
+/// How many idle watches the server keeps. The next turn in a queue needs one, and each brings all
+/// that one session does in that queue.
 const IDLE_MAX: usize = 1;
 
 #[derive(Debug)]
 struct Watch {
     target: Target,
     buffer: WatchSender,
-    /// What the server calls it.
+    /// Its id on the current stream.
     wire_id: i64,
-    /// Whether its events may come late.
+    /// Set while its events may come late.
     unsynced: Option<Unsynced>,
-    /// The reading that is awaited.
+    /// The number of the reading that it waits for.
     reading: u64,
-    /// What is told once the look with this number has shown that the session is alive: an end of it takes its entries along, and the server tells of one instant to one watch after the other.
+    /// Updates that wait for the liveness check with this number. The end of the session deletes
+    /// its entries, and the server may report that here before it reports it for the record.
     held: VecDeque<(u64, Update)>,
     refresh_at: Instant,
 }
@@ -44,16 +46,17 @@ pub(super) struct WatchTable {
     session: Arc<SessionInner>,
     fetched: FetchSender,
     watches: BTreeMap<i64, Watch>,
-    /// Which watch it is that the server calls so. Those of one stream are counted from 0 in the order in which they are asked
-    /// for, which is how a server or a proxy counts that numbers them itself.
+    /// The watch for each id on the stream. Those ids count from 0 in the order of the requests,
+    /// like the ids of a server or a proxy that numbers watches itself.
     by_wire_id: BTreeMap<i64, i64>,
-    /// What the next one of this stream is called.
+    /// The next id on this stream.
     next_wire_id: i64,
-    /// Watches that the server still has and nobody needs, by what the server calls them: those who wait in a queue again and again
-    /// mostly wait for the same process. A new watch is costly on a store that is written to: the server may take it for one that starts in
-    /// the past, and serves it by the slow loop.
+    /// Watches that the server still has and no consumer needs. A contender mostly waits for the
+    /// same process in each turn. A new watch is costly on a busy store, because it may be
+    /// [`Unsynced`].
     idle: VecDeque<IdleWatch>,
-    /// What was ordered and not acknowledged, in order: a refusal does not say which one it is about.
+    /// The watches that the server has not acknowledged, in order. A refusal does not name its
+    /// watch.
     ordered: VecDeque<i64>,
     readings_begun: u64,
     checks_begun: u64,
@@ -76,7 +79,7 @@ impl WatchTable {
         }
     }
 
-    /// Does what a consumer asks for; what has to be ordered waits if there is no stream.
+    /// Serves a consumer's command. Without a stream, a new watch is ordered later.
     pub(super) fn command(&mut self, command: WatchCommand, orders: Option<&Orders>) {
         match command {
             WatchCommand::Watch { id, target, buffer } => {
@@ -121,7 +124,8 @@ impl WatchTable {
         }
     }
 
-    /// Nobody needs the watch any more. That of a single entry is retained for a while.
+    /// Cancels a watch that its consumer has dropped. That of a single entry stays idle for a
+    /// while.
     fn drop_watch(&mut self, watch: &Watch, orders: &Orders) {
         self.by_wire_id.remove(&watch.wire_id);
         if watch.target.is_live() && watch.target.is_one() {
@@ -134,12 +138,12 @@ impl WatchTable {
             });
             self.cancel_idle(IDLE_MAX, orders);
         } else {
-            // A stream that is gone takes the watch with it.
+            // A broken stream has ended the watch already.
             orders.send(WatchOrder::Cancel(watch.wire_id)).ok();
         }
     }
 
-    /// Cancels what is retained, the oldest first, until no more than `most` are left.
+    /// Cancels idle watches, the oldest first, until at most `most` are left.
     pub(super) fn cancel_idle(&mut self, most: usize, orders: &Orders) {
         while self.idle.len() > most {
             let Some(IdleWatch { wire_id, .. }) = self.idle.pop_front() else { return };
@@ -147,7 +151,8 @@ impl WatchTable {
         }
     }
 
-    /// Uses a watch that was retained. It has seen everything until now, so that only the state is to be found out; the latest commit may have shown it.
+    /// Reuses an idle watch, if one fits. It has missed no event, so only the current state is
+    /// needed.
     fn adopt(&mut self, id: i64) -> bool {
         let Some(watch) = self.watches.get_mut(&id) else { return false };
         let Some(at) = self.idle.iter().position(|idle| idle.range == *watch.target.watched()) else {
@@ -158,7 +163,7 @@ impl WatchTable {
         };
         watch.wire_id = wire_id;
         watch.unsynced = unsynced;
-        // Nobody reads less than that from now on.
+        // No later read may be older than this.
         self.session.show(floor);
         watch.target.adopted(floor);
         watch.target.events(latest.into(), &self.session.layout);
@@ -174,7 +179,7 @@ impl WatchTable {
         true
     }
 
-    /// When the next look at an entry is due whose watch may be late.
+    /// When the entry of an unsynced watch is polled next.
     pub(super) fn next_poll(&self) -> Option<Instant> {
         self.schedule.next()
     }
@@ -192,7 +197,8 @@ impl WatchTable {
         }
     }
 
-    /// The watch was made just now. A range is only read as a whole, which costs more than to wait.
+    /// Notes that a new watch may be unsynced. Only single entries are polled: to read a whole
+    /// range costs more than to wait.
     fn mark_unsynced(&mut self, id: i64, revision: u64) {
         let since = self.session.runtime().now();
         if let Some(watch) = self.watches.get_mut(&id).filter(|watch| watch.target.is_one()) {
@@ -201,13 +207,13 @@ impl WatchTable {
         }
     }
 
-    /// If the watch may be late, its entry is looked at again.
+    /// Schedules the next poll, if the watch may be unsynced.
     fn poll_later(&mut self, id: i64) {
         let Some(unsynced) = self.watches.get(&id).and_then(|watch| watch.unsynced) else { return };
         self.schedule.poll_later(id, unsynced, self.session.runtime().now());
     }
 
-    /// Orders everything on a new stream, which was opened with the watch of the record.
+    /// Orders all watches on a new stream, which was opened with the watch of the record.
     pub(super) fn order_all(&mut self, orders: &Orders) {
         self.ordered = VecDeque::from([RECORD]);
         self.next_wire_id = RECORD + 1;
@@ -227,18 +233,18 @@ impl WatchTable {
         watch.unsynced = None;
         self.by_wire_id.insert(wire_id, id);
         self.ordered.push_back(wire_id);
-        // Without a stream the reader finds out, and everything is ordered again.
+        // If the stream is broken, the reader notices, and all watches are ordered again.
         orders.send(WatchOrder::Watch { id: wire_id, range: watch.target.watched().clone() }).ok();
         self.begin_reading(id);
     }
 
-    /// Whether somebody would be told any of these events now.
+    /// Whether a consumer would get any of these events now.
     pub(super) fn is_news(&self, wire_id: i64, events: &[Event]) -> bool {
         let watch = self.by_wire_id.get(&wire_id).and_then(|id| self.watches.get(id));
         watch.is_some_and(|watch| watch.target.is_news(events))
     }
 
-    /// Takes an answer of the stream. False: the stream is of no use.
+    /// Handles an answer of the stream. Returns false if the stream is of no use.
     pub(super) fn answered(&mut self, answer: WatchAnswer, orders: &Orders) -> bool {
         match answer.content {
             WatchContent::Progress => true,
@@ -246,8 +252,8 @@ impl WatchTable {
                 let Some(at) = self.ordered.iter().position(|wire_id| *wire_id == answer.id) else {
                     tracing::error!(
                         session = %self.session.id(), id = answer.id, ordered = ?self.ordered.front(),
-                        "a watch was given another number than asked for, so that nobody who waits is told anything: is there \
-                         a proxy on the way? connect to the members"
+                        "the server gave a watch another id than requested, so no waiter is woken; \
+                         connect to the members without a proxy"
                     );
                     return false;
                 };
@@ -278,13 +284,15 @@ impl WatchTable {
         }
     }
 
-    /// The server ended, or refused, a watch. Compacted history is none of our concern: watches begin now.
+    /// The server ended or refused a watch. After a compaction it is ordered again, from the
+    /// current revision. Returns false if the stream is of no use.
     fn ended(&mut self, id: i64, kind: FailureKind, reason: &str, orders: &Orders) -> bool {
         let wire_id = if id >= RECORD { Some(id) } else { self.ordered.pop_front() };
         self.idle.retain(|idle| Some(idle.wire_id) != wire_id);
         let id = wire_id.and_then(|wire_id| self.by_wire_id.remove(&wire_id));
         let Some(watch) = id.and_then(|id| self.watches.get_mut(&id)) else {
-            // One that was cancelled here; or the first one, without which the stream is nothing.
+            // The dispatcher cancelled this watch, or it is that of the record, which the stream
+            // needs.
             return wire_id != Some(RECORD);
         };
         tracing::warn!(session = %self.session.id(), reason, "the server ended a watch");
@@ -292,14 +300,14 @@ impl WatchTable {
             watch.buffer.update(WatchBuffer::interrupt);
         }
         if kind != FailureKind::Compacted {
-            // Permission or token: a new stream logs in again, after a pause.
+            // The permission or the token is at fault. A new stream logs in again, after a pause.
             return false;
         }
         id.into_iter().for_each(|id| self.order(id, orders));
         true
     }
 
-    /// Takes what was learnt.
+    /// Handles the result of a background read.
     pub(super) fn fetched(&mut self, fetched: Fetched) {
         match fetched {
             Fetched::Range(reading) => self.read(reading),
@@ -311,7 +319,7 @@ impl WatchTable {
         let Reading { id, number, revision, kvs } = reading;
         let Some(watch) = self.watches.get_mut(&id) else { return };
         let (is_live, is_latest) = (watch.target.is_live(), watch.reading == number);
-        // The latest one of a watch that is there was asked for after the server had made it.
+        // The latest reading of a live watch began after the server had made the watch.
         watch.unsynced.take_if(|unsynced| is_live && is_latest && unsynced.revision == revision);
         // A complete view takes news from any reading.
         if is_live || is_latest {
@@ -320,7 +328,7 @@ impl WatchTable {
         }
     }
 
-    /// Takes a step of the watch that the server calls `wire`, if anybody needs it.
+    /// Takes a step of the watch with `wire_id`, if it still has a consumer.
     fn advance(&mut self, wire_id: i64, step: impl FnOnce(&mut Target, &Layout) -> Effects) {
         let Some(&id) = self.by_wire_id.get(&wire_id) else { return };
         let Some(watch) = self.watches.get_mut(&id) else { return };
@@ -337,8 +345,9 @@ impl WatchTable {
         }
     }
 
-    /// Tells the consumer of the watch. Where entries of the session were gone at a revision, only once it is known to have been alive then: of one that is over it is
-    /// told that, and not that its entries are gone.
+    /// Delivers updates to the consumer. If they show own entries gone at `gone_at`, they wait for
+    /// the proof that the session was alive then. A consumer must learn of the session's end, and
+    /// not of deletions.
     fn deliver(&mut self, id: i64, updates: Vec<Update>, gone_at: Option<u64>) {
         let unproven = gone_at.filter(|revision| !self.session.was_alive(*revision));
         if let Some(revision) = unproven {
@@ -360,7 +369,7 @@ impl WatchTable {
         }
     }
 
-    /// The stream broke: nobody knows what happens.
+    /// Tells all consumers that the stream broke.
     pub(super) fn interrupt(&mut self) {
         self.ordered.clear();
         for watch in self.watches.values_mut() {
@@ -369,7 +378,7 @@ impl WatchTable {
         }
     }
 
-    /// The session is over.
+    /// Tells all consumers that the session is over.
     pub(super) fn end(&mut self) {
         let history = self.session.context.end().reason() == Some(EndReason::RolledBack);
         let discontinuity = history.then(|| self.session.lineage());
@@ -381,7 +390,7 @@ impl WatchTable {
         }
     }
 
-    /// Reads anew what was not read for long.
+    /// Reads the ranges again that were not read for long.
     pub(super) fn refresh_due(&mut self, now: Instant) {
         let next = self.next_refresh();
         let mut due = Vec::new();
@@ -407,7 +416,8 @@ impl WatchTable {
         fetch_range(&self.session, &self.fetched, id, number, watch.target.range().clone());
     }
 
-    /// Finds out whether the session was alive at `revision`, or is now: its record may have gone while no stream was there to tell.
+    /// Finds out whether the session was alive at `revision`, or is alive now. Its record may have
+    /// vanished while no stream was open.
     fn begin_liveness_check(&mut self, revision: u64) {
         self.checks_begun += 1;
         if self.session.grant.is_none() {
@@ -429,19 +439,19 @@ impl Watch {
         });
     }
 
-    /// What happens now nobody sees. True if somebody believes in the view.
+    /// Voids the view, and the updates that wait. Returns whether there was a view.
     fn interrupted(&mut self) -> bool {
         self.held.clear();
         self.target.interrupted()
     }
 }
 
-/// How much a watch reads at once.
+/// The most keys in one read of a watched range.
 const PAGE: usize = 1_000;
 
 pub(super) type FetchSender = mpsc::UnboundedSender<Fetched>;
 
-/// What was read of a watched range. `number` tells a reading from an earlier one that is void.
+/// A reading of a watched range. `number` tells it from an earlier one that is void.
 #[derive(Debug)]
 pub(super) struct Reading {
     pub(super) id: i64,
@@ -450,12 +460,12 @@ pub(super) struct Reading {
     pub(super) kvs: Vec<Kv>,
 }
 
-/// What a watch was waiting for.
+/// The result of a background read.
 #[derive(Debug)]
 pub(super) enum Fetched {
-    /// What there is.
+    /// The content of a range.
     Range(Reading),
-    /// The session was alive when this look at its record was begun, or later.
+    /// The session was alive when the check with this number began, or later.
     Alive(u64),
 }
 
@@ -479,13 +489,13 @@ pub(super) fn fetch_range(
 /// Finds out whether the session was alive at `revision`, and ends it if its record is gone.
 pub(super) fn fetch_liveness(session: &Arc<SessionInner>, results: &FetchSender, check: u64, revision: u64) {
     fetch(session, results, "etcd-look", move |session| async move {
-        // An answer to a commit of its own may have come meanwhile.
+        // The answer to one of its commits may have proved it meanwhile.
         if revision > 0 && session.was_alive(revision) {
             return Ok(Some(Fetched::Alive(check)));
         }
         let (header, found) = session.read(Read::revisions(session.record.clone())).await?;
         if header.revision < revision {
-            // Members were seen to answer from the past after a pause.
+            // Some servers answer from the past after a pause.
             let text = format_args!("the answer is of revision {}, before {revision}", header.revision);
             return Err(Failure::new(FailureKind::Unknown, text));
         }
@@ -498,7 +508,7 @@ pub(super) fn fetch_liveness(session: &Arc<SessionInner>, results: &FetchSender,
     });
 }
 
-/// Asks in the background until there is an answer, the session is over, or nobody watches any more.
+/// Repeats `attempt` in the background until it succeeds, or the session or the dispatcher ends.
 fn fetch<F>(
     session: &Arc<SessionInner>,
     results: &FetchSender,
@@ -514,12 +524,12 @@ fn fetch<F>(
         while !session.is_over() && !results.is_closed() {
             match attempt(Arc::clone(&session)).await {
                 Ok(fetched) => {
-                    // Nobody may watch any more.
+                    // The dispatcher may have ended.
                     fetched.into_iter().for_each(|fetched| drop(results.send(fetched)));
                     return;
                 }
                 Err(failure) => {
-                    tracing::debug!(session = %session.id(), %failure, task, "cannot find out yet")
+                    tracing::debug!(session = %session.id(), %failure, task, "a read for a watch failed")
                 }
             }
             backoff.wait(&**session.runtime()).await;
@@ -532,7 +542,7 @@ async fn read_all(session: &Arc<SessionInner>, range: &KeyRange) -> Result<Optio
     let is_one = range.end.is_empty();
     let limit = if is_one { 0 } else { PAGE };
     let read = Read { range: range.clone(), limit, ..Read::default() };
-    // Of one entry it is enough to know what the session may have seen of it: what comes later the watch tells.
+    // For one entry, a state that the session has seen is enough. The watch reports later changes.
     let Some((header, mut found)) = session.read_living(read, is_one).await? else { return Ok(None) };
     let (revision, mut kvs) = (header.revision, Vec::new());
     loop {
@@ -541,7 +551,8 @@ async fn read_all(session: &Arc<SessionInner>, range: &KeyRange) -> Result<Optio
         let key = match next {
             _ if !found.more => return Ok(Some((revision, kvs))),
             Some(key) => key,
-            // Otherwise it would be asked for the same page for ever, or a part be taken for all.
+            // Otherwise the loop would ask for the same page for ever, or take a part for the
+            // whole.
             None => {
                 let text = "the server says that there is more, and shows nothing of it";
                 return Err(Failure::new(FailureKind::Unknown, text));
@@ -552,12 +563,14 @@ async fn read_all(session: &Arc<SessionInner>, range: &KeyRange) -> Result<Optio
     }
 }
 
-/// After how long the entry of a watch that may be served late is looked at first. The next looks are as far apart as the watch is old.
+/// The delay of the first poll of an unsynced watch. Each later delay is the age of the watch.
 const FIRST_POLL: Duration = Duration::from_millis(2);
-/// For how long events can be late: the server goes through such watches ten times a second.
+/// How late events can be. The server catches unsynced watches up ten times a second.
 const LATE_MAX: Duration = Duration::from_millis(120);
 
-/// A new watch that the server may take for one that starts in the past, because the store was written to while it was made. Such a one is served by a slow loop, until that has come to it.
+/// A new watch that may be unsynced: the store was written to while the server made it. The server
+/// takes it for one that starts in the past, and serves it by a slow loop first. Meanwhile the
+/// dispatcher polls its entry.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Unsynced {
     pub(super) since: Instant,
@@ -565,24 +578,24 @@ pub(super) struct Unsynced {
     pub(super) revision: u64,
 }
 
-/// When to look at the entries of such watches, by their numbers.
+/// When to poll the entries of unsynced watches, by their ids.
 #[derive(Debug, Default)]
 pub(super) struct PollSchedule(BTreeSet<(Instant, i64)>);
 
 impl PollSchedule {
-    /// When the next look is due.
+    /// When the next poll is due.
     pub(super) fn next(&self) -> Option<Instant> {
         self.0.first().map(|(at, _)| *at)
     }
 
-    /// The next one whose entry is to be looked at now.
+    /// Takes the next watch whose poll is due.
     pub(super) fn take_due(&mut self, now: Instant) -> Option<i64> {
         let (_, id) = self.0.first().copied().filter(|(at, _)| *at <= now)?;
         self.0.pop_first();
         Some(id)
     }
 
-    /// The entry of `id` is looked at again, unless the watch is too old to be late.
+    /// Schedules another poll for `id`, unless the watch is too old to be late.
     pub(super) fn poll_later(&mut self, id: i64, unsynced: Unsynced, now: Instant) {
         let age = now.saturating_since(unsynced.since);
         if age < LATE_MAX {
@@ -591,23 +604,23 @@ impl PollSchedule {
     }
 }
 
-/// A watch of a single entry that nobody needs.
+/// A watch of a single entry that has no consumer.
 #[derive(Debug)]
 pub(super) struct IdleWatch {
     pub(super) wire_id: i64,
     pub(super) unsynced: Option<Unsynced>,
     pub(super) range: KeyRange,
-    /// What it told up to this revision is not remembered.
+    /// Its events up to this revision are forgotten.
     pub(super) floor: u64,
-    /// The latest that it told since: whoever needs it next may know an older state.
+    /// Its later events. The next consumer may start from an older state.
     pub(super) latest: VecDeque<Event>,
 }
 
 impl IdleWatch {
-    /// What a session does in two turns.
+    /// The events of one session in two turns.
     const LATEST: usize = 8;
 
-    /// The watch told this.
+    /// Keeps the latest events.
     pub(super) fn events(&mut self, events: Vec<Event>) {
         self.unsynced = None;
         self.latest.extend(events);

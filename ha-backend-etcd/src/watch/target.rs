@@ -1,8 +1,9 @@
-//! One watched range: from the order to watch it to a view of it that is complete. Pure: no I/O, no clock.
+//! One watched range, from the order to watch it to a complete view. It does no I/O.
 //!
-//! The watch is ordered from now on and the range is read at the same time. The acknowledgement names the revision behind which
-//! the watch sees everything; what was read has to be at least that new, otherwise it is read again. So nothing falls between,
-//! and a watch never starts at an old revision, where the server would serve it by a slow loop.
+//! The watch starts at the current revision, and the range is read at the same time. The
+//! acknowledgement names the revision after which the watch sees everything. The reading has to be
+//! at least that new, or it is repeated. So no change falls between the two. A watch never starts
+//! at an old revision, where the server would serve it by a slow loop.
 
 use std::collections::BTreeMap;
 
@@ -11,31 +12,33 @@ use ha_core::spi::{Change, Collection, Entry, Name, Revision, Stamp};
 use crate::client::{Event, KeyRange, Kv};
 use crate::keys::{Layout, entry};
 
-/// How many events are kept while the range is read. With more of them it is read again.
+/// The most events that are kept while the range is read. With more, the range is read again.
 const BUFFERED_MAX: usize = 4_096;
 
-/// What is watched, and what is known of it.
+/// A watched range, and its view.
 #[derive(Debug)]
 pub(super) struct Target {
     collection: Collection,
-    /// What is read.
+    /// The range of the view.
     range: KeyRange,
-    /// What the server watches: the same, or more than that.
+    /// The range that the server watches, which may be wider.
     watched: KeyRange,
     stage: Stage,
-    /// The incarnations that exist, as far as told.
+    /// The incarnations in the view.
     live: BTreeMap<Name, Stamp>,
-    /// Everything up to this revision is in the view. The server is known to send events twice, or late ones again.
+    /// The view includes all changes up to this revision. Some servers send events twice, or old
+    /// ones again.
     floor: u64,
-    /// The latest event that the watch has told, also of what is watched beside the range.
+    /// The revision of the watch's latest event, also outside `range`.
     heard: u64,
 }
 
 #[derive(Debug)]
 enum Stage {
-    /// Nothing was ordered, or what was ordered is void.
+    /// No watch is ordered, or the ordered one is void.
     Idle,
-    /// Ordered: which revision a reading needs, once acknowledged; and the events since.
+    /// The watch is ordered. Its acknowledgement sets the revision that a reading `needs`. Events
+    /// wait for that reading.
     Opening {
         how: Opening,
         needs: Option<u64>,
@@ -48,13 +51,13 @@ enum Stage {
 /// Why the range is being read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Opening {
-    /// The watch was ordered.
+    /// The watch is new.
     First,
-    /// The watch is there.
+    /// The watch existed before.
     Reading,
 }
 
-/// What the consumer is to be told.
+/// An update for the consumer.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Update {
     Snapshot(BTreeMap<Name, Entry>, u64),
@@ -62,7 +65,7 @@ pub(super) enum Update {
 }
 
 impl Update {
-    /// The revision of the state that it tells.
+    /// The revision of its state.
     pub(super) fn revision(&self) -> u64 {
         match self {
             Self::Snapshot(_, revision) | Self::Changed(_, revision) => *revision,
@@ -70,20 +73,21 @@ impl Update {
     }
 }
 
-/// What to do next.
+/// What the dispatcher has to do after a step.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Effects {
     pub(super) updates: Vec<Update>,
-    /// The incarnations that events showed to be gone, and at which revision. What a reading does not show any more is not among them: the session was alive then.
+    /// The incarnations that events deleted, with the revisions. Those that a reading misses are
+    /// not listed, because the session was alive at that reading.
     pub(super) gone: Vec<(Stamp, u64)>,
-    /// What was read is too old: read the range again.
+    /// The reading was too old, and has to be repeated.
     pub(super) read: bool,
-    /// The view is complete for the first time, by a watch that sees everything behind this revision.
+    /// Set when the view of a new watch is complete. The watch sees everything after this revision.
     pub(super) since: Option<u64>,
 }
 
 impl Target {
-    /// The entries in `range`, of which the server tells if it watches `watched`.
+    /// A view of the entries in `range`, fed by a watch of `watched`.
     pub(super) fn new(collection: Collection, range: KeyRange, watched: KeyRange) -> Self {
         Self { collection, range, watched, stage: Stage::Idle, live: BTreeMap::new(), floor: 0, heard: 0 }
     }
@@ -101,12 +105,13 @@ impl Target {
         &self.watched
     }
 
-    /// The watch tells nothing up to this revision again.
+    /// The watch reports nothing up to this revision again.
     pub(super) fn heard(&self) -> u64 {
         self.floor.max(self.heard)
     }
 
-    /// Whether any of these events would be told now. What comes before the view is complete is compared with that.
+    /// Whether the consumer would get any of these events now. Events before the view is complete
+    /// are compared with the reading instead.
     pub(super) fn is_news(&self, events: &[Event]) -> bool {
         self.is_live() && events.iter().any(|event| event.modified() > self.heard())
     }
@@ -121,12 +126,14 @@ impl Target {
         self.stage = opening(Opening::First, None);
     }
 
-    /// A watch that goes on serves this target from now on, and the range is being read. What it told up to `floor` nobody remembers.
+    /// An idle watch serves this target from now on, and the range is being read. The watch's
+    /// events up to `floor` are forgotten.
     pub(super) fn adopted(&mut self, floor: u64) {
         self.stage = opening(Opening::Reading, Some(floor));
     }
 
-    /// The watch goes on, and the range is being read anew. False if it is being read anyway.
+    /// Notes that the range is read again while the watch goes on. Returns false if it is being
+    /// read anyway.
     pub(super) fn refresh(&mut self) -> bool {
         if !self.is_live() {
             return false;
@@ -135,12 +142,12 @@ impl Target {
         true
     }
 
-    /// The watch is void. True if somebody believes in the view.
+    /// Voids the watch. Returns whether it was ordered.
     pub(super) fn interrupted(&mut self) -> bool {
         !matches!(std::mem::replace(&mut self.stage, Stage::Idle), Stage::Idle)
     }
 
-    /// The server acknowledged the watch: it sees everything behind `revision`.
+    /// The server acknowledged the watch, which sees everything after `revision`.
     pub(super) fn acknowledged(&mut self, revision: u64, layout: &Layout) -> Effects {
         if let Stage::Opening { needs, .. } = &mut self.stage {
             *needs = Some((*needs).unwrap_or(0).max(revision));
@@ -160,7 +167,8 @@ impl Target {
         }
     }
 
-    /// What a reading shows beyond what events have told is news, and no event tells it again.
+    /// Delivers the changes that a reading shows before their events arrive. Those events are
+    /// dropped.
     fn catch_up(&mut self, revision: u64, kvs: &[Kv], layout: &Layout) -> Effects {
         if revision <= self.floor {
             return Effects::default();
@@ -216,7 +224,7 @@ impl Target {
         Effects { updates, gone: changed.gone, read: false, since }
     }
 
-    /// Takes the events that are new, in their order; the last one of each entry is told.
+    /// Applies the new events in order. The consumer gets the last one of each entry.
     fn apply(&mut self, events: Vec<Event>, layout: &Layout) -> Effects {
         let mut gone = Vec::new();
         let mut changes: BTreeMap<Name, Change> = BTreeMap::new();

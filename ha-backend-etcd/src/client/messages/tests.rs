@@ -1,8 +1,8 @@
-//! The bytes are those that `protoc --encode` makes of the same messages with etcd's published `rpc.proto`.
+//! `protoc --encode` makes the same bytes of these messages, with etcd's published `rpc.proto`.
 
 use super::*;
 
-/// What stands in front of each answer, with a field that is skipped.
+/// The header of each answer. Its bytes have one more field, which is skipped.
 const HEADER: Header = Header { cluster_id: 300, revision: 7, raft_term: 2 };
 
 #[track_caller]

@@ -30,7 +30,7 @@ fn deleted(name: &str, modified: u64) -> Event {
     Event::Deleted { key: kv(name, 1, 1).key, modified }
 }
 
-/// What was told, as a text: names and revisions.
+/// The updates as text: names and revisions.
 fn told(updates: &[Update]) -> Vec<String> {
     let one = |update: &Update| match update {
         Update::Snapshot(entries, revision) => {
@@ -153,7 +153,7 @@ fn a_new_watch_says_from_which_revision_on_it_sees() {
     target.ordered();
     target.acknowledged(5, &layout());
     assert_eq!(target.read(6, vec![], &layout()).since, Some(5));
-    // What is only read anew has a watch that is there already.
+    // A refresh uses a watch that exists already.
     assert!(target.refresh());
     assert_eq!(target.read(7, vec![], &layout()).since, None);
     target.adopted(0);
