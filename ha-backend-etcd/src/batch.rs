@@ -201,7 +201,7 @@ mod tests {
         let parts = waiting(&[&["a"], &["b"], &["a"], &["c"], &["a"]]);
         assert_eq!(requests(parts), [vec!["a", "b", "c"], vec!["a"], vec!["a"]]);
         let parts = waiting(&[&["a", "b"], &["b", "c"], &["c"], &["d"]]);
-        assert_eq!(requests(parts), [vec!["ab", "d"], vec!["bc"], vec!["c"]], "nobody is overtaken");
+        assert_eq!(requests(parts), [vec!["ab", "d"], vec!["bc"], vec!["c"]], "no transaction is overtaken");
     }
 
     #[test]

@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_of_a_session_is_watched_with_its_kin() {
+    fn the_entries_of_a_session_share_a_watch() {
         let collection = Collection::parse(&["lock", "l"]).unwrap();
         let key = |name: &str| collection.key(Name::parse(name).unwrap());
         let layout = layout("n");

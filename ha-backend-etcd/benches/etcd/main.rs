@@ -1,14 +1,17 @@
-//! How fast the recipes are on etcd, beside bare requests to the same server in the same run: see [`ha_conformance::figures`].
+//! How fast the recipes are on etcd, beside bare requests to the same server in the same run: see
+//! [`ha_conformance::figures`].
 //!
 //! # What they consist of
 //!
 //! Counted at the server and on the sockets of a process:
 //!
-//! * A mutex that nobody else wants: two transactions for a pair, as many as bare requests need. What lies between the two sides is a condition on the record of the session
-//!   in each, and four ways between the thread of the caller and that for I/O.
-//! * A planned hand-over of leadership: a transaction, its event at the next one, and a transaction of that one: two round trips.
-//! * A hand-over of a mutex among those who want it again and again: a transaction, in which the holder says that it released it and takes its next place behind all others, and its
-//!   event: one round trip.
+//! * An uncontended mutex takes two transactions for a pair, as bare requests do. Each has one more
+//!   condition, on the session's record. The pair also crosses four times between the caller's
+//!   thread and that for I/O.
+//! * A planned hand-over of leadership takes two round trips: a transaction, its event at the
+//!   successor, and the successor's transaction.
+//! * A hand-over of a contended mutex takes one round trip: a transaction and its event. In that
+//!   transaction the holder writes its release notice and queues again.
 
 mod raw;
 

@@ -27,7 +27,8 @@ pub(crate) struct Raw {
 pub(crate) type Events = Streaming<WatchResponse>;
 
 impl Raw {
-    /// Creates a place if it is absent, and reads who is first. Returns whether this place is, and the revision that created it.
+    /// Creates a queue entry, and reads the first one. Returns its key, whether it is first, and
+    /// the revision that created it.
     async fn enter(&self, queue: &str) -> Result<(String, bool, i64), Failure> {
         let key = format!("/raw/{queue}/{:x}", self.lease);
         let oldest = RangeRequest { sort_order: SortOrder::Ascend.into(), ..first_by_age(queue) };
@@ -38,7 +39,7 @@ impl Raw {
         };
         let answer = call(&self.channel, acquire, None).await?;
         if !answer.succeeded {
-            return Err(failed("take a place that nobody else has"));
+            return Err(failed("create a new queue entry"));
         }
         let first = answer.responses.into_iter().find_map(|response| match response.response {
             Some(OpAnswer::Range(read)) => read.kvs.first().map(|first| first.key == key.as_bytes()),
@@ -47,7 +48,7 @@ impl Raw {
         Ok((key, first == Some(true), revision(answer.header)))
     }
 
-    /// Who is next before that revision, and from which revision on its deletion is news.
+    /// The predecessor of the entry `created` then, and the revision from which to watch it.
     async fn before(&self, queue: &str, created: i64) -> Result<Option<(Vec<u8>, i64)>, Failure> {
         let before = RangeRequest {
             sort_order: SortOrder::Descend.into(),
@@ -147,16 +148,16 @@ impl figures::Raw for Raw {
     async fn pair(&self, queue: &str) -> Result<(), Failure> {
         let (key, is_first, _) = self.enter(queue).await?;
         if !is_first {
-            return Err(failed("take a lock that nobody else wants"));
+            return Err(failed("take an uncontended lock"));
         }
         self.delete(&key).await
     }
 
-    /// By the recipe that everybody knows: the next one watches the one before.
+    /// Follows the usual recipe: each waiter watches its predecessor.
     async fn contended_pair(&self, queue: &str) -> Result<(), Failure> {
         let (key, is_first, created) = self.enter(queue).await?;
         if !is_first {
-            // The one before may have died in the middle of the queue: so it looks again.
+            // The predecessor may have died in the middle of the queue, so the waiter reads again.
             while let Some((before, since)) = self.before(queue, created).await? {
                 deletion(&mut self.watch(before, since).await?).await?;
             }
@@ -225,7 +226,7 @@ impl figures::Raw for Raw {
                 failure: Vec::new(),
             };
             if !call(&self.channel, txn, None).await?.succeeded {
-                return Err(failed("write items that nobody else writes"));
+                return Err(failed("write uncontended items"));
             }
         }
         Ok(())

@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_flush_ends_though_nobody_else_wakes_it_and_the_next_one_too() {
+    async fn a_flush_ends_though_no_other_task_wakes_it_and_the_next_one_too() {
         let mut stream = stream(usize::MAX);
         for piece in [b"one", b"two"] {
             stream.write_all(piece).await.unwrap();

@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_for_all_until_somebody_finds_it_too_old() {
+    fn a_token_is_for_all_until_a_caller_finds_it_too_old() {
         let begun = Instant::now();
         let mut state = State::new(begun);
         state.take(token("token"), 0);

@@ -41,7 +41,7 @@ fn refusal(plan: &Plan, kvs: Vec<Kv>) -> Decided {
 }
 
 #[test]
-fn only_what_nobody_else_has_a_reason_to_touch_needs_no_slot() {
+fn only_own_entries_with_unique_names_need_no_slot() {
     let own = |name: &str| Txn::new().create_owned(key(name), "", Naming::Unique);
     for (txn, evidence) in [
         (Txn::new().present(key("a")), Evidence::None),
@@ -185,7 +185,7 @@ fn a_refusal_of_a_second_copy_is_the_success_of_the_first_one() {
 }
 
 #[test]
-fn a_creation_shows_in_its_value_also_where_somebody_deletes_with_it() {
+fn a_creation_shows_in_its_value_also_beside_a_deletion() {
     let txn =
         Txn::new().delete(stamp("old", Naming::Unique, LEASE)).create_owned(key("new"), "", Naming::Unique);
     let plan = plan(txn);
@@ -194,7 +194,7 @@ fn a_creation_shows_in_its_value_also_where_somebody_deletes_with_it() {
     let there =
         |operation: &str| vec![found(vec![kv(&mark_keys[0], 9, 9, seal(Naming::Unique, operation, b""))])];
     assert_eq!(plan.applied_at(&there("op"), 20), Some(9));
-    assert_eq!(plan.applied_at(&there("somebody else's"), 20), None);
+    assert_eq!(plan.applied_at(&there("another operation"), 20), None);
     assert_eq!(plan.applied_at(&[Found::default()], 20), None);
 }
 

@@ -641,7 +641,7 @@ mod tests {
     use crate::client::{Event, KeyRange};
 
     #[test]
-    fn looks_become_rare_and_end_once_the_server_has_come_to_the_watch() {
+    fn polls_become_rare_and_end_once_the_server_has_come_to_the_watch() {
         let start = Instant::from_start(Duration::from_secs(1));
         let unsynced = Unsynced { since: start, revision: 1 };
         let (mut schedule, mut polls) = (PollSchedule::default(), Vec::new());
@@ -657,7 +657,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_needs_the_watch_next_reads_what_it_does_not_remember() {
+    fn the_next_consumer_reads_what_an_idle_watch_has_forgotten() {
         let range = KeyRange::one(b"a".to_vec());
         let mut idle = IdleWatch { wire_id: 2, unsynced: None, range, floor: 5, latest: VecDeque::new() };
         let told = |modified| vec![Event::Deleted { key: b"a".to_vec(), modified }];

@@ -13,9 +13,9 @@ use super::site::{self, LONG, TESTBED, TTL};
 use super::{compaction, late};
 
 pub(crate) const TESTS: &[Test] = &[
-    ("broken::a_copy_that_nobody_kills_is_caught", repeats),
+    ("broken::a_copy_that_is_not_fenced_off_is_caught", repeats),
     ("broken::a_gap_that_is_passed_over_is_caught", passes_over_gaps),
-    ("broken::a_renewal_that_nobody_answered_is_caught", || TESTBED.catch_blind_renewals(&site::cluster())),
+    ("broken::an_unanswered_renewal_is_caught", || TESTBED.catch_blind_renewals(&site::cluster())),
     ("broken::a_place_that_is_left_behind_is_caught", leaves_places),
 ];
 

@@ -1,4 +1,4 @@
-//! History that is compacted away while somebody reads it.
+//! History that is compacted away while a watch reads it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -59,7 +59,8 @@ fn between_pages() {
 /// More entries than the backend reads at once.
 const ENTRIES: usize = 2_500;
 
-/// Later pages are read as of the revision of the first one. That is compacted when the second one is under way.
+/// Later pages are read as of the revision of the first one. That is compacted when the second one
+/// is under way.
 fn while_it_is_read() {
     let etcd = site::cluster();
     site::runtime().block_on(async {
@@ -107,7 +108,8 @@ fn during_a_gap() {
     during_a_gap_of(&site::cluster(), &|backend| backend, site::LONG);
 }
 
-/// The test, on a cluster and with a backend that is wrapped, whose watch may take so long to catch up.
+/// The test, on a cluster and with a backend that is wrapped, whose watch may take so long to catch
+/// up.
 pub(crate) fn during_a_gap_of(etcd: &Etcd, wrap: Wrap<'_>, patience: Duration) {
     let ways: Vec<Proxy> =
         etcd.members().iter().map(|member| Proxy::start(member.client_address())).collect();

@@ -1,4 +1,5 @@
-//! What a session is told that somebody has ended: that it is over, and never that its entries were deleted.
+//! A session that another process has ended hears that it is over, and never that its entries were
+//! deleted.
 
 use std::time::Duration;
 
@@ -21,7 +22,8 @@ fn is_about_a_record(message: &[u8]) -> bool {
     message.windows(3).any(|part| part == b"/s/")
 }
 
-/// The stream of watches comes late, and whoever looks at the record of the session alone hears of it later still: what is read of the entries themselves comes first.
+/// The stream of watches is late, and a read of the session's record is later still. So the read of
+/// the entries comes first.
 fn late_watches() {
     let etcd = site::start(Etcd::builder());
     site::runtime().block_on(async {

@@ -1,4 +1,4 @@
-//! One of three endpoints does not work, each in its own way. Nobody but the log hears of it.
+//! One of three endpoints fails, each time in another way. Only the log shows it.
 
 use std::time::{Duration, Instant};
 
@@ -68,7 +68,7 @@ fn cut_off() {
     TESTBED.end(&scene, &mut [first]);
 }
 
-/// Works while each endpoint in turn is broken, first before anybody is connected and then while it is used.
+/// Breaks each endpoint in turn: first before a node connects, and then while it is used.
 fn works_past(break_it: impl Fn(&Proxy)) {
     let etcd = site::cluster();
     let ways: Vec<Proxy> =

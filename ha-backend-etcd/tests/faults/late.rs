@@ -1,4 +1,4 @@
-//! Commits whose answer is lost, and copies of them that arrive when nobody expects them any more.
+//! Commits whose answer is lost, and copies of them that arrive late.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -62,7 +62,8 @@ fn repeated() {
             let txn = kinds::prepare(&*session, kind, kind).await;
             *next.lock().unwrap() = Some(Fate::Twice);
             if kind == "delete unique" {
-                // Whether it was deleted by this commit or before nobody can tell, and it makes no difference to its owner.
+                // The owner cannot tell whether this commit or an earlier one deleted it, and need
+                // not know.
                 drop(session.commit(txn).await.unwrap());
                 assert!(session.read(&key(kind)).await.is_none(), "it is still there");
             } else {
@@ -102,7 +103,7 @@ pub(crate) fn late_copies_on(etcd: &Etcd, wrap: Wrap<'_>) {
     });
 }
 
-/// A copy can arrive after somebody has looked for what it did, and before it is sent again.
+/// A copy can arrive after the check for its mark, and before the retry.
 fn overtaken() {
     let etcd = site::cluster();
     site::runtime().block_on(async {
@@ -134,7 +135,8 @@ fn overtaken() {
     });
 }
 
-/// Many locks of one process go in few requests, and each answer that is lost is lost to several of them.
+/// Many locks of one process go in few requests, and each answer that is lost is lost to several of
+/// them.
 fn lost_together() {
     const LOCKS: usize = 32;
     let etcd = site::cluster();
@@ -179,7 +181,7 @@ fn lost_together() {
                 );
             }
         }
-        // Whatever was done twice, or undone too little, would be in the way.
+        // A commit that was applied twice, or not undone, would be in the way.
         let there = node(&site::url(&etcd), "there").await;
         for lock in 0..LOCKS {
             let guard = there.mutex(&format!("lock-{lock}")).unwrap().try_acquire().await.unwrap();

@@ -1,6 +1,8 @@
-//! What only real servers can do: die, freeze, forget, and everything that can happen on the way to three of them.
+//! What only real servers can do: die, freeze, forget, and everything that can happen on the way to
+//! three of them.
 //!
-//! Each test has a cluster of its own. Holders are processes of their own, and their histories go through the checkers of the suite.
+//! Each test has a cluster of its own. Holders are processes of their own, and their histories go
+//! through the checkers of the suite.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
 #[path = "../support/bare.rs"]

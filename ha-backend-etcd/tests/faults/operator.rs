@@ -75,7 +75,7 @@ pub(crate) fn protect(etcd: &Etcd) {
     operator.does("auth enable");
 }
 
-/// Puts something that nobody reads.
+/// Puts a value that no test reads.
 pub(crate) fn put(key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) -> PutRequest {
     PutRequest { key: key.into(), value: value.into(), ..PutRequest::default() }
 }

@@ -1,4 +1,5 @@
-//! What lies between a service and the members: balancers, and proxies that repeat requests or number watches.
+//! What lies between a service and the members: balancers, and proxies that repeat requests or
+//! number watches.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -16,7 +17,7 @@ use super::{Test, site, wire};
 pub(crate) const TESTS: &[Test] = &[
     ("proxies::locks_are_free_again_though_each_commit_is_sent_twice", twice),
     ("proxies::a_member_without_a_leader_is_left_for_another_one_behind_the_same_address", no_leader),
-    ("proxies::whoever_waits_behind_a_proxy_of_etcd_is_woken", proxy_of_etcd),
+    ("proxies::a_waiter_behind_a_proxy_of_etcd_is_woken", proxy_of_etcd),
     ("proxies::a_member_that_is_slower_than_the_timeout_is_given_more_time", slow_member),
     ("proxies::a_refused_login_names_member_and_user_and_repeats_no_password", repeated_password),
     ("proxies::a_refused_request_repeats_no_token", repeated_token),
@@ -41,10 +42,10 @@ fn twice() {
         for _ in 0..5 {
             for node in [&here, &there] {
                 let held = node.mutex("m").unwrap().acquire_timeout(Duration::from_secs(10)).await;
-                held.expect("a place that nobody knows of is in the way").release().await.unwrap();
+                held.expect("an orphaned queue entry is in the way").release().await.unwrap();
                 let leading = node.election("e").unwrap();
                 let leading = tokio::time::timeout(Duration::from_secs(10), leading.campaign()).await;
-                leading.expect("nobody leads").unwrap().resign().await.unwrap();
+                leading.expect("no node leads").unwrap().resign().await.unwrap();
             }
         }
         for node in [here, there] {
@@ -67,7 +68,8 @@ fn slow_member() {
 
 fn no_leader() {
     let etcd = site::start(Etcd::builder());
-    // Connections up to this one lead to a member that is cut off from the others, later ones to another one.
+    // Connections up to this one lead to a member that is cut off from the others, later ones to
+    // another one.
     let cut_off = Arc::new(AtomicU64::new(0));
     let balancer: Arc<OnceLock<Proxy>> = Arc::default();
     let rule = (Arc::clone(&cut_off), Arc::clone(&balancer));

@@ -20,7 +20,8 @@ pub(crate) const TESTS: &[Test] = &[
 
 const KEEP_ALIVE: &str = "/etcdserverpb.Lease/LeaseKeepAlive";
 
-/// A leader that was paused for longer than an election answers renewals from what it knew, until it hears of its successor.
+/// A leader that was paused for longer than an election answers renewals from what it knew, until
+/// it hears of its successor.
 fn deposed() {
     let etcd = site::start(Etcd::builder());
     site::runtime().block_on(async {

@@ -13,8 +13,8 @@ use super::site;
 
 pub(crate) const TESTS: &[Test] = &[
     ("restore::a_restored_backup_ends_all_grants_and_no_token_comes_again", restored),
-    ("restore::whoever_logged_in_before_gets_over_a_restored_backup", logged_in),
-    ("restore::whoever_has_no_session_any_more_gets_over_a_restored_backup", away),
+    ("restore::a_process_that_logged_in_before_gets_over_a_restored_backup", logged_in),
+    ("restore::a_process_without_a_session_gets_over_a_restored_backup", away),
     ("restore::a_backup_that_lacks_one_commit_and_looks_like_the_same_cluster_is_noticed", one_lost),
 ];
 
@@ -32,7 +32,8 @@ fn save(etcd: &Etcd, login: Option<&str>) -> String {
     snapshot
 }
 
-/// Ends all members, and starts them with what `snapshot` contains, as an operator does. With the token of the cluster before, it is the same one by its id.
+/// Ends all members, and starts them with what `snapshot` contains, as an operator does. With the
+/// token of the cluster before, it is the same one by its id.
 fn restore(etcd: &Etcd, snapshot: &str, token: &str) {
     restore_some(etcd, etcd.members().len(), snapshot, token);
     etcd.wait_until_ready();
@@ -79,12 +80,15 @@ fn restored() {
         restore(&etcd, &snapshot, "another");
         for (old, name) in [(forgotten, "forgotten"), (known, "known")] {
             let mutex = other.mutex(name).unwrap();
-            let next =
-                tokio::time::timeout(site::LONG, mutex.acquire()).await.expect("nobody gets it").unwrap();
-            // The backup knows one of them and not the other; nothing that it says about sessions is believed.
+            let next = tokio::time::timeout(site::LONG, mutex.acquire())
+                .await
+                .expect("the lock is not granted")
+                .unwrap();
+            // The backup knows one of them and not the other; nothing that it says about sessions
+            // is believed.
             assert!(!old.is_valid(), "unsafe: two hold {name}");
             assert!(next.token() > old.token(), "unsafe: {:?} after {:?}", next.token(), old.token());
-            assert!(since.elapsed() >= TTL, "{name} was granted before everybody had given up");
+            assert!(since.elapsed() >= TTL, "{name} was granted before all holders had given up");
             next.release().await.unwrap();
         }
         for node in [node, other] {
@@ -130,7 +134,7 @@ fn away() {
         let forgotten = node.election("e").unwrap().campaign().await.unwrap();
         etcd.members().iter().for_each(|member| member.kill());
         forgotten.grant().lost().await;
-        // Now nobody is left who could prove with its session that the old history is over.
+        // No session is left that could prove that the old history is over.
         tokio::time::sleep(site::TTL).await;
         // The others are still to come.
         restore_some(&etcd, 1, &snapshot, "another");
@@ -160,7 +164,7 @@ fn one_lost() {
         let snapshot = save(&etcd, None);
         let forgotten = node.mutex("forgotten").unwrap().acquire().await.unwrap();
         restore(&etcd, &snapshot, TOKEN);
-        // The write by which its session looks whether this is the history it knows has the revision of what was lost.
+        // The fence that tests the history gets the revision of the lost write.
         let lost = tokio::time::timeout(site::LONG, forgotten.lost()).await;
         assert_eq!(lost.expect("it goes on believing"), LossReason::SessionLost);
         let next = other.mutex("forgotten").unwrap().acquire_timeout(site::LONG).await.unwrap();

@@ -20,10 +20,11 @@ use super::site;
 
 pub(crate) const TESTS: &[Test] = &[
     ("security::tokens_that_run_out_every_two_seconds_are_not_noticed", short_tokens),
-    ("security::whoever_loses_its_rights_loses_what_it_holds_in_time_and_goes_on_once_it_has_them", || {
-        lost_rights(&site::cluster())
-    }),
-    ("security::whoever_has_an_old_password_loses_what_it_holds_in_time", old_password),
+    (
+        "security::a_user_that_loses_its_rights_loses_what_it_holds_in_time_and_goes_on_once_it_has_them",
+        || lost_rights(&site::cluster()),
+    ),
+    ("security::a_process_with_an_old_password_loses_what_it_holds_in_time", old_password),
     ("security::authentication_is_turned_on_and_off_under_a_running_service", turned_on_and_off),
     ("security::logins_that_take_long_are_waited_for_and_not_repeated", slow_logins),
     ("security::an_observer_that_may_only_read_is_denied_nothing_but_wishes", reader),
@@ -44,7 +45,8 @@ fn short_tokens() {
         let session = site::session(&*site::connect(&url("app:secret-of-app")), "node").await;
         let mut watch = Mirror::open(&*session, WatchTarget::Collection(collection())).await;
         for round in 0..3 {
-            // Long enough for the token to run out in between, though renewals of the coordinator's kind would keep it alive.
+            // Long enough for the token to run out in between, though renewals of the coordinator's
+            // kind would keep it alive.
             tokio::time::sleep(Duration::from_secs(3)).await;
             let name = format!("entry-{round}");
             session.own(&key(&name), "").await;
@@ -70,7 +72,8 @@ async fn node(etcd: &Etcd, user: &str, name: &str) -> Coordinator {
     builder.ttl(site::TTL).connect().await.unwrap()
 }
 
-/// `app` holds a lock and root waits for it, when `take_away` happens. Root gets it, and not before the other one has lost it.
+/// `app` holds a lock and root waits for it, when `take_away` happens. Root gets it, and not before
+/// the other one has lost it.
 async fn lose(etcd: &Etcd, take_away: impl Future<Output = ()>) -> (Coordinator, Coordinator, MutexGuard) {
     protect(etcd);
     let app = node(etcd, "app:secret-of-app", "app").await;
@@ -231,7 +234,7 @@ fn certificates() {
         let refused = stranger.connect_timeout(Duration::from_secs(5)).connect().await;
         assert!(refused.is_err(), "a client without a certificate was let in");
 
-        // Everybody is given certificates of another authority, in the same files, while a session lives.
+        // All get certificates of another authority, in the same files, while a session lives.
         let node = Coordinator::builder(site::connect(&known)).namespace(site::NAMESPACE).node("renewed");
         let node = node.ttl(Duration::from_secs(30)).connect().await.unwrap();
         let guard = node.mutex("m").unwrap().acquire().await.unwrap();

@@ -1,4 +1,5 @@
-//! A store that is full: holders keep what they have, whoever wants more is told why, and it goes on once there is room.
+//! A full store: holders keep their grants, a new request is told why it fails, and work goes on
+//! once there is room.
 
 use std::time::Duration;
 

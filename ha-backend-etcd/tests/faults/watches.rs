@@ -1,4 +1,5 @@
-//! The stream of watches on its own: silent while everything else is answered, and refused again and again.
+//! The stream of watches on its own: silent while everything else is answered, and refused again
+//! and again.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -40,7 +41,7 @@ fn silent() {
         let writer = site::session(&*site::connect(&site::url(&etcd)), "writer").await;
         let mut mirror = Mirror::open(&*watcher, WatchTarget::Collection(collection())).await;
         falls_silent.store(true, Ordering::SeqCst);
-        // Whatever is said next on the stream is the last thing that is answered.
+        // The next request on the stream is the last one that is answered.
         let other = watcher.watch(WatchTarget::Entry(key("other")));
         while falls_silent.load(Ordering::SeqCst) {
             tokio::time::sleep(Duration::from_millis(10)).await;

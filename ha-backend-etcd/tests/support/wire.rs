@@ -1,4 +1,5 @@
-//! Tells a commit from everything else that the backend says to etcd, by the bytes of its transactions.
+//! Tells a commit from everything else that the backend says to etcd, by the bytes of its
+//! transactions.
 
 /// The path of a transaction.
 pub(crate) const TXN: &str = "/etcdserverpb.KV/Txn";
@@ -6,14 +7,15 @@ pub(crate) const TXN: &str = "/etcdserverpb.KV/Txn";
 /// How etcd numbers what a condition compares: the revision of the last change.
 const MODIFIED: u64 = 2;
 
-/// Whether an encoded `TxnRequest` is a commit of the contract, or several that go together: those are steps of a transaction without conditions.
+/// Whether an encoded `TxnRequest` is a commit of the contract, or a batch of them. A batch is a
+/// transaction without conditions, whose steps are commits.
 pub(crate) fn is_commit(request: &[u8]) -> bool {
     let mut parts = messages(request, 2).filter_map(|step| messages(step, 4).next());
     is_one_commit(request) || parts.any(is_one_commit)
 }
 
-/// Whether it is a single commit. Its first condition is the fence: that the record of its session was
-/// modified at some revision. So is that of the transaction which kills copies, but that one writes the record and nothing else.
+/// Whether it is a single commit. Its first condition compares the epoch: the revision of the
+/// session's record. A fence has that condition too, but writes only the record.
 pub(crate) fn is_one_commit(request: &[u8]) -> bool {
     let Some(fence) = messages(request, 1).next() else { return false };
     let key = messages(fence, 3).next().unwrap_or_default();

@@ -186,7 +186,7 @@ fn of_an_entry_that_is_watched_with_others_only_itself_is_told() {
     let next = target.events(vec![put("b", 6, 7), deleted("a", 7)], &layout());
     assert_eq!(told(&next.updates), ["-a@5 to 7"]);
     target.events(vec![put("b", 6, 8)], &layout());
-    assert_eq!(target.heard(), 8, "whoever needs the watch next for b is not told of that again");
+    assert_eq!(target.heard(), 8, "a later consumer of b does not get that event again");
 }
 
 #[test]
