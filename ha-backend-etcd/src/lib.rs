@@ -1,4 +1,4 @@
-//! The etcd backend of the high-availability toolkit: services on several machines share leaders,
+//! The etcd backend of the high-availability toolkit. Services on several machines share leaders,
 //! locks and members through an etcd cluster.
 //!
 //! Services name it by URL, with the feature `etcd` of `ha-toolkit`:
@@ -15,30 +15,32 @@
 //! use ha_backend_etcd::{EtcdBackend, EtcdConfig};
 //!
 //! # async fn connect() -> Result<(), ha_core::Error> {
-//! let config = EtcdConfig::new(["10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"])?.prefix("/platform")?;
-//! let node = ha_core::Coordinator::builder(Arc::new(EtcdBackend::new(config))).node("box-1").connect().await?;
+//! let config = EtcdConfig::new(["10.0.0.1:2379", "10.0.0.2:2379"])?.prefix("/platform")?;
+//! let backend = Arc::new(EtcdBackend::new(config));
+//! let node = ha_core::Coordinator::builder(backend).node("box-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```
 //!
+//! With the feature `etcd-client`, requests go through the crate of that name, whose build needs
+//! `protoc`. See [`EtcdTransport`].
+//!
 //! # How it keeps the contract
 //!
-//! * **A session is a lease**, with an id that is used once, and a record that lives as long. Every
-//!   transaction compares the revision at which the record was modified last.
-//! * **A commit whose answer is lost** is killed first (the record is modified, which kills every
-//!   copy), then looked for, then sent again. So it is done once or never, and the caller knows
-//!   which.
-//! * **Renewals** have a connection of their own, are sent to another member when one does not
-//!   answer, and count only while the record is there.
-//! * **Watches** share one stream. Each begins now and is read at the same time; after a gap it
-//!   begins anew.
-//! * **A store that went back** (a restored backup) is noticed by its revision: all grants are
-//!   given up, and none are made until no holder can believe in a forgotten one.
+//! * **A session is a lease** with an id that is used once, and a record that lives as long.
+//! * **A commit happens exactly once**, by the kit's
+//!   [`CommitProtocol`](ha_core::backend::CommitProtocol). The epoch is the revision at which the
+//!   record was last modified.
+//! * **Renewals** have their own connection, and go to another member when one is late. They count
+//!   only while the record exists.
+//! * **Watches** share one stream. Each starts at the current revision, and anew after a gap.
+//! * **A restored backup** shows in the revision. The process gives up all grants, and makes no new
+//!   one until every forgotten holder has given up.
 //!
-//! The README of the crate lists the settings, the permissions that a user needs, and the defects
-//! of servers that are worked around.
+//! The README lists the settings, the permissions that a user needs, and the defects of servers
+//! that the backend works around.
 
-// The layers, from the bottom. A module imports only those above it in this list.
+// The layers, lowest first. A module imports only modules that come before it in this list.
 //
 //   config, error, rollback   options, classes of failures, the known history
 //   client                    members, timeouts, the login, the two transports
