@@ -81,10 +81,13 @@ fn capabilities() -> &'static Capabilities {
         capabilities.ttl_step = Duration::from_secs(1);
         // The backend does not trust the sessions in a restored backup (ADR 9).
         capabilities.sessions_outlive_discontinuity = false;
-        // A read walks over all names of its range that the history still has: those of a busy lock
-        // are hundreds of thousands before the next compaction.
+        // A read walks over all names of its range in the history. A busy lock leaves hundreds of
+        // thousands before the next compaction. Gain of reusing names: twice the rate of an
+        // uncontended lock after 10,000 turns without a compaction (test profile).
         capabilities.remembers_names = true;
         capabilities.lists_collections = true;
+        // Gain of release notices: 1.5 times the hand-overs of a mutex among six nodes, and twice
+        // as many at a round trip of 4 ms (test profile).
         capabilities.watches_tell_values = true;
         // The server takes 128 conditions: one for each entry, and one for the session. It takes as
         // many steps, and the slot needs one.
