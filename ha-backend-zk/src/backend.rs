@@ -9,9 +9,9 @@ use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionRequest};
 use ha_core::{Error, ErrorKind};
 
 use crate::config::ZkConfig;
-use crate::continuity::Continuity;
 use crate::open;
-use crate::session::ZkSession;
+use crate::protocol::ZkSession;
+use crate::rollback::Continuity;
 use crate::survey::Survey;
 
 /// A ZooKeeper ensemble as a store.

@@ -8,8 +8,8 @@ use ha_core::spi::SessionId;
 use ha_core::{Error, ErrorKind};
 
 use crate::farewell::{self, Farewell};
-use crate::link::Link;
 use crate::over::Why;
+use crate::session::Link;
 use crate::stamp::session_of;
 
 const CLOSE: &str = "close the session";

@@ -11,14 +11,14 @@ use ha_core::{Effect, Error, ErrorKind};
 
 use crate::client::{self, Children, Connection, Failure, FailureKind, Life, MultiFailure, Node, Stat};
 use crate::finish::Finish;
-use crate::link::Link;
 use crate::over::Why;
-use crate::page::PageRead;
-use crate::plan::{Entered, Plan, Refused};
-use crate::reading::read_nodes;
+use crate::read::page::PageRead;
+use crate::read::read_nodes;
 use crate::resolve::Lost;
+use crate::session::Link;
 use crate::slots::Slot;
 use crate::together::together;
+use crate::txn::{Entered, Plan, Refused};
 
 pub(crate) const OPERATION: &str = "commit";
 

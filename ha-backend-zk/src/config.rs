@@ -231,5 +231,4 @@ fn invalid(reason: &'static str) -> Error {
 }
 
 #[cfg(test)]
-#[path = "config_test.rs"]
 mod tests;

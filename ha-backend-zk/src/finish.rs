@@ -9,7 +9,7 @@ use ha_core::Error;
 use ha_core::runtime::{Backoff, BoxFuture};
 use ha_core::spi::{Committed, Outcome, Stamp, Txn};
 
-use crate::link::Link;
+use crate::session::Link;
 use crate::stamp::Detail;
 
 /// A commit under way. Dropped, it goes on in the background, and the entries that it created and

@@ -10,7 +10,7 @@ use std::time::Duration;
 use ha_core::runtime::within;
 
 use crate::client::{Connection, FailureKind, MultiFailure, Step};
-use crate::link::Link;
+use crate::session::Link;
 
 /// What part of the ttl a server may take to answer before another connection is asked: so short
 /// that a grant still lives then.

@@ -4,14 +4,14 @@
 //! A server answers reads, and even `sync`, while it is cut off from the others, and the others may
 //! have ended the session long ago. Only a write that they agree to proves that it is there. Each
 //! write leaves another version, and one that was known before shows that the store [went
-//! back](crate::continuity). It can do that only while no client is connected, so the proof also
+//! back](crate::rollback). It can do that only while no client is connected, so the proof also
 //! goes in front of everything else on each new connection.
 
 use std::sync::Arc;
 
 use crate::client::{self, Connection, Failure, FailureKind, Life, MultiFailure, Stat, Step};
-use crate::link::Link;
 use crate::over::Why;
+use crate::session::Link;
 use crate::together::together;
 
 /// How often the node is made if it is deleted again and again.

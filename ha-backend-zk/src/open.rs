@@ -9,12 +9,12 @@ use ha_core::{Error, ErrorKind};
 
 use crate::client::{self, Connection, Failure, FailureKind, Life, Settings, Stat};
 use crate::config::ZkConfig;
-use crate::continuity::Continuity;
 use crate::history;
 use crate::keys::Layout;
-use crate::link::{Link, Parts};
 use crate::pulse::Pulse;
 use crate::record;
+use crate::rollback::Continuity;
+use crate::session::{Link, Parts};
 use crate::stamp::session_text;
 use crate::survey::Survey;
 use crate::together::together;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use ha_core::runtime::Backoff;
 
 use crate::client::{Connection, FailureKind, Sign, Signs, State, TreeWatcher};
-use crate::link::Link;
 use crate::over::Why;
+use crate::session::Link;
 
 /// The connection of a session as it is now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

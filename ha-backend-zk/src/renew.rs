@@ -7,8 +7,8 @@ use ha_core::spi::Renewal;
 use ha_core::{Error, ErrorKind};
 
 use crate::client::{Failure, FailureKind};
-use crate::link::Link;
 use crate::over::Why;
+use crate::session::Link;
 use crate::sync::lock;
 
 const OPERATION: &str = "renew the session";

@@ -11,9 +11,9 @@ use std::sync::atomic::Ordering;
 use ha_core::runtime::Backoff;
 
 use crate::client::{Connection, Failure, FailureKind};
-use crate::link::Link;
 use crate::over::Why;
-use crate::plan::Plan;
+use crate::session::Link;
+use crate::txn::Plan;
 
 /// The session is over, so that nothing can be found out any more, and nothing can be done either.
 #[derive(Debug)]

@@ -10,7 +10,6 @@
 //! was sent, that the server refused, or that the request may have been done.
 
 mod connection;
-mod failure;
 #[cfg(test)]
 mod fuzz_test;
 mod jute;
@@ -18,13 +17,13 @@ mod sasl;
 mod servers;
 mod session;
 #[cfg(test)]
-mod session_test;
+mod tests;
 mod watches;
 
 use bytes::Bytes;
 
+pub(crate) use crate::error::{Failure, FailureKind, MultiFailure};
 pub(crate) use connection::{Connection, Signs};
-pub(crate) use failure::{Failure, FailureKind, MultiFailure};
 pub(crate) use servers::{Access, Login, Settings, Wire, close_after_login};
 pub(crate) use session::{Sign, State};
 pub(crate) use watches::{OneWatcher, Told, TreeWatcher};

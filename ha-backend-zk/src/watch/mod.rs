@@ -20,9 +20,9 @@ use ha_core::spi::{Change, Key, Lineage, Revision, WatchEvent, WatchStream, Watc
 use tokio::sync::watch;
 
 use crate::client::Failure;
-use crate::link::Link;
 use crate::over::Why;
 use crate::pulse::Pulse;
+use crate::session::Link;
 use node::NodeWatch;
 use tree::TreeWatch;
 use view::View;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ha_core::spi::{Change, Key};
 
 use crate::client::{Connection, Failure, FailureKind, Node, OneWatcher, Told};
-use crate::link::Link;
+use crate::session::Link;
 use crate::stamp::entry;
 
 use super::view::View;

@@ -8,7 +8,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::client::{Children, Connection, Failure, FailureKind, Node, TreeWatcher};
 use crate::keys;
-use crate::link::Link;
+use crate::session::Link;
 use crate::stamp::entry;
 
 use super::dirty::{Changed, Dirty};

@@ -232,5 +232,4 @@ impl PageRead {
 }
 
 #[cfg(test)]
-#[path = "page_test.rs"]
 mod tests;

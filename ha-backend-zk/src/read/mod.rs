@@ -1,5 +1,7 @@
 //! Reading pages and nodes.
 
+pub(crate) mod page;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -8,10 +10,10 @@ use ha_core::spi::{Collection, CollectionNames, CollectionPage, Listing, Name, P
 
 use crate::client::{Children, Connection, Failure, FailureKind, Node, Reading};
 use crate::keys;
-use crate::link::Link;
-use crate::looks::Look;
 use crate::over::Why;
-use crate::page::{PageRead, Shown, Wanted};
+use crate::read::page::{PageRead, Shown, Wanted};
+use crate::session::Link;
+use crate::session::cache::Look;
 use crate::together::together;
 
 /// How many bytes of paths one request asks for. A server takes a megabyte.
@@ -126,7 +128,7 @@ impl Link {
     }
 
     /// Reads a page of the collection at `path` in one flight, if all that can be on it is
-    /// [remembered](crate::looks).
+    /// [remembered](crate::session::cache).
     async fn rest_of(
         self: &Arc<Self>,
         connection: &Connection,

@@ -1,5 +1,8 @@
 //! What the parts of one session share.
 
+pub(crate) mod cache;
+pub(crate) mod owned;
+
 use std::fmt;
 use std::future::Future;
 use std::sync::atomic::{AtomicI32, AtomicU64, Ordering};
@@ -12,13 +15,13 @@ use ha_core::{Error, ErrorKind};
 use tokio::sync::watch;
 
 use crate::client::{Connection, Failure, FailureKind, MultiFailure, Settings, Step};
-use crate::continuity::Continuity;
 use crate::keys::Layout;
-use crate::looks::Looks;
 use crate::made::Made;
 use crate::over::{Over, Why};
-use crate::owned::Owned;
 use crate::pulse::Pulse;
+use crate::rollback::Continuity;
+use crate::session::cache::Looks;
+use crate::session::owned::Owned;
 use crate::slots::Slots;
 use crate::sync::lock;
 

@@ -15,7 +15,7 @@ use ha_core::{Error, ErrorKind};
 
 use crate::client::{Failure, FailureKind, Life, MultiFailure, Stat, Step};
 use crate::keys::Layout;
-use crate::owned::bytes_of;
+use crate::session::owned::bytes_of;
 use crate::stamp::{Detail, session_text};
 use crate::value;
 
@@ -312,5 +312,4 @@ fn unknown() -> Error {
 }
 
 #[cfg(test)]
-#[path = "plan_test.rs"]
 mod tests;

@@ -13,8 +13,8 @@ use ha_core::spi::{
 
 use crate::backend::capabilities;
 use crate::commit;
-use crate::link::Link;
 use crate::over::Why;
+use crate::session::Link;
 
 /// A session on ZooKeeper. Dropped without being closed it ends by its ttl, because it is not
 /// renewed any more.

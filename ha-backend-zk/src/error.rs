@@ -49,7 +49,7 @@ pub(crate) struct MultiFailure {
 
 impl MultiFailure {
     /// No step of its own was refused.
-    pub(super) fn of_all(failure: Failure) -> Self {
+    pub(crate) fn of_all(failure: Failure) -> Self {
         Self { step: None, failure }
     }
 }
@@ -75,7 +75,7 @@ impl Failure {
     }
 
     /// The same, with the place where it happened in front.
-    pub(super) fn at(self, place: &str) -> Self {
+    pub(crate) fn at(self, place: &str) -> Self {
         Self { text: format!("{place}: {}", self.text), ..self }
     }
 

@@ -12,7 +12,7 @@ use ha_core::runtime::Instant;
 use ha_core::{Error, ErrorKind};
 
 use crate::client::Failure;
-use crate::link::Link;
+use crate::session::Link;
 use crate::sync::lock;
 
 /// How many bytes of paths a session owns at most. With the default `jute.maxbuffer` the servers
