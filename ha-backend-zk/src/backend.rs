@@ -11,8 +11,8 @@ use ha_core::{Error, ErrorKind};
 use crate::config::ZkConfig;
 use crate::open;
 use crate::protocol::ZkSession;
-use crate::rollback::Continuity;
-use crate::survey::Survey;
+use crate::rollback::RollbackDetector;
+use crate::survey::ServerInfo;
 
 /// A ZooKeeper ensemble as a store.
 ///
@@ -21,17 +21,17 @@ use crate::survey::Survey;
 #[derive(Clone)]
 pub struct ZkBackend {
     config: Arc<ZkConfig>,
-    continuity: Arc<Continuity>,
-    survey: Arc<Survey>,
+    rollback: Arc<RollbackDetector>,
+    survey: Arc<ServerInfo>,
 }
 
 impl ZkBackend {
     /// The ensemble that `config` names. Connects to nothing.
     #[must_use]
     pub fn new(config: ZkConfig) -> Self {
-        let continuity = Continuity::default();
-        continuity.expect_ttl(config.recovery_hold.unwrap_or_default());
-        Self { config: Arc::new(config), continuity: Arc::new(continuity), survey: Arc::default() }
+        let rollback = RollbackDetector::default();
+        rollback.expect_ttl(config.recovery_hold.unwrap_or_default());
+        Self { config: Arc::new(config), rollback: Arc::new(rollback), survey: Arc::default() }
     }
 }
 
@@ -49,7 +49,7 @@ impl Backend for ZkBackend {
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         check_ttl(request.ttl)?;
-        let link = open::open(&self.config, &self.continuity, &self.survey, request).await?;
+        let link = open::open(&self.config, &self.rollback, &self.survey, request).await?;
         Ok(Arc::new(ZkSession::new(link)))
     }
 }

@@ -9,7 +9,7 @@ use ha_core::{Error, ErrorKind};
 
 use crate::farewell::{self, Farewell};
 use crate::over::Why;
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::stamp::session_of;
 
 const CLOSE: &str = "close the session";
@@ -18,7 +18,7 @@ const END: &str = "end the session";
 /// How long a server may take to end a session that we ask it about.
 const FAREWELL_WITHIN: Duration = Duration::from_secs(5);
 
-impl Link {
+impl SessionInner {
     /// The session is over, or is to be. It is ended in the background, however long that takes.
     pub(crate) fn end(self: &Arc<Self>, why: Why) {
         if !self.over.begin(why) {
@@ -28,10 +28,10 @@ impl Link {
         let link = Arc::clone(self);
         self.spawn("zk-end", async move {
             if let Some(connection) = link.take_connection() {
-                let mut signs = connection.signs();
+                let mut changes = connection.changes();
                 drop(connection);
                 // Only when a server has said so can nothing of the session be done any more.
-                signs.ended().await;
+                changes.ended().await;
             }
             link.over.complete();
         });

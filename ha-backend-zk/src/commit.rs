@@ -9,15 +9,15 @@ use ha_core::runtime::{Backoff, BoxFuture};
 use ha_core::spi::{Committed, Conflict, Key, Listing, Order, Outcome, Revision, Txn};
 use ha_core::{Effect, Error, ErrorKind};
 
-use crate::client::{self, Children, Connection, Failure, FailureKind, Life, MultiFailure, Node, Stat};
+use crate::client::{self, Children, Connection, CreateMode, Failure, FailureKind, MultiFailure, Node, Stat};
 use crate::finish::Finish;
 use crate::over::Why;
 use crate::read::page::PageRead;
 use crate::read::read_nodes;
 use crate::resolve::Lost;
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::slots::Slot;
-use crate::together::together;
+use crate::together::pipeline;
 use crate::txn::{Entered, Plan, Refused};
 
 pub(crate) const OPERATION: &str = "commit";
@@ -49,7 +49,7 @@ enum Step {
     Failed(Failure),
 }
 
-impl Link {
+impl SessionInner {
     /// Commits `txn`. Dropped before its end, it is finished in the background and what it created
     /// is deleted.
     pub(crate) fn commit(self: &Arc<Self>, txn: Txn) -> Result<Finish, Error> {
@@ -62,7 +62,7 @@ impl Link {
     }
 
     fn refuse_grants(&self, txn: &Txn) -> Result<(), Error> {
-        match self.continuity.hold(self.now()) {
+        match self.rollback.hold(self.now()) {
             Some(until) if txn.is_granting() => Err(Error::new(ErrorKind::Recovering, OPERATION)
                 .because(
                     "the store went back to an older state and new grants are held back; \
@@ -136,10 +136,10 @@ impl Link {
         let fence = self.fence.load(Ordering::Acquire);
         let missing = self.collections.missing(&plan.collections);
         let slot_path = (!slot.is_made()).then_some(path.as_str());
-        let ahead = missing.iter().map(|path| (path.as_str(), Life::Container));
-        let ahead: Vec<_> = ahead.chain(slot_path.map(|path| (path, Life::Ephemeral))).collect();
+        let ahead = missing.iter().map(|path| (path.as_str(), CreateMode::Container));
+        let ahead: Vec<_> = ahead.chain(slot_path.map(|path| (path, CreateMode::Ephemeral))).collect();
         // Most queues are empty: then it is enough to count.
-        let entered = plan.entered(&self.layout).filter(|entered| !self.looks.has(&entered.queue));
+        let entered = plan.entered(&self.layout).filter(|entered| !self.children_cache.has(&entered.queue));
         let counted = entered.as_ref().map(|entered| &*entered.queue);
         let sent = tokio::select! {
             biased;
@@ -212,12 +212,12 @@ impl Link {
         connection: &Connection,
         plan: &Plan,
         (fence, slot): (i32, &str),
-        ahead: &[(&str, Life)],
+        ahead: &[(&str, CreateMode)],
         counted: Option<&str>,
     ) -> Answer {
         let steps = plan.request(&self.marker, fence, slot, counted);
         // If one of them fails so does what follows, and says more.
-        let made = together(ahead.iter().map(|(path, life)| connection.create(path, b"", *life)));
+        let made = pipeline(ahead.iter().map(|(path, mode)| connection.create(path, b"", *mode)));
         let (mut entries, mut collections) = (Vec::new(), Vec::new());
         for read in plan.txn().reads() {
             match read.page.order() {
@@ -228,7 +228,7 @@ impl Link {
                 _ => collections.push(self.layout.collection(&read.collection)),
             }
         }
-        let collections = together(collections.iter().map(|path| connection.children(path)));
+        let collections = pipeline(collections.iter().map(|path| connection.children(path)));
         let (made, done, collections, entries) = tokio::join!(
             biased;
             Box::pin(made),
@@ -278,9 +278,11 @@ impl Link {
         let collection = self.layout.collection(key.collection());
         self.collections.remove(&collection);
         let skeleton = self.layout.skeleton();
-        let nodes =
-            skeleton.iter().map(|path| (path, Life::Persistent)).chain([(&collection, Life::Container)]);
-        let made = together(nodes.map(|(path, life)| connection.create(path, b"", life))).await;
+        let nodes = skeleton
+            .iter()
+            .map(|path| (path, CreateMode::Persistent))
+            .chain([(&collection, CreateMode::Container)]);
+        let made = pipeline(nodes.map(|(path, mode)| connection.create(path, b"", mode))).await;
         client::all_there(made)
     }
 
@@ -330,7 +332,7 @@ impl Link {
         let [node] = children?.names.as_slice() else { return None };
         let name = crate::keys::name(node)?;
         let own = plan.own_creation(page.collection(), &name, revision)?;
-        self.looks.remove(&self.layout.collection(page.collection()));
+        self.children_cache.remove(&self.layout.collection(page.collection()));
         page.holds(&own).then(|| Listing::new(vec![own], false, Revision::new(revision), self.lineage()))
     }
 

@@ -50,7 +50,7 @@ impl ZkConfig {
             chroot: DEFAULT_CHROOT.to_owned(),
             timeout: DEFAULT_TIMEOUT,
             recovery_hold: None,
-            login: Login::Nobody,
+            login: Login::Anonymous,
             access: None,
             tls: None,
         })
@@ -176,7 +176,7 @@ impl ZkConfig {
     /// Lets everybody touch what is created, as it is without a login.
     #[must_use]
     pub fn open_to_everybody(mut self) -> Self {
-        self.access = Some(Access::Everybody);
+        self.access = Some(Access::Open);
         self
     }
 
@@ -194,7 +194,7 @@ impl ZkConfig {
 
     fn check_access(&self) -> Result<(), Error> {
         let is_nobody =
-            matches!(self.login, Login::Nobody) && self.tls.as_ref().is_none_or(|tls| tls.key.is_none());
+            matches!(self.login, Login::Anonymous) && self.tls.as_ref().is_none_or(|tls| tls.key.is_none());
         if self.access == Some(Access::Creator) && is_nobody {
             return Err(invalid("acl=creator needs a user, or a certificate"));
         }
@@ -203,7 +203,7 @@ impl ZkConfig {
 
     /// What connections are made with; reads the files of TLS.
     pub(crate) fn settings(&self) -> Result<Settings, Error> {
-        let default = if matches!(self.login, Login::Nobody) { Access::Everybody } else { Access::Creator };
+        let default = if matches!(self.login, Login::Anonymous) { Access::Open } else { Access::Creator };
         Ok(Settings {
             servers: self.servers.clone(),
             tls: self.tls.as_ref().map(ZkTls::load).transpose()?,

@@ -15,7 +15,7 @@ pub(crate) enum FailureKind {
     /// There is such a node already; nothing was done.
     Exists,
     /// The node is in another version; nothing was done.
-    OtherVersion,
+    BadVersion,
     /// There is something below the node, or the node cannot have anything below it; nothing was
     /// done.
     Misplaced,
@@ -96,7 +96,7 @@ impl Failure {
             Kind::NotSent => (ErrorKind::Unavailable, "are the servers reachable?"),
             Kind::Refused => (ErrorKind::Unavailable, "the server refused it for now; try again"),
             Kind::Unknown => (ErrorKind::Unavailable, "try again"),
-            Kind::NoNode | Kind::Exists | Kind::OtherVersion => {
+            Kind::NoNode | Kind::Exists | Kind::BadVersion => {
                 (ErrorKind::Unavailable, "another program changes what the toolkit keeps there; try again")
             }
             Kind::Misplaced => (
@@ -135,7 +135,7 @@ fn meaning(code: i32) -> (FailureKind, &'static str) {
         -8 => (Kind::Incompatible, "the server finds the request wrong"),
         -101 => (Kind::NoNode, "there is no such node"),
         -102 => (Kind::Denied, "the permissions of a node do not allow it"),
-        -103 => (Kind::OtherVersion, "the node was changed"),
+        -103 => (Kind::BadVersion, "the node was changed"),
         -108 => (Kind::Misplaced, "a node that goes with its session cannot have nodes below it"),
         -110 => (Kind::Exists, "there is such a node"),
         -111 => (Kind::Misplaced, "there are nodes below it"),
@@ -175,7 +175,7 @@ mod tests {
         for (code, kind) in [
             (-101, FailureKind::NoNode),
             (-110, FailureKind::Exists),
-            (-103, FailureKind::OtherVersion),
+            (-103, FailureKind::BadVersion),
             (-111, FailureKind::Misplaced),
             (-108, FailureKind::Misplaced),
             (-127, FailureKind::Refused),

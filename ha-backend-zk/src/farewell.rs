@@ -75,7 +75,7 @@ async fn say_to(settings: &Settings, server: &str, session: i64) -> io::Result<b
     // take it from us.
     let login = match &settings.login {
         Login::Digest(user, password) => login(&format!("{user}:{}", password.expose())),
-        Login::Nobody | Login::Sasl(..) => Vec::new(),
+        Login::Anonymous | Login::Sasl(..) => Vec::new(),
     };
     stream.write_all(&[connect(session), login, close()].concat()).await?;
     stream.flush().await?;

@@ -9,18 +9,18 @@ use ha_core::Error;
 use ha_core::runtime::{Backoff, BoxFuture};
 use ha_core::spi::{Committed, Outcome, Stamp, Txn};
 
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::stamp::Detail;
 
 /// A commit under way. Dropped, it goes on in the background, and the entries that it created and
 /// that vanish with the session are deleted.
 pub(crate) struct Finish {
-    link: Arc<Link>,
+    link: Arc<SessionInner>,
     work: Option<BoxFuture<'static, Result<Outcome, Error>>>,
 }
 
 impl Finish {
-    pub(crate) fn new(link: Arc<Link>, work: BoxFuture<'static, Result<Outcome, Error>>) -> Self {
+    pub(crate) fn new(link: Arc<SessionInner>, work: BoxFuture<'static, Result<Outcome, Error>>) -> Self {
         Self { link, work: Some(work) }
     }
 }
@@ -48,7 +48,7 @@ impl Drop for Finish {
     }
 }
 
-impl Link {
+impl SessionInner {
     /// Deletes incarnations that this session created for a caller that has gone.
     async fn undo(self: &Arc<Self>, created: Vec<Stamp>) {
         for stamp in created {

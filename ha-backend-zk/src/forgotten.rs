@@ -10,13 +10,13 @@ use std::time::Duration;
 use ha_core::runtime::within;
 
 use crate::client::{Connection, FailureKind, MultiFailure, Step};
-use crate::session::Link;
+use crate::session::SessionInner;
 
 /// What part of the ttl a server may take to answer before another connection is asked: so short
 /// that a grant still lives then.
 const ANSWERED_WITHIN: u32 = 8;
 
-impl Link {
+impl SessionInner {
     /// Waits until the servers say on another connection that the session is over; for ever while
     /// they do not.
     pub(crate) async fn wait_until_forgotten(self: &Arc<Self>) {

@@ -9,10 +9,10 @@
 
 use std::sync::Arc;
 
-use crate::client::{self, Connection, Failure, FailureKind, Life, MultiFailure, Stat, Step};
+use crate::client::{self, Connection, CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
 use crate::over::Why;
-use crate::session::Link;
-use crate::together::together;
+use crate::session::SessionInner;
+use crate::together::pipeline;
 
 /// How often the node is made if it is deleted again and again.
 const ATTEMPTS: usize = 4;
@@ -29,7 +29,7 @@ pub(crate) async fn write(
         Step::Set { path: history.to_owned(), data: Vec::new(), version: None },
     ];
     for _ in 0..ATTEMPTS {
-        let MultiFailure { step, failure } = match connection.multi_at_once(&steps).await {
+        let MultiFailure { step, failure } = match connection.multi_urgently(&steps).await {
             Ok(left) => match left.last().copied().flatten() {
                 Some(left) => return Ok(Some(left)),
                 None => return Err(Failure::new(FailureKind::Unknown, "the answer is incomplete")),
@@ -49,14 +49,14 @@ pub(crate) async fn write(
 async fn make(connection: &Connection, history: &str) -> Result<(), Failure> {
     let above = history.rsplit_once('/').map_or("", |(above, _)| above);
     let nodes = [above, history];
-    client::all_there(together(nodes.map(|path| connection.create(path, b"", Life::Persistent))).await)
+    client::all_there(pipeline(nodes.map(|path| connection.create(path, b"", CreateMode::Persistent))).await)
 }
 
-impl Link {
+impl SessionInner {
     /// Proves that the session is there and that the store has forgotten nothing; `false` if the
     /// session ends because one of it is not so.
     pub(crate) async fn prove(self: &Arc<Self>, connection: &Connection) -> Result<bool, Failure> {
-        let floor = self.continuity.beat(&self.history);
+        let floor = self.rollback.beat(&self.history);
         let left = tokio::select! {
             biased;
             left = write(connection, &self.marker, &self.history) => left?,
@@ -73,8 +73,8 @@ impl Link {
             return Ok(false);
         };
         // What belongs to a history that is over says nothing of the present one.
-        let is_ours = self.generation == self.continuity.generation()
-            && self.generation == self.continuity.judge(&self.history, floor, left, self.now());
+        let is_ours = self.generation == self.rollback.generation()
+            && self.generation == self.rollback.judge(&self.history, floor, left, self.now());
         if !is_ours {
             self.end(Why::History);
         }

@@ -10,9 +10,9 @@ const PATHS_MAX: usize = 4_096;
 
 /// The paths of collections that exist, as far as we know. A server removes one that is empty.
 #[derive(Debug, Default)]
-pub(crate) struct Made(Mutex<BTreeSet<String>>);
+pub(crate) struct KnownPaths(Mutex<BTreeSet<String>>);
 
-impl Made {
+impl KnownPaths {
     /// Those of `paths` that are not known to exist.
     pub(crate) fn missing(&self, paths: &BTreeSet<String>) -> Vec<String> {
         let made = lock(&self.0);
@@ -36,12 +36,12 @@ impl Made {
 
 #[cfg(test)]
 mod tests {
-    use super::{Made, PATHS_MAX};
+    use super::{KnownPaths, PATHS_MAX};
     use std::collections::BTreeSet;
 
     #[test]
     fn what_is_known_to_exist_is_not_missing_until_it_is_known_to_be_gone() {
-        let made = Made::default();
+        let made = KnownPaths::default();
         let both = BTreeSet::from(["/a".to_owned(), "/b".to_owned()]);
         made.add(vec!["/a".to_owned()]);
         assert_eq!(made.missing(&both), ["/b"]);
@@ -51,7 +51,7 @@ mod tests {
 
     #[test]
     fn many_paths_cost_no_more_than_a_bound() {
-        let made = Made::default();
+        let made = KnownPaths::default();
         (0..2 * PATHS_MAX).for_each(|number| made.add(vec![format!("/{number}")]));
         assert!(super::lock(&made.0).len() <= PATHS_MAX);
     }

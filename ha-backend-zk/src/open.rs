@@ -7,17 +7,17 @@ use ha_core::runtime::{Backoff, Instant, Runtime, within};
 use ha_core::spi::{SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
 
-use crate::client::{self, Connection, Failure, FailureKind, Life, Settings, Stat};
+use crate::client::{self, Connection, CreateMode, Failure, FailureKind, Settings, Stat};
 use crate::config::ZkConfig;
 use crate::history;
 use crate::keys::Layout;
 use crate::pulse::Pulse;
 use crate::record;
-use crate::rollback::Continuity;
-use crate::session::{Link, Parts};
+use crate::rollback::RollbackDetector;
+use crate::session::{Parts, SessionInner};
 use crate::stamp::session_text;
-use crate::survey::Survey;
-use crate::together::together;
+use crate::survey::ServerInfo;
+use crate::together::pipeline;
 
 const OPERATION: &str = "open a session";
 
@@ -31,14 +31,14 @@ const OBSERVER_TTL: Duration = Duration::from_secs(30);
 /// Opens a session, or an observer.
 pub(crate) async fn open(
     config: &ZkConfig,
-    continuity: &Arc<Continuity>,
-    survey: &Survey,
+    rollback: &Arc<RollbackDetector>,
+    survey: &ServerInfo,
     request: SessionRequest,
-) -> Result<Arc<Link>, Error> {
+) -> Result<Arc<SessionInner>, Error> {
     let settings = Arc::new(config.settings()?);
     let give_up = request.runtime.now() + PATIENCE;
     let layout = Layout::new(&config.chroot, &request.namespace);
-    let opening = Opening { settings, layout, continuity, survey, request: &request, give_up };
+    let opening = Opening { settings, layout, rollback, survey, request: &request, give_up };
     let mut backoff = Backoff::urgent();
     loop {
         // Each attempt has a session of its own: what became of an earlier one can never be
@@ -65,8 +65,8 @@ fn is_worth_another(failure: &Failure) -> bool {
 struct Opening<'a> {
     settings: Arc<Settings>,
     layout: Layout,
-    continuity: &'a Arc<Continuity>,
-    survey: &'a Survey,
+    rollback: &'a Arc<RollbackDetector>,
+    survey: &'a ServerInfo,
     request: &'a SessionRequest,
     give_up: Instant,
 }
@@ -93,15 +93,15 @@ impl From<Error> for Refused {
 impl Opening<'_> {
     /// One attempt. What it leaves when it fails, or is dropped, owns nothing but its marker, and
     /// is closed.
-    async fn attempt(&self) -> Result<Arc<Link>, Refused> {
-        let (runtime, continuity, ttl) = (&self.request.runtime, self.continuity, self.request.ttl);
+    async fn attempt(&self) -> Result<Arc<SessionInner>, Refused> {
+        let (runtime, rollback, ttl) = (&self.request.runtime, self.rollback, self.request.ttl);
         let sent = runtime.now();
         let history = self.layout.history(&self.request.node);
-        let floor = continuity.beat(&history);
+        let floor = rollback.beat(&history);
         let wanted = in_millis(ttl.unwrap_or(OBSERVER_TTL));
         let limit = self.give_up.saturating_since(sent);
         let connection = Box::pin(Connection::open(&self.settings, wanted, limit)).await?;
-        let (granted, signs) = (connection.state().granted, connection.signs());
+        let (granted, changes) = (connection.state().granted, connection.changes());
         self.check_ttl(wanted, granted)?;
         let id = SessionId::parse(&session_text(connection.session()))?;
         let label = record::encode(&self.request.node, granted);
@@ -122,10 +122,10 @@ impl Opening<'_> {
         // The servers have told more by now.
         self.check_ttl(wanted, granted)?;
         let (proven, generation) = match proof {
-            Some((proven, left)) => (proven, continuity.judge(&history, floor, left, runtime.now())),
-            None => (sent, continuity.generation()),
+            Some((proven, left)) => (proven, rollback.judge(&history, floor, left, runtime.now())),
+            None => (sent, rollback.generation()),
         };
-        let link = Arc::new(Link::new(Parts {
+        let link = Arc::new(SessionInner::new(Parts {
             runtime: Arc::clone(runtime),
             settings: Arc::clone(&self.settings),
             layout: self.layout.clone(),
@@ -133,15 +133,15 @@ impl Opening<'_> {
             ttl: ttl.map(|_| granted),
             history,
             label,
-            continuity: Arc::clone(continuity),
+            rollback: Arc::clone(rollback),
             generation,
             deadline: proven + granted,
             connection,
         }));
         link.pulse.send_replace(Pulse { is_connected: true, epoch: 1 });
-        link.spawn("zk-pulse", Arc::clone(&link).follow_pulse(signs, watcher));
+        link.spawn("zk-pulse", Arc::clone(&link).follow_pulse(changes, watcher));
         if ttl.is_some() {
-            continuity.expect_ttl(granted);
+            rollback.expect_ttl(granted);
             link.spawn("zk-deadline", Arc::clone(&link).watch_deadline());
         }
         Ok(link)
@@ -192,14 +192,14 @@ async fn make_marker(
     marker: &str,
     label: &[u8],
 ) -> Result<(), Failure> {
-    match connection.create(marker, label, Life::Ephemeral).await {
+    match connection.create(marker, label, CreateMode::Ephemeral).await {
         Ok(_) => return Ok(()),
         Err(failure) if failure.kind == FailureKind::NoNode => {}
         Err(failure) => return Err(failure),
     }
     let skeleton = layout.skeleton();
-    let nodes = together(skeleton.iter().map(|path| connection.create(path, b"", Life::Persistent)));
-    let marker = connection.create(marker, label, Life::Ephemeral);
+    let nodes = pipeline(skeleton.iter().map(|path| connection.create(path, b"", CreateMode::Persistent)));
+    let marker = connection.create(marker, label, CreateMode::Ephemeral);
     // In one flight, in this order.
     let (nodes, marker) = tokio::join!(biased; Box::pin(nodes), Box::pin(marker));
     client::all_there(nodes.into_iter().chain([marker]))

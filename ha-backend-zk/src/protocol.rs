@@ -14,17 +14,17 @@ use ha_core::spi::{
 use crate::backend::capabilities;
 use crate::commit;
 use crate::over::Why;
-use crate::session::Link;
+use crate::session::SessionInner;
 
 /// A session on ZooKeeper. Dropped without being closed it ends by its ttl, because it is not
 /// renewed any more.
 #[derive(Debug)]
 pub(crate) struct ZkSession {
-    link: Arc<Link>,
+    link: Arc<SessionInner>,
 }
 
 impl ZkSession {
-    pub(crate) fn new(link: Arc<Link>) -> Self {
+    pub(crate) fn new(link: Arc<SessionInner>) -> Self {
         Self { link }
     }
 }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use ha_core::runtime::Backoff;
 
-use crate::client::{Connection, FailureKind, Sign, Signs, State, TreeWatcher};
+use crate::client::{Connection, FailureKind, State, StateChanges, Status, TreeWatcher};
 use crate::over::Why;
-use crate::session::Link;
+use crate::session::SessionInner;
 
 /// The connection of a session as it is now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,22 +26,22 @@ impl Pulse {
     }
 }
 
-impl Link {
+impl SessionInner {
     /// Follows the connection until the session ends. `marker` watches the marker of the session.
-    pub(crate) async fn follow_pulse(self: Arc<Self>, mut signs: Signs, marker: TreeWatcher) {
+    pub(crate) async fn follow_pulse(self: Arc<Self>, mut changes: StateChanges, marker: TreeWatcher) {
         let mut marker = Some(marker);
         let mut unproven = None;
         loop {
             tokio::select! {
                 biased;
                 () = self.over.begun() => return,
-                state = signs.next() => {
+                state = changes.next() => {
                     self.pulse.send_replace(Pulse { is_connected: false, epoch: state.epoch });
                     marker = None;
                     if !self.accept(&state) {
                         return;
                     }
-                    unproven = (state.sign == Sign::Connected).then_some(state.epoch);
+                    unproven = (state.status == Status::Connected).then_some(state.epoch);
                 }
                 watcher = self.wait_for_proof(), if unproven.is_some() => {
                     marker = watcher;
@@ -64,9 +64,9 @@ impl Link {
     /// grants run out.
     fn accept(self: &Arc<Self>, state: &State) -> bool {
         let is_short = self.ttl.is_some_and(|ttl| state.granted < ttl);
-        if state.sign == Sign::Ended {
+        if state.status == Status::Ended {
             self.end(Why::Lost);
-        } else if state.sign == Sign::Connected && is_short {
+        } else if state.status == Status::Connected && is_short {
             tracing::error!(
                 session = %self.id, ttl = ?self.ttl, granted = ?state.granted,
                 "the servers grant a shorter ttl than before: was maxSessionTimeout lowered, or is it another one on \

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use ha_core::{Error, ErrorKind};
 
-use crate::client::{Access, Connection, Failure, FailureKind, Life, Login, OneWatcher, Settings, Step};
+use crate::client::{
+    Access, Connection, CreateMode, Failure, FailureKind, Login, NodeWatcher, Settings, Step,
+};
 
 /// To read, write, create, delete and administer.
 pub const ALL: i32 = 31;
@@ -33,7 +35,7 @@ pub struct Node {
 
 /// A watch of one node that tells one change.
 #[derive(Debug)]
-pub struct Watcher(OneWatcher);
+pub struct Watcher(NodeWatcher);
 
 impl Watcher {
     /// Waits until the node changes.
@@ -51,8 +53,8 @@ impl Client {
         let settings = Settings {
             servers: servers.to_vec(),
             tls: None,
-            login: Login::Nobody,
-            access: Access::Everybody,
+            login: Login::Anonymous,
+            access: Access::Open,
             silence: ttl,
         };
         Connection::open(&Arc::new(settings), ttl, ttl).await.map(Self).map_err(told)
@@ -92,7 +94,7 @@ impl Client {
     /// # Errors
     /// If the server refuses it.
     pub async fn create(&self, path: &str, data: &[u8]) -> Result<(), Error> {
-        self.create_as(path, data, Life::Persistent).await.map(drop)
+        self.create_as(path, data, CreateMode::Persistent).await.map(drop)
     }
 
     /// Creates a node that goes with the session, unless it exists.
@@ -100,7 +102,7 @@ impl Client {
     /// # Errors
     /// If the server refuses it.
     pub async fn own(&self, path: &str) -> Result<(), Error> {
-        self.create_as(path, b"", Life::Ephemeral).await.map(drop)
+        self.create_as(path, b"", CreateMode::Ephemeral).await.map(drop)
     }
 
     /// Creates a node that goes with the session, with a number behind its name; returns its path.
@@ -108,11 +110,11 @@ impl Client {
     /// # Errors
     /// If the server refuses it.
     pub async fn own_in_order(&self, path: &str) -> Result<String, Error> {
-        self.create_as(path, b"", Life::EphemeralInOrder).await
+        self.create_as(path, b"", CreateMode::EphemeralSequential).await
     }
 
-    async fn create_as(&self, path: &str, data: &[u8], life: Life) -> Result<String, Error> {
-        match self.0.create(path, data, life).await {
+    async fn create_as(&self, path: &str, data: &[u8], mode: CreateMode) -> Result<String, Error> {
+        match self.0.create(path, data, mode).await {
             Err(failure) if failure.kind == FailureKind::Exists => Ok(path.to_owned()),
             created => created.map_err(told),
         }
@@ -200,7 +202,7 @@ impl Client {
         let create = |(path, data, is_owned)| Step::Create {
             path,
             data,
-            life: if is_owned { Life::Ephemeral } else { Life::Persistent },
+            mode: if is_owned { CreateMode::Ephemeral } else { CreateMode::Persistent },
         };
         self.transaction(&nodes.into_iter().map(create).collect::<Vec<_>>()).await
     }

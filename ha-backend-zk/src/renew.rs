@@ -8,12 +8,12 @@ use ha_core::{Error, ErrorKind};
 
 use crate::client::{Failure, FailureKind};
 use crate::over::Why;
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::sync::lock;
 
 const OPERATION: &str = "renew the session";
 
-impl Link {
+impl SessionInner {
     /// Renews the session once.
     pub(crate) async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
         self.check(OPERATION)?;

@@ -12,14 +12,14 @@ use ha_core::runtime::Backoff;
 
 use crate::client::{Connection, Failure, FailureKind};
 use crate::over::Why;
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::txn::Plan;
 
 /// The session is over, so that nothing can be found out any more, and nothing can be done either.
 #[derive(Debug)]
 pub(crate) struct Lost(pub(crate) Why);
 
-impl Link {
+impl SessionInner {
     /// Finds out what became of a request that was guarded by `fence`: at which revision it was
     /// done, or `None` if it was not and will not be.
     pub(crate) async fn resolve(
@@ -68,7 +68,7 @@ impl Link {
                     self.end(Why::Lost);
                     return None;
                 }
-                FailureKind::OtherVersion => self.learn_fence(&connection, fence).await.err(),
+                FailureKind::BadVersion => self.learn_fence(&connection, fence).await.err(),
                 _ => Some(failure),
             };
             if let Some(failure) = failure {

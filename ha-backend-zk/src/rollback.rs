@@ -25,7 +25,7 @@ const ASK_AGAIN: Duration = Duration::from_secs(1);
 
 /// What one backend, with all its sessions, knows of the store.
 #[derive(Debug, Default)]
-pub(crate) struct Continuity(Mutex<State>);
+pub(crate) struct RollbackDetector(Mutex<State>);
 
 #[derive(Clone, Debug, Default)]
 struct State {
@@ -41,7 +41,7 @@ struct State {
     hold: Duration,
 }
 
-impl Continuity {
+impl RollbackDetector {
     /// Notes that grants can last for `ttl`.
     pub(crate) fn expect_ttl(&self, ttl: Duration) {
         let mut state = lock(&self.0);
@@ -125,7 +125,7 @@ fn is_later(version: i32, than: i32) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::Continuity;
+    use super::RollbackDetector;
     use crate::client::Stat;
     use ha_core::runtime::Instant;
     use std::time::Duration;
@@ -140,49 +140,45 @@ mod tests {
 
     #[test]
     fn writes_may_be_answered_in_any_order_but_none_from_before_what_was_known_when_it_was_sent() {
-        let continuity = Continuity::default();
-        assert_eq!(continuity.judge("a", None, left(7, 100), at(0)), 0);
-        assert_eq!(continuity.judge("a", Some(5), left(6, 90), at(0)), 0, "it was sent before");
-        assert_eq!((continuity.beat("a"), continuity.known()), (Some(7), 100));
-        assert_eq!(
-            continuity.judge("a", Some(7), left(7, 101), at(0)),
-            1,
-            "a later transaction hides nothing"
-        );
-        assert_eq!(continuity.judge("a", Some(9), left(8, 102), at(0)), 1, "it is the same break");
+        let rollback = RollbackDetector::default();
+        assert_eq!(rollback.judge("a", None, left(7, 100), at(0)), 0);
+        assert_eq!(rollback.judge("a", Some(5), left(6, 90), at(0)), 0, "it was sent before");
+        assert_eq!((rollback.beat("a"), rollback.known()), (Some(7), 100));
+        assert_eq!(rollback.judge("a", Some(7), left(7, 101), at(0)), 1, "a later transaction hides nothing");
+        assert_eq!(rollback.judge("a", Some(9), left(8, 102), at(0)), 1, "it is the same break");
     }
 
     #[test]
     fn what_is_noticed_at_one_node_is_noticed_at_all() {
-        let continuity = Continuity::default();
-        continuity.judge("a", None, left(7, 100), at(0));
-        continuity.judge("b", None, left(3, 101), at(0));
-        assert_eq!(continuity.judge("a", Some(7), left(2, 90), at(0)), 1);
-        assert_eq!(continuity.beat("b"), None);
-        assert_eq!(continuity.judge("b", Some(3), left(1, 91), at(0)), 1, "it is the same break");
-        assert_eq!(continuity.judge("b", Some(1), left(1, 92), at(0)), 2, "it is another one");
+        let rollback = RollbackDetector::default();
+        rollback.judge("a", None, left(7, 100), at(0));
+        rollback.judge("b", None, left(3, 101), at(0));
+        assert_eq!(rollback.judge("a", Some(7), left(2, 90), at(0)), 1);
+        assert_eq!(rollback.beat("b"), None);
+        assert_eq!(rollback.judge("b", Some(3), left(1, 91), at(0)), 1, "it is the same break");
+        assert_eq!(rollback.judge("b", Some(1), left(1, 92), at(0)), 2, "it is another one");
     }
 
     #[test]
     fn versions_go_on_below_zero() {
-        let continuity = Continuity::default();
-        continuity.judge("a", None, left(i32::MAX, 9), at(0));
-        assert_eq!(continuity.judge("a", Some(i32::MAX), left(i32::MIN, 10), at(0)), 0);
-        assert_eq!(continuity.judge("a", Some(i32::MIN), left(i32::MAX, 11), at(0)), 1);
+        let rollback = RollbackDetector::default();
+        rollback.judge("a", None, left(i32::MAX, 9), at(0));
+        assert_eq!(rollback.judge("a", Some(i32::MAX), left(i32::MIN, 10), at(0)), 0);
+        assert_eq!(rollback.judge("a", Some(i32::MIN), left(i32::MAX, 11), at(0)), 1);
     }
 
     #[test]
     fn a_break_holds_grants_back_until_the_store_has_come_back_to_where_it_was() {
-        let continuity = Continuity::default();
-        continuity.expect_ttl(Duration::from_secs(10));
-        continuity.judge("a", None, left(5, 100), at(0));
-        assert_eq!(continuity.hold(at(0)), None);
-        assert_eq!(continuity.judge("a", Some(5), left(2, 40), at(0)), 1);
-        continuity.saw(0, 500);
-        assert_eq!(continuity.known(), 40, "what an old session saw is void");
-        assert_eq!(continuity.lineage(at(0)).hold_until(), Some(at(10)));
-        assert_eq!(continuity.hold(at(10)), Some(at(11)), "its tokens would be smaller than those of before");
-        continuity.judge("a", Some(2), left(3, 101), at(10));
-        assert_eq!(continuity.hold(at(10)), None);
+        let rollback = RollbackDetector::default();
+        rollback.expect_ttl(Duration::from_secs(10));
+        rollback.judge("a", None, left(5, 100), at(0));
+        assert_eq!(rollback.hold(at(0)), None);
+        assert_eq!(rollback.judge("a", Some(5), left(2, 40), at(0)), 1);
+        rollback.saw(0, 500);
+        assert_eq!(rollback.known(), 40, "what an old session saw is void");
+        assert_eq!(rollback.lineage(at(0)).hold_until(), Some(at(10)));
+        assert_eq!(rollback.hold(at(10)), Some(at(11)), "its tokens would be smaller than those of before");
+        rollback.judge("a", Some(2), left(3, 101), at(10));
+        assert_eq!(rollback.hold(at(10)), None);
     }
 }

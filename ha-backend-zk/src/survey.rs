@@ -27,9 +27,9 @@ const SOUND: [u32; 3] = [3, 9, 4];
 
 /// What one process has learned of its servers. They are asked once.
 #[derive(Debug, Default)]
-pub(crate) struct Survey(OnceCell<Option<Duration>>);
+pub(crate) struct ServerInfo(OnceCell<Option<Duration>>);
 
-impl Survey {
+impl ServerInfo {
     /// Asks the servers, unless that was done, and warns of what is known of their release.
     pub(crate) async fn take(&self, settings: &Settings) {
         self.0.get_or_init(|| async { timeout(PATIENCE, survey(settings)).await.ok().flatten() }).await;

@@ -13,7 +13,7 @@ struct Open<F: Future> {
 }
 
 /// The results of all futures, which are polled in their order from the first poll on.
-pub(crate) async fn together<F: Future>(futures: impl IntoIterator<Item = F>) -> Vec<F::Output> {
+pub(crate) async fn pipeline<F: Future>(futures: impl IntoIterator<Item = F>) -> Vec<F::Output> {
     let open = |future| Open { future: Box::pin(future), result: None };
     let mut all: Vec<Open<F>> = futures.into_iter().map(open).collect();
     poll_fn(|cx| {
@@ -34,7 +34,7 @@ pub(crate) async fn together<F: Future>(futures: impl IntoIterator<Item = F>) ->
 
 #[cfg(test)]
 mod tests {
-    use super::together;
+    use super::pipeline;
     use std::cell::RefCell;
 
     /// Notes when it begins, and takes so many polls more.
@@ -49,8 +49,8 @@ mod tests {
     #[tokio::test]
     async fn all_begin_in_order_and_none_is_polled_again_once_it_is_done() {
         let begun = RefCell::new(Vec::new());
-        assert_eq!(together([3, 0, 1].map(|number| one(number, &begun))).await, [3, 0, 1]);
+        assert_eq!(pipeline([3, 0, 1].map(|number| one(number, &begun))).await, [3, 0, 1]);
         assert_eq!(*begun.borrow(), [3, 0, 1]);
-        assert!(together(Vec::<std::future::Ready<()>>::new()).await.is_empty());
+        assert!(pipeline(Vec::<std::future::Ready<()>>::new()).await.is_empty());
     }
 }

@@ -13,7 +13,7 @@ use ha_core::spi::{
 };
 use ha_core::{Error, ErrorKind};
 
-use crate::client::{Failure, FailureKind, Life, MultiFailure, Stat, Step};
+use crate::client::{CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
 use crate::keys::Layout;
 use crate::session::owned::bytes_of;
 use crate::stamp::{Detail, session_text};
@@ -117,7 +117,7 @@ impl Plan {
                     // Nothing else checks for an absence: who watches sees nothing, because both
                     // are done at one instant.
                     let create =
-                        Step::Create { path: path.clone(), data: Vec::new(), life: Life::Persistent };
+                        Step::Create { path: path.clone(), data: Vec::new(), mode: CreateMode::Persistent };
                     self.add(key, create);
                     self.add(key, Step::Delete { path });
                 }
@@ -140,7 +140,7 @@ impl Plan {
     fn add_operation(&mut self, number: usize, operation: &Operation, layout: &Layout) -> Result<(), Error> {
         let detail = match operation {
             Operation::Create { key, value, owned, naming } => {
-                let life = if *owned { Life::Ephemeral } else { Life::Persistent };
+                let mode = if *owned { CreateMode::Ephemeral } else { CreateMode::Persistent };
                 let companion = match naming {
                     Naming::Unique => String::new(),
                     _ => format!("{}.{number}", self.operation),
@@ -149,10 +149,10 @@ impl Plan {
                 self.collections.insert(layout.collection(key.collection()));
                 let path = layout.entry(key);
                 self.owned_bytes += if *owned { owned_bytes(&path, &companion, layout) } else { 0 };
-                self.add(key, Step::Create { path, data, life });
+                self.add(key, Step::Create { path, data, mode });
                 if !companion.is_empty() {
                     let path = layout.companion(&companion);
-                    self.add(key, Step::Create { path, data: Vec::new(), life });
+                    self.add(key, Step::Create { path, data: Vec::new(), mode });
                 }
                 Some(Detail { version: 0, owner: if *owned { self.session } else { 0 }, companion })
             }
@@ -225,14 +225,14 @@ impl Plan {
 
     /// What it means that a step was refused.
     pub(crate) fn refused(&self, failed: MultiFailure) -> Refused {
-        use FailureKind::{Exists, NoNode, OtherVersion};
+        use FailureKind::{BadVersion, Exists, NoNode};
         let MultiFailure { step: Some(step), failure } = failed else {
             return Refused::Failed(failed.failure);
         };
         if step == 0 {
             return match failure.kind {
                 NoNode => Refused::Over,
-                OtherVersion => Refused::Fenced,
+                BadVersion => Refused::Fenced,
                 _ => Refused::Failed(failure),
             };
         }
@@ -241,7 +241,7 @@ impl Plan {
         };
         match (refused, failure.kind) {
             (Step::Create { .. }, NoNode) => Refused::NoParent(key.clone()),
-            (_, NoNode | Exists | OtherVersion) => Refused::Conflict(key.clone()),
+            (_, NoNode | Exists | BadVersion) => Refused::Conflict(key.clone()),
             _ => Refused::Failed(failure),
         }
     }

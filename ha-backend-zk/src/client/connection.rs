@@ -8,9 +8,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use super::jute::{Answer, Request};
 use super::servers::{Access, Refusal, Servers, Settings, Ticket};
-use super::session::{Order, Orders, Question, Session, Sign, State, Wanted};
-use super::watches::{Hearer, OneWatcher, TreeWatcher};
-use super::{Children, Failure, FailureKind, Life, MultiFailure, Node, Reading, Stat, Step};
+use super::session::{Order, Orders, Question, Session, State, Status, Wanted};
+use super::watches::{Listener, NodeWatcher, TreeWatcher};
+use super::{Children, CreateMode, Failure, FailureKind, MultiFailure, Node, Reading, Stat, Step};
 
 /// The kinds of requests.
 const CREATE: i32 = 1;
@@ -71,7 +71,7 @@ impl Connection {
         };
         let (urgent, urgent_orders) = mpsc::unbounded_channel();
         let (orders, usual_orders) = mpsc::unbounded_channel();
-        let now = State { sign: Sign::Connected, epoch: 1, granted: line.granted, trouble: None };
+        let now = State { status: Status::Connected, epoch: 1, granted: line.granted, last_failure: None };
         let (state, seen) = watch::channel(now);
         let connection =
             Self { urgent, orders, state: seen, session: ticket.session, access: settings.access };
@@ -92,8 +92,8 @@ impl Connection {
     }
 
     /// All changes of the connection since the session began, also once this is dropped.
-    pub(crate) fn signs(&self) -> Signs {
-        Signs(self.state.clone())
+    pub(crate) fn changes(&self) -> StateChanges {
+        StateChanges(self.state.clone())
     }
 
     async fn ask(&self, request: Request) -> Result<Answer, Failure> {
@@ -119,7 +119,7 @@ impl Connection {
     }
 
     /// The same, ahead of all that waits to be sent.
-    pub(crate) async fn multi_at_once(&self, steps: &[Step]) -> Result<Vec<Option<Stat>>, MultiFailure> {
+    pub(crate) async fn multi_urgently(&self, steps: &[Step]) -> Result<Vec<Option<Stat>>, MultiFailure> {
         let answer = self.order(&self.urgent, self.transaction(steps), None).await;
         results(answer.map_err(MultiFailure::of_all)?, steps.len())
     }
@@ -128,8 +128,8 @@ impl Connection {
         let head = |request: Request, kind: i32| request.int(kind).flag(false).int(NONE);
         let steps = steps.iter().fold(Request::new(MULTI), |request, step| match step {
             Step::Check { path, version } => head(request, CHECK).text(path).int(version.unwrap_or(ANY)),
-            Step::Create { path, data, life } => {
-                self.creation(head(request, life.creation()), path, data, *life)
+            Step::Create { path, data, mode } => {
+                self.creation(head(request, mode.creation()), path, data, *mode)
             }
             Step::Set { path, data, version } => {
                 head(request, SET_DATA).text(path).bytes(data).int(version.unwrap_or(ANY))
@@ -139,17 +139,17 @@ impl Connection {
         end(steps)
     }
 
-    fn creation(&self, request: Request, path: &str, data: &[u8], life: Life) -> Request {
+    fn creation(&self, request: Request, path: &str, data: &[u8], mode: CreateMode) -> Request {
         let (scheme, id) = match self.access {
-            Access::Everybody => ("world", "anyone"),
+            Access::Open => ("world", "anyone"),
             Access::Creator => ("auth", ""),
         };
-        permissions(request.text(path).bytes(data), EVERYTHING, scheme, id).int(life.flags())
+        permissions(request.text(path).bytes(data), EVERYTHING, scheme, id).int(mode.flags())
     }
 
     /// Creates a node, and returns its path.
-    pub(crate) async fn create(&self, path: &str, data: &[u8], life: Life) -> Result<String, Failure> {
-        let request = self.creation(Request::new(life.creation()), path, data, life);
+    pub(crate) async fn create(&self, path: &str, data: &[u8], mode: CreateMode) -> Result<String, Failure> {
+        let request = self.creation(Request::new(mode.creation()), path, data, mode);
         Ok(self.ask(request).await?.text()?)
     }
 
@@ -196,8 +196,8 @@ impl Connection {
     }
 
     /// Watches a node, which need not exist, and reads it: in one flight if it does.
-    pub(crate) async fn watch_node(&self, path: &str) -> Result<(Option<Node>, OneWatcher), Failure> {
-        let watcher = |change, created| OneWatcher::new(change, self.orders.downgrade(), path, created);
+    pub(crate) async fn watch_node(&self, path: &str) -> Result<(Option<Node>, NodeWatcher), Failure> {
+        let watcher = |change, created| NodeWatcher::new(change, self.orders.downgrade(), path, created);
         // A watch that comes with data needs a node.
         let (read, change) = self.watch_by(GET_DATA, path).await;
         if let Some(answer) = present(read)? {
@@ -212,17 +212,18 @@ impl Connection {
     }
 
     async fn watch_by(&self, kind: i32, path: &str) -> (Result<Answer, Failure>, oneshot::Receiver<i32>) {
-        let (hearer, change) = oneshot::channel();
+        let (listener, change) = oneshot::channel();
         let is_for_absent = kind == EXISTS;
-        let wanted = Wanted { path: path.to_owned(), hearer: Hearer::Node(hearer), is_for_absent };
+        let wanted = Wanted { path: path.to_owned(), listener: Listener::Node(listener), is_for_absent };
         let request = Request::new(kind).text(path).flag(true);
         (self.order(&self.orders, request, Some(wanted)).await, change)
     }
 
     /// Watches a node and all below it.
     pub(crate) async fn watch_tree(&self, path: &str) -> Result<TreeWatcher, Failure> {
-        let (hearer, changes) = mpsc::unbounded_channel();
-        let wanted = Wanted { path: path.to_owned(), hearer: Hearer::Tree(hearer), is_for_absent: false };
+        let (listener, changes) = mpsc::unbounded_channel();
+        let wanted =
+            Wanted { path: path.to_owned(), listener: Listener::Tree(listener), is_for_absent: false };
         let request = Request::new(ADD_WATCH).text(path).int(RECURSIVE);
         match self.order(&self.orders, request, Some(wanted)).await {
             Ok(_) => Ok(TreeWatcher::new(changes, self.orders.downgrade(), path)),
@@ -259,7 +260,7 @@ impl fmt::Debug for Connection {
     }
 }
 
-impl Life {
+impl CreateMode {
     /// The kind of request that creates such a node.
     fn creation(self) -> i32 {
         if self == Self::Container { CREATE_CONTAINER } else { CREATE }
@@ -269,7 +270,7 @@ impl Life {
         match self {
             Self::Persistent => 0,
             Self::Ephemeral => 1,
-            Self::EphemeralInOrder => 3,
+            Self::EphemeralSequential => 3,
             Self::Container => 4,
         }
     }
@@ -277,9 +278,9 @@ impl Life {
 
 /// The changes of a connection, without keeping the session open.
 #[derive(Clone, Debug)]
-pub(crate) struct Signs(watch::Receiver<State>);
+pub(crate) struct StateChanges(watch::Receiver<State>);
 
-impl Signs {
+impl StateChanges {
     /// Waits for a change that was not told yet, and tells the latest one.
     ///
     /// # Cancel safety
@@ -294,7 +295,7 @@ impl Signs {
 
     /// Waits until a server has said that the session is over.
     pub(crate) async fn ended(&mut self) {
-        if self.0.wait_for(|state| state.sign == Sign::Ended).await.is_err() {
+        if self.0.wait_for(|state| state.status == Status::Ended).await.is_err() {
             std::future::pending::<()>().await;
         }
     }

@@ -23,10 +23,10 @@ mod watches;
 use bytes::Bytes;
 
 pub(crate) use crate::error::{Failure, FailureKind, MultiFailure};
-pub(crate) use connection::{Connection, Signs};
+pub(crate) use connection::{Connection, StateChanges};
 pub(crate) use servers::{Access, Login, Settings, Wire, close_after_login};
-pub(crate) use session::{Sign, State};
-pub(crate) use watches::{OneWatcher, Told, TreeWatcher};
+pub(crate) use session::{State, Status};
+pub(crate) use watches::{NodeEvent, NodeWatcher, TreeWatcher};
 
 /// What the server knows of a node beside its data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -71,12 +71,12 @@ pub(crate) struct Reading {
 
 /// How long a node lives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Life {
+pub(crate) enum CreateMode {
     Persistent,
     /// As long as the session.
     Ephemeral,
     /// As long as the session, with a number behind its name that grows.
-    EphemeralInOrder,
+    EphemeralSequential,
     /// Until it is empty again.
     Container,
 }
@@ -106,7 +106,7 @@ pub(crate) enum Step {
     Create {
         path: String,
         data: Vec<u8>,
-        life: Life,
+        mode: CreateMode,
     },
     Set {
         path: String,

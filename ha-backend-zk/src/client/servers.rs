@@ -35,7 +35,7 @@ const LOGIN_NUMBER: i32 = -4;
 /// Who may touch what we create.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
-    Everybody,
+    Open,
     /// All who log in as we do.
     Creator,
 }
@@ -43,7 +43,7 @@ pub(crate) enum Access {
 /// How to log in.
 #[derive(Clone, Debug)]
 pub(crate) enum Login {
-    Nobody,
+    Anonymous,
     Digest(String, Secret),
     Sasl(String, Secret),
 }
@@ -202,7 +202,7 @@ impl Servers {
             Ok(Err(Obstacle::Over)) => Err(Refusal::Over),
             Ok(Err(Obstacle::Refused(failure))) if failure.kind == FailureKind::Denied => {
                 let place = match &self.settings.login {
-                    Login::Nobody => format!("at {server}"),
+                    Login::Anonymous => format!("at {server}"),
                     Login::Digest(user, _) | Login::Sasl(user, _) => format!("as {user:?} at {server}"),
                 };
                 Err(Refusal::Failed(failure.at(&place)))
@@ -281,7 +281,7 @@ impl Line {
 
     async fn log_in(&mut self, login: &Login) -> Result<(), Obstacle> {
         match login {
-            Login::Nobody => Ok(()),
+            Login::Anonymous => Ok(()),
             Login::Digest(user, password) => {
                 let identity = format!("{user}:{}", password.expose());
                 let request = Request::new(LOGIN).int(0).text("digest").text(&identity);

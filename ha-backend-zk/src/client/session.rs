@@ -27,7 +27,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::jute::{Answer, Malformed, Request};
 use super::servers::{Line, Refusal, Servers, Settings, Ticket, next_answer, read};
-use super::watches::{Hearer, Scope, Watches};
+use super::watches::{Listener, Scope, Watches};
 use super::{Failure, FailureKind};
 
 /// How many requests may be under way, and how many bytes of them. Renewals wait behind no more
@@ -50,7 +50,7 @@ const EXPIRED: i32 = -112;
 
 /// What became of the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sign {
+pub(crate) enum Status {
     Connected,
     Disconnected,
     /// A server has said that the session is over.
@@ -60,13 +60,13 @@ pub(crate) enum Sign {
 /// The connection of a session as it is now.
 #[derive(Clone, Debug)]
 pub(crate) struct State {
-    pub(crate) sign: Sign,
+    pub(crate) status: Status,
     /// Grows with every change.
     pub(crate) epoch: u64,
     /// The ttl that the servers grant now: each new connection negotiates it again.
     pub(crate) granted: Duration,
     /// Why the latest attempt to connect failed.
-    pub(crate) trouble: Option<Failure>,
+    pub(crate) last_failure: Option<Failure>,
 }
 
 /// What the handles of a session tell its task.
@@ -81,7 +81,7 @@ pub(super) enum Order {
 #[derive(Debug)]
 pub(super) struct Wanted {
     pub(super) path: String,
-    pub(super) hearer: Hearer,
+    pub(super) listener: Listener,
     /// Whether the server also watches a node that does not exist.
     pub(super) is_for_absent: bool,
 }
@@ -167,15 +167,15 @@ impl Session {
             let (cut, waiting) = self.serve(line).await;
             let Cut::Broken(error) = cut else { break };
             tracing::debug!(server = %address, %error, "the connection broke");
-            self.note(Sign::Disconnected, None);
+            self.note(Status::Disconnected, None);
             // After the change was noted, so that all who are told can see it.
             let failure = Failure::new(FailureKind::Unknown, format_args!("the connection broke: {error}"));
             waiting.into_iter().for_each(|waiting| waiting.refuse(&failure));
             let Some(next) = self.reconnect(address).await else { break };
-            self.note(Sign::Connected, Some(next.granted));
+            self.note(Status::Connected, Some(next.granted));
             line = next;
         }
-        self.note(Sign::Ended, None);
+        self.note(Status::Ended, None);
         let over = Failure::new(FailureKind::Ended, "the session is over");
         self.orders.urgent.close();
         self.orders.usual.close();
@@ -187,12 +187,12 @@ impl Session {
         }
     }
 
-    fn note(&self, sign: Sign, granted: Option<Duration>) {
+    fn note(&self, status: Status, granted: Option<Duration>) {
         self.state.send_modify(|state| {
-            state.sign = sign;
+            state.status = status;
             state.epoch += 1;
             state.granted = granted.unwrap_or(state.granted);
-            state.trouble = None;
+            state.last_failure = None;
         });
     }
 
@@ -216,7 +216,7 @@ impl Session {
             }
             tracing::debug!(%failure, "no server takes the session yet");
             self.state.send_if_modified(|state| {
-                state.trouble = Some(failure.clone());
+                state.last_failure = Some(failure.clone());
                 false
             });
             // Each attempt that gets as far as the login keeps the session alive. One that cannot
@@ -368,7 +368,7 @@ impl Talk {
             Order::Ask(question) if question.answer.is_closed() => {}
             Order::Ask(Question { request, watch, answer }) => {
                 if let Some(wanted) = &watch {
-                    self.watches.ask(wanted.hearer.scope(), &wanted.path);
+                    self.watches.ask(wanted.listener.scope(), &wanted.path);
                 }
                 self.send(request, Then::Tell { watch, answer });
             }
@@ -449,10 +449,10 @@ impl Talk {
             Then::Close if code == 0 => return Err(Cut::Closed),
             Then::Close | Then::Forget => {}
             Then::Tell { watch, answer: caller } => {
-                let watched = watch.map(|Wanted { path, hearer, is_for_absent }| {
-                    let scope = hearer.scope();
+                let watched = watch.map(|Wanted { path, listener, is_for_absent }| {
+                    let scope = listener.scope();
                     let is_on = code == 0 || code == NO_NODE && is_for_absent;
-                    self.watches.answered(scope, &path, is_on.then_some(hearer));
+                    self.watches.answered(scope, &path, is_on.then_some(listener));
                     (scope, path)
                 });
                 let result = if code == 0 { Ok(answer) } else { Err(Failure::refused(code)) };

@@ -8,7 +8,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-use super::{Access, Connection, FailureKind, Life, Login, Settings, Sign, Step};
+use super::{Access, Connection, CreateMode, FailureKind, Login, Settings, Status, Step};
 
 const SESSION: i64 = 0x0123_4567;
 const TTL: Duration = Duration::from_secs(2);
@@ -106,8 +106,8 @@ fn settings(servers: &[String]) -> Arc<Settings> {
     Arc::new(Settings {
         servers: servers.to_vec(),
         tls: None,
-        login: Login::Nobody,
-        access: Access::Everybody,
+        login: Login::Anonymous,
+        access: Access::Open,
         silence: Duration::from_secs(60),
     })
 }
@@ -186,7 +186,7 @@ async fn a_connection_that_is_cut_anywhere_leaves_the_request_in_doubt() {
     // A check that passed, and the end.
     let body = [&13_i32.to_be_bytes()[..], &[0; 5], &(-1_i32).to_be_bytes(), &[1], &(-1_i32).to_be_bytes()];
     let whole = answer(1, 0, &body.concat());
-    let mut signs = connection.signs();
+    let mut changes = connection.changes();
     for length in 0..whole.len() {
         let step = [Step::Check { path: "/a".to_owned(), version: None }];
         let (done, next) = tokio::join!(connection.multi(&step), async {
@@ -200,7 +200,7 @@ async fn a_connection_that_is_cut_anywhere_leaves_the_request_in_doubt() {
         client = next;
         let failed = done.unwrap_err();
         assert_eq!((failed.step, failed.failure.kind), (None, FailureKind::Unknown), "behind {length} bytes");
-        while signs.next().await.sign != Sign::Connected {}
+        while changes.next().await.status != Status::Connected {}
     }
     let step = [Step::Check { path: "/a".to_owned(), version: None }];
     let (done, ()) = tokio::join!(connection.multi(&step), async {
@@ -232,13 +232,14 @@ async fn a_greeting_that_is_cut_or_absurd_is_no_session() {
 async fn what_is_asked_while_there_is_no_connection_was_never_sent() {
     let server = Server::start().await;
     let (connection, client) = begin(&server).await;
-    let mut signs = connection.signs();
+    let mut changes = connection.changes();
     drop(client);
-    assert_eq!(signs.next().await.sign, Sign::Disconnected);
-    let failure = timeout(LONG, connection.create("/a", b"", Life::Persistent)).await.unwrap().unwrap_err();
+    assert_eq!(changes.next().await.status, Status::Disconnected);
+    let failure =
+        timeout(LONG, connection.create("/a", b"", CreateMode::Persistent)).await.unwrap().unwrap_err();
     assert_eq!(failure.kind, FailureKind::NotSent);
     let (mut client, _) = server.greet(SESSION, TTL).await;
-    assert_eq!(signs.next().await.sign, Sign::Connected);
+    assert_eq!(changes.next().await.status, Status::Connected);
     drop(connection);
     assert_eq!(client.asked().await.kind, CLOSE, "nothing of it comes later");
 }
@@ -247,11 +248,11 @@ async fn what_is_asked_while_there_is_no_connection_was_never_sent() {
 async fn the_ttl_is_the_one_that_the_latest_server_grants() {
     let server = Server::start().await;
     let (connection, client) = begin(&server).await;
-    let mut signs = connection.signs();
+    let mut changes = connection.changes();
     assert_eq!(connection.state().granted, TTL);
     drop(client);
     let _client = server.greet(SESSION, TTL / 4).await;
-    while signs.next().await.sign != Sign::Connected {}
+    while changes.next().await.status != Status::Connected {}
     assert_eq!(connection.state().granted, TTL / 4);
 }
 
@@ -259,16 +260,16 @@ async fn the_ttl_is_the_one_that_the_latest_server_grants() {
 async fn a_session_is_over_when_a_server_says_so_and_not_before() {
     let server = Server::start().await;
     let (connection, client) = begin(&server).await;
-    let mut signs = connection.signs();
+    let mut changes = connection.changes();
     drop(client);
     for _ in 0..3 {
         // It hangs up without a word, as one that has no leader.
         let mut client = server.accept().await;
         client.frame().await.unwrap();
-        assert_ne!(connection.state().sign, Sign::Ended);
+        assert_ne!(connection.state().status, Status::Ended);
     }
     server.greet(0, Duration::ZERO).await;
-    timeout(LONG, signs.ended()).await.unwrap();
+    timeout(LONG, changes.ended()).await.unwrap();
     assert_eq!(connection.get("/a").await.unwrap_err().kind, FailureKind::Ended);
 }
 
@@ -276,7 +277,7 @@ async fn a_session_is_over_when_a_server_says_so_and_not_before() {
 async fn a_session_that_is_dropped_is_closed_also_on_another_connection() {
     let server = Server::start().await;
     let (connection, mut client) = begin(&server).await;
-    let mut signs = connection.signs();
+    let mut changes = connection.changes();
     drop(connection);
     assert_eq!(client.asked().await.kind, CLOSE);
     // The answer is lost.
@@ -284,7 +285,7 @@ async fn a_session_that_is_dropped_is_closed_also_on_another_connection() {
     let (client, asked) = server.greet(SESSION, TTL).await;
     assert_eq!(asked, SESSION);
     client.close().await;
-    timeout(LONG, signs.ended()).await.unwrap();
+    timeout(LONG, changes.ended()).await.unwrap();
 }
 
 #[tokio::test]
@@ -340,7 +341,7 @@ async fn a_future_that_is_dropped_before_its_request_was_sent_takes_it_back() {
     let server = Server::start().await;
     let (connection, mut client) = begin(&server).await;
     {
-        let mut creating = std::pin::pin!(connection.create("/a", b"", Life::Persistent));
+        let mut creating = std::pin::pin!(connection.create("/a", b"", CreateMode::Persistent));
         let mut context = std::task::Context::from_waker(std::task::Waker::noop());
         assert!(Future::poll(creating.as_mut(), &mut context).is_pending());
     }
@@ -366,7 +367,7 @@ async fn renewals_overtake_what_waits_to_be_sent() {
         let connection = Arc::clone(&connection);
         tokio::spawn(async move {
             let step = [Step::Check { path: "/marker".to_owned(), version: None }];
-            connection.multi_at_once(&step).await.is_ok()
+            connection.multi_urgently(&step).await.is_ok()
         })
     };
     client.answer(first.number, -101, &[]).await;

@@ -18,13 +18,13 @@ const WRITTEN: i32 = 3;
 
 /// What a watch of one node has told.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Told {
+pub(crate) enum NodeEvent {
     /// The node that was created then was deleted.
     Deleted(u64),
     /// The node that was created then was written.
     Written(u64),
     /// Something else.
-    Otherwise,
+    Other,
 }
 
 /// What is watched.
@@ -38,14 +38,14 @@ pub(super) enum Scope {
 
 /// Who hears of a change.
 #[derive(Debug)]
-pub(super) enum Hearer {
+pub(super) enum Listener {
     /// Takes the kind of the change.
     Node(oneshot::Sender<i32>),
     /// Takes the paths of what has changed.
     Tree(mpsc::UnboundedSender<String>),
 }
 
-impl Hearer {
+impl Listener {
     pub(super) fn scope(&self) -> Scope {
         match self {
             Self::Node(_) => Scope::Node,
@@ -55,8 +55,8 @@ impl Hearer {
 
     fn is_gone(&self) -> bool {
         match self {
-            Self::Node(hearer) => hearer.is_closed(),
-            Self::Tree(hearer) => hearer.is_closed(),
+            Self::Node(listener) => listener.is_closed(),
+            Self::Tree(listener) => listener.is_closed(),
         }
     }
 }
@@ -67,7 +67,7 @@ pub(super) struct Watches(BTreeMap<Scope, BTreeMap<String, Watched>>);
 
 #[derive(Debug, Default)]
 struct Watched {
-    hearers: Vec<Hearer>,
+    listeners: Vec<Listener>,
     /// How many requests to watch it are not answered yet.
     asked: usize,
 }
@@ -79,24 +79,24 @@ impl Watches {
     }
 
     /// The server has answered: it watches the node for the hearer, or refuses to.
-    pub(super) fn answered(&mut self, scope: Scope, path: &str, hearer: Option<Hearer>) {
+    pub(super) fn answered(&mut self, scope: Scope, path: &str, listener: Option<Listener>) {
         let Some(watched) = self.0.get_mut(&scope).and_then(|all| all.get_mut(path)) else { return };
         watched.asked = watched.asked.saturating_sub(1);
-        watched.hearers.extend(hearer);
+        watched.listeners.extend(listener);
         self.tidy(scope, path);
     }
 
     /// A hearer has gone. Returns whether the server watches the node for no other one.
     pub(super) fn is_idle(&mut self, scope: Scope, path: &str) -> bool {
         let Some(watched) = self.0.get_mut(&scope).and_then(|all| all.get_mut(path)) else { return false };
-        watched.hearers.retain(|hearer| !hearer.is_gone());
+        watched.listeners.retain(|listener| !listener.is_gone());
         self.tidy(scope, path)
     }
 
     /// Forgets a node that is of no interest any more. Returns whether it was.
     fn tidy(&mut self, scope: Scope, path: &str) -> bool {
         let Some(all) = self.0.get_mut(&scope) else { return false };
-        let is_idle = all.get(path).is_some_and(|watched| watched.asked == 0 && watched.hearers.is_empty());
+        let is_idle = all.get(path).is_some_and(|watched| watched.asked == 0 && watched.listeners.is_empty());
         is_idle && all.remove(path).is_some()
     }
 
@@ -106,18 +106,19 @@ impl Watches {
             return;
         }
         let watched = self.0.get_mut(&Scope::Node).and_then(|nodes| nodes.get_mut(path));
-        for hearer in watched.map(|watched| std::mem::take(&mut watched.hearers)).unwrap_or_default() {
-            if let Hearer::Node(hearer) = hearer {
+        for listener in watched.map(|watched| std::mem::take(&mut watched.listeners)).unwrap_or_default() {
+            if let Listener::Node(listener) = listener {
                 // One that has gone does not want to know.
-                hearer.send(kind).ok();
+                listener.send(kind).ok();
             }
         }
         self.tidy(Scope::Node, path);
         let Some(trees) = self.0.get(&Scope::Tree) else { return };
         let ends = path.match_indices('/').map(|(at, _)| at).filter(|at| *at > 0).chain([path.len()]);
-        for hearer in ends.filter_map(|end| trees.get(&path[..end])).flat_map(|watched| &watched.hearers) {
-            if let Hearer::Tree(hearer) = hearer {
-                hearer.send(path.to_owned()).ok();
+        for listener in ends.filter_map(|end| trees.get(&path[..end])).flat_map(|watched| &watched.listeners)
+        {
+            if let Listener::Tree(listener) = listener {
+                listener.send(path.to_owned()).ok();
             }
         }
     }
@@ -170,14 +171,14 @@ impl TreeWatcher {
 
 /// A watch of one node that tells one change.
 #[derive(Debug)]
-pub(crate) struct OneWatcher {
+pub(crate) struct NodeWatcher {
     change: oneshot::Receiver<i32>,
     leaving: Leaving,
     /// When the node was created that is watched, if there is one.
     created: Option<u64>,
 }
 
-impl OneWatcher {
+impl NodeWatcher {
     pub(super) fn new(
         change: oneshot::Receiver<i32>,
         orders: mpsc::WeakUnboundedSender<Order>,
@@ -189,33 +190,33 @@ impl OneWatcher {
     }
 
     /// Waits until the node changes; for ever if the connection goes before.
-    pub(crate) async fn changed(mut self) -> Told {
+    pub(crate) async fn changed(mut self) -> NodeEvent {
         let Ok(kind) = (&mut self.change).await else { return std::future::pending().await };
         self.leaving.path = None;
         match (kind, self.created) {
-            (DELETED, Some(created)) => Told::Deleted(created),
-            (WRITTEN, Some(created)) => Told::Written(created),
-            _ => Told::Otherwise,
+            (DELETED, Some(created)) => NodeEvent::Deleted(created),
+            (WRITTEN, Some(created)) => NodeEvent::Written(created),
+            _ => NodeEvent::Other,
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{CREATED, DELETED, Hearer, Scope, WRITTEN, Watches};
+    use super::{CREATED, DELETED, Listener, Scope, WRITTEN, Watches};
     use tokio::sync::{mpsc, oneshot};
 
     fn watch_tree(watches: &mut Watches, path: &str) -> mpsc::UnboundedReceiver<String> {
-        let (hearer, changes) = mpsc::unbounded_channel();
+        let (listener, changes) = mpsc::unbounded_channel();
         watches.ask(Scope::Tree, path);
-        watches.answered(Scope::Tree, path, Some(Hearer::Tree(hearer)));
+        watches.answered(Scope::Tree, path, Some(Listener::Tree(listener)));
         changes
     }
 
     fn watch_node(watches: &mut Watches, path: &str) -> oneshot::Receiver<i32> {
-        let (hearer, change) = oneshot::channel();
+        let (listener, change) = oneshot::channel();
         watches.ask(Scope::Node, path);
-        watches.answered(Scope::Node, path, Some(Hearer::Node(hearer)));
+        watches.answered(Scope::Node, path, Some(Listener::Node(listener)));
         change
     }
 

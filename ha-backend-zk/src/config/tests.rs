@@ -19,8 +19,8 @@ fn a_url_says_where_who_and_how() {
 
 #[test]
 fn without_a_login_everything_is_open_and_with_one_it_is_opened_on_request() {
-    assert_eq!(parse("zk://h").unwrap().settings().unwrap().access, Access::Everybody);
-    assert_eq!(parse("zk://u:p@h?acl=open").unwrap().settings().unwrap().access, Access::Everybody);
+    assert_eq!(parse("zk://h").unwrap().settings().unwrap().access, Access::Open);
+    assert_eq!(parse("zk://u:p@h?acl=open").unwrap().settings().unwrap().access, Access::Open);
     assert_eq!(parse("zk://u:p@h?auth=sasl").unwrap().settings().unwrap().access, Access::Creator);
 }
 

@@ -12,9 +12,9 @@ use crate::client::{Children, Connection, Failure, FailureKind, Node, Reading};
 use crate::keys;
 use crate::over::Why;
 use crate::read::page::{PageRead, Shown, Wanted};
-use crate::session::Link;
-use crate::session::cache::Look;
-use crate::together::together;
+use crate::session::SessionInner;
+use crate::session::cache::CachedChildren;
+use crate::together::pipeline;
 
 /// How many bytes of paths one request asks for. A server takes a megabyte.
 const ASKED_BYTES_MAX: usize = 512 * 1024;
@@ -26,7 +26,7 @@ const OVERHEAD: usize = 24;
 /// How often a page is read that changes meanwhile.
 const ROUNDS_MAX: usize = 100;
 
-impl Link {
+impl SessionInner {
     /// Reads a page at one instant, not before this call unless it is relaxed.
     pub(crate) async fn list(
         self: &Arc<Self>,
@@ -135,7 +135,7 @@ impl Link {
         page: &PageRead,
         path: &str,
     ) -> Result<Option<Listing>, Failure> {
-        let Some(look) = page.up_to().and_then(|up_to| self.looks.up_to(path, up_to)) else {
+        let Some(look) = page.up_to().and_then(|up_to| self.children_cache.up_to(path, up_to)) else {
             return Ok(None);
         };
         let names: Vec<Name> = look.aged.iter().map(|(name, _)| name.clone()).collect();
@@ -146,7 +146,7 @@ impl Link {
         let reading = reading?;
         reading.nodes.iter().flatten().for_each(|node| self.saw(node.stat.modified));
         let gone = look.aged.into_iter().zip(&reading.nodes).filter(|(_, node)| node.is_none());
-        self.looks.forget(path, gone.map(|(aged, _)| aged));
+        self.children_cache.forget(path, gone.map(|(aged, _)| aged));
         let before = Children { names: Vec::new(), changed: look.changed };
         Ok(match page.shown(&before, &Wanted::all(names), &reading, floor, self.lineage()) {
             Shown::Whole(listing) => Some(listing),
@@ -194,7 +194,7 @@ impl Link {
         }
         let aged = wanted.names.iter().zip(&reading.nodes);
         let aged = aged.filter_map(|(name, node)| Some((name.clone(), node.as_ref()?.stat.created)));
-        self.looks.note(path, Look { changed: children.changed, aged: aged.collect() });
+        self.children_cache.note(path, CachedChildren { changed: children.changed, aged: aged.collect() });
     }
 
     /// Which nodes of the collection at `path` to read for the page.
@@ -270,7 +270,7 @@ pub(crate) async fn read_nodes(
         rest = later;
     }
     let mut nodes = VecDeque::with_capacity(paths.len());
-    for reading in together(requests.into_iter().map(|paths| connection.read(paths, None))).await {
+    for reading in pipeline(requests.into_iter().map(|paths| connection.read(paths, None))).await {
         nodes.extend(reading?.nodes);
     }
     Ok(nodes)

@@ -16,11 +16,11 @@ use tokio::sync::watch;
 
 use crate::client::{Connection, Failure, FailureKind, MultiFailure, Settings, Step};
 use crate::keys::Layout;
-use crate::made::Made;
+use crate::made::KnownPaths;
 use crate::over::{Over, Why};
 use crate::pulse::Pulse;
-use crate::rollback::Continuity;
-use crate::session::cache::Looks;
+use crate::rollback::RollbackDetector;
+use crate::session::cache::ChildrenCache;
 use crate::session::owned::Owned;
 use crate::slots::Slots;
 use crate::sync::lock;
@@ -29,7 +29,7 @@ use crate::sync::lock;
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// A session, or an observer, as everything that belongs to it sees it.
-pub(crate) struct Link {
+pub(crate) struct SessionInner {
     pub(crate) runtime: Arc<dyn Runtime>,
     pub(crate) settings: Arc<Settings>,
     pub(crate) layout: Layout,
@@ -48,15 +48,15 @@ pub(crate) struct Link {
     pub(crate) fence: AtomicI32,
     pub(crate) slots: Slots,
     pub(crate) owned: Owned,
-    pub(crate) collections: Made,
-    pub(crate) looks: Looks,
+    pub(crate) collections: KnownPaths,
+    pub(crate) children_cache: ChildrenCache,
     /// How many transactions were in doubt, because their answers were lost, until it was found out
     /// what became of them.
     pub(crate) doubts: AtomicU64,
     seen: AtomicU64,
     pub(crate) over: Over,
     pub(crate) pulse: watch::Sender<Pulse>,
-    pub(crate) continuity: Arc<Continuity>,
+    pub(crate) rollback: Arc<RollbackDetector>,
     /// The history that the session belongs to. In another one it is over.
     pub(crate) generation: u64,
     /// Until when the session lives without another renewal.
@@ -76,13 +76,13 @@ pub(crate) struct Parts {
     pub(crate) ttl: Option<Duration>,
     pub(crate) history: String,
     pub(crate) label: Vec<u8>,
-    pub(crate) continuity: Arc<Continuity>,
+    pub(crate) rollback: Arc<RollbackDetector>,
     pub(crate) generation: u64,
     pub(crate) deadline: Instant,
     pub(crate) connection: Connection,
 }
 
-impl Link {
+impl SessionInner {
     pub(crate) fn new(parts: Parts) -> Self {
         Self {
             marker: parts.layout.marker(parts.id.as_str()),
@@ -95,14 +95,14 @@ impl Link {
             ttl: parts.ttl,
             history: parts.history,
             label: parts.label,
-            continuity: parts.continuity,
+            rollback: parts.rollback,
             generation: parts.generation,
             deadline: Mutex::new(parts.deadline),
             fence: AtomicI32::new(0),
             slots: Slots::default(),
             owned: Owned::default(),
-            collections: Made::default(),
-            looks: Looks::default(),
+            collections: KnownPaths::default(),
+            children_cache: ChildrenCache::default(),
             doubts: AtomicU64::new(0),
             seen: AtomicU64::new(0),
             over: Over::default(),
@@ -123,13 +123,13 @@ impl Link {
 
     /// The lineage of an answer that is given now.
     pub(crate) fn lineage(&self) -> Lineage {
-        self.continuity.lineage(self.now())
+        self.rollback.lineage(self.now())
     }
 
     /// The session has seen `transaction`.
     pub(crate) fn saw(&self, transaction: u64) {
         self.seen.fetch_max(transaction, Ordering::Relaxed);
-        self.continuity.saw(self.generation, transaction);
+        self.rollback.saw(self.generation, transaction);
     }
 
     /// The latest transaction that the session has seen: what it reads from now on is not older, on
@@ -140,7 +140,7 @@ impl Link {
 
     /// Refuses `operation` once the session is over, or its history is.
     pub(crate) fn check(self: &Arc<Self>, operation: &'static str) -> Result<(), Error> {
-        if self.generation != self.continuity.generation() {
+        if self.generation != self.rollback.generation() {
             self.end(Why::History);
         }
         self.over.check(operation)
@@ -189,13 +189,13 @@ impl Link {
         match within(&*self.runtime, limit, connected).await {
             Some(Some(connection)) => Ok(connection),
             Some(None) => Err(Failure::new(FailureKind::Ended, "the session ends")),
-            None => Err(self.trouble()),
+            None => Err(self.last_failure()),
         }
     }
 
     /// Why there is no connection.
-    fn trouble(&self) -> Failure {
-        let trouble = self.connection().and_then(|connection| connection.state().trouble);
+    fn last_failure(&self) -> Failure {
+        let trouble = self.connection().and_then(|connection| connection.state().last_failure);
         trouble.unwrap_or_else(|| Failure::new(FailureKind::NotSent, "there is no connection to any server"))
     }
 
@@ -215,8 +215,8 @@ impl Link {
     }
 }
 
-impl fmt::Debug for Link {
+impl fmt::Debug for SessionInner {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Link").field("id", &self.id).field("ttl", &self.ttl).finish_non_exhaustive()
+        f.debug_struct("SessionInner").field("id", &self.id).field("ttl", &self.ttl).finish_non_exhaustive()
     }
 }

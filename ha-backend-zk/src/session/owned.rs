@@ -12,7 +12,7 @@ use ha_core::runtime::Instant;
 use ha_core::{Error, ErrorKind};
 
 use crate::client::Failure;
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::sync::lock;
 
 /// How many bytes of paths a session owns at most. With the default `jute.maxbuffer` the servers
@@ -97,7 +97,7 @@ impl Drop for Room<'_> {
     }
 }
 
-impl Link {
+impl SessionInner {
     /// Room for a commit that creates so many bytes of paths.
     pub(crate) async fn room(
         self: &Arc<Self>,

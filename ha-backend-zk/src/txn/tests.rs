@@ -2,7 +2,7 @@ use ha_core::ErrorKind;
 use ha_core::spi::{Collection, Key, Name, Naming, Page, Revision, Stamp, Txn};
 
 use super::{Plan, Refused};
-use crate::client::{Failure, FailureKind, Life, MultiFailure, Stat, Step};
+use crate::client::{CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
 use crate::keys::Layout;
 use crate::stamp::Detail;
 use crate::value::seal;
@@ -54,7 +54,7 @@ fn each_guard_is_a_step_and_reusable_names_are_guarded_by_their_companions() {
         [check(entry("a"), Some(2)), check(companion(), None)]
     );
     let absent = [
-        Step::Create { path: entry("a"), data: Vec::new(), life: Life::Persistent },
+        Step::Create { path: entry("a"), data: Vec::new(), mode: CreateMode::Persistent },
         Step::Delete { path: entry("a") },
     ];
     assert_eq!(steps(Txn::new().absent(key("a")).absent(key("a"))), absent);
@@ -74,9 +74,9 @@ fn operations_come_behind_all_guards_and_bring_their_companions_along() {
         steps(txn),
         [
             check(entry("d"), None),
-            Step::Create { path: entry("a"), data: seal("", b"1"), life: Life::Ephemeral },
-            Step::Create { path: entry("b"), data: seal("op.1.1", b"2"), life: Life::Persistent },
-            Step::Create { path: companion("op.1.1"), data: Vec::new(), life: Life::Persistent },
+            Step::Create { path: entry("a"), data: seal("", b"1"), mode: CreateMode::Ephemeral },
+            Step::Create { path: entry("b"), data: seal("op.1.1", b"2"), mode: CreateMode::Persistent },
+            Step::Create { path: companion("op.1.1"), data: Vec::new(), mode: CreateMode::Persistent },
             check(companion("s.1.0"), None),
             Step::Set { path: entry("d"), data: seal("s.1.0", b"3"), version: Some(2) },
             Step::Delete { path: companion("s.1.1") },
@@ -93,7 +93,7 @@ fn a_refused_step_means_what_it_is_about() {
         plan.refused(failed)
     };
     assert!(matches!(refused(0, FailureKind::NoNode), Refused::Over));
-    assert!(matches!(refused(0, FailureKind::OtherVersion), Refused::Fenced));
+    assert!(matches!(refused(0, FailureKind::BadVersion), Refused::Fenced));
     assert!(matches!(refused(1, FailureKind::NoNode), Refused::Conflict(conflict) if conflict == key("a")));
     assert!(matches!(refused(2, FailureKind::Exists), Refused::Conflict(conflict) if conflict == key("b")));
     assert!(matches!(refused(2, FailureKind::NoNode), Refused::NoParent(parent) if parent == key("b")));

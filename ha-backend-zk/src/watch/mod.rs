@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use crate::client::Failure;
 use crate::over::Why;
 use crate::pulse::Pulse;
-use crate::session::Link;
+use crate::session::SessionInner;
 use node::NodeWatch;
 use tree::TreeWatch;
 use view::View;
@@ -45,7 +45,7 @@ enum Stage {
 
 /// One watch.
 struct Watch {
-    link: Arc<Link>,
+    session: Arc<SessionInner>,
     target: Target,
     pulse: watch::Receiver<Pulse>,
     stage: Stage,
@@ -65,7 +65,7 @@ pub(crate) enum Target {
     Unknown,
 }
 
-impl Link {
+impl SessionInner {
     /// Watches `target` until the stream is dropped or the session is over.
     pub(crate) fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
         let target = match target {
@@ -77,7 +77,7 @@ impl Link {
         let stage = if matches!(target, Target::Unknown) { Stage::Ended } else { Stage::Idle };
         let watch = Watch {
             pulse: self.pulse.subscribe(),
-            link: Arc::clone(self),
+            session: Arc::clone(self),
             target,
             stage,
             view: View::default(),
@@ -94,7 +94,7 @@ impl Watch {
             if matches!(self.stage, Stage::Ended) {
                 return None;
             }
-            if self.link.over.why().is_some() {
+            if self.session.over.why().is_some() {
                 self.stage = Stage::Ended;
                 let event = self.farewell()?;
                 return Some((event, self));
@@ -107,12 +107,12 @@ impl Watch {
 
     /// What is told last: that the history is over, if it is.
     fn farewell(&self) -> Option<WatchEvent> {
-        let is_history = self.link.over.why() == Some(Why::History);
-        is_history.then(|| WatchEvent::Discontinuity(self.link.lineage()))
+        let is_history = self.session.over.why() == Some(Why::History);
+        is_history.then(|| WatchEvent::Discontinuity(self.session.lineage()))
     }
 
     async fn step(&mut self) -> Option<WatchEvent> {
-        let over = Arc::clone(&self.link);
+        let over = Arc::clone(&self.session);
         match std::mem::replace(&mut self.stage, Stage::Idle) {
             Stage::Ended => None,
             Stage::Idle => {
@@ -127,7 +127,7 @@ impl Watch {
                 let told = tokio::select! {
                     biased;
                     () = over.over.begun() => return None,
-                    // It cannot be gone: the link has it.
+                    // It cannot be gone: the session has it.
                     _ = pulse.wait_for(|pulse| pulse.epoch != epoch) => None,
                     told = self.tell(&mut source) => Some(told),
                 };
@@ -139,7 +139,7 @@ impl Watch {
                         event
                     }
                     Some(Err(failure)) => {
-                        tracing::debug!(session = %self.link.id, %failure, "a watch begins anew");
+                        tracing::debug!(session = %self.session.id, %failure, "a watch begins anew");
                         Some(WatchEvent::Interrupted)
                     }
                     None => Some(WatchEvent::Interrupted),
@@ -150,7 +150,7 @@ impl Watch {
 
     /// Whether the connection is still that of this epoch.
     fn is_current(&self, epoch: u64) -> bool {
-        self.link.connection().is_some_and(|connection| connection.state().epoch == epoch)
+        self.session.connection().is_some_and(|connection| connection.state().epoch == epoch)
     }
 
     /// Watches and reads, once there is a connection.
@@ -167,8 +167,8 @@ impl Watch {
             }
             Ok(_) => None,
             Err(failure) => {
-                tracing::debug!(session = %self.link.id, %failure, "cannot watch yet");
-                self.backoff.wait(&*self.link.runtime).await;
+                tracing::debug!(session = %self.session.id, %failure, "cannot watch yet");
+                self.backoff.wait(&*self.session.runtime).await;
                 None
             }
         }
@@ -176,19 +176,22 @@ impl Watch {
 
     /// `None` if the session has lost its connection or its marker.
     async fn open(&mut self) -> Result<Option<Source>, Failure> {
-        let Some(connection) = self.link.connection() else { return Ok(None) };
+        let Some(connection) = self.session.connection() else { return Ok(None) };
         let source = match &self.target {
             Target::Entry { key, tells_touches } => {
-                let opening = NodeWatch::open(&self.link, &connection, key, *tells_touches, &mut self.view);
+                let opening =
+                    NodeWatch::open(&self.session, &connection, key, *tells_touches, &mut self.view);
                 Some(Source::Node(opening.await?))
             }
             Target::Collection(collection) => {
-                TreeWatch::open(&self.link, &connection, collection, &mut self.view).await?.map(Source::Tree)
+                TreeWatch::open(&self.session, &connection, collection, &mut self.view)
+                    .await?
+                    .map(Source::Tree)
             }
             Target::Unknown => None,
         };
-        if source.is_none() && self.link.ttl.is_some() {
-            self.link.end(Why::Lost);
+        if source.is_none() && self.session.ttl.is_some() {
+            self.session.end(Why::Lost);
         }
         Ok(source)
     }
@@ -197,10 +200,10 @@ impl Watch {
     async fn tell(&mut self, source: &mut Source) -> Result<Option<WatchEvent>, Failure> {
         let changes = match (source, &self.target) {
             (Source::Node(watch), Target::Entry { key, .. }) => {
-                watch.changed(&self.link, key, &mut self.view).await?
+                watch.changed(&self.session, key, &mut self.view).await?
             }
             (Source::Tree(watch), Target::Collection(collection)) => {
-                match watch.changed(&self.link, collection, &mut self.view).await? {
+                match watch.changed(&self.session, collection, &mut self.view).await? {
                     Some(changes) => changes,
                     None => {
                         let (revision, lineage) = self.as_of();
@@ -216,7 +219,7 @@ impl Watch {
     }
 
     fn as_of(&self) -> (Revision, Lineage) {
-        (Revision::new(self.view.revision()), self.link.lineage())
+        (Revision::new(self.view.revision()), self.session.lineage())
     }
 }
 

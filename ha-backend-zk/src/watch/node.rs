@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use ha_core::spi::{Change, Key};
 
-use crate::client::{Connection, Failure, FailureKind, Node, OneWatcher, Told};
-use crate::session::Link;
+use crate::client::{Connection, Failure, FailureKind, Node, NodeEvent, NodeWatcher};
+use crate::session::SessionInner;
 use crate::stamp::entry;
 
 use super::view::View;
@@ -14,7 +14,7 @@ use super::view::View;
 pub(super) struct NodeWatch {
     path: String,
     /// Gone once it has told something.
-    watcher: Option<OneWatcher>,
+    watcher: Option<NodeWatcher>,
     /// Whether a write is told before it is read.
     tells_touches: bool,
 }
@@ -23,24 +23,24 @@ impl NodeWatch {
     /// Watches and reads the entry. No write goes in front: what a session reads is not older than
     /// what it has seen, and more is not promised here.
     pub(super) async fn open(
-        link: &Arc<Link>,
+        session: &Arc<SessionInner>,
         connection: &Connection,
         key: &Key,
         tells_touches: bool,
         view: &mut View,
     ) -> Result<Self, Failure> {
-        let path = link.layout.entry(key);
-        let floor = link.seen();
+        let path = session.layout.entry(key);
+        let floor = session.seen();
         let (node, watcher) = Box::pin(connection.watch_node(&path)).await?;
         view.replace(node.as_ref().map(|node| entry(key.clone(), node)));
-        advance(link, view, floor, node.as_ref());
+        advance(session, view, floor, node.as_ref());
         Ok(Self { path, watcher: Some(watcher), tells_touches })
     }
 
     /// Waits for a change and reads it.
     pub(super) async fn changed(
         &mut self,
-        link: &Arc<Link>,
+        session: &Arc<SessionInner>,
         key: &Key,
         view: &mut View,
     ) -> Result<Vec<Change>, Failure> {
@@ -48,8 +48,8 @@ impl NodeWatch {
             let news = match watcher.changed().await {
                 // What is our own goes with the session, too: that it is over is to be told before,
                 // and the reading finds out.
-                Told::Deleted(created) => view.forget(key.name(), created, &link.id),
-                Told::Written(created) if self.tells_touches => view.touch(key.name(), created),
+                NodeEvent::Deleted(created) => view.forget(key.name(), created, &session.id),
+                NodeEvent::Written(created) if self.tells_touches => view.touch(key.name(), created),
                 _ => None,
             };
             // The caller need not wait until it is read. The next call watches again, and reads
@@ -58,19 +58,19 @@ impl NodeWatch {
                 return Ok(vec![news]);
             }
         }
-        let connection = link.connection();
+        let connection = session.connection();
         let connection = connection.ok_or_else(|| Failure::new(FailureKind::Ended, "the session ends"))?;
-        let floor = link.seen();
+        let floor = session.seen();
         let (node, watcher) = Box::pin(connection.watch_node(&self.path)).await?;
         self.watcher = Some(watcher);
         let change = view.change(key.name().clone(), node.as_ref().map(|node| entry(key.clone(), node)));
-        advance(link, view, floor, node.as_ref());
+        advance(session, view, floor, node.as_ref());
         Ok(change.into_iter().collect())
     }
 }
 
-fn advance(link: &Link, view: &mut View, floor: u64, node: Option<&Node>) {
+fn advance(session: &SessionInner, view: &mut View, floor: u64, node: Option<&Node>) {
     let modified = node.map(|node| node.stat.modified);
-    modified.into_iter().for_each(|modified| link.saw(modified));
+    modified.into_iter().for_each(|modified| session.saw(modified));
     view.advance(floor, modified);
 }

@@ -8,7 +8,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::client::{Children, Connection, Failure, FailureKind, Node, TreeWatcher};
 use crate::keys;
-use crate::session::Link;
+use crate::session::SessionInner;
 use crate::stamp::entry;
 
 use super::dirty::{Changed, Dirty};
@@ -28,16 +28,16 @@ pub(super) struct TreeWatch {
 impl TreeWatch {
     /// Watches and reads the collection; `None` if the session is over.
     pub(super) async fn open(
-        link: &Arc<Link>,
+        session: &Arc<SessionInner>,
         connection: &Connection,
         collection: &Collection,
         view: &mut View,
     ) -> Result<Option<Self>, Failure> {
-        let path = link.layout.collection(collection);
-        let floor = link.continuity.known();
+        let path = session.layout.collection(collection);
+        let floor = session.rollback.known();
         let (barrier, watcher, children) = tokio::join!(
             biased;
-            link.barrier(connection),
+            session.barrier(connection),
             Box::pin(connection.watch_tree(&path)),
             Box::pin(connection.children(&path)),
         );
@@ -45,17 +45,17 @@ impl TreeWatch {
         if !barrier? {
             return Ok(None);
         }
-        let watch = Self::listen(link, path, watcher);
-        watch.read_these(link, connection, collection, view, (floor, children?)).await?;
+        let watch = Self::listen(session, path, watcher);
+        watch.read_these(session, connection, collection, view, (floor, children?)).await?;
         Ok(Some(watch))
     }
 
     /// Takes what the server tells as soon as it comes: the client keeps all of it.
-    fn listen(link: &Arc<Link>, path: String, mut watcher: TreeWatcher) -> Self {
+    fn listen(session: &Arc<SessionInner>, path: String, mut watcher: TreeWatcher) -> Self {
         let (dirty, done) = (Arc::new(Dirty::default()), CancellationToken::new());
         let watch =
             Self { path: path.clone(), dirty: Arc::clone(&dirty), _listening: done.clone().drop_guard() };
-        link.spawn("zk-watch", async move {
+        session.spawn("zk-watch", async move {
             loop {
                 let news = tokio::select! {
                     biased;
@@ -73,20 +73,20 @@ impl TreeWatch {
 
     async fn read_everything(
         &self,
-        link: &Arc<Link>,
+        session: &Arc<SessionInner>,
         connection: &Connection,
         collection: &Collection,
         view: &mut View,
     ) -> Result<(), Failure> {
-        let floor = link.continuity.known();
+        let floor = session.rollback.known();
         let children = connection.children(&self.path).await?;
-        self.read_these(link, connection, collection, view, (floor, children)).await
+        self.read_these(session, connection, collection, view, (floor, children)).await
     }
 
     /// Reads the children that were listed after the transaction `floor` was known.
     async fn read_these(
         &self,
-        link: &Arc<Link>,
+        session: &Arc<SessionInner>,
         connection: &Connection,
         collection: &Collection,
         view: &mut View,
@@ -95,7 +95,7 @@ impl TreeWatch {
         let children = children.unwrap_or_default();
         let names: Vec<Name> = children.names.iter().filter_map(|node| keys::name(node)).collect();
         let mut nodes: BTreeMap<Name, Node> =
-            link.read_all(connection, &self.path, &names).await?.into_iter().collect();
+            session.read_all(connection, &self.path, &names).await?.into_iter().collect();
         // A transaction between the two looks may show in one entry and not in another one that it
         // created: then what it changed is read again.
         for _ in 0..ROUNDS_MAX {
@@ -105,7 +105,7 @@ impl TreeWatch {
                 return Err(Failure::new(FailureKind::Refused, "more changes than can be told apart"));
             };
             let changed: Vec<Name> = changed.into_iter().collect();
-            for (name, node) in link.read_each(connection, &self.path, &changed).await? {
+            for (name, node) in session.read_each(connection, &self.path, &changed).await? {
                 match node {
                     Some(node) => drop(nodes.insert(name, node)),
                     None => drop(nodes.remove(&name)),
@@ -114,7 +114,7 @@ impl TreeWatch {
         }
         let modified = nodes.values().map(|node| node.stat.modified);
         let modified: Vec<u64> = modified.chain([children.changed]).collect();
-        modified.iter().for_each(|modified| link.saw(*modified));
+        modified.iter().for_each(|modified| session.saw(*modified));
         view.replace(nodes.iter().map(|(name, node)| entry(collection.key(name.clone()), node)));
         view.advance(floor, modified);
         Ok(())
@@ -123,20 +123,20 @@ impl TreeWatch {
     /// Waits for changes and reads them; `None` if there were so many that the view was read anew.
     pub(super) async fn changed(
         &mut self,
-        link: &Arc<Link>,
+        session: &Arc<SessionInner>,
         collection: &Collection,
         view: &mut View,
     ) -> Result<Option<Vec<Change>>, Failure> {
         self.dirty.wait().await;
-        let connection = link.connection();
+        let connection = session.connection();
         let connection = connection.ok_or_else(|| Failure::new(FailureKind::Ended, "the session ends"))?;
-        let floor = link.continuity.known();
+        let floor = session.rollback.known();
         let mut names = BTreeSet::new();
         let mut found: Vec<(Name, Option<Node>)> = Vec::new();
         for round in 1.. {
             match self.dirty.take() {
                 Some(Changed::Anything) => {
-                    self.read_everything(link, &connection, collection, view).await?;
+                    self.read_everything(session, &connection, collection, view).await?;
                     return Ok(None);
                 }
                 Some(Changed::These(more)) => names.extend(more),
@@ -145,7 +145,7 @@ impl TreeWatch {
             let all: Vec<Name> = names.iter().cloned().collect();
             tokio::select! {
                 biased;
-                read = Box::pin(link.read_each(&connection, &self.path, &all)) => found = read?,
+                read = Box::pin(session.read_each(&connection, &self.path, &all)) => found = read?,
                 // What one transaction changes is told one after the other: the rest is asked for
                 // at once, not a round trip later.
                 () = self.dirty.wait(), if round < ROUNDS_MAX => continue,
@@ -164,7 +164,7 @@ impl TreeWatch {
             let entry: Option<Entry> = node.map(|node| entry(collection.key(name.clone()), &node));
             changes.extend(view.change(name, entry));
         }
-        modified.iter().for_each(|modified| link.saw(*modified));
+        modified.iter().for_each(|modified| session.saw(*modified));
         view.advance(floor, modified);
         Ok(Some(changes))
     }
