@@ -7,7 +7,7 @@ use ha_core::runtime::{Backoff, within};
 use ha_core::spi::SessionId;
 use ha_core::{Error, ErrorKind};
 
-use crate::farewell::{self, Farewell};
+use crate::client::{RemoteClose, close_remote_session};
 use crate::over::Why;
 use crate::session::SessionInner;
 use crate::stamp::session_of;
@@ -78,15 +78,15 @@ impl SessionInner {
         let give_up = self.give_up_at();
         let mut backoff = Backoff::urgent();
         loop {
-            let said = farewell::say(&self.settings, session);
+            let said = close_remote_session(&self.settings, session);
             let said = within(&*self.runtime, FAREWELL_WITHIN, said);
-            let said = said.await.unwrap_or(Farewell::Unheard);
+            let said = said.await.unwrap_or(RemoteClose::Unanswered);
             self.check(END)?;
             // A server refuses in the same way what is over and what it knows by another password.
-            if said == Farewell::Said && self.is_gone(other).await {
+            if said == RemoteClose::Sent && self.is_gone(other).await {
                 return Ok(());
             }
-            if said == Farewell::Refused {
+            if said == RemoteClose::Refused {
                 if self.is_gone(other).await {
                     return Ok(());
                 }

@@ -9,7 +9,8 @@ use ha_core::runtime::{Backoff, BoxFuture};
 use ha_core::spi::{Committed, Conflict, Key, Listing, Order, Outcome, Revision, Txn};
 use ha_core::{Effect, Error, ErrorKind};
 
-use crate::client::{self, Children, Connection, CreateMode, Failure, FailureKind, MultiFailure, Node, Stat};
+use crate::client::pipeline;
+use crate::client::{Children, Connection, CreateMode, Failure, FailureKind, MultiFailure, Node, Stat};
 use crate::finish::Finish;
 use crate::over::Why;
 use crate::read::page::PageRead;
@@ -17,7 +18,6 @@ use crate::read::read_nodes;
 use crate::resolve::Lost;
 use crate::session::SessionInner;
 use crate::slots::Slot;
-use crate::together::pipeline;
 use crate::txn::{Entered, Plan, Refused};
 
 pub(crate) const OPERATION: &str = "commit";
@@ -232,7 +232,7 @@ impl SessionInner {
         let (made, done, collections, entries) = tokio::join!(
             biased;
             Box::pin(made),
-            Box::pin(connection.multi(&steps)),
+            Box::pin(connection.multi(steps)),
             Box::pin(collections),
             Box::pin(read_nodes(connection, &entries)),
         );
@@ -282,8 +282,9 @@ impl SessionInner {
             .iter()
             .map(|path| (path, CreateMode::Persistent))
             .chain([(&collection, CreateMode::Container)]);
-        let made = pipeline(nodes.map(|(path, mode)| connection.create(path, b"", mode))).await;
-        client::all_there(made)
+        connection
+            .create_missing(nodes.map(|(path, mode)| (path.as_str(), &b""[..], mode)).collect::<Vec<_>>())
+            .await
     }
 
     /// A commit at `revision`, with what was read behind it.

@@ -1,33 +1,40 @@
-//! What a failure says about the request: done, not done, or unknown.
+//! What a failure proves about its request, and the error that a caller gets for it.
 
 use std::fmt;
 
 use ha_core::spi::Visible;
 use ha_core::{Effect, Error, ErrorKind};
 
-/// The class of a failure, by what it proves.
+/// The error codes of a server that the transports act on.
+pub(crate) mod code {
+    pub(crate) const NO_NODE: i32 = -101;
+    pub(crate) const SESSION_EXPIRED: i32 = -112;
+    pub(crate) const LOGIN_FAILED: i32 = -115;
+    pub(crate) const LOGIN_REQUIRED: i32 = -124;
+}
+
+/// The class of a failure. All but the last two prove that the request was not applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FailureKind {
-    /// There was no connection; nothing was sent.
+    /// There was no connection.
     NotSent,
-    /// There is no such node, or no parent for it; nothing was done.
+    /// The node or its parent does not exist.
     NoNode,
-    /// There is such a node already; nothing was done.
+    /// The node exists already.
     Exists,
-    /// The node is in another version; nothing was done.
+    /// The node is in another version.
     BadVersion,
-    /// There is something below the node, or the node cannot have anything below it; nothing was
-    /// done.
+    /// The node has children, or cannot have any.
     Misplaced,
-    /// The server refused it for now; nothing was done.
+    /// The server refuses the request for now.
     Refused,
-    /// The user, its password or the permissions of a node do not allow it; nothing was done.
+    /// The login or the permissions of a node do not allow the request.
     Denied,
-    /// The server does not know, or does not allow, such a request; nothing was done.
+    /// The server does not know or allow such a request.
     Incompatible,
-    /// The session is over. A request that was under way may have been done.
+    /// The session is over. A request in flight may have been applied.
     Ended,
-    /// It may have been done, or be done later.
+    /// The request may have been applied, or be applied later.
     Unknown,
 }
 
@@ -36,31 +43,41 @@ pub(crate) enum FailureKind {
 pub(crate) struct Failure {
     pub(crate) kind: FailureKind,
     text: String,
-    /// What to do about it, where that is not the same for the whole kind.
+    /// Replaces the usual advice of the kind.
     advice: Option<&'static str>,
 }
 
-/// A failed transaction, with the step that was refused if one was.
+/// A failed transaction.
 #[derive(Debug)]
 pub(crate) struct MultiFailure {
+    /// The step that the server refused, if it refused one.
     pub(crate) step: Option<usize>,
     pub(crate) failure: Failure,
 }
 
-impl MultiFailure {
-    /// No step of its own was refused.
-    pub(crate) fn of_all(failure: Failure) -> Self {
+impl From<Failure> for MultiFailure {
+    fn from(failure: Failure) -> Self {
         Self { step: None, failure }
     }
 }
 
 impl Failure {
-    /// A failure that was noticed here.
+    /// A failure that this process has noticed.
     pub(crate) fn new(kind: FailureKind, text: impl fmt::Display) -> Self {
         Self { kind, text: text.to_string(), advice: None }
     }
 
-    /// The refusal that a server expresses by this number.
+    /// The session is over.
+    pub(crate) fn ended() -> Self {
+        Self::new(FailureKind::Ended, "the session is over")
+    }
+
+    /// The answer lacks a part, or does not fit its request.
+    pub(crate) fn incomplete() -> Self {
+        Self::new(FailureKind::Unknown, "the answer is incomplete")
+    }
+
+    /// The failure that a server reports by this error code.
     pub(crate) fn refused(code: i32) -> Self {
         let (kind, text) = meaning(code);
         let text =
@@ -74,12 +91,12 @@ impl Failure {
         self
     }
 
-    /// The same, with the place where it happened in front.
+    /// Puts the place where it happened in front of its text.
     pub(crate) fn at(self, place: &str) -> Self {
         Self { text: format!("{place}: {}", self.text), ..self }
     }
 
-    /// Whether the request was certainly not done, and never will be.
+    /// Whether the request was not applied, and never will be.
     pub(crate) fn is_not_applied(&self) -> bool {
         !matches!(self.kind, FailureKind::Unknown | FailureKind::Ended)
     }
@@ -89,7 +106,7 @@ impl Failure {
         matches!(self.kind, FailureKind::NotSent | FailureKind::Refused | FailureKind::Unknown)
     }
 
-    /// The error that a caller of `operation` is given once nothing of it can be done any more.
+    /// The error for the caller of `operation`, once no request of it can be applied any more.
     pub(crate) fn into_error(self, operation: &'static str) -> Error {
         use FailureKind as Kind;
         let (kind, advice) = match self.kind {
@@ -99,10 +116,9 @@ impl Failure {
             Kind::NoNode | Kind::Exists | Kind::BadVersion => {
                 (ErrorKind::Unavailable, "another program changes what the toolkit keeps there; try again")
             }
-            Kind::Misplaced => (
-                ErrorKind::Corrupt,
-                "there are nodes below the chroot that are not of the toolkit; remove them",
-            ),
+            Kind::Misplaced => {
+                (ErrorKind::Corrupt, "another program has put nodes below the chroot; remove them")
+            }
             Kind::Denied => {
                 (ErrorKind::Denied, "check the user, its password, and the permissions below the chroot")
             }
@@ -125,32 +141,30 @@ impl fmt::Display for Failure {
     }
 }
 
-/// What the numbers of a server mean. A number that does not prove that the request was refused is
+/// What the error codes of a server mean. A code that does not prove a refusal is
 /// [`FailureKind::Unknown`].
 fn meaning(code: i32) -> (FailureKind, &'static str) {
     use FailureKind as Kind;
     match code {
         -5 => (Kind::Incompatible, "the server could not read the request"),
         -6 => (Kind::Incompatible, "the server does not know such a request"),
-        -8 => (Kind::Incompatible, "the server finds the request wrong"),
+        -8 => (Kind::Incompatible, "the server rejects the arguments of the request"),
         -101 => (Kind::NoNode, "there is no such node"),
         -102 => (Kind::Denied, "the permissions of a node do not allow it"),
         -103 => (Kind::BadVersion, "the node was changed"),
-        -108 => (Kind::Misplaced, "a node that goes with its session cannot have nodes below it"),
-        -110 => (Kind::Exists, "there is such a node"),
-        -111 => (Kind::Misplaced, "there are nodes below it"),
+        -108 => (Kind::Misplaced, "an ephemeral node cannot have children"),
+        -110 => (Kind::Exists, "the node exists already"),
+        -111 => (Kind::Misplaced, "the node has children"),
         -112 => (Kind::Ended, "the servers have ended the session"),
         -114 => (Kind::Denied, "the server does not take the permissions for a new node"),
         -115 => (Kind::Denied, "the server did not accept the login"),
         -118 => (Kind::Unknown, "another server has the session"),
         -119 => (Kind::Refused, "the server can only read for now"),
-        -120 => {
-            (Kind::Incompatible, "the server keeps the session to itself, so that it cannot own anything")
-        }
+        -120 => (Kind::Incompatible, "the session is local to its server, and cannot own nodes"),
         -123 => (Kind::Incompatible, "the server does not allow it"),
         -124 => (Kind::Denied, "the server insists on a login by SASL"),
         -125 => (Kind::Denied, "a quota of ZooKeeper would be exceeded"),
-        -127 => (Kind::Refused, "the server has too much to do"),
+        -127 => (Kind::Refused, "the server is overloaded"),
         _ => (Kind::Unknown, ""),
     }
 }
@@ -189,7 +203,7 @@ mod tests {
             (-5, FailureKind::Incompatible),
             (-120, FailureKind::Incompatible),
             (-112, FailureKind::Ended),
-            // After these the request may have been done, or be done later.
+            // After these the request may have been applied, or be applied later.
             (-4, FailureKind::Unknown),
             (-7, FailureKind::Unknown),
             (-118, FailureKind::Unknown),

@@ -9,10 +9,9 @@
 
 use std::sync::Arc;
 
-use crate::client::{self, Connection, CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
+use crate::client::{Connection, CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
 use crate::over::Why;
 use crate::session::SessionInner;
-use crate::together::pipeline;
 
 /// How often the node is made if it is deleted again and again.
 const ATTEMPTS: usize = 4;
@@ -49,7 +48,7 @@ pub(crate) async fn write(
 async fn make(connection: &Connection, history: &str) -> Result<(), Failure> {
     let above = history.rsplit_once('/').map_or("", |(above, _)| above);
     let nodes = [above, history];
-    client::all_there(pipeline(nodes.map(|path| connection.create(path, b"", CreateMode::Persistent))).await)
+    connection.create_missing(nodes.map(|path| (path, &b""[..], CreateMode::Persistent))).await
 }
 
 impl SessionInner {

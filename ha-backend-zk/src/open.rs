@@ -7,7 +7,7 @@ use ha_core::runtime::{Backoff, Instant, Runtime, within};
 use ha_core::spi::{SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
 
-use crate::client::{self, Connection, CreateMode, Failure, FailureKind, Settings, Stat};
+use crate::client::{Connection, CreateMode, Failure, FailureKind, Settings, Stat};
 use crate::config::ZkConfig;
 use crate::history;
 use crate::keys::Layout;
@@ -17,7 +17,6 @@ use crate::rollback::RollbackDetector;
 use crate::session::{Parts, SessionInner};
 use crate::stamp::session_text;
 use crate::survey::ServerInfo;
-use crate::together::pipeline;
 
 const OPERATION: &str = "open a session";
 
@@ -198,9 +197,6 @@ async fn make_marker(
         Err(failure) => return Err(failure),
     }
     let skeleton = layout.skeleton();
-    let nodes = pipeline(skeleton.iter().map(|path| connection.create(path, b"", CreateMode::Persistent)));
-    let marker = connection.create(marker, label, CreateMode::Ephemeral);
-    // In one flight, in this order.
-    let (nodes, marker) = tokio::join!(biased; Box::pin(nodes), Box::pin(marker));
-    client::all_there(nodes.into_iter().chain([marker]))
+    let nodes = skeleton.iter().map(|path| (path.as_str(), &b""[..], CreateMode::Persistent));
+    connection.create_missing(nodes.chain([(marker, label, CreateMode::Ephemeral)]).collect::<Vec<_>>()).await
 }

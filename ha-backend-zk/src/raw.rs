@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use ha_core::{Error, ErrorKind};
 
-use crate::client::{
-    Access, Connection, CreateMode, Failure, FailureKind, Login, NodeWatcher, Settings, Step,
-};
+use crate::client::{Connection, CreateMode, Failure, FailureKind, NodeWatcher, Settings, Step};
 
 /// To read, write, create, delete and administer.
 pub const ALL: i32 = 31;
@@ -50,13 +48,7 @@ impl Client {
     /// # Errors
     /// If no server takes it.
     pub async fn connect(servers: &[String], ttl: Duration) -> Result<Self, Error> {
-        let settings = Settings {
-            servers: servers.to_vec(),
-            tls: None,
-            login: Login::Anonymous,
-            access: Access::Open,
-            silence: ttl,
-        };
+        let settings = Settings::new(servers.to_vec(), ttl);
         Connection::open(&Arc::new(settings), ttl, ttl).await.map(Self).map_err(told)
     }
 

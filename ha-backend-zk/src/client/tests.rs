@@ -1,5 +1,6 @@
 //! The client against a server that follows a script, on a socket of this machine.
 
+use std::cell::RefCell;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-use super::{Access, Connection, CreateMode, FailureKind, Login, Settings, Status, Step};
+use super::{Connection, CreateMode, FailureKind, Settings, Status, Step, pipeline};
 
 const SESSION: i64 = 0x0123_4567;
 const TTL: Duration = Duration::from_secs(2);
@@ -103,13 +104,7 @@ impl Client {
 }
 
 fn settings(servers: &[String]) -> Arc<Settings> {
-    Arc::new(Settings {
-        servers: servers.to_vec(),
-        tls: None,
-        login: Login::Anonymous,
-        access: Access::Open,
-        silence: Duration::from_secs(60),
-    })
+    Arc::new(Settings::new(servers.to_vec(), Duration::from_secs(60)))
 }
 
 fn greeting(session: i64, ttl: Duration) -> Vec<u8> {
@@ -382,4 +377,21 @@ async fn renewals_overtake_what_waits_to_be_sent() {
     }
     assert!(before < 600, "it waited behind {before}");
     drop((client, renewing, many));
+}
+
+/// Notes when it begins, and takes so many further polls.
+async fn one(number: usize, begun: &RefCell<Vec<usize>>) -> usize {
+    begun.borrow_mut().push(number);
+    for _ in 0..number {
+        tokio::task::yield_now().await;
+    }
+    number
+}
+
+#[tokio::test]
+async fn a_pipeline_begins_its_futures_in_order_and_polls_none_that_is_done() {
+    let begun = RefCell::new(Vec::new());
+    assert_eq!(pipeline([3, 0, 1].map(|number| one(number, &begun))).await, [3, 0, 1]);
+    assert_eq!(*begun.borrow(), [3, 0, 1]);
+    assert!(pipeline(Vec::<std::future::Ready<()>>::new()).await.is_empty());
 }

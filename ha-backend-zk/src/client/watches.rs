@@ -1,59 +1,128 @@
-//! Watches: what the server tells without being asked, and who hears it.
+//! The listeners of watches.
 //!
-//! A watch lasts as long as the connection that it was made on. The server would take it over to
-//! the next connection, but it never tells what happened in between. So the backend watches and
-//! reads everything anew after each change of the connection, and the client has nothing to
-//! restore.
+//! A watch lasts as long as its connection. A server could restore it on the next connection, but
+//! would not report what happened in between. So the backend watches and reads everything again
+//! after each reconnect, and the client restores nothing.
 
 use std::collections::BTreeMap;
 
 use tokio::sync::{mpsc, oneshot};
 
-use super::session::Order;
+use super::session::Command;
 
-/// What happened to a node, as the server numbers it.
-const CREATED: i32 = 1;
-const DELETED: i32 = 2;
-const WRITTEN: i32 = 3;
+/// What happened to a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum EventKind {
+    Created,
+    Deleted,
+    Written,
+}
 
-/// What a watch of one node has told.
+/// What the watch of one node reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NodeEvent {
-    /// The node that was created then was deleted.
+    /// The incarnation that this transaction created was deleted.
     Deleted(u64),
-    /// The node that was created then was written.
+    /// The incarnation that this transaction created was written.
     Written(u64),
-    /// Something else.
     Other,
 }
 
-/// What is watched.
+/// What a watch covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Scope {
-    /// One node, for one change.
+    /// One change of one node.
     Node,
-    /// A node and all below it.
+    /// All changes of a node and of the nodes below it.
     Tree,
 }
 
-/// Who hears of a change.
+/// A watch of a node and the nodes below it. It lasts as long as the connection.
+#[derive(Debug)]
+pub(crate) struct TreeWatcher {
+    paths: mpsc::UnboundedReceiver<String>,
+    _guard: UnwatchGuard,
+}
+
+impl TreeWatcher {
+    pub(super) fn new(
+        paths: mpsc::UnboundedReceiver<String>,
+        commands: mpsc::WeakUnboundedSender<Command>,
+        path: &str,
+    ) -> Self {
+        Self { paths, _guard: UnwatchGuard { commands, scope: Scope::Tree, path: Some(path.to_owned()) } }
+    }
+
+    /// The path of the next node that was created, written or deleted; `None` once the connection
+    /// has broken.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost.
+    pub(crate) async fn next(&mut self) -> Option<String> {
+        self.paths.recv().await
+    }
+}
+
+/// A watch that reports one change of one node.
+#[derive(Debug)]
+pub(crate) struct NodeWatcher {
+    event: oneshot::Receiver<EventKind>,
+    guard: UnwatchGuard,
+    /// The transaction that created the node, if it exists.
+    created: Option<u64>,
+}
+
+impl NodeWatcher {
+    pub(super) fn new(
+        event: oneshot::Receiver<EventKind>,
+        commands: mpsc::WeakUnboundedSender<Command>,
+        path: &str,
+        created: Option<u64>,
+    ) -> Self {
+        let guard = UnwatchGuard { commands, scope: Scope::Node, path: Some(path.to_owned()) };
+        Self { event, guard, created }
+    }
+
+    /// Waits until the node changes. If the connection breaks first, it waits for ever.
+    pub(crate) async fn changed(mut self) -> NodeEvent {
+        let Ok(kind) = (&mut self.event).await else { return std::future::pending().await };
+        self.guard.path = None;
+        match (kind, self.created) {
+            (EventKind::Deleted, Some(created)) => NodeEvent::Deleted(created),
+            (EventKind::Written, Some(created)) => NodeEvent::Written(created),
+            _ => NodeEvent::Other,
+        }
+    }
+}
+
+/// Tells the session's task when a watcher is dropped.
+#[derive(Debug)]
+struct UnwatchGuard {
+    /// Weak, so that a watch does not keep the session open.
+    commands: mpsc::WeakUnboundedSender<Command>,
+    scope: Scope,
+    /// `None` once the server has removed the watch by itself.
+    path: Option<String>,
+}
+
+impl Drop for UnwatchGuard {
+    fn drop(&mut self) {
+        if let (Some(path), Some(commands)) = (self.path.take(), self.commands.upgrade()) {
+            // A session that is over has no watches.
+            commands.send(Command::Unwatch(self.scope, path)).ok();
+        }
+    }
+}
+
+/// The sending end of a watcher.
 #[derive(Debug)]
 pub(super) enum Listener {
-    /// Takes the kind of the change.
-    Node(oneshot::Sender<i32>),
-    /// Takes the paths of what has changed.
+    Node(oneshot::Sender<EventKind>),
     Tree(mpsc::UnboundedSender<String>),
 }
 
 impl Listener {
-    pub(super) fn scope(&self) -> Scope {
-        match self {
-            Self::Node(_) => Scope::Node,
-            Self::Tree(_) => Scope::Tree,
-        }
-    }
-
-    fn is_gone(&self) -> bool {
+    pub(super) fn is_gone(&self) -> bool {
         match self {
             Self::Node(listener) => listener.is_closed(),
             Self::Tree(listener) => listener.is_closed(),
@@ -61,58 +130,48 @@ impl Listener {
     }
 }
 
-/// What is watched on one connection.
+/// The listeners of one connection, by what they watch.
 #[derive(Debug, Default)]
 pub(super) struct Watches(BTreeMap<Scope, BTreeMap<String, Watched>>);
 
 #[derive(Debug, Default)]
 struct Watched {
     listeners: Vec<Listener>,
-    /// How many requests to watch it are not answered yet.
+    /// How many requests to watch the node have no reply yet.
     asked: usize,
 }
 
 impl Watches {
-    /// The server is asked to watch the node.
+    /// Notes a request to watch the node.
     pub(super) fn ask(&mut self, scope: Scope, path: &str) {
         self.0.entry(scope).or_default().entry(path.to_owned()).or_default().asked += 1;
     }
 
-    /// The server has answered: it watches the node for the hearer, or refuses to.
+    /// Notes the reply to that request. `listener` is `None` if the server set no watch.
     pub(super) fn answered(&mut self, scope: Scope, path: &str, listener: Option<Listener>) {
         let Some(watched) = self.0.get_mut(&scope).and_then(|all| all.get_mut(path)) else { return };
         watched.asked = watched.asked.saturating_sub(1);
         watched.listeners.extend(listener);
-        self.tidy(scope, path);
+        self.forget_if_idle(scope, path);
     }
 
-    /// A hearer has gone. Returns whether the server watches the node for no other one.
+    /// Drops the listeners that have gone. Returns whether the server's watch has none left.
     pub(super) fn is_idle(&mut self, scope: Scope, path: &str) -> bool {
         let Some(watched) = self.0.get_mut(&scope).and_then(|all| all.get_mut(path)) else { return false };
         watched.listeners.retain(|listener| !listener.is_gone());
-        self.tidy(scope, path)
+        self.forget_if_idle(scope, path)
     }
 
-    /// Forgets a node that is of no interest any more. Returns whether it was.
-    fn tidy(&mut self, scope: Scope, path: &str) -> bool {
-        let Some(all) = self.0.get_mut(&scope) else { return false };
-        let is_idle = all.get(path).is_some_and(|watched| watched.asked == 0 && watched.listeners.is_empty());
-        is_idle && all.remove(path).is_some()
-    }
-
-    /// Passes a change on.
-    pub(super) fn tell(&mut self, kind: i32, path: &str) {
-        if !matches!(kind, CREATED | DELETED | WRITTEN) {
-            return;
-        }
+    /// Passes an event on to the listeners of the node and of its ancestors.
+    pub(super) fn dispatch(&mut self, kind: EventKind, path: &str) {
         let watched = self.0.get_mut(&Scope::Node).and_then(|nodes| nodes.get_mut(path));
         for listener in watched.map(|watched| std::mem::take(&mut watched.listeners)).unwrap_or_default() {
             if let Listener::Node(listener) = listener {
-                // One that has gone does not want to know.
+                // The watcher may have been dropped.
                 listener.send(kind).ok();
             }
         }
-        self.tidy(Scope::Node, path);
+        self.forget_if_idle(Scope::Node, path);
         let Some(trees) = self.0.get(&Scope::Tree) else { return };
         let ends = path.match_indices('/').map(|(at, _)| at).filter(|at| *at > 0).chain([path.len()]);
         for listener in ends.filter_map(|end| trees.get(&path[..end])).flat_map(|watched| &watched.listeners)
@@ -122,88 +181,18 @@ impl Watches {
             }
         }
     }
-}
 
-/// Tells the session that a hearer has gone.
-#[derive(Debug)]
-struct Leaving {
-    /// Weak, so that a watch does not keep the session open.
-    orders: mpsc::WeakUnboundedSender<Order>,
-    scope: Scope,
-    /// Taken once there is nothing to leave.
-    path: Option<String>,
-}
-
-impl Drop for Leaving {
-    fn drop(&mut self) {
-        if let (Some(path), Some(orders)) = (self.path.take(), self.orders.upgrade()) {
-            // Without a session there is no watch.
-            orders.send(Order::Unwatch(self.scope, path)).ok();
-        }
-    }
-}
-
-/// A watch of a node and all below it, as long as the connection lasts.
-#[derive(Debug)]
-pub(crate) struct TreeWatcher {
-    changes: mpsc::UnboundedReceiver<String>,
-    _leaving: Leaving,
-}
-
-impl TreeWatcher {
-    pub(super) fn new(
-        changes: mpsc::UnboundedReceiver<String>,
-        orders: mpsc::WeakUnboundedSender<Order>,
-        path: &str,
-    ) -> Self {
-        Self { changes, _leaving: Leaving { orders, scope: Scope::Tree, path: Some(path.to_owned()) } }
-    }
-
-    /// The path of the next node that was created, changed or deleted; `None` once the connection
-    /// has gone.
-    ///
-    /// # Cancel safety
-    /// Nothing is lost when the future is dropped.
-    pub(crate) async fn next(&mut self) -> Option<String> {
-        self.changes.recv().await
-    }
-}
-
-/// A watch of one node that tells one change.
-#[derive(Debug)]
-pub(crate) struct NodeWatcher {
-    change: oneshot::Receiver<i32>,
-    leaving: Leaving,
-    /// When the node was created that is watched, if there is one.
-    created: Option<u64>,
-}
-
-impl NodeWatcher {
-    pub(super) fn new(
-        change: oneshot::Receiver<i32>,
-        orders: mpsc::WeakUnboundedSender<Order>,
-        path: &str,
-        created: Option<u64>,
-    ) -> Self {
-        let leaving = Leaving { orders, scope: Scope::Node, path: Some(path.to_owned()) };
-        Self { change, leaving, created }
-    }
-
-    /// Waits until the node changes; for ever if the connection goes before.
-    pub(crate) async fn changed(mut self) -> NodeEvent {
-        let Ok(kind) = (&mut self.change).await else { return std::future::pending().await };
-        self.leaving.path = None;
-        match (kind, self.created) {
-            (DELETED, Some(created)) => NodeEvent::Deleted(created),
-            (WRITTEN, Some(created)) => NodeEvent::Written(created),
-            _ => NodeEvent::Other,
-        }
+    /// Forgets a node without listeners or pending requests. Returns whether it did.
+    fn forget_if_idle(&mut self, scope: Scope, path: &str) -> bool {
+        let Some(all) = self.0.get_mut(&scope) else { return false };
+        let is_idle = all.get(path).is_some_and(|watched| watched.asked == 0 && watched.listeners.is_empty());
+        is_idle && all.remove(path).is_some()
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{CREATED, DELETED, Listener, Scope, WRITTEN, Watches};
+    use super::{EventKind, Listener, Scope, Watches};
     use tokio::sync::{mpsc, oneshot};
 
     fn watch_tree(watches: &mut Watches, path: &str) -> mpsc::UnboundedReceiver<String> {
@@ -213,7 +202,7 @@ mod tests {
         changes
     }
 
-    fn watch_node(watches: &mut Watches, path: &str) -> oneshot::Receiver<i32> {
+    fn watch_node(watches: &mut Watches, path: &str) -> oneshot::Receiver<EventKind> {
         let (listener, change) = oneshot::channel();
         watches.ask(Scope::Node, path);
         watches.answered(Scope::Node, path, Some(Listener::Node(listener)));
@@ -221,16 +210,15 @@ mod tests {
     }
 
     #[test]
-    fn a_change_is_told_to_those_who_watch_the_node_or_what_it_stands_in() {
+    fn an_event_reaches_the_listeners_of_the_node_and_of_its_ancestors() {
         let mut watches = Watches::default();
         let (mut above, mut beside) = (watch_tree(&mut watches, "/a"), watch_tree(&mut watches, "/a/bc"));
         let mut node = watch_node(&mut watches, "/a/b");
-        watches.tell(99, "/a/b");
-        watches.tell(CREATED, "/a/b/c");
+        watches.dispatch(EventKind::Created, "/a/b/c");
         assert!(node.try_recv().is_err(), "that was another node");
-        watches.tell(WRITTEN, "/a/b");
-        watches.tell(DELETED, "/a/b");
-        assert_eq!(node.try_recv(), Ok(WRITTEN), "the first change");
+        watches.dispatch(EventKind::Written, "/a/b");
+        watches.dispatch(EventKind::Deleted, "/a/b");
+        assert_eq!(node.try_recv(), Ok(EventKind::Written), "the first change");
         let told: Vec<String> = std::iter::from_fn(|| above.try_recv().ok()).collect();
         assert_eq!(told, ["/a/b/c", "/a/b", "/a/b"]);
         assert!(beside.try_recv().is_err());

@@ -8,13 +8,13 @@ use std::sync::Arc;
 use ha_core::runtime::Backoff;
 use ha_core::spi::{Collection, CollectionNames, CollectionPage, Listing, Name, Page, Revision};
 
+use crate::client::pipeline;
 use crate::client::{Children, Connection, Failure, FailureKind, Node, Reading};
 use crate::keys;
 use crate::over::Why;
 use crate::read::page::{PageRead, Shown, Wanted};
 use crate::session::SessionInner;
 use crate::session::cache::CachedChildren;
-use crate::together::pipeline;
 
 /// How many bytes of paths one request asks for. A server takes a megabyte.
 const ASKED_BYTES_MAX: usize = 512 * 1024;
@@ -141,7 +141,7 @@ impl SessionInner {
         let names: Vec<Name> = look.aged.iter().map(|(name, _)| name.clone()).collect();
         let floor = self.seen();
         let asked = paths(path, &names);
-        let (caught_up, reading) = tokio::join!(biased; self.catch_up(connection, page.is_relaxed()), Box::pin(connection.read(&asked, None)));
+        let (caught_up, reading) = tokio::join!(biased; self.catch_up(connection, page.is_relaxed()), Box::pin(connection.read(asked, None)));
         caught_up?;
         let reading = reading?;
         reading.nodes.iter().flatten().for_each(|node| self.saw(node.stat.modified));
@@ -171,7 +171,7 @@ impl SessionInner {
                 Reading::default()
             } else {
                 let directory = (!page.is_settled(&children)).then_some(path.as_str());
-                connection.read(&paths(&path, &wanted.names), directory).await?
+                connection.read(paths(&path, &wanted.names), directory).await?
             };
             reading.nodes.iter().flatten().for_each(|node| self.saw(node.stat.modified));
             match page.shown(&children, &wanted, &reading, floor, self.lineage()) {
@@ -243,7 +243,7 @@ impl SessionInner {
                 count /= 2;
             }
             let (now, later) = rest.split_at(count);
-            let reading = connection.read(&paths(path, now), None).await?;
+            let reading = connection.read(paths(path, now), None).await?;
             found.extend(now.iter().cloned().zip(reading.nodes));
             rest = later;
         }
@@ -270,7 +270,7 @@ pub(crate) async fn read_nodes(
         rest = later;
     }
     let mut nodes = VecDeque::with_capacity(paths.len());
-    for reading in pipeline(requests.into_iter().map(|paths| connection.read(paths, None))).await {
+    for reading in pipeline(requests.into_iter().map(|paths| connection.read(paths.to_vec(), None))).await {
         nodes.extend(reading?.nodes);
     }
     Ok(nodes)

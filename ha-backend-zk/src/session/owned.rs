@@ -127,7 +127,7 @@ impl SessionInner {
     async fn count_owned(self: &Arc<Self>) -> Result<(), Failure> {
         let connection = self.connected(self.give_up_at()).await?;
         self.owned.state().since = 0;
-        let paths = connection.owned().await?;
+        let paths = connection.ephemerals().await?;
         self.owned.correct(paths.iter().map(|path| bytes_of(path)).sum());
         Ok(())
     }

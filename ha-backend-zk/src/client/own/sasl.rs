@@ -7,19 +7,19 @@ use std::hash::{BuildHasher, Hasher};
 use ha_core::Secret;
 use md5::{Digest, Md5};
 
-/// The service and the name that every server of ZooKeeper calls itself by.
+/// The service and host name that every server of ZooKeeper uses for DIGEST-MD5.
 const SERVICE: &str = "zookeeper/zk-sasl-md5";
-/// The number of uses of a nonce: each login has its own.
+/// How often the nonce was used. Each login has a new one.
 const COUNT: &str = "00000001";
 
-/// The answer to a challenge, and what a server says that knows the password, too.
+/// The answer to a challenge, and the proof that a server with the same password returns.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Response {
     pub(super) token: Vec<u8>,
     pub(super) expected: Vec<u8>,
 }
 
-/// Answers the challenge of a server; `None` if it is not one of this kind.
+/// Answers the challenge of a server; `None` if it is no challenge of DIGEST-MD5.
 pub(super) fn respond(challenge: &[u8], user: &str, password: &Secret) -> Option<Response> {
     respond_as(SERVICE, challenge, (user, password), &unpredictable())
 }
@@ -85,7 +85,7 @@ fn quoted(text: &str) -> String {
     text.replace('\\', "\\\\").replace('"', "\\\"")
 }
 
-/// What goes into the hash: ISO 8859-1 if that has all the characters, otherwise UTF-8.
+/// The bytes to hash: ISO 8859-1 if that has all the characters, otherwise UTF-8.
 fn latin(text: &str) -> Vec<u8> {
     let latin: Result<Vec<u8>, _> =
         text.chars().map(|character| u8::try_from(u32::from(character))).collect();
@@ -94,14 +94,13 @@ fn latin(text: &str) -> Vec<u8> {
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::with_capacity(2 * bytes.len()), |mut text, byte| {
-        // To write to a text cannot fail.
+        // Writing to a string cannot fail.
         write!(text, "{byte:02x}").ok();
         text
     })
 }
 
-/// A text that a server cannot foresee: the hashers of the standard library are keyed by the
-/// operating system.
+/// A text that a server cannot predict. The operating system keys the standard library's hashers.
 fn unpredictable() -> String {
     let word = || RandomState::new().build_hasher().finish();
     format!("{:016x}{:016x}", word(), word())

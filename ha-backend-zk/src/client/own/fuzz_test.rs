@@ -3,7 +3,7 @@
 use ha_core::Secret;
 use ha_core::fuzz::{self, Random};
 
-use super::jute::{Answer, Request};
+use super::jute::{Decoder, Encoder};
 use super::sasl;
 use crate::value;
 
@@ -12,10 +12,10 @@ fn fields_are_read_back_and_a_mutated_list_is_no_longer_than_its_answer() {
     fuzz::run(|random| {
         let (number, bytes) = (random.number().cast_signed(), random.bytes());
         let texts = random.list(5, Random::text);
-        let head = Request::bare().long(number).bytes(&bytes).int(texts.len() as i32);
+        let head = Encoder::bare().long(number).bytes(&bytes).int(texts.len() as i32);
         let wire = texts.iter().fold(head, |request, text| request.text(text)).seal().split_off(4);
         let read = |wire: &[u8]| {
-            let mut answer = Answer::new(wire.to_vec().into());
+            let mut answer = Decoder::new(wire.to_vec().into());
             (answer.long(), answer.bytes(), answer.texts())
         };
         assert_eq!(read(&wire), (Ok(number), Ok(bytes.into()), Ok(texts)));
