@@ -1,37 +1,41 @@
-//! Where the ensemble is and how to use it.
+//! Where the ensemble is and how to use it: the options of a URL, and TLS.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::time::Duration;
 
+use ha_core::backend::UrlOptions;
+use ha_core::tls::{TlsClient, TlsFiles};
 use ha_core::{Error, ErrorKind, Scheme, Secret, StoreUrl};
 
-use crate::client::{Access, Login, Settings};
-use crate::tls::ZkTls;
+use crate::client::{Access, Login, Settings, TransportKind};
 
-/// Where everything is kept unless told otherwise.
 const DEFAULT_CHROOT: &str = "/ha";
-/// After which silence of a server another one is tried: long for a network, short beside a ttl of
-/// ten seconds.
+/// After which silence the next server is tried: long for a network, short beside a ttl of 10 s.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What can stand behind the `?` of a URL.
-const OPTIONS: &[&str] = &["acl", "auth", "ca", "cert", "hold", "key", "timeout"];
+/// The options of a URL.
+const OPTIONS: &[&str] = &["acl", "auth", "ca", "cert", "client", "hold", "key", "timeout"];
+
+const CONFIGURE: &str = "configure ZooKeeper";
+const CONFIGURE_TLS: &str = "configure TLS for zookeeper";
 
 /// Where an ensemble is and how to use it. `Debug` shows no password.
 #[derive(Clone)]
 pub struct ZkConfig {
-    pub(crate) servers: Vec<String>,
+    servers: Vec<String>,
     pub(crate) chroot: String,
-    pub(crate) timeout: Duration,
+    timeout: Duration,
     pub(crate) recovery_hold: Option<Duration>,
     login: Login,
     access: Option<Access>,
-    pub(crate) tls: Option<ZkTls>,
+    tls: Option<ZkTls>,
+    transport: TransportKind,
 }
 
 impl ZkConfig {
-    /// The servers at these addresses, each `host:port`. All have to belong to one ensemble; not
-    /// all need be named.
+    /// Uses the servers at these addresses, each `host:port`. They have to belong to one ensemble,
+    /// which may have further servers.
     ///
     /// # Errors
     /// `InvalidInput` for no server, or one with a scheme or without a port.
@@ -53,66 +57,53 @@ impl ZkConfig {
             login: Login::Anonymous,
             access: None,
             tls: None,
+            transport: TransportKind::Own,
         })
     }
 
-    /// What a URL of the scheme `zk:` or `zks:` says.
+    /// Reads a URL of the scheme `zk:` or `zks:`.
     ///
     /// # Errors
     /// `InvalidInput` for another scheme, an unknown option, or a value that an option cannot have.
+    /// `Unsupported` for an option that needs a feature which this build lacks.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
         if !matches!(url.scheme(), Scheme::Zk | Scheme::Zks) {
             return Err(invalid("its scheme is neither zk: nor zks:").on(url));
         }
-        url.reject_unknown(OPTIONS)?;
+        let options = UrlOptions::new(url, OPTIONS)?;
+        options.require_tls_for(&["ca", "cert", "key"], "zks:")?;
         let port = url.scheme().default_port().unwrap_or(2181);
         let address = |host: &ha_core::Host| match host.port() {
             Some(_) => host.to_string(),
             None => format!("{host}:{port}"),
         };
-        let mut config = Self::new(url.hosts().iter().map(address))?;
-        config = config.log_in(url)?;
+        let mut config = Self::new(url.hosts().iter().map(address))?.log_in(url, options)?;
+        if options.choice("client", &[("own", false), ("zookeeper-client", true)])? == Some(true) {
+            config = config.zookeeper_client()?;
+        }
         if !url.path().is_empty() {
             config = config.chroot(url.path())?;
         }
-        match url.option("acl") {
-            None => {}
-            Some("open") => config = config.open_to_everybody(),
-            Some("creator") => config.access = Some(Access::Creator),
-            Some(_) => return Err(invalid("acl is open or creator").on(url)),
-        }
-        if let Some(timeout) = url.duration("timeout")? {
+        if let Some(timeout) = options.duration("timeout")? {
             config = config.timeout(timeout)?;
         }
-        if let Some(hold) = url.duration("hold")? {
-            config = config.recovery_hold(hold);
-        }
-        let path = |key: &str| url.option(key).map(Into::into);
-        let tls = ZkTls { ca: path("ca"), certificate: path("cert"), key: path("key") };
+        config.recovery_hold = options.duration("hold")?;
         if url.scheme().is_tls() {
-            config = config.tls(tls)?;
-        } else if tls != ZkTls::default() {
-            return Err(invalid("ca, cert and key are for zks:, and this is zk:").on(url));
+            let (ca, certificate, key) = (options.path("ca"), options.path("cert"), options.path("key"));
+            config = config.tls(ZkTls { ca, certificate, key })?;
         }
-        config.check_access().map_err(|error| error.on(url))?;
+        config.access = options.choice("acl", &[("open", Access::Open), ("creator", Access::Creator)])?;
+        if config.access == Some(Access::Creator) && !config.has_identity() {
+            return Err(options.refuse("acl", "creator needs a user, or a certificate"));
+        }
         Ok(config)
     }
 
-    fn log_in(self, url: &StoreUrl) -> Result<Self, Error> {
-        match (url.user(), url.password(), url.option("auth")) {
-            (Some(user), Some(password), None | Some("digest")) => self.digest(user, password.clone()),
-            (Some(user), Some(password), Some("sasl")) => self.sasl(user, password.clone()),
-            (None, None, None) => Ok(self),
-            (Some(_), Some(_), Some(_)) => Err(invalid("auth is digest or sasl").on(url)),
-            _ => Err(invalid("a user needs a password, and auth needs a user").on(url)),
-        }
-    }
-
-    /// The node that everything is kept below. Two chroots are two stores.
+    /// Sets the node that holds all data of the toolkit. Two chroots are two stores.
     ///
     /// # Errors
     /// `InvalidInput` unless it begins with a slash, does not end in one, and has no `//`, `.` or
-    /// `..` in it, or if it is that of ZooKeeper itself.
+    /// `..` in it. Also for ZooKeeper's own `/zookeeper`.
     pub fn chroot(mut self, chroot: impl Into<String>) -> Result<Self, Error> {
         self.chroot = chroot.into();
         let mut segments = self.chroot.split('/');
@@ -124,7 +115,7 @@ impl ZkConfig {
         if fits { Ok(self) } else { Err(invalid("a chroot is like /ha or /platform/ha")) }
     }
 
-    /// After which silence of a server the next one is tried; at most two fifths of the ttl.
+    /// Sets the silence after which the next server is tried. Two fifths of the ttl also limit it.
     ///
     /// # Errors
     /// `InvalidInput` below 50 ms or above 60 s.
@@ -136,20 +127,20 @@ impl ZkConfig {
         Ok(self)
     }
 
-    /// For how long new grants are held back once the store was seen to have gone back, at least.
-    /// As long as the longest ttl that any node uses; by default the longest one that this process
-    /// has seen.
+    /// Holds new grants back for at least this long after a rollback of the store.
+    ///
+    /// Choose the longest ttl of any node. The default is the longest ttl of this process.
     #[must_use]
     pub fn recovery_hold(mut self, hold: Duration) -> Self {
         self.recovery_hold = Some(hold);
         self
     }
 
-    /// The user to log in as, by the scheme `digest`. What is created can be touched by this user
-    /// only, unless it is [opened](Self::open_to_everybody).
+    /// Logs in by the scheme `digest`. Only this user can access the nodes that the backend creates,
+    /// unless they are [opened](Self::open_to_everybody).
     ///
     /// # Errors
-    /// `InvalidInput` for a user with a colon.
+    /// `InvalidInput` for an empty name, or one with a colon.
     pub fn digest(mut self, user: impl Into<String>, password: Secret) -> Result<Self, Error> {
         let user = user.into();
         if user.contains(':') || user.is_empty() {
@@ -159,8 +150,8 @@ impl ZkConfig {
         Ok(self)
     }
 
-    /// The user to log in as, by SASL with DIGEST-MD5. What is created can be touched by this user
-    /// only, unless it is [opened](Self::open_to_everybody).
+    /// Logs in by SASL with DIGEST-MD5. Only this user can access the nodes that the backend creates,
+    /// unless they are [opened](Self::open_to_everybody).
     ///
     /// # Errors
     /// `InvalidInput` for an empty name.
@@ -173,15 +164,14 @@ impl ZkConfig {
         Ok(self)
     }
 
-    /// Lets everybody touch what is created, as it is without a login.
+    /// Lets every client access the nodes that the backend creates, as is the case without a login.
     #[must_use]
     pub fn open_to_everybody(mut self) -> Self {
         self.access = Some(Access::Open);
         self
     }
 
-    /// Uses TLS. Reads the files once, to find out now whether they can be used; sessions read them
-    /// again when they are opened.
+    /// Uses TLS. This call checks the files, and each new session reads them again.
     ///
     /// # Errors
     /// `InvalidInput` without authorities, for a certificate without its key or a key without its
@@ -192,25 +182,54 @@ impl ZkConfig {
         Ok(self)
     }
 
-    fn check_access(&self) -> Result<(), Error> {
-        let is_nobody =
-            matches!(self.login, Login::Anonymous) && self.tls.as_ref().is_none_or(|tls| tls.key.is_none());
-        if self.access == Some(Access::Creator) && is_nobody {
-            return Err(invalid("acl=creator needs a user, or a certificate"));
-        }
-        Ok(())
+    /// Talks to the servers through the crate `zookeeper-client`, like `client=zookeeper-client` in a
+    /// URL. The README of this crate compares the two transports.
+    ///
+    /// With TLS, opening a session fails unless the service has installed a default provider of
+    /// rustls.
+    ///
+    /// # Errors
+    /// `Unsupported` if this build lacks the feature `zookeeper-client`.
+    pub fn zookeeper_client(self) -> Result<Self, Error> {
+        #[cfg(feature = "zookeeper-client")]
+        return Ok(Self { transport: TransportKind::ZookeeperClient, ..self });
+        #[cfg(not(feature = "zookeeper-client"))]
+        return Err(missing_feature("client=zookeeper-client", "zookeeper-client"));
     }
 
-    /// What connections are made with; reads the files of TLS.
+    /// The settings of new connections. Reads the files of TLS.
     pub(crate) fn settings(&self) -> Result<Settings, Error> {
         let default = if matches!(self.login, Login::Anonymous) { Access::Open } else { Access::Creator };
         Ok(Settings {
+            #[cfg(feature = "zookeeper-client")]
+            leash_tls: match (&self.tls, self.transport) {
+                (Some(tls), TransportKind::ZookeeperClient) => {
+                    Some(crate::client::load_leash_tls(&tls.files(), CONFIGURE_TLS)?)
+                }
+                _ => None,
+            },
             servers: self.servers.clone(),
             tls: self.tls.as_ref().map(ZkTls::load).transpose()?,
             login: self.login.clone(),
             access: self.access.unwrap_or(default),
             silence: self.timeout,
+            transport: self.transport,
         })
+    }
+
+    fn log_in(self, url: &StoreUrl, options: UrlOptions<'_>) -> Result<Self, Error> {
+        let auth = options.choice("auth", &[("digest", Auth::Digest), ("sasl", Auth::Sasl)])?;
+        match (url.user(), url.password(), auth) {
+            (None, None, None) => Ok(self),
+            (Some(user), Some(password), None | Some(Auth::Digest)) => self.digest(user, password.clone()),
+            (Some(user), Some(password), Some(Auth::Sasl)) => self.sasl(user, password.clone()),
+            _ => Err(invalid("a user needs a password, and auth needs a user").on(url)),
+        }
+    }
+
+    /// Whether the servers can tell this client from others.
+    fn has_identity(&self) -> bool {
+        !matches!(self.login, Login::Anonymous) || self.tls.as_ref().is_some_and(|tls| tls.key.is_some())
     }
 }
 
@@ -222,12 +241,78 @@ impl fmt::Debug for ZkConfig {
             .field("timeout", &self.timeout)
             .field("login", &self.login)
             .field("tls", &self.tls)
+            .field("transport", &self.transport)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The values of the option `auth`.
+#[derive(Clone, Copy)]
+enum Auth {
+    Digest,
+    Sasl,
+}
+
+/// The files that TLS needs, in PEM format.
+#[derive(Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ZkTls {
+    /// The authorities that sign the servers' certificates. They are required, since the backend
+    /// does not use those of the machine.
+    pub ca: Option<PathBuf>,
+    /// The client's certificate, for servers that ask for one. It needs `key`.
+    pub certificate: Option<PathBuf>,
+    /// The key of that certificate.
+    pub key: Option<PathBuf>,
+}
+
+impl ZkTls {
+    /// Trusts the servers whose certificates are signed by the authorities in `ca`.
+    #[must_use]
+    pub fn new(ca: impl Into<PathBuf>) -> Self {
+        Self { ca: Some(ca.into()), ..Self::default() }
+    }
+
+    /// Adds the client's certificate and its key.
+    #[must_use]
+    pub fn identity(mut self, certificate: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
+        self.certificate = Some(certificate.into());
+        self.key = Some(key.into());
+        self
+    }
+
+    fn files(&self) -> TlsFiles {
+        TlsFiles::new(self.ca.clone(), self.certificate.clone(), self.key.clone())
+    }
+
+    fn load(&self) -> Result<TlsClient, Error> {
+        if self.ca.is_none() {
+            return Err(Error::new(ErrorKind::InvalidInput, CONFIGURE_TLS).because(
+                "it needs the authorities that sign the servers' certificates; name their file as ca",
+            ));
+        }
+        self.files().load(CONFIGURE_TLS)
+    }
+}
+
+impl fmt::Debug for ZkTls {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ZkTls")
+            .field("ca", &self.ca)
+            .field("certificate", &self.certificate)
             .finish_non_exhaustive()
     }
 }
 
 fn invalid(reason: &'static str) -> Error {
-    Error::new(ErrorKind::InvalidInput, "configure ZooKeeper").because(reason)
+    Error::new(ErrorKind::InvalidInput, CONFIGURE).because(reason)
+}
+
+#[cfg(not(feature = "zookeeper-client"))]
+fn missing_feature(option: &str, feature: &str) -> Error {
+    Error::new(ErrorKind::Unsupported, CONFIGURE).because(format_args!(
+        "{option} needs the feature `{feature}` of ha-toolkit, hactl or ha-backend-zk, which this build lacks"
+    ))
 }
 
 #[cfg(test)]

@@ -67,11 +67,9 @@ mod slots;
 mod stamp;
 mod survey;
 mod sync;
-mod tls;
 mod txn;
 mod value;
 mod watch;
 
 pub use backend::ZkBackend;
-pub use config::ZkConfig;
-pub use tls::ZkTls;
+pub use config::{ZkConfig, ZkTls};

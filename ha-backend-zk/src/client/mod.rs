@@ -12,6 +12,8 @@
 //! A request ends with a reply or a [`Failure`]. The failure says what it proves: nothing was sent,
 //! the server refused, or the request may have been applied.
 
+#[cfg(feature = "zookeeper-client")]
+mod leash;
 mod own;
 mod servers;
 mod session;
@@ -28,8 +30,10 @@ use bytes::Bytes;
 use tokio::sync::{mpsc, oneshot};
 
 pub(crate) use crate::error::{Failure, FailureKind, MultiFailure};
+#[cfg(feature = "zookeeper-client")]
+pub(crate) use leash::load_tls as load_leash_tls;
 pub(crate) use own::{RemoteClose, close_remote_session};
-pub(crate) use servers::{Access, Login, Settings};
+pub(crate) use servers::{Access, Login, Settings, TransportKind};
 pub(crate) use session::{State, StateChanges, Status};
 pub(crate) use watches::{NodeEvent, NodeWatcher, TreeWatcher};
 
@@ -55,7 +59,13 @@ impl Connection {
         ttl: Duration,
         patience: Duration,
     ) -> Result<Self, Failure> {
-        Box::pin(session::open::<own::OwnTransport>(settings, ttl, patience)).await
+        match settings.transport {
+            TransportKind::Own => Box::pin(session::open::<own::OwnTransport>(settings, ttl, patience)).await,
+            #[cfg(feature = "zookeeper-client")]
+            TransportKind::ZookeeperClient => {
+                Box::pin(session::open::<leash::Leash>(settings, ttl, patience)).await
+            }
+        }
     }
 
     /// The id of the session.

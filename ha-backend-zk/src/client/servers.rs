@@ -60,6 +60,14 @@ pub(super) trait Transport: Sized + Send + 'static {
     fn close(&mut self) -> impl Future<Output = io::Result<bool>> + Send;
 }
 
+/// Which [`Transport`] a session uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TransportKind {
+    Own,
+    #[cfg(feature = "zookeeper-client")]
+    ZookeeperClient,
+}
+
 /// Who may access the nodes that we create.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
@@ -83,16 +91,29 @@ pub(crate) struct Settings {
     /// Each is `host:port`.
     pub(crate) servers: Vec<String>,
     pub(crate) tls: Option<TlsClient>,
+    /// The same files as in `tls`, in the form of `zookeeper-client`.
+    #[cfg(feature = "zookeeper-client")]
+    pub(crate) leash_tls: Option<zookeeper_client::TlsOptions>,
     pub(crate) login: Login,
     pub(crate) access: Access,
     /// After which silence a connection is given up.
     pub(crate) silence: Duration,
+    pub(crate) transport: TransportKind,
 }
 
 impl Settings {
-    /// Anonymous connections without TLS.
+    /// Anonymous connections without TLS, on the default transport.
     pub(crate) fn new(servers: Vec<String>, silence: Duration) -> Self {
-        Self { servers, tls: None, login: Login::Anonymous, access: Access::Open, silence }
+        Self {
+            servers,
+            tls: None,
+            #[cfg(feature = "zookeeper-client")]
+            leash_tls: None,
+            login: Login::Anonymous,
+            access: Access::Open,
+            silence,
+            transport: TransportKind::Own,
+        }
     }
 
     /// The longest silence for a session with this ttl. It leaves time for a second server.
