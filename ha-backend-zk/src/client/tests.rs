@@ -1,4 +1,4 @@
-//! The client against a server that follows a script, on a socket of this machine.
+//! Both transports against a server that follows a script, on a loopback socket.
 
 use std::cell::RefCell;
 use std::net::SocketAddr;
@@ -9,11 +9,11 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-use super::{Connection, CreateMode, FailureKind, Settings, Status, Step, pipeline};
+use super::{Connection, CreateMode, FailureKind, Settings, Status, Step, TransportKind, pipeline};
 
 const SESSION: i64 = 0x0123_4567;
 const TTL: Duration = Duration::from_secs(2);
-/// How long anything may take that happens at all.
+/// The bound on each wait.
 const LONG: Duration = Duration::from_secs(20);
 
 const CHILDREN: i32 = 12;
@@ -23,8 +23,45 @@ const CLOSE: i32 = -11;
 const ADD_WATCH: i32 = 106;
 const REMOVE_WATCHES: i32 = 18;
 
-/// A listener that the test answers for.
-struct Server(TcpListener);
+/// Makes a test of each function for each transport.
+///
+/// The two tests of absurd lengths are not among them. `zookeeper-client` allocates what an answer
+/// announces, and waits for a frame of any length.
+macro_rules! on_both_transports {
+    ($($test:ident),+ $(,)?) => {
+        mod own {
+            $(#[tokio::test]
+            async fn $test() {
+                super::$test(super::TransportKind::Own).await;
+            })+
+        }
+
+        #[cfg(feature = "zookeeper-client")]
+        mod leash {
+            $(#[tokio::test]
+            async fn $test() {
+                super::$test(super::TransportKind::ZookeeperClient).await;
+            })+
+        }
+    };
+}
+
+on_both_transports![
+    a_connection_that_is_cut_anywhere_leaves_the_request_in_doubt,
+    a_greeting_that_is_cut_or_absurd_is_no_session,
+    what_is_asked_while_there_is_no_connection_was_never_sent,
+    the_ttl_is_the_one_that_the_latest_server_grants,
+    a_session_is_over_when_a_server_says_so_and_not_before,
+    a_session_that_is_dropped_is_closed_also_on_another_connection,
+    a_server_that_falls_silent_is_left_for_another_one,
+    a_name_with_a_dead_address_in_front_leads_to_the_next_one,
+    a_watch_tells_what_is_below_and_is_taken_back_by_the_last_who_leaves,
+    a_future_that_is_dropped_before_its_request_was_sent_takes_it_back,
+    renewals_overtake_what_waits_to_be_sent,
+];
+
+/// A listener that the test answers for, and the transport of its clients.
+struct Server(TcpListener, TransportKind);
 
 /// One connection to it.
 struct Client(TcpStream);
@@ -38,8 +75,8 @@ struct Asked {
 }
 
 impl Server {
-    async fn start() -> Self {
-        Self(TcpListener::bind("127.0.0.1:0").await.unwrap())
+    async fn start(transport: TransportKind) -> Self {
+        Self(TcpListener::bind("127.0.0.1:0").await.unwrap(), transport)
     }
 
     fn address(&self) -> SocketAddr {
@@ -47,20 +84,30 @@ impl Server {
     }
 
     fn settings(&self) -> Arc<Settings> {
-        settings(&[self.address().to_string()])
+        settings(self.1, &[self.address().to_string()])
     }
 
-    /// The next connection, before its greeting.
-    async fn accept(&self) -> Client {
-        Client(timeout(LONG, self.0.accept()).await.expect("no client comes").unwrap().0)
+    /// The next connection that sends a handshake, and the session that it asks for.
+    async fn accept(&self) -> (Client, i64) {
+        loop {
+            let mut client =
+                Client(timeout(LONG, self.0.accept()).await.expect("no client comes").unwrap().0);
+            // `zookeeper-client` begins to reconnect in the poll after which its task is dropped.
+            if let Some(hello) = client.frame().await {
+                return (client, i64::from_be_bytes(hello[16..24].try_into().unwrap()));
+            }
+        }
     }
 
-    /// The next connection. Returns the session that it asks for, too.
+    /// Accepts a connection, and answers its handshake.
     async fn greet(&self, session: i64, ttl: Duration) -> (Client, i64) {
-        let mut client = self.accept().await;
-        let hello = client.frame().await.unwrap();
-        let asked = i64::from_be_bytes(hello[16..24].try_into().unwrap());
+        let (mut client, asked) = self.accept().await;
         client.say(&greeting(session, ttl)).await;
+        if self.1 != TransportKind::Own && session != 0 {
+            // `zookeeper-client` ends its handshake with a ping.
+            client.frame().await.unwrap();
+            client.answer(-2, 0, &[]).await;
+        }
         (client, asked)
     }
 }
@@ -73,7 +120,7 @@ impl Client {
         Some(bytes)
     }
 
-    /// The next request but pings, which are answered.
+    /// The next request. Answers the pings before it.
     async fn asked(&mut self) -> Asked {
         loop {
             let frame = timeout(LONG, self.frame()).await.expect("nothing is asked").expect("it hung up");
@@ -95,7 +142,7 @@ impl Client {
         self.say(&answer(number, code, body)).await;
     }
 
-    /// Confirms that the session is closed, which it is asked to do now.
+    /// Expects the request to close the session, and confirms it.
     async fn close(mut self) {
         let asked = self.asked().await;
         assert_eq!(asked.kind, CLOSE, "{asked:?}");
@@ -103,8 +150,8 @@ impl Client {
     }
 }
 
-fn settings(servers: &[String]) -> Arc<Settings> {
-    Arc::new(Settings::new(servers.to_vec(), Duration::from_secs(60)))
+fn settings(transport: TransportKind, servers: &[String]) -> Arc<Settings> {
+    Arc::new(Settings { transport, ..Settings::new(servers.to_vec(), Duration::from_secs(60)) })
 }
 
 fn greeting(session: i64, ttl: Duration) -> Vec<u8> {
@@ -132,7 +179,7 @@ async fn answers_with_absurd_lengths_are_refused_and_cost_nothing() {
     if ha_core::fuzz::passed_with_limits() {
         return;
     }
-    let server = Server::start().await;
+    let server = Server::start(TransportKind::Own).await;
     let (connection, mut client) = begin(&server).await;
     for count in [i32::MAX, 0x1000_0000, -2, i32::MIN] {
         let (children, ()) = tokio::join!(connection.children("/a"), async {
@@ -158,7 +205,7 @@ async fn answers_with_absurd_lengths_are_refused_and_cost_nothing() {
 
 #[tokio::test]
 async fn a_frame_that_is_announced_as_too_long_ends_the_connection_and_not_the_session() {
-    let server = Server::start().await;
+    let server = Server::start(TransportKind::Own).await;
     let (connection, mut client) = begin(&server).await;
     let (read, mut next) = tokio::join!(connection.get("/a"), async {
         client.asked().await;
@@ -174,9 +221,8 @@ async fn a_frame_that_is_announced_as_too_long_ends_the_connection_and_not_the_s
 }
 
 /// Cuts the connection behind each byte of an answer.
-#[tokio::test]
-async fn a_connection_that_is_cut_anywhere_leaves_the_request_in_doubt() {
-    let server = Server::start().await;
+async fn a_connection_that_is_cut_anywhere_leaves_the_request_in_doubt(transport: TransportKind) {
+    let server = Server::start(transport).await;
     let (connection, mut client) = begin(&server).await;
     // A check that passed, and the end.
     let body = [&13_i32.to_be_bytes()[..], &[0; 5], &(-1_i32).to_be_bytes(), &[1], &(-1_i32).to_be_bytes()];
@@ -205,27 +251,24 @@ async fn a_connection_that_is_cut_anywhere_leaves_the_request_in_doubt() {
     assert_eq!(done.unwrap(), [None]);
 }
 
-#[tokio::test]
-async fn a_greeting_that_is_cut_or_absurd_is_no_session() {
+async fn a_greeting_that_is_cut_or_absurd_is_no_session(transport: TransportKind) {
     let whole = greeting(SESSION, TTL);
     let absurd = [&whole[..16], &i32::MAX.to_be_bytes()].concat();
-    // What an older server says lacks the last byte.
+    // An older server's greeting lacks the last byte.
     let short = (0..whole.len() - 1).map(|length| whole[..length].to_vec());
     for said in short.chain([absurd, greeting(0, TTL), greeting(SESSION, Duration::ZERO)]) {
-        let server = Server::start().await;
+        let server = Server::start(transport).await;
         let settings = server.settings();
         let (opened, ()) = tokio::join!(Connection::open(&settings, TTL, LONG), async {
-            let mut client = server.accept().await;
-            client.frame().await.unwrap();
+            let (mut client, _) = server.accept().await;
             client.say(&said).await;
         });
         assert_eq!(opened.unwrap_err().kind, FailureKind::NotSent, "{said:?}");
     }
 }
 
-#[tokio::test]
-async fn what_is_asked_while_there_is_no_connection_was_never_sent() {
-    let server = Server::start().await;
+async fn what_is_asked_while_there_is_no_connection_was_never_sent(transport: TransportKind) {
+    let server = Server::start(transport).await;
     let (connection, client) = begin(&server).await;
     let mut changes = connection.changes();
     drop(client);
@@ -239,9 +282,8 @@ async fn what_is_asked_while_there_is_no_connection_was_never_sent() {
     assert_eq!(client.asked().await.kind, CLOSE, "nothing of it comes later");
 }
 
-#[tokio::test]
-async fn the_ttl_is_the_one_that_the_latest_server_grants() {
-    let server = Server::start().await;
+async fn the_ttl_is_the_one_that_the_latest_server_grants(transport: TransportKind) {
+    let server = Server::start(transport).await;
     let (connection, client) = begin(&server).await;
     let mut changes = connection.changes();
     assert_eq!(connection.state().granted, TTL);
@@ -251,16 +293,14 @@ async fn the_ttl_is_the_one_that_the_latest_server_grants() {
     assert_eq!(connection.state().granted, TTL / 4);
 }
 
-#[tokio::test]
-async fn a_session_is_over_when_a_server_says_so_and_not_before() {
-    let server = Server::start().await;
+async fn a_session_is_over_when_a_server_says_so_and_not_before(transport: TransportKind) {
+    let server = Server::start(transport).await;
     let (connection, client) = begin(&server).await;
     let mut changes = connection.changes();
     drop(client);
     for _ in 0..3 {
-        // It hangs up without a word, as one that has no leader.
-        let mut client = server.accept().await;
-        client.frame().await.unwrap();
+        // The server hangs up without a word, as it does without a leader.
+        let _client = server.accept().await;
         assert_ne!(connection.state().status, Status::Ended);
     }
     server.greet(0, Duration::ZERO).await;
@@ -268,9 +308,8 @@ async fn a_session_is_over_when_a_server_says_so_and_not_before() {
     assert_eq!(connection.get("/a").await.unwrap_err().kind, FailureKind::Ended);
 }
 
-#[tokio::test]
-async fn a_session_that_is_dropped_is_closed_also_on_another_connection() {
-    let server = Server::start().await;
+async fn a_session_that_is_dropped_is_closed_also_on_another_connection(transport: TransportKind) {
+    let server = Server::start(transport).await;
     let (connection, mut client) = begin(&server).await;
     let mut changes = connection.changes();
     drop(connection);
@@ -280,13 +319,16 @@ async fn a_session_that_is_dropped_is_closed_also_on_another_connection() {
     let (client, asked) = server.greet(SESSION, TTL).await;
     assert_eq!(asked, SESSION);
     client.close().await;
+    if transport != TransportKind::Own {
+        // The crate does not show whether the server refused to close, so a handshake settles it.
+        assert_eq!(server.greet(0, Duration::ZERO).await.1, SESSION);
+    }
     timeout(LONG, changes.ended()).await.unwrap();
 }
 
-#[tokio::test]
-async fn a_server_that_falls_silent_is_left_for_another_one() {
-    let (silent, other) = (Server::start().await, Server::start().await);
-    let settings = settings(&[silent.address().to_string(), other.address().to_string()]);
+async fn a_server_that_falls_silent_is_left_for_another_one(transport: TransportKind) {
+    let (silent, other) = (Server::start(transport).await, Server::start(transport).await);
+    let settings = settings(transport, &[silent.address().to_string(), other.address().to_string()]);
     let connection = tokio::spawn(async move { Connection::open(&settings, TTL, LONG).await.unwrap() });
     // It begins with either of them.
     let (first, next) = tokio::select! {
@@ -300,18 +342,16 @@ async fn a_server_that_falls_silent_is_left_for_another_one() {
     assert_eq!(client.asked().await.kind, CLOSE);
 }
 
-#[tokio::test]
-async fn a_name_with_a_dead_address_in_front_leads_to_the_next_one() {
-    let (deaf, server) = (Server::start().await, Server::start().await);
+async fn a_name_with_a_dead_address_in_front_leads_to_the_next_one(transport: TransportKind) {
+    let (deaf, server) = (Server::start(transport).await, Server::start(transport).await);
     // Both orders are tried in some run. The deaf one takes the connection and says nothing.
-    let settings = settings(&[deaf.address().to_string(), server.address().to_string()]);
+    let settings = settings(transport, &[deaf.address().to_string(), server.address().to_string()]);
     let (opened, _client) = tokio::join!(Connection::open(&settings, TTL, LONG), server.greet(SESSION, TTL));
     assert_eq!(opened.unwrap().session(), SESSION);
 }
 
-#[tokio::test]
-async fn a_watch_tells_what_is_below_and_is_taken_back_by_the_last_who_leaves() {
-    let server = Server::start().await;
+async fn a_watch_tells_what_is_below_and_is_taken_back_by_the_last_who_leaves(transport: TransportKind) {
+    let server = Server::start(transport).await;
     let (connection, mut client) = begin(&server).await;
     let mut watchers = Vec::new();
     for _ in 0..2 {
@@ -331,9 +371,8 @@ async fn a_watch_tells_what_is_below_and_is_taken_back_by_the_last_who_leaves() 
     assert_eq!((asked.kind, &asked.rest[4..6]), (REMOVE_WATCHES, &b"/a"[..]));
 }
 
-#[tokio::test]
-async fn a_future_that_is_dropped_before_its_request_was_sent_takes_it_back() {
-    let server = Server::start().await;
+async fn a_future_that_is_dropped_before_its_request_was_sent_takes_it_back(transport: TransportKind) {
+    let server = Server::start(transport).await;
     let (connection, mut client) = begin(&server).await;
     {
         let mut creating = std::pin::pin!(connection.create("/a", b"", CreateMode::Persistent));
@@ -344,9 +383,8 @@ async fn a_future_that_is_dropped_before_its_request_was_sent_takes_it_back() {
     assert_eq!(client.asked().await.kind, CLOSE, "it was sent");
 }
 
-#[tokio::test]
-async fn renewals_overtake_what_waits_to_be_sent() {
-    let server = Server::start().await;
+async fn renewals_overtake_what_waits_to_be_sent(transport: TransportKind) {
+    let server = Server::start(transport).await;
     let (connection, mut client) = begin(&server).await;
     let connection = Arc::new(connection);
     let many: Vec<_> = (0..1_000)

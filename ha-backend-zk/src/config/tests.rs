@@ -61,3 +61,29 @@ fn a_server_is_a_host_and_a_port() {
     // As a line of a file is read.
     assert_eq!(ZkConfig::new(["10.0.0.1:2181\n"]).unwrap().servers, ["10.0.0.1:2181"]);
 }
+
+#[test]
+fn the_feature_alone_leaves_the_default_transport() {
+    for url in ["zk://h", "zk://h?client=own"] {
+        assert!(format!("{:?}", parse(url).unwrap()).contains("transport: Own"), "{url}");
+    }
+    assert_eq!(parse("zk://h?client=curator").unwrap_err().kind(), ErrorKind::InvalidInput);
+}
+
+#[test]
+fn the_url_selects_the_crate_or_the_error_names_its_feature() {
+    let said = format!("{:?}", parse("zk://h?client=zookeeper-client"));
+    let has_feature = cfg!(feature = "zookeeper-client");
+    let expected = if has_feature { "transport: ZookeeperClient" } else { "feature `zookeeper-client`" };
+    assert!(said.contains(expected), "{said}");
+}
+
+#[cfg(feature = "zookeeper-client")]
+#[test]
+fn tls_on_the_crate_is_refused_without_a_default_provider() {
+    let mut config = parse("zk://h?client=zookeeper-client").unwrap();
+    config.tls = Some(super::ZkTls::new("ca.pem"));
+    let error = config.settings().unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::Unsupported);
+    assert!(error.to_string().contains("install_default"), "{error}");
+}
