@@ -8,9 +8,9 @@ use ha_core::spi::SessionId;
 use ha_core::{Error, ErrorKind};
 
 use crate::client::{RemoteClose, close_remote_session};
+use crate::keys::session_of;
 use crate::over::Why;
 use crate::session::SessionInner;
-use crate::stamp::session_of;
 
 const CLOSE: &str = "close the session";
 const END: &str = "end the session";

@@ -9,8 +9,8 @@ use ha_core::Error;
 use ha_core::runtime::{Backoff, BoxFuture};
 use ha_core::spi::{Committed, Outcome, Stamp, Txn};
 
+use crate::keys::Detail;
 use crate::session::SessionInner;
-use crate::stamp::Detail;
 
 /// A commit under way. Dropped, it goes on in the background, and the entries that it created and
 /// that vanish with the session are deleted.

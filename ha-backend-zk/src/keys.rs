@@ -12,9 +12,15 @@
 //! becomes `%xx`, byte by byte. So none of them contains a dot or a slash, and the segments of a
 //! collection can stand in one name with dots between. An ephemeral node has no children, so a
 //! collection cannot lie below another one.
+//!
+//! One line of text precedes each value, so that ZooKeeper's tools show both. It says whether the
+//! name can be used again, and then names the companion: `ha1 r 100037c1e0a0004.1a.0`.
 
-use ha_core::spi::{Collection, Key, Name};
+use bytes::{BufMut, Bytes, BytesMut};
+use ha_core::spi::{Collection, Entry, Key, Name, Revision, SessionId, Stamp};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+use crate::client::Node;
 
 /// All that might mean something to the server, or not be printed by its tools.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-');
@@ -105,80 +111,110 @@ pub(crate) fn segments(node: &str) -> Option<Vec<Name>> {
     node.split('.').map(name).collect()
 }
 
-#[cfg(test)]
-mod tests {
-    use super::{Layout, name, segments};
-    use ha_core::spi::{Collection, Name};
-    use std::collections::BTreeSet;
+const UNIQUE: &[u8] = b"ha1 u\n";
+const REUSABLE: &[u8] = b"ha1 r ";
 
-    const AWKWARD: &[&str] = &[
-        "a",
-        "A",
-        "a/",
-        "/",
-        "a.b",
-        ".",
-        "..",
-        "%",
-        "%2F",
-        "\0",
-        "\u{1f}",
-        "\u{7f}",
-        "\u{d7ff}",
-        "\u{f8ff}",
-        "\u{fff0}",
-        "\u{10ffff}",
-        "zookeeper",
-        " ",
-        "-",
-        "_",
-        "e",
-    ];
+/// A value with what this backend needs to know about it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Stored {
+    /// The name of the companion; empty for an entry whose name is used once, and for one that was
+    /// written by hand.
+    pub(crate) companion: String,
+    pub(crate) value: Bytes,
+}
 
-    fn parsed(text: &str) -> Name {
-        Name::parse(text).unwrap()
+/// The bytes to store, with the name of the companion, or an empty one.
+pub(crate) fn seal(companion: &str, value: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(REUSABLE.len() + companion.len() + 1 + value.len());
+    if companion.is_empty() {
+        bytes.extend_from_slice(UNIQUE);
+    } else {
+        bytes.extend_from_slice(REUSABLE);
+        bytes.extend_from_slice(companion.as_bytes());
+        bytes.push(b'\n');
     }
+    bytes.extend_from_slice(value);
+    bytes
+}
 
-    #[test]
-    fn different_keys_have_different_paths_and_names_come_back() {
-        let layout = Layout::new("/platform", &parsed("a/b"));
-        let mut paths = BTreeSet::new();
-        for first in AWKWARD {
-            for segments in [vec![*first], vec!["a", *first], vec![*first, "a"]] {
-                let collection = Collection::parse(&segments).unwrap();
-                let path = layout.collection(&collection);
-                let node = path.strip_prefix(&format!("{}/", layout.collections())).unwrap();
-                assert_eq!(super::segments(node).unwrap(), collection.segments());
-                for text in AWKWARD {
-                    let path = layout.entry(&collection.key(parsed(text)));
-                    let node = path.rsplit('/').next().unwrap();
-                    assert_eq!(name(node).unwrap().as_str(), *text);
-                    assert!(
-                        path.starts_with("/platform/a%2Fb/e/") && path.matches('/').count() == 5,
-                        "{path}"
-                    );
-                    // Two of the three ways to name a collection are the same for "a".
-                    assert!(paths.insert(path) || *first == "a");
-                }
-            }
+/// What the stored bytes say. Bytes without a first line of ours are a value that was written by
+/// hand.
+pub(crate) fn open(bytes: &Bytes) -> Stored {
+    let by_hand = || Stored { companion: String::new(), value: bytes.clone() };
+    if bytes.starts_with(UNIQUE) {
+        return Stored { companion: String::new(), value: bytes.slice(UNIQUE.len()..) };
+    }
+    let Some(rest) = bytes.strip_prefix(REUSABLE) else { return by_hand() };
+    let Some(end) = rest.iter().position(|byte| *byte == b'\n') else { return by_hand() };
+    let is_plain = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'.';
+    match std::str::from_utf8(&rest[..end]) {
+        // It becomes a part of a path.
+        Ok(companion) if !companion.is_empty() && companion.bytes().all(|byte| is_plain(&byte)) => {
+            Stored { companion: companion.to_owned(), value: bytes.slice(REUSABLE.len() + end + 1..) }
         }
-    }
-
-    #[test]
-    fn what_is_written_in_another_way_is_no_name() {
-        for node in ["", "a b", "%61", "%2f", "%", "%zz", "%FF", "ü"] {
-            assert_eq!(name(node), None, "{node}");
-            assert_eq!(segments(&format!("a.{node}")), None, "{node}");
-        }
-    }
-
-    #[test]
-    fn the_skeleton_begins_at_the_top() {
-        let skeleton = Layout::new("/a/b", &parsed("ns")).skeleton();
-        assert_eq!(
-            skeleton,
-            ["/a", "/a/b", "/a/b/ns", "/a/b/ns/s", "/a/b/ns/h", "/a/b/ns/o", "/a/b/ns/i", "/a/b/ns/e"]
-        );
-        assert_eq!(Layout::new("", &parsed("ns")).skeleton()[..2], ["/ns", "/ns/s"]);
+        _ => by_hand(),
     }
 }
+
+/// The detail of a stamp: the version of the node, its owner, and the companion of this
+/// incarnation.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Detail {
+    pub(crate) version: i32,
+    pub(crate) owner: i64,
+    /// Empty where there is none: the name is used once.
+    pub(crate) companion: String,
+}
+
+/// How many bytes stand in front of the companion.
+const HEAD: usize = 12;
+
+impl Detail {
+    /// The bytes of the detail. Reads and commits have to make the same ones.
+    pub(crate) fn encode(&self) -> Bytes {
+        let mut bytes = BytesMut::with_capacity(HEAD + self.companion.len());
+        bytes.put_i32(self.version);
+        bytes.put_i64(self.owner);
+        bytes.put_slice(self.companion.as_bytes());
+        bytes.freeze()
+    }
+
+    /// The detail of a stamp that this backend made; of another one, that of a persistent entry
+    /// that was never modified.
+    pub(crate) fn of(stamp: &Stamp) -> Self {
+        let bytes = stamp.detail();
+        let (Some(version), Some(owner), Some(companion)) =
+            (bytes.get(..4), bytes.get(4..HEAD), bytes.get(HEAD..))
+        else {
+            return Self::default();
+        };
+        Self {
+            version: version.try_into().map_or(0, i32::from_be_bytes),
+            owner: owner.try_into().map_or(0, i64::from_be_bytes),
+            companion: String::from_utf8_lossy(companion).into_owned(),
+        }
+    }
+}
+
+/// The text of a session.
+pub(crate) fn session_text(session: i64) -> String {
+    format!("{session:016x}")
+}
+
+/// The session that a text names.
+pub(crate) fn session_of(id: &SessionId) -> Option<i64> {
+    u64::from_str_radix(id.as_str(), 16).ok().map(u64::cast_signed)
+}
+
+/// The entry at `key`, as read.
+pub(crate) fn entry(key: Key, node: &Node) -> Entry {
+    let stored = open(&node.data);
+    let stat = node.stat;
+    let detail = Detail { version: stat.version, owner: stat.owner, companion: stored.companion };
+    let stamp = Stamp::new(key, Revision::new(stat.created), Revision::new(stat.modified), detail.encode());
+    let owner = if stat.owner == 0 { None } else { SessionId::parse(&session_text(stat.owner)).ok() };
+    Entry::new(stamp, stored.value, owner)
+}
+
+#[cfg(test)]
+mod tests;

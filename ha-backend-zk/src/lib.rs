@@ -64,11 +64,9 @@ mod resolve;
 mod rollback;
 mod session;
 mod slots;
-mod stamp;
 mod survey;
 mod sync;
 mod txn;
-mod value;
 mod watch;
 
 pub use backend::ZkBackend;

@@ -11,11 +11,11 @@ use crate::client::{Connection, CreateMode, Failure, FailureKind, Settings, Stat
 use crate::config::ZkConfig;
 use crate::history;
 use crate::keys::Layout;
+use crate::keys::session_text;
 use crate::pulse::Pulse;
 use crate::record;
 use crate::rollback::RollbackDetector;
 use crate::session::{Parts, SessionInner};
-use crate::stamp::session_text;
 use crate::survey::ServerInfo;
 
 const OPERATION: &str = "open a session";

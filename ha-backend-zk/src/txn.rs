@@ -14,10 +14,10 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 
 use crate::client::{CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
+use crate::keys;
 use crate::keys::Layout;
+use crate::keys::{Detail, session_text};
 use crate::session::owned::bytes_of;
-use crate::stamp::{Detail, session_text};
-use crate::value;
 
 /// What a server with the default limit takes in one request, less what its envelope may need. A
 /// longer one is answered by hanging up.
@@ -145,7 +145,7 @@ impl Plan {
                     Naming::Unique => String::new(),
                     _ => format!("{}.{number}", self.operation),
                 };
-                let data = value::seal(&companion, value);
+                let data = keys::seal(&companion, value);
                 self.collections.insert(layout.collection(key.collection()));
                 let path = layout.entry(key);
                 self.owned_bytes += if *owned { owned_bytes(&path, &companion, layout) } else { 0 };
@@ -159,7 +159,7 @@ impl Plan {
             Operation::Update { stamp, value } => {
                 let detail = Detail::of(stamp);
                 self.add_companion(stamp.key(), &detail, layout);
-                let data = value::seal(&detail.companion, value);
+                let data = keys::seal(&detail.companion, value);
                 let path = layout.entry(stamp.key());
                 self.add(stamp.key(), Step::Set { path, data, version: Some(detail.version) });
                 Some(detail)

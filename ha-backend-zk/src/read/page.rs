@@ -12,7 +12,7 @@ use ha_core::spi::{Collection, Entry, Lineage, Listing, Name, Order, Page, Revis
 
 use crate::client::{Children, Node, Reading};
 use crate::keys;
-use crate::stamp::entry;
+use crate::keys::entry;
 
 /// A page to read, of a collection.
 #[derive(Clone, Debug)]

@@ -3,9 +3,9 @@ use ha_core::spi::{Collection, Key, Name, Naming, Page, Revision, Stamp, Txn};
 
 use super::{Plan, Refused};
 use crate::client::{CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
+use crate::keys::Detail;
 use crate::keys::Layout;
-use crate::stamp::Detail;
-use crate::value::seal;
+use crate::keys::seal;
 
 const SESSION: i64 = 7;
 const MARKER: &str = "/ha/ns/s/7";

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use ha_core::spi::{Change, Key};
 
 use crate::client::{Connection, Failure, FailureKind, Node, NodeEvent, NodeWatcher};
+use crate::keys::entry;
 use crate::session::SessionInner;
-use crate::stamp::entry;
 
 use super::view::View;
 

@@ -8,8 +8,8 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::client::{Children, Connection, Failure, FailureKind, Node, TreeWatcher};
 use crate::keys;
+use crate::keys::entry;
 use crate::session::SessionInner;
-use crate::stamp::entry;
 
 use super::dirty::{Changed, Dirty};
 use super::view::View;

@@ -69,7 +69,7 @@ impl View {
 mod tests {
     use super::View;
     use crate::client::{Node, Stat};
-    use crate::stamp::{entry, session_text};
+    use crate::keys::{entry, session_text};
     use ha_core::spi::{Change, Collection, Entry, Name, SessionId};
 
     fn name(text: &str) -> Name {

@@ -5,7 +5,7 @@ use ha_core::fuzz::{self, Random};
 
 use super::jute::{Decoder, Encoder};
 use super::sasl;
-use crate::value;
+use crate::keys;
 
 #[test]
 fn fields_are_read_back_and_a_mutated_list_is_no_longer_than_its_answer() {
@@ -40,9 +40,9 @@ fn no_challenge_is_answered_with_the_password() {
 fn a_value_is_read_back_and_a_mutated_one_names_no_other_path() {
     fuzz::run(|random| {
         let (companion, bytes) = (random.pick(&["", "100037c1e0a0004.1a.0"]), random.bytes());
-        let sealed = value::seal(companion, &bytes);
-        assert!(!value::open(&random.mutate(&sealed).into()).companion.contains('/'));
-        let stored = value::open(&sealed.into());
+        let sealed = keys::seal(companion, &bytes);
+        assert!(!keys::open(&random.mutate(&sealed).into()).companion.contains('/'));
+        let stored = keys::open(&sealed.into());
         assert_eq!((&*stored.companion, &*stored.value), (companion, &*bytes));
     });
 }
