@@ -1,328 +1,306 @@
-//! A commit: sent, resolved where its answer is lost, and read back.
+//! The steps of a commit. [`CommitProtocol`] explains why they make it happen exactly once.
+//!
+//! The epoch is the version of the session's marker, so a write to the marker fences. The mark of a
+//! commit is the name of its operation, in the node of its slot.
 
 use std::collections::VecDeque;
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
-use ha_core::runtime::{Backoff, BoxFuture};
-use ha_core::spi::{Committed, Conflict, Key, Listing, Order, Outcome, Revision, Txn};
-use ha_core::{Effect, Error, ErrorKind};
+use ha_core::Error;
+use ha_core::backend::{self, Attempt, CommitProtocol, EndReason, OpSlot, lock};
+use ha_core::runtime::Instant;
+use ha_core::spi::{Committed, Conflict, Key, Lineage, Listing, Order, Outcome, Revision, Stamp, Txn};
 
-use crate::client::pipeline;
-use crate::client::{Children, Connection, CreateMode, Failure, FailureKind, MultiFailure, Node, Stat};
-use crate::finish::Finish;
-use crate::over::Why;
+use crate::client::{Children, Connection, CreateMode, Node, Stat, pipeline};
+use crate::error::{Failure, FailureKind, MultiFailure};
+use crate::keys;
 use crate::read::page::PageRead;
 use crate::read::read_nodes;
-use crate::resolve::Lost;
-use crate::session::SessionInner;
-use crate::slots::Slot;
+use crate::session::owned::Reservation;
+use crate::session::{SessionInner, Verified};
 use crate::txn::{Entered, Plan, Refused};
 
-pub(crate) const OPERATION: &str = "commit";
+const COMMIT: &str = "commit";
 
-/// What came back of one copy of a request.
-struct Answer {
-    /// Whether what it needs is there.
-    is_prepared: bool,
-    done: Result<Vec<Option<Stat>>, MultiFailure>,
-    /// What is to be read back, as it was right after it.
-    behind: Behind,
+/// A planned transaction, with what its attempts share.
+pub(crate) struct Commit {
+    plan: Plan,
+    reservation: Reservation,
+    slot: OpSlot,
+    slot_path: String,
+    /// Until when an attempt waits for a connection.
+    give_up: Instant,
 }
 
-/// What was read in the same flight behind a transaction.
-struct Behind {
-    /// The collections of which pages are read, one for each such page.
+impl AsRef<Txn> for Commit {
+    fn as_ref(&self) -> &Txn {
+        self.plan.txn()
+    }
+}
+
+/// The replies to one copy of a transaction.
+struct Replies {
+    results: Result<Vec<Option<Stat>>, MultiFailure>,
+    reads: Reads,
+}
+
+/// What was read right behind a transaction, in the same round trip.
+struct Reads {
+    /// The children of a collection, for each page that needs them.
     collections: VecDeque<Result<Option<Children>, Failure>>,
     /// The entries that are read by their names.
     entries: Result<VecDeque<Option<Node>>, Failure>,
 }
 
-/// What became of one copy of a request.
-enum Step {
-    /// It was decided.
-    Decided(Outcome),
-    /// Nothing was done, and it can be sent again at once.
-    Again,
-    /// Nothing was done, because of this.
-    Failed(Failure),
+impl CommitProtocol for SessionInner {
+    type Plan = Commit;
+
+    fn lineage(&self) -> Lineage {
+        self.current_lineage()
+    }
+
+    async fn plan(self: &Arc<Self>, txn: Txn) -> Result<Commit, Error> {
+        let id = self.context.id();
+        self.rollback.admit_grants(&txn, self.context.now())?;
+        let operation = format!("{id}.{:x}", self.context.next_operation());
+        let plan = Plan::new(txn, operation, self.number, &self.layout)?;
+        let reservation = self.reserve(plan.owned_bytes, COMMIT).await?;
+        let slot = self.take_slot().await?;
+        let slot_path = self.layout.slot(id.as_str(), slot.number());
+        Ok(Commit { plan, reservation, slot, slot_path, give_up: self.context.give_up_at() })
+    }
+
+    async fn send(self: &Arc<Self>, commit: &mut Commit, epoch: u64) -> Result<Attempt, Error> {
+        match self.attempt(commit, epoch).await {
+            Ok(attempt) => Ok(attempt),
+            Err(failure) if failure.is_transient() => Ok(Attempt::NotApplied(failure.into_error(COMMIT))),
+            Err(failure) => Err(self.error_for(failure, COMMIT).await),
+        }
+    }
+
+    /// Each copy of this write is guarded by the same version, so at most one is applied.
+    async fn fence(self: &Arc<Self>, epoch: u64) -> Result<u64, Error> {
+        let fencing = async {
+            let connection = self.verified().await?;
+            match connection.set(&self.marker, &self.record, version_of(epoch)).await {
+                Ok(marker) => {
+                    self.saw(marker.modified);
+                    Ok(epoch_of(marker.version))
+                }
+                Err(failure) if failure.kind == FailureKind::BadVersion => self.read_epoch(&connection).await,
+                Err(failure) if failure.kind == FailureKind::NoNode => Err(self.lose_marker()),
+                Err(failure) => Err(failure),
+            }
+        };
+        fencing.await.map_err(|failure| failure.into_error(COMMIT))
+    }
+
+    /// The slot is ephemeral, so its absence counts only while the marker exists. The read is not
+    /// older than the fence, since it follows the fence or a proof of life on its connection.
+    async fn find(self: &Arc<Self>, commit: &Commit, _epoch: u64) -> Result<Option<Revision>, Error> {
+        let finding = async {
+            let connection = self.verified().await?;
+            let reading = connection.read(vec![commit.slot_path.clone(), self.marker.clone()], None).await?;
+            connection.confirm()?;
+            match reading.nodes.as_slice() {
+                [Some(slot), _] if slot.data == commit.plan.operation.as_bytes() => {
+                    self.saw(slot.stat.modified);
+                    Ok(Some(Revision::new(slot.stat.modified)))
+                }
+                [_, Some(_marker)] => Ok(None),
+                _ => Err(self.lose_marker()),
+            }
+        };
+        finding.await.map_err(|failure| failure.into_error(COMMIT))
+    }
+
+    async fn read_back(self: &Arc<Self>, commit: &Commit, revision: Revision) -> Result<Committed, Error> {
+        let mut listings = Vec::new();
+        for page in pages(&commit.plan, revision.as_u64()) {
+            listings.push(self.read_page(&page).await.map_err(|failure| failure.into_error(COMMIT))?);
+        }
+        Ok(Committed::new(revision, commit.plan.stamps(revision.as_u64()), listings, self.lineage()))
+    }
+
+    /// A conflict means that the entry is deleted already.
+    async fn undo(self: &Arc<Self>, created: &Stamp) -> Result<(), Error> {
+        backend::commit(self, Txn::new().delete(created.clone())).await.map(drop)
+    }
+
+    fn applied(&self, commit: &mut Commit) {
+        commit.reservation.fill();
+        self.owned.release(commit.plan.released_bytes);
+    }
 }
 
 impl SessionInner {
-    /// Commits `txn`. Dropped before its end, it is finished in the background and what it created
-    /// is deleted.
-    pub(crate) fn commit(self: &Arc<Self>, txn: Txn) -> Result<Finish, Error> {
-        self.check(OPERATION)?;
-        self.refuse_grants(&txn)?;
-        let plan = Plan::new(txn, self.next_operation(), self.number, &self.layout)?;
-        let link = Arc::clone(self);
-        let work: BoxFuture<'static, _> = Box::pin(async move { link.carry_out(&plan).await });
-        Ok(Finish::new(Arc::clone(self), work))
-    }
-
-    fn refuse_grants(&self, txn: &Txn) -> Result<(), Error> {
-        match self.rollback.hold(self.now()) {
-            Some(until) if txn.is_granting() => Err(Error::new(ErrorKind::Recovering, OPERATION)
-                .because(
-                    "the store went back to an older state and new grants are held back; \
-                     raise the base of the tokens and restart, or try again later",
-                )
-                .with_until(until)),
-            _ => Ok(()),
-        }
-    }
-
-    async fn carry_out(self: &Arc<Self>, plan: &Plan) -> Result<Outcome, Error> {
-        let room = self.room(plan.owned_bytes, OPERATION).await?;
-        let slot = self.slot().await?;
-        let give_up = self.give_up_at();
-        let mut backoff = Backoff::urgent();
-        loop {
-            // Nothing of it is under way here.
-            self.check(OPERATION)?;
-            self.lineage().admit(plan.txn())?;
-            let connection = match self.connected(give_up).await {
-                Ok(connection) => connection,
-                Err(failure) => return Err(self.settled(failure, OPERATION).await),
-            };
-            let failure = match self.attempt(plan, &slot, connection).await? {
-                Step::Decided(outcome) => {
-                    if matches!(outcome, Outcome::Committed(_)) {
-                        room.fill();
-                        self.owned.release(plan.released_bytes);
-                    }
-                    return Ok(outcome);
-                }
-                Step::Again if self.now() < give_up => continue,
-                Step::Again => Failure::new(FailureKind::Refused, "something else was always first"),
-                Step::Failed(failure) => failure,
-            };
-            if !failure.is_transient() || self.now() >= give_up {
-                return Err(self.settled(failure, OPERATION).await);
-            }
-            backoff.wait(&*self.runtime).await;
-        }
-    }
-
-    /// A slot, once its turn has come. Where thousands commit at once that can take long, as long
-    /// as there is a connection on which others get further.
-    async fn slot(self: &Arc<Self>) -> Result<Slot<'_>, Error> {
+    /// Waits for a free slot. Behind thousands of commits that takes long, so it has no deadline
+    /// while there is a connection on which they make progress.
+    async fn take_slot(self: &Arc<Self>) -> Result<OpSlot, Error> {
         let mut taking = pin!(self.slots.take());
         loop {
-            let give_up = self.give_up_at();
+            let next_check = self.context.give_up_at();
             tokio::select! {
                 biased;
                 slot = &mut taking => return Ok(slot),
-                () = self.over.begun() => self.check(OPERATION)?,
-                () = self.runtime.sleep_until(give_up) => {}
+                () = self.context.end().begun() => self.check_alive(COMMIT)?,
+                () = async { self.context.runtime().sleep_until(next_check).await } => {}
             }
-            // The time has passed.
-            if let Err(failure) = self.connected(self.now()).await {
-                return Err(self.settled(failure, OPERATION).await);
+            if let Err(failure) = self.verified_by(self.context.now()).await.map(drop) {
+                return Err(self.error_for(failure, COMMIT).await);
             }
         }
     }
 
-    /// Sends one copy and sees what becomes of it.
-    async fn attempt(
-        self: &Arc<Self>,
-        plan: &Plan,
-        slot: &Slot<'_>,
-        connection: Arc<Connection>,
-    ) -> Result<Step, Error> {
-        let path = self.layout.slot(self.id.as_str(), slot.number);
-        let pulse = *self.pulse.borrow();
-        let fence = self.fence.load(Ordering::Acquire);
-        let missing = self.collections.missing(&plan.collections);
-        let slot_path = (!slot.is_made()).then_some(path.as_str());
-        let ahead = missing.iter().map(|path| (path.as_str(), CreateMode::Container));
-        let ahead: Vec<_> = ahead.chain(slot_path.map(|path| (path, CreateMode::Ephemeral))).collect();
-        // Most queues are empty: then it is enough to count.
+    /// Sends one copy. An error means that the copy was not applied.
+    async fn attempt(self: &Arc<Self>, commit: &Commit, epoch: u64) -> Result<Attempt, Failure> {
+        let connection = self.verified_by(commit.give_up).await?;
+        let plan = &commit.plan;
+        // Most queues are empty. The transaction then counts the entries, and nothing is listed.
         let entered = plan.entered(&self.layout).filter(|entered| !self.children_cache.has(&entered.queue));
         let counted = entered.as_ref().map(|entered| &*entered.queue);
-        let sent = tokio::select! {
+        let Replies { results, mut reads } = tokio::select! {
             biased;
-            answer = self.send(&connection, plan, (fence, &path), &ahead, counted) => Some(answer),
-            // The end of the session waits for the connection.
-            () = self.over.begun() => None,
+            replies = self.send_copy(&connection, commit, epoch, counted) => replies,
+            // The end of the session waits until the connection is dropped.
+            () = self.context.end().begun() => return Ok(in_doubt(&Failure::ended())),
         };
-        let Some(answer) = sent else {
-            drop(connection);
-            return self
-                .in_doubt(plan, &path, fence, Failure::new(FailureKind::Ended, "the session ended meanwhile"))
-                .await;
-        };
-        if answer.is_prepared {
-            slot.set_made(true);
-            self.collections.add(missing);
-        }
-        let failed = match answer.done {
-            // It went to servers that may have forgotten something.
-            Ok(_) if !pulse.is_of(&connection) => {
-                drop(connection);
-                let failure = Failure::new(FailureKind::Unknown, "the connection changed meanwhile");
-                return self.in_doubt(plan, &path, fence, failure).await;
+        let results = match results {
+            Ok(results) => results,
+            Err(failed) if failed.step.is_some() => {
+                return self.refused(&connection, commit, epoch, failed).await;
             }
-            Ok(results) => {
-                let revision = Plan::revision(&results).unwrap_or(0);
-                self.saw(revision);
-                let mut behind = answer.behind;
-                if let Some(Entered { queue, place }) = entered {
-                    behind.collections.push_back(match Plan::count(&results) {
-                        Some(1) => Ok(Some(Children { names: vec![place], changed: revision })),
-                        _ => connection.children(&queue).await,
-                    });
-                }
-                return self.committed(plan, revision, behind, &connection).await.map(Step::Decided);
-            }
-            Err(failed) => failed,
+            Err(failed) if failed.failure.is_not_applied() => return Err(failed.failure),
+            Err(failed) => return Ok(in_doubt(&failed.failure)),
         };
-        if failed.step.is_some() {
-            return self.refused(plan, failed, fence, &connection, slot).await;
+        // On a new connection the copy may have gone to a restored store.
+        if let Err(failure) = connection.confirm() {
+            return Ok(in_doubt(&failure));
         }
-        drop(connection);
-        if failed.failure.is_not_applied() {
-            return Ok(Step::Failed(failed.failure));
+        let Some(revision) = Plan::revision(&results) else { return Ok(in_doubt(&Failure::incomplete())) };
+        self.saw(revision);
+        if let Some(Entered { queue, name }) = entered {
+            reads.collections.push_back(match Plan::count(&results) {
+                Some(1) => Ok(Some(Children { names: vec![name], changed: revision })),
+                _ => connection.children(&queue).await,
+            });
         }
-        self.in_doubt(plan, &path, fence, failed.failure).await
+        let Ok(listings) = self.listings(&connection, plan, revision, reads).await else {
+            return Ok(Attempt::Applied(Revision::new(revision)));
+        };
+        let committed =
+            Committed::new(Revision::new(revision), plan.stamps(revision), listings, self.lineage());
+        Ok(Attempt::Decided(Outcome::Committed(committed)))
     }
 
-    /// A copy that was guarded by `fence` was not answered: finds out what became of it.
-    async fn in_doubt(
-        self: &Arc<Self>,
-        plan: &Plan,
-        slot: &str,
-        fence: i32,
-        failure: Failure,
-    ) -> Result<Step, Error> {
-        match self.resolve(plan, slot, fence).await {
-            Ok(Some(revision)) => self.read_back(plan, revision).await.map(Step::Decided),
-            Ok(None) => Ok(Step::Failed(failure)),
-            Err(Lost(why)) => Err(Error::new(ErrorKind::SessionLost, OPERATION)
-                .with_effect(effect_of(plan.txn()))
-                .because(format_args!("{}; its answer was not there before: {failure}", why.reason()))),
-        }
-    }
-
-    /// One copy, with nodes that it needs in front, and what is to be read back behind it, in one
-    /// flight. A collection that is `counted` is not read.
-    async fn send(
+    /// Pipelines the nodes that the transaction needs, the transaction, and its reads. A collection
+    /// that is `counted` is not listed.
+    async fn send_copy(
         &self,
         connection: &Connection,
-        plan: &Plan,
-        (fence, slot): (i32, &str),
-        ahead: &[(&str, CreateMode)],
+        commit: &Commit,
+        epoch: u64,
         counted: Option<&str>,
-    ) -> Answer {
-        let steps = plan.request(&self.marker, fence, slot, counted);
-        // If one of them fails so does what follows, and says more.
-        let made = pipeline(ahead.iter().map(|(path, mode)| connection.create(path, b"", *mode)));
+    ) -> Replies {
+        let Commit { plan, slot, slot_path, .. } = commit;
+        let missing = self.collections.missing(&plan.collections);
+        let mut needed: Vec<_> = missing.iter().map(|path| (path, CreateMode::Container)).collect();
+        if !lock(&self.created_slots).contains(&slot.number()) {
+            needed.push((slot_path, CreateMode::Ephemeral));
+        }
         let (mut entries, mut collections) = (Vec::new(), Vec::new());
         for read in plan.txn().reads() {
             match read.page.order() {
-                Order::Only { name } => {
-                    entries.push(self.layout.entry(&read.collection.key(name.clone())));
-                }
+                Order::Only { name } => entries.push(self.layout.entry(&read.collection.key(name.clone()))),
                 _ if counted.is_some() => {}
                 _ => collections.push(self.layout.collection(&read.collection)),
             }
         }
-        let collections = pipeline(collections.iter().map(|path| connection.children(path)));
-        let (made, done, collections, entries) = tokio::join!(
+        let steps = plan.request(&self.marker, version_of(epoch), slot_path, counted);
+        let (created, results, collections, entries) = tokio::join!(
             biased;
-            Box::pin(made),
+            Box::pin(pipeline(needed.iter().map(|(path, mode)| connection.create(path, b"", *mode)))),
             Box::pin(connection.multi(steps)),
-            Box::pin(collections),
-            Box::pin(read_nodes(connection, &entries)),
+            Box::pin(pipeline(collections.iter().map(|path| connection.children(path)))),
+            Box::pin(read_nodes(connection, entries)),
         );
-        let behind = Behind { collections: collections.into(), entries };
-        Answer { is_prepared: made.iter().all(is_there), done, behind }
+        // If a creation failed, the transaction fails too, and its failure says more.
+        let mut failures = created.iter().filter_map(|created| created.as_ref().err());
+        if !created.is_empty() && failures.all(|failure| failure.kind == FailureKind::Exists) {
+            lock(&self.created_slots).insert(slot.number());
+            self.collections.add(missing);
+        }
+        Replies { results, reads: Reads { collections: collections.into(), entries } }
     }
 
-    /// A step was refused, so nothing was done.
+    /// Handles a transaction of which the server refused a step.
     async fn refused(
         self: &Arc<Self>,
-        plan: &Plan,
+        connection: &Verified,
+        commit: &Commit,
+        epoch: u64,
         failed: MultiFailure,
-        fence: i32,
-        connection: &Connection,
-        slot: &Slot<'_>,
-    ) -> Result<Step, Error> {
-        match plan.refused(failed) {
-            Refused::Over => {
-                self.end(Why::Lost);
-                Err(Why::Lost.error(OPERATION))
-            }
-            Refused::Fenced => match self.learn_fence(connection, fence).await {
-                Ok(()) => Ok(Step::Again),
-                Err(failure) => Ok(Step::Failed(failure)),
-            },
-            Refused::NoSlot => {
-                slot.set_made(false);
-                Ok(Step::Again)
-            }
-            Refused::NoParent(key) => match self.make_collection(connection, &key).await {
-                Ok(()) => Ok(Step::Again),
-                Err(failure) => Ok(Step::Failed(failure)),
-            },
+    ) -> Result<Attempt, Failure> {
+        match commit.plan.refused(failed) {
+            // The kit's next check reports the end.
+            Refused::NoMarker => self.end(EndReason::Lost),
+            Refused::Fenced => self.context.learn_epoch(epoch, self.read_epoch(connection).await?),
+            Refused::NoSlot => _ = lock(&self.created_slots).remove(&commit.slot.number()),
+            Refused::NoParent(key) => self.create_collection(connection, &key).await?,
             Refused::Conflict(key) => {
-                Ok(Step::Decided(Outcome::Conflict(Conflict::new(vec![key], self.lineage()))))
+                return Ok(Attempt::Decided(Outcome::Conflict(Conflict::new(vec![key], self.lineage()))));
             }
-            Refused::Failed(failure) => Ok(Step::Failed(failure)),
+            Refused::Failed(failure) => return Err(failure),
         }
+        Ok(Attempt::Again)
     }
 
-    /// Makes the collection of `key`, and all that it stands in. Any of it may have been removed.
-    async fn make_collection(&self, connection: &Connection, key: &Key) -> Result<(), Failure> {
+    /// Reads the version of the marker.
+    async fn read_epoch(self: &Arc<Self>, connection: &Verified) -> Result<u64, Failure> {
+        let marker = connection.get(&self.marker).await?;
+        connection.confirm()?;
+        marker.map(|marker| epoch_of(marker.stat.version)).ok_or_else(|| self.lose_marker())
+    }
+
+    /// Creates the collection of `key` and its ancestors. Any of them may have been removed.
+    async fn create_collection(&self, connection: &Connection, key: &Key) -> Result<(), Failure> {
         let collection = self.layout.collection(key.collection());
         self.collections.remove(&collection);
         let skeleton = self.layout.skeleton();
-        let nodes = skeleton
-            .iter()
-            .map(|path| (path, CreateMode::Persistent))
-            .chain([(&collection, CreateMode::Container)]);
-        connection
-            .create_missing(nodes.map(|(path, mode)| (path.as_str(), &b""[..], mode)).collect::<Vec<_>>())
-            .await
+        let mut nodes: Vec<_> =
+            skeleton.iter().map(|path| (&**path, &b""[..], CreateMode::Persistent)).collect();
+        nodes.push((&collection, b"", CreateMode::Container));
+        connection.create_missing(&nodes).await
     }
 
-    /// A commit at `revision`, with what was read behind it.
-    async fn committed(
-        self: &Arc<Self>,
+    /// Completes the listings of a commit at `revision` from what was read behind it.
+    async fn listings(
+        &self,
+        connection: &Verified,
         plan: &Plan,
         revision: u64,
-        Behind { mut collections, entries }: Behind,
-        connection: &Connection,
-    ) -> Result<Outcome, Error> {
-        let Ok(mut entries) = entries else { return self.read_back(plan, revision).await };
-        let mut reads = Vec::with_capacity(plan.txn().reads().len());
-        for read in plan.txn().reads() {
-            let page = PageRead::new(read.collection.clone(), read.page.clone()).at_commit(revision);
+        Reads { mut collections, entries }: Reads,
+    ) -> Result<Vec<Listing>, Failure> {
+        let (mut entries, mut listings) = (entries?, Vec::new());
+        for page in pages(plan, revision) {
             if page.only().is_some() {
                 let node = entries.pop_front().flatten();
                 node.iter().for_each(|node| self.saw(node.stat.modified));
-                reads.push(page.shown_alone(node.as_ref(), revision, self.lineage()));
+                listings.push(page.single_listing(node.as_ref(), revision, self.lineage()));
                 continue;
             }
-            let Some(Ok(children)) = collections.pop_front() else {
-                return self.read_back(plan, revision).await;
-            };
-            let shown = match self.only_own(plan, &page, children.as_ref(), revision) {
-                Some(listing) => Ok(listing),
-                None => self.page(connection, &page, children).await,
-            };
-            match shown {
-                Ok(listing) => reads.push(listing),
-                Err(_) => return self.read_back(plan, revision).await,
-            }
+            let children = collections.pop_front().ok_or_else(Failure::incomplete)??;
+            listings.push(match self.only_own(plan, &page, children.as_ref(), revision) {
+                Some(listing) => listing,
+                None => self.page(connection, &page, children).await?,
+            });
         }
-        let stamps = plan.stamps(revision);
-        Ok(Outcome::Committed(Committed::new(Revision::new(revision), stamps, reads, self.lineage())))
+        connection.confirm().map(|()| listings)
     }
 
-    /// The listing of a collection that holds nothing but what this commit created there, which
-    /// needs no second look: an uncontended lock.
+    /// The listing of a collection that holds only the entry that this commit created, as for an
+    /// uncontended lock. The entry need not be read.
     fn only_own(
         &self,
         plan: &Plan,
@@ -331,42 +309,27 @@ impl SessionInner {
         revision: u64,
     ) -> Option<Listing> {
         let [node] = children?.names.as_slice() else { return None };
-        let name = crate::keys::name(node)?;
-        let own = plan.own_creation(page.collection(), &name, revision)?;
+        let own = plan.own_creation(page.collection(), &keys::name(node)?, revision)?;
         self.children_cache.remove(&self.layout.collection(page.collection()));
         page.holds(&own).then(|| Listing::new(vec![own], false, Revision::new(revision), self.lineage()))
     }
-
-    /// The commit is done and its read-backs are not: they are read now, however long that takes.
-    async fn read_back(self: &Arc<Self>, plan: &Plan, revision: u64) -> Result<Outcome, Error> {
-        let mut reads = Vec::with_capacity(plan.txn().reads().len());
-        let mut backoff = Backoff::patient();
-        for read in plan.txn().reads() {
-            let page = PageRead::new(read.collection.clone(), read.page.clone()).at_commit(revision);
-            let listing = loop {
-                if let Some(why) = self.over.why() {
-                    // What was created is gone; of what was persistent only the effect is known.
-                    return Err(why.error(OPERATION).with_effect(effect_of(plan.txn())));
-                }
-                match self.read_page(&page).await {
-                    Ok(listing) => break listing,
-                    Err(failure) => tracing::debug!(session = %self.id, %failure, "cannot read back yet"),
-                }
-                backoff.wait(&*self.runtime).await;
-            };
-            reads.push(listing);
-        }
-        let stamps = plan.stamps(revision);
-        Ok(Outcome::Committed(Committed::new(Revision::new(revision), stamps, reads, self.lineage())))
-    }
 }
 
-/// Whether a node is there, made by this request or before.
-fn is_there(made: &Result<String, Failure>) -> bool {
-    made.as_ref().map_or_else(|failure| failure.kind == FailureKind::Exists, |_| true)
+/// The pages that a commit at `revision` reads back.
+fn pages(plan: &Plan, revision: u64) -> Vec<PageRead> {
+    let reads = plan.txn().reads().iter();
+    reads.map(|read| PageRead::new(read.collection.clone(), read.page.clone()).at_commit(revision)).collect()
 }
 
-/// What is left of a transaction of which only is known that its session is over.
-fn effect_of(txn: &Txn) -> Effect {
-    if txn.writes_persistent() { Effect::Unknown } else { Effect::NotApplied }
+/// A copy may have been applied. If it was not and the session lives, the kit sends another one.
+fn in_doubt(failure: &Failure) -> Attempt {
+    Attempt::Unknown(Failure::new(FailureKind::Unknown, failure).into_error(COMMIT))
+}
+
+fn epoch_of(version: i32) -> u64 {
+    u64::from(version.cast_unsigned())
+}
+
+fn version_of(epoch: u64) -> i32 {
+    (epoch as u32).cast_signed()
 }

@@ -40,32 +40,27 @@
 //! The README of the crate lists the settings, what is stored, and the habits of servers that are
 //! worked around.
 
+// The layers, from the bottom. A module imports only from the lines above its own:
+//
+//   error
+//   client
+//   config, keys, rollback, raw
+//   txn
+//   session
+//   read
+//   commit, watch
+//   backend
 mod backend;
 mod client;
-mod closing;
 mod commit;
 mod config;
 mod error;
-mod finish;
-mod forgotten;
-mod history;
 mod keys;
-mod made;
-mod open;
-mod over;
-mod protocol;
-mod pulse;
 #[doc(hidden)]
 pub mod raw;
 mod read;
-mod record;
-mod renew;
-mod resolve;
 mod rollback;
 mod session;
-mod slots;
-mod survey;
-mod sync;
 mod txn;
 mod watch;
 

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use ha_core::{Error, ErrorKind};
 
-use crate::client::{Connection, CreateMode, Failure, FailureKind, NodeWatcher, Settings, Step};
+use crate::client::{Connection, CreateMode, NodeWatcher, Settings, Step};
+use crate::error::{Failure, FailureKind};
 
 /// To read, write, create, delete and administer.
 pub const ALL: i32 = 31;

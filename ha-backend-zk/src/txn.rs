@@ -13,11 +13,9 @@ use ha_core::spi::{
 };
 use ha_core::{Error, ErrorKind};
 
-use crate::client::{CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
-use crate::keys;
-use crate::keys::Layout;
-use crate::keys::{Detail, session_text};
-use crate::session::owned::bytes_of;
+use crate::client::{CreateMode, Stat, Step};
+use crate::error::{Failure, FailureKind, MultiFailure};
+use crate::keys::{self, Detail, Layout, session_text};
 
 /// What a server with the default limit takes in one request, less what its envelope may need. A
 /// longer one is answered by hanging up.
@@ -47,14 +45,14 @@ pub(crate) struct Entered {
     /// The path of the collection.
     pub(crate) queue: String,
     /// The name of the new node in it.
-    pub(crate) place: String,
+    pub(crate) name: String,
 }
 
 /// What a refusal means.
 #[derive(Debug)]
 pub(crate) enum Refused {
     /// The session has no marker any more.
-    Over,
+    NoMarker,
     /// The marker is in another version.
     Fenced,
     /// The slot is not there.
@@ -202,25 +200,25 @@ impl Plan {
     /// The queue that it enters, if all that it reads back is who else is in it.
     pub(crate) fn entered(&self, layout: &Layout) -> Option<Entered> {
         let [read] = self.txn.reads() else { return None };
-        let is_own_place = |operation: &&Operation| {
+        let is_own_entry = |operation: &&Operation| {
             matches!(operation, Operation::Create { owned: true, naming: Naming::Unique, .. })
                 && operation.key().collection() == &read.collection
         };
-        let place = layout.entry(self.txn.operations().iter().find(is_own_place)?.key());
-        let (queue, place) =
-            place.rsplit_once('/').filter(|_| !matches!(read.page.order(), Order::Only { .. }))?;
-        Some(Entered { queue: queue.to_owned(), place: place.to_owned() })
+        let path = layout.entry(self.txn.operations().iter().find(is_own_entry)?.key());
+        let (queue, name) =
+            path.rsplit_once('/').filter(|_| !matches!(read.page.order(), Order::Only { .. }))?;
+        Some(Entered { queue: queue.to_owned(), name: name.to_owned() })
     }
 
-    /// The request: guarded by the marker being in the version `fence`, and written down in `slot`.
+    /// The request: guarded by the marker being in the version `version`, and written down in `slot`.
     /// Writing to the collection `counted` tells how many children it has then.
-    pub(crate) fn request(&self, marker: &str, fence: i32, slot: &str, counted: Option<&str>) -> Vec<Step> {
-        let guard = check(marker.to_owned(), Some(fence));
+    pub(crate) fn request(&self, marker: &str, version: i32, slot: &str, counted: Option<&str>) -> Vec<Step> {
+        let guard = check(marker.to_owned(), Some(version));
         let count = counted.map(|path| Step::Set { path: path.to_owned(), data: Vec::new(), version: None });
-        let trace =
+        let mark =
             Step::Set { path: slot.to_owned(), data: self.operation.clone().into_bytes(), version: None };
         let steps = self.steps.iter().map(|(_, step)| step.clone());
-        std::iter::once(guard).chain(steps).chain(count).chain([trace]).collect()
+        std::iter::once(guard).chain(steps).chain(count).chain([mark]).collect()
     }
 
     /// What it means that a step was refused.
@@ -231,7 +229,7 @@ impl Plan {
         };
         if step == 0 {
             return match failure.kind {
-                NoNode => Refused::Over,
+                NoNode => Refused::NoMarker,
                 BadVersion => Refused::Fenced,
                 _ => Refused::Failed(failure),
             };
@@ -292,6 +290,11 @@ impl Plan {
             })
             .collect()
     }
+}
+
+/// How many bytes a path takes in the transaction that ends its session.
+pub(crate) fn bytes_of(path: &str) -> usize {
+    path.len() + 4
 }
 
 /// What an entry and its companion, if it has one, weigh among all that a session owns.

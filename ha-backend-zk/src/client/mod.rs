@@ -29,7 +29,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::{mpsc, oneshot};
 
-pub(crate) use crate::error::{Failure, FailureKind, MultiFailure};
 #[cfg(feature = "zookeeper-client")]
 pub(crate) use leash::load_tls as load_leash_tls;
 pub(crate) use own::{RemoteClose, close_remote_session};
@@ -37,6 +36,7 @@ pub(crate) use servers::{Access, Login, Settings, TransportKind};
 pub(crate) use session::{State, StateChanges, Status};
 pub(crate) use watches::{NodeEvent, NodeWatcher, TreeWatcher};
 
+use crate::error::{Failure, FailureKind, MultiFailure};
 use session::{Call, Command};
 use watches::EventKind;
 
@@ -105,12 +105,9 @@ impl Connection {
     ///
     /// Only the last node counts. An ancestor may exist although we have no right to create it, and
     /// a server reports the missing right first.
-    pub(crate) async fn create_missing<'a>(
-        &self,
-        nodes: impl IntoIterator<Item = (&'a str, &'a [u8], CreateMode)>,
-    ) -> Result<(), Failure> {
+    pub(crate) async fn create_missing(&self, nodes: &[(&str, &[u8], CreateMode)]) -> Result<(), Failure> {
         let creations: Vec<_> =
-            nodes.into_iter().map(|(path, data, mode)| self.create(path, data, mode)).collect();
+            nodes.iter().map(|(path, data, mode)| self.create(path, data, *mode)).collect();
         let mut first_failure = None;
         let mut is_last_there = true;
         for created in pipeline(creations).await {

@@ -11,8 +11,7 @@ use std::collections::BTreeSet;
 use ha_core::spi::{Collection, Entry, Lineage, Listing, Name, Order, Page, Revision};
 
 use crate::client::{Children, Node, Reading};
-use crate::keys;
-use crate::keys::entry;
+use crate::keys::{self, entry};
 
 /// A page to read, of a collection.
 #[derive(Clone, Debug)]
@@ -41,14 +40,6 @@ impl Wanted {
         self.names.truncate(self.names.len() / 2);
         self.more = true;
     }
-}
-
-/// What was read, in view of the page.
-#[derive(Debug)]
-pub(crate) enum Shown {
-    Whole(Listing),
-    /// The collection changed meanwhile: again, with the names that there are now.
-    Again,
 }
 
 impl PageRead {
@@ -99,7 +90,7 @@ impl PageRead {
     }
 
     /// The listing of the [only](Self::only) entry that can be on the page, as it was read.
-    pub(crate) fn shown_alone(&self, node: Option<&Node>, floor: u64, lineage: Lineage) -> Listing {
+    pub(crate) fn single_listing(&self, node: Option<&Node>, floor: u64, lineage: Lineage) -> Listing {
         let found = self.only().zip(node).map(|(name, node)| entry(self.collection.key(name.clone()), node));
         let revision = floor.max(node.map_or(0, |node| node.stat.modified));
         Listing::new(found.into_iter().collect(), false, Revision::new(revision), lineage)
@@ -153,14 +144,14 @@ impl PageRead {
 
     /// The listing, from what was read of `wanted`, of which the names were found in `before`.
     /// `floor` is a transaction that was known before that.
-    pub(crate) fn shown(
+    pub(crate) fn listing(
         &self,
         before: &Children,
         wanted: &Wanted,
         reading: &Reading,
         floor: u64,
         lineage: Lineage,
-    ) -> Shown {
+    ) -> Option<Listing> {
         let found: Vec<(&Name, &Node)> = wanted
             .names
             .iter()
@@ -173,17 +164,17 @@ impl PageRead {
                 || self.is_by_age() && found.iter().any(|(_, node)| node.stat.created > before.changed))
         {
             // Others move up.
-            return Shown::Again;
+            return None;
         }
         let (found, more) = self.cut(found);
-        if self.has_news(before, wanted, reading, &found, more) {
-            return Shown::Again;
+        if self.has_new_names(before, wanted, reading, &found, more) {
+            return None;
         }
         let revision = found.iter().map(|(_, node)| node.stat.modified).max().unwrap_or(0);
         let revision = Revision::new(revision.max(floor).max(before.changed));
         let entries =
             found.into_iter().map(|(name, node)| entry(self.collection.key(name.clone()), node)).collect();
-        Shown::Whole(Listing::new(entries, more || wanted.more, revision, lineage))
+        Some(Listing::new(entries, more || wanted.more, revision, lineage))
     }
 
     /// What is on the page of what was found, and whether that leaves anything behind it.
@@ -204,7 +195,7 @@ impl PageRead {
     /// Whether there are names at the instant of the reading that were not read and may belong on
     /// the page. What came since the names were listed is younger than the latest change that the
     /// list told.
-    fn has_news(
+    fn has_new_names(
         &self,
         before: &Children,
         wanted: &Wanted,
@@ -219,8 +210,8 @@ impl PageRead {
             return false;
         }
         let known: BTreeSet<&str> = before.names.iter().map(String::as_str).collect();
-        let news = reading.children.iter().filter(|node| !known.contains(node.as_str()));
-        let mut names = news.filter_map(|node| keys::name(node));
+        let new = reading.children.iter().filter(|node| !known.contains(node.as_str()));
+        let mut names = new.filter_map(|node| keys::name(node));
         match self.page.order() {
             Order::Name { after } => names.any(|name| {
                 let is_behind = after.as_ref().is_none_or(|after| *after < name);

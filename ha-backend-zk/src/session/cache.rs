@@ -1,84 +1,110 @@
-//! What a session remembers of the queues that it stands in, so that it need not ask for names once
-//! more when one ahead of it has gone.
-//!
-//! What is there of a state up to some transaction was there when the collection was looked at
-//! after that transaction, at the same age: what came since is younger. So of a page that ends
-//! there only has to be read what is left of those names.
+//! What a session remembers to save requests. To forget any of it is safe.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
+use ha_core::backend::lock;
 use ha_core::spi::Name;
 
-use crate::sync::lock;
-
-/// Of how many collections something is remembered. To ask for names again costs a round trip, and
-/// is no mistake.
+/// How many paths [`KnownPaths`] remembers.
+const PATHS_MAX: usize = 4_096;
+/// How many collections the [`ChildrenCache`] remembers, and how many names of each.
 const COLLECTIONS_MAX: usize = 64;
-/// Of collections with how many names.
 const NAMES_MAX: usize = 256;
 
-/// What was found when collections were looked at, by their paths.
+/// The collections that are believed to exist. A commit creates the others in the same round trip.
+///
+/// The belief can be wrong, since a server removes an empty collection.
+#[derive(Debug, Default)]
+pub(crate) struct KnownPaths(Mutex<BTreeSet<String>>);
+
+impl KnownPaths {
+    /// Those of `paths` that are not known to exist.
+    pub(crate) fn missing(&self, paths: &BTreeSet<String>) -> Vec<String> {
+        let known = lock(&self.0);
+        paths.iter().filter(|path| !known.contains(*path)).cloned().collect()
+    }
+
+    pub(crate) fn add(&self, paths: Vec<String>) {
+        let mut known = lock(&self.0);
+        if known.len() + paths.len() > PATHS_MAX {
+            known.clear();
+        }
+        known.extend(paths);
+    }
+
+    pub(crate) fn remove(&self, path: &str) {
+        lock(&self.0).remove(path);
+    }
+}
+
+/// The entries of the queues that a session waits in, by the paths of the queues.
+///
+/// A waiter asks again and again for the entries up to its own age. Entries that came after a
+/// listing are younger than that listing. So the waiter needs no new listing, and reads only which
+/// of the listed entries are left.
 #[derive(Debug, Default)]
 pub(crate) struct ChildrenCache(Mutex<BTreeMap<String, CachedChildren>>);
 
-/// A collection as it was looked at.
+/// A collection as it was listed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CachedChildren {
-    /// The latest transaction that had changed it: later ones only made younger entries.
+    /// The latest transaction that had changed it.
     pub(crate) changed: u64,
     /// All names, with the transactions that created them.
     pub(crate) aged: Vec<(Name, u64)>,
 }
 
 impl ChildrenCache {
-    /// Remembers how the collection at `path` was found.
-    pub(crate) fn note(&self, path: &str, look: CachedChildren) {
-        let mut children_cache = lock(&self.0);
-        if look.aged.len() > NAMES_MAX {
-            children_cache.remove(path);
+    /// Remembers the collection at `path`.
+    pub(crate) fn note(&self, path: &str, children: CachedChildren) {
+        let mut cache = lock(&self.0);
+        if children.aged.len() > NAMES_MAX {
+            cache.remove(path);
             return;
         }
-        if children_cache.len() >= COLLECTIONS_MAX && !children_cache.contains_key(path) {
-            children_cache.clear();
+        if cache.len() >= COLLECTIONS_MAX && !cache.contains_key(path) {
+            cache.clear();
         }
-        children_cache.insert(path.to_owned(), look);
+        cache.insert(path.to_owned(), children);
     }
 
-    /// Whether others were in the collection at `path` lately.
+    /// Whether the collection at `path` recently had entries of other callers.
     pub(crate) fn has(&self, path: &str) -> bool {
         lock(&self.0).contains_key(path)
     }
 
-    /// No other process is in the collection at `path`.
+    /// Forgets the collection at `path`.
     pub(crate) fn remove(&self, path: &str) {
         lock(&self.0).remove(path);
     }
 
-    /// These entries of the collection at `path` are gone.
+    /// Forgets these entries of the collection at `path`.
     pub(crate) fn forget(&self, path: &str, gone: impl Iterator<Item = (Name, u64)>) {
         let gone: Vec<(Name, u64)> = gone.collect();
-        if let Some(look) = lock(&self.0).get_mut(path).filter(|_| !gone.is_empty()) {
-            look.aged.retain(|aged| !gone.contains(aged));
+        if let Some(children) = lock(&self.0).get_mut(path).filter(|_| !gone.is_empty()) {
+            children.aged.retain(|aged| !gone.contains(aged));
         }
     }
 
-    /// What may be left of the entries of the collection at `path` that were created up to
-    /// `transaction`; `None` if that is not known.
+    /// The entries at `path` that were created up to `transaction` and may still exist; `None` if the
+    /// cache cannot tell.
     pub(crate) fn up_to(&self, path: &str, transaction: u64) -> Option<CachedChildren> {
-        let children_cache = lock(&self.0);
-        let look = children_cache.get(path).filter(|look| transaction <= look.changed)?;
-        let aged: Vec<_> = look.aged.iter().filter(|(_, created)| *created <= transaction).cloned().collect();
-        (!aged.is_empty()).then_some(CachedChildren { changed: look.changed, aged })
+        let cache = lock(&self.0);
+        let children = cache.get(path).filter(|children| transaction <= children.changed)?;
+        let aged: Vec<_> =
+            children.aged.iter().filter(|(_, created)| *created <= transaction).cloned().collect();
+        (!aged.is_empty()).then_some(CachedChildren { changed: children.changed, aged })
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{COLLECTIONS_MAX, CachedChildren, ChildrenCache, NAMES_MAX};
+    use super::{COLLECTIONS_MAX, CachedChildren, ChildrenCache, KnownPaths, NAMES_MAX, PATHS_MAX};
     use ha_core::spi::Name;
+    use std::collections::BTreeSet;
 
-    fn look(changed: u64, aged: &[(&str, u64)]) -> CachedChildren {
+    fn listed(changed: u64, aged: &[(&str, u64)]) -> CachedChildren {
         CachedChildren {
             changed,
             aged: aged.iter().map(|(name, age)| (Name::parse(name).unwrap(), *age)).collect(),
@@ -86,35 +112,51 @@ mod tests {
     }
 
     #[test]
-    fn what_was_there_up_to_a_transaction_is_known_once_the_collection_was_looked_at_after_it() {
-        let children_cache = ChildrenCache::default();
-        assert_eq!(children_cache.up_to("/q", 1), None);
-        children_cache.note("/q", look(7, &[("a", 3), ("c", 7), ("b", 5)]));
-        assert_eq!(children_cache.up_to("/q", 5), Some(look(7, &[("a", 3), ("b", 5)])));
-        assert_eq!(children_cache.up_to("/q", 7), Some(look(7, &[("a", 3), ("c", 7), ("b", 5)])));
-        assert_eq!(children_cache.up_to("/q", 8), None, "something of that age may have come since");
-        assert_eq!(children_cache.up_to("/q", 2), None, "nothing would be read");
-        assert_eq!(children_cache.up_to("/other", 5), None);
+    fn what_was_there_up_to_a_transaction_is_known_once_the_collection_was_listed_after_it() {
+        let cache = ChildrenCache::default();
+        assert_eq!(cache.up_to("/q", 1), None);
+        cache.note("/q", listed(7, &[("a", 3), ("c", 7), ("b", 5)]));
+        assert_eq!(cache.up_to("/q", 5), Some(listed(7, &[("a", 3), ("b", 5)])));
+        assert_eq!(cache.up_to("/q", 7), Some(listed(7, &[("a", 3), ("c", 7), ("b", 5)])));
+        assert_eq!(cache.up_to("/q", 8), None, "something of that age may have come since");
+        assert_eq!(cache.up_to("/q", 2), None, "nothing would be read");
+        assert_eq!(cache.up_to("/other", 5), None);
         let gone = ["a", "b"].map(|name| (Name::parse(name).unwrap(), 3));
-        children_cache.forget("/q", gone.into_iter());
+        cache.forget("/q", gone.into_iter());
         assert_eq!(
-            children_cache.up_to("/q", 7),
-            Some(look(7, &[("c", 7), ("b", 5)])),
+            cache.up_to("/q", 7),
+            Some(listed(7, &[("c", 7), ("b", 5)])),
             "the other one is of another age"
         );
-        children_cache.note("/q", look(9, &[("d", 9)]));
-        assert_eq!(children_cache.up_to("/q", 9), Some(look(9, &[("d", 9)])));
+        cache.note("/q", listed(9, &[("d", 9)]));
+        assert_eq!(cache.up_to("/q", 9), Some(listed(9, &[("d", 9)])));
     }
 
     #[test]
     fn much_is_not_remembered() {
-        let children_cache = ChildrenCache::default();
-        (0..3 * COLLECTIONS_MAX)
-            .for_each(|number| children_cache.note(&format!("/{number}"), look(1, &[("a", 1)])));
-        assert!(super::lock(&children_cache.0).len() <= COLLECTIONS_MAX);
+        let cache = ChildrenCache::default();
+        (0..3 * COLLECTIONS_MAX).for_each(|number| cache.note(&format!("/{number}"), listed(1, &[("a", 1)])));
+        assert!(super::lock(&cache.0).len() <= COLLECTIONS_MAX);
         let many: Vec<(&str, u64)> = vec![("a", 1); NAMES_MAX + 1];
-        children_cache.note("/q", look(1, &[("a", 1)]));
-        children_cache.note("/q", look(2, &many));
-        assert_eq!(children_cache.up_to("/q", 1), None);
+        cache.note("/q", listed(1, &[("a", 1)]));
+        cache.note("/q", listed(2, &many));
+        assert_eq!(cache.up_to("/q", 1), None);
+    }
+
+    #[test]
+    fn what_is_known_to_exist_is_not_missing_until_it_is_known_to_be_gone() {
+        let known = KnownPaths::default();
+        let both = BTreeSet::from(["/a".to_owned(), "/b".to_owned()]);
+        known.add(vec!["/a".to_owned()]);
+        assert_eq!(known.missing(&both), ["/b"]);
+        known.remove("/a");
+        assert_eq!(known.missing(&both), ["/a", "/b"]);
+    }
+
+    #[test]
+    fn many_paths_cost_no_more_than_a_bound() {
+        let known = KnownPaths::default();
+        (0..2 * PATHS_MAX).for_each(|number| known.add(vec![format!("/{number}")]));
+        assert!(super::lock(&known.0).len() <= PATHS_MAX);
     }
 }

@@ -1,165 +1,161 @@
-//! How much a session owns, so that the servers can end it.
+//! The limit on what a session owns, so that the servers can end it.
 //!
-//! A server ends a session by one transaction that names all nodes of the session. If that is
-//! longer than about two megabytes, no follower can read it, and no server can read its own log
-//! when it starts again. The whole ensemble is down then. So the paths are counted, and a session
-//! takes nothing more before it comes so far.
+//! A server ends a session by one transaction that names all its ephemeral nodes. Beyond about two
+//! megabytes no follower can read that transaction, and no server can replay its own log. The whole
+//! ensemble is down then. So a session counts its paths, and refuses to create too many.
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::runtime::Instant;
 use ha_core::{Error, ErrorKind};
 
-use crate::client::Failure;
-use crate::session::SessionInner;
-use crate::sync::lock;
+use super::SessionInner;
+use crate::error::Failure;
+use crate::txn::bytes_of;
 
-/// How many bytes of paths a session owns at most. With the default `jute.maxbuffer` the servers
-/// read transactions of 2,097,150 bytes. The rest is for the marker, the slots and the envelope.
+/// How many bytes of paths a session may own. With the default `jute.maxbuffer` the servers read
+/// transactions of 2,097,150 bytes. The rest is for the marker, the slots and the envelope.
 const OWNED_BYTES_MAX: usize = 1_900_000;
 
-/// How often the servers are asked at most what the session owns.
-const COUNTED_EVERY: Duration = Duration::from_secs(10);
-
-/// How many bytes a path takes in the transaction.
-pub(crate) fn bytes_of(path: &str) -> usize {
-    path.len() + 4
-}
+/// The least time between two requests for the session's ephemeral nodes.
+const RECOUNT_INTERVAL: Duration = Duration::from_secs(10);
 
 /// What a session owns, in bytes of paths.
 #[derive(Debug, Default)]
-pub(crate) struct Owned {
-    state: Mutex<State>,
-    counting: tokio::sync::Mutex<Option<Instant>>,
+pub(crate) struct OwnedBytes {
+    accounts: Mutex<Accounts>,
+    last_recount: tokio::sync::Mutex<Option<Instant>>,
 }
 
 #[derive(Debug, Default)]
-struct State {
-    /// What exists. What others have deleted is in it, too, until it is counted.
-    there: usize,
-    /// What commits under way may create.
-    coming: usize,
-    /// What has come since the servers were asked.
-    since: usize,
+struct Accounts {
+    /// The nodes that exist. Until the next recount it includes those that other sessions deleted.
+    existing: usize,
+    /// What the commits in flight may create.
+    reserved: usize,
+    /// What was created since the latest recount began.
+    since_recount: usize,
 }
 
-/// Room for what a commit creates. Dropped, it is given back.
+/// Room for the nodes that a commit creates. Dropping it gives the room back.
 #[derive(Debug)]
-pub(crate) struct Room<'a> {
-    owned: &'a Owned,
+pub(crate) struct Reservation {
+    owned: Arc<OwnedBytes>,
     bytes: usize,
 }
 
-impl Owned {
-    fn state(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
+impl OwnedBytes {
+    /// Notes that so many bytes were deleted.
+    pub(crate) fn release(&self, bytes: usize) {
+        let mut accounts = lock(&self.accounts);
+        accounts.existing = accounts.existing.saturating_sub(bytes);
     }
 
-    /// Room for so many bytes more, if there is any.
-    fn take(&self, bytes: usize) -> Option<Room<'_>> {
-        let mut state = self.state();
-        let is_too_much = bytes > 0 && state.there + state.coming + bytes > OWNED_BYTES_MAX;
-        if is_too_much {
+    fn reserve(self: &Arc<Self>, bytes: usize) -> Option<Reservation> {
+        let mut accounts = lock(&self.accounts);
+        if bytes > 0 && accounts.existing + accounts.reserved + bytes > OWNED_BYTES_MAX {
             return None;
         }
-        state.coming += bytes;
-        Some(Room { owned: self, bytes })
+        accounts.reserved += bytes;
+        Some(Reservation { owned: Arc::clone(self), bytes })
     }
 
-    /// So many bytes were deleted.
-    pub(crate) fn release(&self, bytes: usize) {
-        let mut state = self.state();
-        state.there = state.there.saturating_sub(bytes);
+    fn begin_recount(&self) {
+        lock(&self.accounts).since_recount = 0;
     }
 
-    /// The servers have told all that there is.
-    fn correct(&self, there: usize) {
-        let mut state = self.state();
-        state.there = there + state.since;
+    fn finish_recount(&self, counted: usize) {
+        let mut accounts = lock(&self.accounts);
+        accounts.existing = counted + accounts.since_recount;
     }
 }
 
-impl Room<'_> {
-    /// It was created.
-    pub(crate) fn fill(mut self) {
+impl Reservation {
+    /// Notes that the nodes were created.
+    pub(crate) fn fill(&mut self) {
         let bytes = std::mem::take(&mut self.bytes);
-        let mut state = self.owned.state();
-        state.coming -= bytes;
-        state.there += bytes;
-        state.since += bytes;
+        let mut accounts = lock(&self.owned.accounts);
+        accounts.reserved -= bytes;
+        accounts.existing += bytes;
+        accounts.since_recount += bytes;
     }
 }
 
-impl Drop for Room<'_> {
+impl Drop for Reservation {
     fn drop(&mut self) {
-        self.owned.state().coming -= self.bytes;
+        lock(&self.owned.accounts).reserved -= self.bytes;
     }
 }
 
 impl SessionInner {
-    /// Room for a commit that creates so many bytes of paths.
-    pub(crate) async fn room(
+    /// Reserves room for a commit that creates so many bytes of paths.
+    pub(crate) async fn reserve(
         self: &Arc<Self>,
         bytes: usize,
         operation: &'static str,
-    ) -> Result<Room<'_>, Error> {
-        if let Some(room) = self.owned.take(bytes) {
-            return Ok(room);
+    ) -> Result<Reservation, Error> {
+        if let Some(reservation) = self.owned.reserve(bytes) {
+            return Ok(reservation);
         }
-        // Others may have deleted a part of it. One at a time asks, and not each of thousands.
-        let mut counted = self.owned.counting.lock().await;
-        if counted.is_none_or(|last| self.now() >= last + COUNTED_EVERY) {
-            if let Err(failure) = self.count_owned().await {
-                return Err(self.settled(failure, operation).await);
+        // Other sessions may have deleted some nodes. One commit asks the servers for all that wait.
+        let mut last_recount = self.owned.last_recount.lock().await;
+        if last_recount.is_none_or(|last| self.context.now() >= last + RECOUNT_INTERVAL) {
+            if let Err(failure) = self.recount().await {
+                return Err(self.error_for(failure, operation).await);
             }
-            *counted = Some(self.now());
+            *last_recount = Some(self.context.now());
         }
-        drop(counted);
-        self.owned.take(bytes).ok_or_else(|| {
+        drop(last_recount);
+        self.owned.reserve(bytes).ok_or_else(|| {
             Error::new(ErrorKind::TooLarge, operation).because(format_args!(
-                "this process holds so much that ZooKeeper could not end its session: {OWNED_BYTES_MAX} bytes of \
-                 paths at most; use shorter names, hold less, or spread it over several processes or coordinators"
+                "this process holds so much that ZooKeeper could not end its session: {OWNED_BYTES_MAX} \
+                 bytes of paths at most; use shorter names, hold less, or spread it over several \
+                 processes or coordinators"
             ))
         })
     }
 
-    async fn count_owned(self: &Arc<Self>) -> Result<(), Failure> {
-        let connection = self.connected(self.give_up_at()).await?;
-        self.owned.state().since = 0;
+    async fn recount(&self) -> Result<(), Failure> {
+        let connection = self.verified().await?;
+        self.owned.begin_recount();
         let paths = connection.ephemerals().await?;
-        self.owned.correct(paths.iter().map(|path| bytes_of(path)).sum());
+        connection.confirm()?;
+        self.owned.finish_recount(paths.iter().map(|path| bytes_of(path)).sum());
         Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{OWNED_BYTES_MAX, Owned};
+    use std::sync::Arc;
+
+    use super::{OWNED_BYTES_MAX, OwnedBytes, lock};
 
     #[test]
     fn there_is_room_for_what_is_there_and_what_comes_up_to_the_limit() {
-        let owned = Owned::default();
-        owned.take(OWNED_BYTES_MAX - 10).unwrap().fill();
-        let coming = owned.take(10).unwrap();
-        assert!(owned.take(1).is_none(), "it is full");
-        assert!(owned.take(0).is_some(), "what creates nothing goes on");
+        let owned = Arc::new(OwnedBytes::default());
+        owned.reserve(OWNED_BYTES_MAX - 10).unwrap().fill();
+        let coming = owned.reserve(10).unwrap();
+        assert!(owned.reserve(1).is_none(), "it is full");
+        assert!(owned.reserve(0).is_some(), "what creates nothing goes on");
         drop(coming);
-        owned.take(4).unwrap().fill();
-        assert!(owned.take(7).is_none());
+        owned.reserve(4).unwrap().fill();
+        assert!(owned.reserve(7).is_none());
         owned.release(1);
-        assert!(owned.take(7).is_some());
+        assert!(owned.reserve(7).is_some());
     }
 
     #[test]
     fn what_others_have_deleted_is_room_again_once_it_was_counted() {
-        let owned = Owned::default();
-        owned.take(OWNED_BYTES_MAX).unwrap().fill();
-        owned.state().since = 0;
+        let owned = Arc::new(OwnedBytes::default());
+        owned.reserve(OWNED_BYTES_MAX).unwrap().fill();
+        owned.begin_recount();
         // This comes while the servers count.
         owned.release(100);
-        owned.take(50).unwrap().fill();
-        owned.correct(1_000);
-        assert_eq!(owned.state().there, 1_050);
+        owned.reserve(50).unwrap().fill();
+        owned.finish_recount(1_000);
+        assert_eq!(lock(&owned.accounts).existing, 1_050);
     }
 }

@@ -2,10 +2,9 @@ use ha_core::ErrorKind;
 use ha_core::spi::{Collection, Key, Name, Naming, Page, Revision, Stamp, Txn};
 
 use super::{Plan, Refused};
-use crate::client::{CreateMode, Failure, FailureKind, MultiFailure, Stat, Step};
-use crate::keys::Detail;
-use crate::keys::Layout;
-use crate::keys::seal;
+use crate::client::{CreateMode, Stat, Step};
+use crate::error::{Failure, FailureKind, MultiFailure};
+use crate::keys::{Detail, Layout, seal};
 
 const SESSION: i64 = 7;
 const MARKER: &str = "/ha/ns/s/7";
@@ -92,7 +91,7 @@ fn a_refused_step_means_what_it_is_about() {
         let failed = MultiFailure { step: Some(step), failure: Failure::new(kind, "refused") };
         plan.refused(failed)
     };
-    assert!(matches!(refused(0, FailureKind::NoNode), Refused::Over));
+    assert!(matches!(refused(0, FailureKind::NoNode), Refused::NoMarker));
     assert!(matches!(refused(0, FailureKind::BadVersion), Refused::Fenced));
     assert!(matches!(refused(1, FailureKind::NoNode), Refused::Conflict(conflict) if conflict == key("a")));
     assert!(matches!(refused(2, FailureKind::Exists), Refused::Conflict(conflict) if conflict == key("b")));
@@ -154,7 +153,7 @@ fn a_queue_is_counted_when_all_that_is_asked_is_who_else_is_in_it() {
     let enter = || Txn::new().create_owned(key("a"), "1", Naming::Unique);
     let asks = || enter().read_back(queue(), Page::newest_up_to(Revision::new(9), 2));
     let entered = plan(asks()).entered(&layout).unwrap();
-    assert_eq!((&*entered.queue, &*entered.place), ("/ha/ns/e/c", "a"));
+    assert_eq!((&*entered.queue, &*entered.name), ("/ha/ns/e/c", "a"));
     for other in [
         enter(),
         enter().read_back(Collection::parse(&["d"]).unwrap(), Page::oldest(1)),

@@ -1,12 +1,9 @@
-//! Watches: what is told of an entry or a collection.
+//! Watches of an entry or a collection.
 //!
-//! A stream does its reading when its consumer asks for more. What the server tells meanwhile is
-//! kept as the names of what has changed, so a consumer that does not read costs no more than that.
-//! After each change of the connection everything begins anew: the server tells nothing of what
-//! happened in between.
+//! A stream reads when its consumer polls it. Until then it keeps only the names of the entries
+//! that have changed, so a slow consumer costs little memory. After each change of the connection
+//! it starts again, since the server does not report what happened in between.
 
-mod dirty;
-mod node;
 mod tree;
 mod view;
 
@@ -15,237 +12,224 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use futures_core::Stream;
+use ha_core::backend::EndReason;
 use ha_core::runtime::{Backoff, BoxFuture};
-use ha_core::spi::{Change, Key, Lineage, Revision, WatchEvent, WatchStream, WatchTarget};
-use tokio::sync::watch;
+use ha_core::spi::{Change, Key, Revision, WatchEvent, WatchStream, WatchTarget};
 
-use crate::client::Failure;
-use crate::over::Why;
-use crate::pulse::Pulse;
+use crate::client::{Connection, Node, NodeEvent, NodeWatcher};
+use crate::error::Failure;
+use crate::keys::entry;
 use crate::session::SessionInner;
-use node::NodeWatch;
 use tree::TreeWatch;
 use view::View;
 
-/// What is watched at the server.
-enum Source {
-    Node(NodeWatch),
-    Tree(TreeWatch),
+/// Watches `target` until the stream is dropped or the session is over.
+pub(crate) fn start(session: &Arc<SessionInner>, target: WatchTarget) -> WatchStream {
+    let watch = Watch {
+        session: Arc::clone(session),
+        target,
+        stage: Stage::Idle,
+        view: View::default(),
+        backoff: Backoff::urgent(),
+    };
+    WatchStream::new(Events(Some(Box::pin(watch.next()))))
 }
 
-/// How a watch stands.
-enum Stage {
-    /// Nothing is watched.
-    Idle,
-    /// The view is complete, as long as the connection is that of this epoch.
-    Live { source: Source, epoch: u64 },
-    /// The session is over.
-    Ended,
-}
-
-/// One watch.
 struct Watch {
     session: Arc<SessionInner>,
-    target: Target,
-    pulse: watch::Receiver<Pulse>,
+    target: WatchTarget,
     stage: Stage,
     view: View,
     backoff: Backoff,
 }
 
-/// What to watch.
-#[derive(Clone, Debug)]
-pub(crate) enum Target {
-    Entry {
-        key: Key,
-        tells_touches: bool,
+enum Stage {
+    /// The server watches nothing.
+    Idle,
+    /// The view is complete as long as the connection is in this epoch.
+    Live {
+        source: Source,
+        epoch: u64,
     },
-    Collection(ha_core::spi::Collection),
-    /// The contract may grow; of what is not understood nothing can be shown.
-    Unknown,
+    Ended,
 }
 
-impl SessionInner {
-    /// Watches `target` until the stream is dropped or the session is over.
-    pub(crate) fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
-        let target = match target {
-            WatchTarget::Entry(key) => Target::Entry { key, tells_touches: false },
-            WatchTarget::Touches(key) => Target::Entry { key, tells_touches: true },
-            WatchTarget::Collection(collection) => Target::Collection(collection),
-            _ => Target::Unknown,
-        };
-        let stage = if matches!(target, Target::Unknown) { Stage::Ended } else { Stage::Idle };
-        let watch = Watch {
-            pulse: self.pulse.subscribe(),
-            session: Arc::clone(self),
-            target,
-            stage,
-            view: View::default(),
-            backoff: Backoff::urgent(),
-        };
-        WatchStream::new(Events { next: Some(Box::pin(watch.next())) })
-    }
+/// What the server watches.
+enum Source {
+    Entry(EntryWatch),
+    Tree(TreeWatch),
 }
 
 impl Watch {
-    /// The next event, and the watch for the one after it.
+    /// Returns the next event, and the watch for the event after it.
     async fn next(mut self) -> Option<(WatchEvent, Self)> {
-        loop {
-            if matches!(self.stage, Stage::Ended) {
-                return None;
-            }
-            if self.session.over.why().is_some() {
+        let session = Arc::clone(&self.session);
+        let end = session.context.end();
+        while !matches!(self.stage, Stage::Ended) {
+            if let Some(reason) = end.reason() {
                 self.stage = Stage::Ended;
-                let event = self.farewell()?;
-                return Some((event, self));
+                let last = WatchEvent::Discontinuity(session.current_lineage());
+                return (reason == EndReason::RolledBack).then_some((last, self));
             }
-            if let Some(event) = self.step().await {
+            let event = tokio::select! {
+                biased;
+                () = end.begun() => None,
+                event = self.step() => event,
+            };
+            if let Some(event) = event {
                 return Some((event, self));
             }
         }
-    }
-
-    /// What is told last: that the history is over, if it is.
-    fn farewell(&self) -> Option<WatchEvent> {
-        let is_history = self.session.over.why() == Some(Why::History);
-        is_history.then(|| WatchEvent::Discontinuity(self.session.lineage()))
+        None
     }
 
     async fn step(&mut self) -> Option<WatchEvent> {
-        let over = Arc::clone(&self.session);
-        match std::mem::replace(&mut self.stage, Stage::Idle) {
-            Stage::Ended => None,
-            Stage::Idle => {
-                tokio::select! {
-                    biased;
-                    () = over.over.begun() => None,
-                    event = self.begin() => event,
-                }
+        let Stage::Live { mut source, epoch } = std::mem::replace(&mut self.stage, Stage::Idle) else {
+            return self.begin().await;
+        };
+        let mut readiness = self.session.readiness.subscribe();
+        let changed = tokio::select! {
+            biased;
+            _ = readiness.wait_for(|readiness| readiness.epoch != epoch) => return Some(WatchEvent::Interrupted),
+            changed = self.next_change(&mut source) => changed,
+        };
+        match changed {
+            Ok(event) if self.is_current(epoch) => {
+                self.stage = Stage::Live { source, epoch };
+                event
             }
-            Stage::Live { mut source, epoch } => {
-                let mut pulse = self.pulse.clone();
-                let told = tokio::select! {
-                    biased;
-                    () = over.over.begun() => return None,
-                    // It cannot be gone: the session has it.
-                    _ = pulse.wait_for(|pulse| pulse.epoch != epoch) => None,
-                    told = self.tell(&mut source) => Some(told),
-                };
-                match told {
-                    // What was read on the next connection may be older than what was told before.
-                    Some(Ok(_)) if !self.is_current(epoch) => Some(WatchEvent::Interrupted),
-                    Some(Ok(event)) => {
-                        self.stage = Stage::Live { source, epoch };
-                        event
-                    }
-                    Some(Err(failure)) => {
-                        tracing::debug!(session = %self.session.id, %failure, "a watch begins anew");
-                        Some(WatchEvent::Interrupted)
-                    }
-                    None => Some(WatchEvent::Interrupted),
-                }
+            // A read on the next connection may be older than an earlier event.
+            Ok(_) => Some(WatchEvent::Interrupted),
+            Err(failure) => {
+                tracing::debug!(session = %self.session.context.id(), %failure, "a watch starts again");
+                Some(WatchEvent::Interrupted)
             }
         }
     }
 
-    /// Whether the connection is still that of this epoch.
+    /// Whether the connection is still in this epoch.
     fn is_current(&self, epoch: u64) -> bool {
         self.session.connection().is_some_and(|connection| connection.state().epoch == epoch)
     }
 
-    /// Watches and reads, once there is a connection.
+    /// Watches and reads the target, once there is a verified connection.
     async fn begin(&mut self) -> Option<WatchEvent> {
-        let Ok(connected) = self.pulse.wait_for(|pulse| pulse.is_connected).await.map(|pulse| *pulse) else {
-            return None;
-        };
+        let mut readiness = self.session.readiness.subscribe();
+        let epoch = readiness.wait_for(|readiness| readiness.is_verified).await.ok()?.epoch;
         match self.open().await {
-            Ok(Some(source)) if self.is_current(connected.epoch) => {
-                self.stage = Stage::Live { source, epoch: connected.epoch };
+            Ok(None) => self.stage = Stage::Ended,
+            Ok(Some(source)) if self.is_current(epoch) => {
+                self.stage = Stage::Live { source, epoch };
                 self.backoff = Backoff::urgent();
-                let (revision, lineage) = self.as_of();
-                Some(WatchEvent::Snapshot { entries: self.view.entries(), revision, lineage })
+                return Some(self.snapshot());
             }
-            Ok(_) => None,
+            Ok(Some(_outdated)) => {}
             Err(failure) => {
-                tracing::debug!(session = %self.session.id, %failure, "cannot watch yet");
-                self.backoff.wait(&*self.session.runtime).await;
-                None
+                tracing::debug!(session = %self.session.context.id(), %failure, "cannot watch yet");
+                self.backoff.wait(&**self.session.context.runtime()).await;
             }
         }
+        None
     }
 
-    /// `None` if the session has lost its connection or its marker.
+    /// Returns `None` for a kind of target that a later release of the contract has added.
     async fn open(&mut self) -> Result<Option<Source>, Failure> {
-        let Some(connection) = self.session.connection() else { return Ok(None) };
-        let source = match &self.target {
-            Target::Entry { key, tells_touches } => {
-                let opening =
-                    NodeWatch::open(&self.session, &connection, key, *tells_touches, &mut self.view);
-                Some(Source::Node(opening.await?))
+        let Self { session, target, view, .. } = self;
+        let reports_touches = matches!(target, WatchTarget::Touches(_));
+        let connection = connection_of(session)?;
+        Ok(match target {
+            WatchTarget::Entry(key) | WatchTarget::Touches(key) => {
+                let mut watch = EntryWatch { key: key.clone(), watcher: None, reports_touches };
+                let node = watch.read(session, &connection, view).await?;
+                view.replace(node.map(|node| entry(key.clone(), &node)));
+                Some(Source::Entry(watch))
             }
-            Target::Collection(collection) => {
-                TreeWatch::open(&self.session, &connection, collection, &mut self.view)
-                    .await?
-                    .map(Source::Tree)
+            WatchTarget::Collection(collection) => {
+                Some(Source::Tree(TreeWatch::open(session, &connection, collection, view).await?))
             }
-            Target::Unknown => None,
-        };
-        if source.is_none() && self.session.ttl.is_some() {
-            self.session.end(Why::Lost);
-        }
-        Ok(source)
+            _ => None,
+        })
     }
 
-    /// Waits for news and reads what has changed; `None` if that is nothing for the consumer.
-    async fn tell(&mut self, source: &mut Source) -> Result<Option<WatchEvent>, Failure> {
-        let changes = match (source, &self.target) {
-            (Source::Node(watch), Target::Entry { key, .. }) => {
-                watch.changed(&self.session, key, &mut self.view).await?
-            }
-            (Source::Tree(watch), Target::Collection(collection)) => {
-                match watch.changed(&self.session, collection, &mut self.view).await? {
-                    Some(changes) => changes,
-                    None => {
-                        let (revision, lineage) = self.as_of();
-                        let entries = self.view.entries();
-                        return Ok(Some(WatchEvent::Snapshot { entries, revision, lineage }));
-                    }
-                }
-            }
-            _ => Vec::new(),
+    /// Waits for an event of the server, and reads what has changed. Returns `None` if the consumer
+    /// knows that state already.
+    async fn next_change(&mut self, source: &mut Source) -> Result<Option<WatchEvent>, Failure> {
+        let changes = match source {
+            Source::Entry(watch) => watch.changed(&self.session, &mut self.view).await?.into_iter().collect(),
+            Source::Tree(watch) => match watch.changed(&self.session, &mut self.view).await? {
+                Some(changes) => changes,
+                None => return Ok(Some(self.snapshot())),
+            },
         };
-        let (revision, lineage) = self.as_of();
-        Ok(some_changes(changes, revision, lineage))
+        let (revision, lineage) = (Revision::new(self.view.revision()), self.session.current_lineage());
+        Ok((!changes.is_empty()).then_some(WatchEvent::Changed { changes, revision, lineage }))
     }
 
-    fn as_of(&self) -> (Revision, Lineage) {
-        (Revision::new(self.view.revision()), self.session.lineage())
+    fn snapshot(&self) -> WatchEvent {
+        let (revision, lineage) = (Revision::new(self.view.revision()), self.session.current_lineage());
+        WatchEvent::Snapshot { entries: self.view.entries(), revision, lineage }
     }
 }
 
-fn some_changes(changes: Vec<Change>, revision: Revision, lineage: Lineage) -> Option<WatchEvent> {
-    (!changes.is_empty()).then_some(WatchEvent::Changed { changes, revision, lineage })
+/// The watch of one entry. The server reports one change, and the next read sets the next watch.
+struct EntryWatch {
+    key: Key,
+    /// `None` once it has reported its change.
+    watcher: Option<NodeWatcher>,
+    /// Whether the consumer hears of a write before its value is read.
+    reports_touches: bool,
+}
+
+impl EntryWatch {
+    /// Watches and reads the entry. It needs no barrier: the contract promises only that the read is
+    /// not older than what the session has seen.
+    async fn read(
+        &mut self,
+        session: &SessionInner,
+        connection: &Connection,
+        view: &mut View,
+    ) -> Result<Option<Node>, Failure> {
+        let floor = session.seen();
+        let (node, watcher) = Box::pin(connection.watch_node(&session.layout.entry(&self.key))).await?;
+        self.watcher = Some(watcher);
+        let modified = node.as_ref().map(|node| node.stat.modified);
+        modified.into_iter().for_each(|modified| session.saw(modified));
+        view.advance(floor, modified);
+        Ok(node)
+    }
+
+    /// Waits for a change of the entry.
+    async fn changed(&mut self, session: &SessionInner, view: &mut View) -> Result<Option<Change>, Failure> {
+        if let Some(watcher) = self.watcher.take() {
+            // The consumer hears of these before the entry is read. The next call reads it.
+            let early = match watcher.changed().await {
+                NodeEvent::Deleted(created) => view.forget(self.key.name(), created, session.context.id()),
+                NodeEvent::Written(created) if self.reports_touches => view.touch(self.key.name(), created),
+                _ => None,
+            };
+            if early.is_some() {
+                return Ok(early);
+            }
+        }
+        let node = self.read(session, &*connection_of(session)?, view).await?;
+        Ok(view.change(self.key.name().clone(), node.map(|node| entry(self.key.clone(), &node))))
+    }
+}
+
+fn connection_of(session: &SessionInner) -> Result<Arc<Connection>, Failure> {
+    session.connection().ok_or_else(Failure::ended)
 }
 
 /// The stream of a watch.
-struct Events {
-    next: Option<BoxFuture<'static, Option<(WatchEvent, Watch)>>>,
-}
+struct Events(Option<BoxFuture<'static, Option<(WatchEvent, Watch)>>>);
 
 impl Stream for Events {
     type Item = WatchEvent;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
-        let Some(next) = &mut self.next else { return Poll::Ready(None) };
-        match ready!(next.as_mut().poll(cx)) {
-            Some((event, watch)) => {
-                self.next = Some(Box::pin(watch.next()));
-                Poll::Ready(Some(event))
-            }
-            None => {
-                self.next = None;
-                Poll::Ready(None)
-            }
-        }
+        let Some(next) = &mut self.0 else { return Poll::Ready(None) };
+        let (event, watch) = ready!(next.as_mut().poll(cx)).unzip();
+        self.0 = watch.map(|watch| Box::pin(watch.next()) as BoxFuture<'static, _>);
+        Poll::Ready(event)
     }
 }

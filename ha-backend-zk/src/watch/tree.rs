@@ -1,142 +1,81 @@
-//! The watch of a collection: the server tells the names of what changes, and the nodes are read.
+//! The watch of a collection: the server reports the paths that change, and the watch reads them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
+use ha_core::backend::lock;
 use ha_core::spi::{Change, Collection, Entry, Name};
+use tokio::sync::Notify;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::client::{Children, Connection, Failure, FailureKind, Node, TreeWatcher};
+use super::connection_of;
+use super::view::View;
+use crate::client::{Children, Connection, Node, TreeWatcher};
+use crate::error::{Failure, FailureKind};
 use crate::keys;
-use crate::keys::entry;
+use crate::read::read_entries;
 use crate::session::SessionInner;
 
-use super::dirty::{Changed, Dirty};
-use super::view::View;
-
-/// How often changes are read again because of more of them. One transaction changes several
-/// entries, and they are told one after the other.
+/// How often a read is repeated because more entries have changed. The server reports the entries
+/// of one transaction one by one.
 const ROUNDS_MAX: usize = 8;
 
-/// A collection that is watched, until this is dropped.
+/// How many names of changed entries are kept. Beyond that the whole collection is read.
+const NAMES_MAX: usize = 1_024;
+
+/// The watch of a collection. Dropping it removes the server's watch.
 pub(super) struct TreeWatch {
+    collection: Collection,
     path: String,
     dirty: Arc<Dirty>,
     _listening: DropGuard,
 }
 
 impl TreeWatch {
-    /// Watches and reads the collection; `None` if the session is over.
+    /// Watches the collection, and reads it into `view`.
     pub(super) async fn open(
         session: &Arc<SessionInner>,
         connection: &Connection,
         collection: &Collection,
         view: &mut View,
-    ) -> Result<Option<Self>, Failure> {
+    ) -> Result<Self, Failure> {
         let path = session.layout.collection(collection);
-        let floor = session.rollback.known();
-        let (barrier, watcher, children) = tokio::join!(
+        let floor = session.rollback.revision();
+        let (has_marker, watcher, children) = tokio::join!(
             biased;
             session.barrier(connection),
             Box::pin(connection.watch_tree(&path)),
             Box::pin(connection.children(&path)),
         );
         let watcher = watcher?;
-        if !barrier? {
-            return Ok(None);
+        if !has_marker? {
+            return Err(session.lose_marker());
         }
-        let watch = Self::listen(session, path, watcher);
-        watch.read_these(session, connection, collection, view, (floor, children?)).await?;
-        Ok(Some(watch))
-    }
-
-    /// Takes what the server tells as soon as it comes: the client keeps all of it.
-    fn listen(session: &Arc<SessionInner>, path: String, mut watcher: TreeWatcher) -> Self {
         let (dirty, done) = (Arc::new(Dirty::default()), CancellationToken::new());
-        let watch =
-            Self { path: path.clone(), dirty: Arc::clone(&dirty), _listening: done.clone().drop_guard() };
-        session.spawn("zk-watch", async move {
-            loop {
-                let news = tokio::select! {
-                    biased;
-                    () = done.cancelled() => return,
-                    news = watcher.next() => news,
-                };
-                // That the connection has gone is told by the pulse.
-                let Some(node) = news else { return };
-                let below = node.strip_prefix(&path).and_then(|rest| rest.strip_prefix('/'));
-                below.and_then(keys::name).into_iter().for_each(|name| dirty.add(name));
-            }
-        });
-        watch
+        let listening =
+            done.clone().run_until_cancelled_owned(listen(watcher, path.clone(), Arc::clone(&dirty)));
+        session.context.spawn("zk-watch", async move { _ = listening.await });
+        let watch = Self { collection: collection.clone(), path, dirty, _listening: done.drop_guard() };
+        watch.load(session, connection, view, floor, children?).await?;
+        Ok(watch)
     }
 
-    async fn read_everything(
-        &self,
-        session: &Arc<SessionInner>,
-        connection: &Connection,
-        collection: &Collection,
-        view: &mut View,
-    ) -> Result<(), Failure> {
-        let floor = session.rollback.known();
-        let children = connection.children(&self.path).await?;
-        self.read_these(session, connection, collection, view, (floor, children)).await
-    }
-
-    /// Reads the children that were listed after the transaction `floor` was known.
-    async fn read_these(
-        &self,
-        session: &Arc<SessionInner>,
-        connection: &Connection,
-        collection: &Collection,
-        view: &mut View,
-        (floor, children): (u64, Option<Children>),
-    ) -> Result<(), Failure> {
-        let children = children.unwrap_or_default();
-        let names: Vec<Name> = children.names.iter().filter_map(|node| keys::name(node)).collect();
-        let mut nodes: BTreeMap<Name, Node> =
-            session.read_all(connection, &self.path, &names).await?.into_iter().collect();
-        // A transaction between the two looks may show in one entry and not in another one that it
-        // created: then what it changed is read again.
-        for _ in 0..ROUNDS_MAX {
-            tokio::task::yield_now().await;
-            let Some(changed) = self.dirty.take() else { break };
-            let Changed::These(changed) = changed else {
-                return Err(Failure::new(FailureKind::Refused, "more changes than can be told apart"));
-            };
-            let changed: Vec<Name> = changed.into_iter().collect();
-            for (name, node) in session.read_each(connection, &self.path, &changed).await? {
-                match node {
-                    Some(node) => drop(nodes.insert(name, node)),
-                    None => drop(nodes.remove(&name)),
-                }
-            }
-        }
-        let modified = nodes.values().map(|node| node.stat.modified);
-        let modified: Vec<u64> = modified.chain([children.changed]).collect();
-        modified.iter().for_each(|modified| session.saw(*modified));
-        view.replace(nodes.iter().map(|(name, node)| entry(collection.key(name.clone()), node)));
-        view.advance(floor, modified);
-        Ok(())
-    }
-
-    /// Waits for changes and reads them; `None` if there were so many that the view was read anew.
+    /// Waits for changes and reads them. Returns `None` if it had to read the whole view again.
     pub(super) async fn changed(
         &mut self,
-        session: &Arc<SessionInner>,
-        collection: &Collection,
+        session: &SessionInner,
         view: &mut View,
     ) -> Result<Option<Vec<Change>>, Failure> {
         self.dirty.wait().await;
-        let connection = session.connection();
-        let connection = connection.ok_or_else(|| Failure::new(FailureKind::Ended, "the session ends"))?;
-        let floor = session.rollback.known();
-        let mut names = BTreeSet::new();
-        let mut found: Vec<(Name, Option<Node>)> = Vec::new();
-        for round in 1.. {
+        let connection = connection_of(session)?;
+        let floor = session.rollback.revision();
+        let (mut names, mut found) = (BTreeSet::new(), Vec::new());
+        for round in 1..=ROUNDS_MAX {
             match self.dirty.take() {
                 Some(Changed::Anything) => {
-                    self.read_everything(session, &connection, collection, view).await?;
+                    let floor = session.rollback.revision();
+                    let children = connection.children(&self.path).await?;
+                    self.load(session, &connection, view, floor, children).await?;
                     return Ok(None);
                 }
                 Some(Changed::These(more)) => names.extend(more),
@@ -145,27 +84,136 @@ impl TreeWatch {
             let all: Vec<Name> = names.iter().cloned().collect();
             tokio::select! {
                 biased;
-                read = Box::pin(session.read_each(&connection, &self.path, &all)) => found = read?,
-                // What one transaction changes is told one after the other: the rest is asked for
-                // at once, not a round trip later.
+                read = Box::pin(read_entries(&connection, &self.path, &all)) => found = read?,
+                // The rest of a transaction's entries is read at once, not a round trip later.
                 () = self.dirty.wait(), if round < ROUNDS_MAX => continue,
             }
-            if round >= ROUNDS_MAX {
-                break;
+            if round < ROUNDS_MAX {
+                // The server reported all that the read can have seen before it answered. This lets
+                // the listening task note it.
+                tokio::task::yield_now().await;
             }
-            // What the reading may have seen of other entries was told before its answer: the task
-            // that takes it goes first.
+        }
+        let latest = found.iter().filter_map(|(_, node)| Some(node.as_ref()?.stat.modified)).max();
+        latest.into_iter().for_each(|latest| session.saw(latest));
+        view.advance(floor, latest);
+        let change = |(name, node): (Name, Option<Node>)| {
+            let entry = node.map(|node| self.entry(&name, &node));
+            view.change(name, entry)
+        };
+        Ok(Some(found.into_iter().filter_map(change).collect()))
+    }
+
+    /// Replaces `view` by the `children`, which were listed after the transaction `floor` was known.
+    async fn load(
+        &self,
+        session: &SessionInner,
+        connection: &Connection,
+        view: &mut View,
+        floor: u64,
+        children: Option<Children>,
+    ) -> Result<(), Failure> {
+        let children = children.unwrap_or_default();
+        let names: Vec<Name> = children.names.iter().filter_map(|node| keys::name(node)).collect();
+        let mut nodes = BTreeMap::from_iter(read_entries(connection, &self.path, &names).await?);
+        // A transaction between the listing and the read may show in one entry, while another entry
+        // that it created is missing. So the entries that changed meanwhile are read again.
+        for _ in 0..ROUNDS_MAX {
             tokio::task::yield_now().await;
+            let Some(changed) = self.dirty.take() else { break };
+            let Changed::These(changed) = changed else {
+                return Err(Failure::new(FailureKind::Refused, "too many entries changed during the read"));
+            };
+            nodes.extend(read_entries(connection, &self.path, &Vec::from_iter(changed)).await?);
         }
-        let mut modified = Vec::new();
-        let mut changes = Vec::new();
-        for (name, node) in found {
-            modified.extend(node.as_ref().map(|node| node.stat.modified));
-            let entry: Option<Entry> = node.map(|node| entry(collection.key(name.clone()), &node));
-            changes.extend(view.change(name, entry));
+        let latest = nodes.values().flatten().map(|node| node.stat.modified).fold(children.changed, u64::max);
+        session.saw(latest);
+        view.replace(nodes.iter().filter_map(|(name, node)| Some(self.entry(name, node.as_ref()?))));
+        view.advance(floor, [latest]);
+        Ok(())
+    }
+
+    fn entry(&self, name: &Name, node: &Node) -> Entry {
+        keys::entry(self.collection.key(name.clone()), node)
+    }
+}
+
+/// Notes each event at once, since the client's queue of events has no bound. It ends with the
+/// connection, which the watch learns of from the session.
+async fn listen(mut watcher: TreeWatcher, collection: String, dirty: Arc<Dirty>) {
+    while let Some(path) = watcher.next().await {
+        let node = path.strip_prefix(&collection).and_then(|rest| rest.strip_prefix('/'));
+        node.and_then(keys::name).into_iter().for_each(|name| dirty.add(name));
+    }
+}
+
+/// Which entries of a collection have changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Changed {
+    These(BTreeSet<Name>),
+    Anything,
+}
+
+/// The changes that were not read yet.
+#[derive(Debug, Default)]
+struct Dirty {
+    changed: Mutex<Option<Changed>>,
+    added: Notify,
+}
+
+impl Dirty {
+    /// Notes that the entry was created, written or deleted.
+    fn add(&self, name: Name) {
+        let mut changed = lock(&self.changed);
+        if let Changed::These(names) = changed.get_or_insert_with(|| Changed::These(BTreeSet::new())) {
+            names.insert(name);
+            if names.len() > NAMES_MAX {
+                *changed = Some(Changed::Anything);
+            }
         }
-        modified.iter().for_each(|modified| session.saw(*modified));
-        view.advance(floor, modified);
-        Ok(Some(changes))
+        self.added.notify_one();
+    }
+
+    /// Takes what has changed since the last call.
+    fn take(&self) -> Option<Changed> {
+        lock(&self.changed).take()
+    }
+
+    /// Waits until there is a change to take.
+    async fn wait(&self) {
+        while lock(&self.changed).is_none() {
+            self.added.notified().await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Changed, Dirty, NAMES_MAX};
+    use ha_core::spi::Name;
+    use std::collections::BTreeSet;
+
+    fn name(number: usize) -> Name {
+        Name::parse(&format!("{number}")).unwrap()
+    }
+
+    #[tokio::test]
+    async fn what_has_changed_is_told_once_however_often_it_has() {
+        let dirty = Dirty::default();
+        assert_eq!(dirty.take(), None);
+        [1, 2, 1].into_iter().for_each(|number| dirty.add(name(number)));
+        dirty.wait().await;
+        assert_eq!(dirty.take(), Some(Changed::These(BTreeSet::from([name(1), name(2)]))));
+        assert_eq!(dirty.take(), None);
+    }
+
+    #[test]
+    fn many_changes_cost_no_more_than_a_bound() {
+        let dirty = Dirty::default();
+        (0..NAMES_MAX + 1).for_each(|number| dirty.add(name(number)));
+        dirty.add(name(0));
+        let taken = dirty.take().unwrap();
+        assert_eq!(taken, Changed::Anything);
+        assert_eq!(dirty.take(), None);
     }
 }

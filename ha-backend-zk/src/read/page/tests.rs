@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use ha_core::spi::{Collection, Lineage, Name, Page, Revision};
 
-use super::{PageRead, Shown, Wanted};
+use super::{PageRead, Wanted};
 use crate::client::{Children, Node, Reading, Stat};
 
 /// Nodes by their names, with the transactions that created them.
@@ -33,13 +33,9 @@ fn shown(page: Page, before: Nodes<'_>, listed: u64, now: Nodes<'_>) -> Option<(
         nodes: wanted.names.iter().map(|name| now.get(name.as_str()).map(node)).collect(),
         children: now.keys().map(|name| (*name).to_owned()).collect(),
     };
-    match page.shown(&children, &wanted, &reading, 0, Lineage::default()) {
-        Shown::Again => None,
-        Shown::Whole(listing) => {
-            let names = listing.entries().iter().map(|entry| entry.key().name().as_str().to_owned());
-            Some((names.collect(), listing.has_more()))
-        }
-    }
+    let listing = page.listing(&children, &wanted, &reading, 0, Lineage::default())?;
+    let names = listing.entries().iter().map(|entry| entry.key().name().as_str().to_owned());
+    Some((names.collect(), listing.has_more()))
 }
 
 fn whole(names: &[&str], more: bool) -> Option<(Vec<String>, bool)> {
