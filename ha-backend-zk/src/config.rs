@@ -136,8 +136,8 @@ impl ZkConfig {
         self
     }
 
-    /// Logs in by the scheme `digest`. Only this user can access the nodes that the backend creates,
-    /// unless they are [opened](Self::open_to_everybody).
+    /// Logs in by the scheme `digest`. Only this user can access the nodes that the backend
+    /// creates, unless they are [opened](Self::open_to_everybody).
     ///
     /// # Errors
     /// `InvalidInput` for an empty name, or one with a colon.
@@ -150,8 +150,8 @@ impl ZkConfig {
         Ok(self)
     }
 
-    /// Logs in by SASL with DIGEST-MD5. Only this user can access the nodes that the backend creates,
-    /// unless they are [opened](Self::open_to_everybody).
+    /// Logs in by SASL with DIGEST-MD5. Only this user can access the nodes that the backend
+    /// creates, unless they are [opened](Self::open_to_everybody).
     ///
     /// # Errors
     /// `InvalidInput` for an empty name.
@@ -182,8 +182,8 @@ impl ZkConfig {
         Ok(self)
     }
 
-    /// Talks to the servers through the crate `zookeeper-client`, like `client=zookeeper-client` in a
-    /// URL. The README of this crate compares the two transports.
+    /// Talks to the servers through the crate `zookeeper-client`, like `client=zookeeper-client` in
+    /// a URL. The README of this crate compares the two transports.
     ///
     /// With TLS, opening a session fails unless the service has installed a default provider of
     /// rustls.

@@ -1,4 +1,4 @@
-//! Where things live in ZooKeeper.
+//! The stored layout: paths, the header of a value, and the detail of a stamp.
 //!
 //! ```text
 //! <chroot>/<namespace>/s/<session>                     the marker of a session, ephemeral
@@ -8,10 +8,10 @@
 //! <chroot>/<namespace>/e/<segment>.<segment>/<name>    an entry, ephemeral if a session owns it
 //! ```
 //!
-//! The namespace, segments and names are escaped: what is no ASCII letter or digit, `_` or `-`
-//! becomes `%xx`, byte by byte. So none of them contains a dot or a slash, and the segments of a
-//! collection can stand in one name with dots between. An ephemeral node has no children, so a
-//! collection cannot lie below another one.
+//! The namespace, segments and names are escaped: each byte other than an ASCII letter, a digit,
+//! `_` or `-` becomes `%xx`. So none contains a dot or a slash, and dots can join the segments of a
+//! collection into one name. An ephemeral node has no children, so a collection cannot lie below
+//! another one.
 //!
 //! One line of text precedes each value, so that ZooKeeper's tools show both. It says whether the
 //! name can be used again, and then names the companion: `ha1 r 100037c1e0a0004.1a.0`.
@@ -22,7 +22,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 
 use crate::client::Node;
 
-/// All that might mean something to the server, or not be printed by its tools.
+/// The bytes that may mean something to the server, or that its tools cannot print.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-');
 
 /// The paths of one namespace.
@@ -37,7 +37,7 @@ impl Layout {
         Self { root: format!("{chroot}/{}", utf8_percent_encode(namespace.as_str(), ESCAPED)) }
     }
 
-    /// The root and what stands directly below it, with everything above, the outermost first.
+    /// The ancestors of the root, the root, and its children, outermost first.
     pub(crate) fn skeleton(&self) -> Vec<String> {
         let ends = self.root.char_indices().filter(|(at, c)| *c == '/' && *at > 0).map(|(at, _)| at);
         let above = ends.map(|end| self.root[..end].to_owned());
@@ -45,7 +45,7 @@ impl Layout {
         above.chain([self.root.clone()]).chain(below).collect()
     }
 
-    /// What the proofs of life of a node write to.
+    /// The znode that the proofs of life of a node write to.
     pub(crate) fn history(&self, node: &Name) -> String {
         below(&format!("{}/h", self.root), node)
     }
@@ -55,7 +55,7 @@ impl Layout {
         format!("{}/s/{session}", self.root)
     }
 
-    /// A slot for what an operation leaves.
+    /// The slot in which a commit leaves its mark.
     pub(crate) fn slot(&self, session: &str, slot: u32) -> String {
         format!("{}/o/{session}.{slot}", self.root)
     }
@@ -77,7 +77,7 @@ impl Layout {
         path
     }
 
-    /// What stands above all collections.
+    /// The parent of all collections.
     pub(crate) fn collections(&self) -> String {
         format!("{}/e", self.root)
     }
@@ -95,10 +95,10 @@ pub(crate) fn below(collection: &str, name: &Name) -> String {
     path
 }
 
-/// The name of an entry from that of its node. What is no name was put there by another program.
+/// The name of the entry at this node; `None` for a node of another program.
 pub(crate) fn name(node: &str) -> Option<Name> {
     let name = Name::parse(&percent_decode_str(node).decode_utf8().ok()?).ok()?;
-    // One entry has one node: what we would write in another way is not ours.
+    // An entry has exactly one spelling, so any other one is not ours.
     let mut rest = node;
     for part in utf8_percent_encode(name.as_str(), ESCAPED) {
         rest = rest.strip_prefix(part)?;
@@ -114,16 +114,15 @@ pub(crate) fn segments(node: &str) -> Option<Vec<Name>> {
 const UNIQUE: &[u8] = b"ha1 u\n";
 const REUSABLE: &[u8] = b"ha1 r ";
 
-/// A value with what this backend needs to know about it.
+/// A stored value, with its header parsed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Stored {
-    /// The name of the companion; empty for an entry whose name is used once, and for one that was
-    /// written by hand.
+    /// The name of the companion. It is empty for a unique name, and for a value written by hand.
     pub(crate) companion: String,
     pub(crate) value: Bytes,
 }
 
-/// The bytes to store, with the name of the companion, or an empty one.
+/// Puts the header in front of `value`. An empty `companion` stands for a unique name.
 pub(crate) fn seal(companion: &str, value: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(REUSABLE.len() + companion.len() + 1 + value.len());
     if companion.is_empty() {
@@ -137,8 +136,7 @@ pub(crate) fn seal(companion: &str, value: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// What the stored bytes say. Bytes without a first line of ours are a value that was written by
-/// hand.
+/// Parses stored bytes. Without a valid header they are a value that was written by hand.
 pub(crate) fn open(bytes: &Bytes) -> Stored {
     let by_hand = || Stored { companion: String::new(), value: bytes.clone() };
     if bytes.starts_with(UNIQUE) {
@@ -148,7 +146,7 @@ pub(crate) fn open(bytes: &Bytes) -> Stored {
     let Some(end) = rest.iter().position(|byte| *byte == b'\n') else { return by_hand() };
     let is_plain = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'.';
     match std::str::from_utf8(&rest[..end]) {
-        // It becomes a part of a path.
+        // The name becomes part of a path.
         Ok(companion) if !companion.is_empty() && companion.bytes().all(|byte| is_plain(&byte)) => {
             Stored { companion: companion.to_owned(), value: bytes.slice(REUSABLE.len() + end + 1..) }
         }
@@ -162,11 +160,11 @@ pub(crate) fn open(bytes: &Bytes) -> Stored {
 pub(crate) struct Detail {
     pub(crate) version: i32,
     pub(crate) owner: i64,
-    /// Empty where there is none: the name is used once.
+    /// Empty for a unique name, which has no companion.
     pub(crate) companion: String,
 }
 
-/// How many bytes stand in front of the companion.
+/// How many bytes of a detail precede the companion.
 const HEAD: usize = 12;
 
 impl Detail {
@@ -179,8 +177,8 @@ impl Detail {
         bytes.freeze()
     }
 
-    /// The detail of a stamp that this backend made; of another one, that of a persistent entry
-    /// that was never modified.
+    /// The detail of `stamp`. A stamp of another backend counts as one of a persistent entry that
+    /// was never modified.
     pub(crate) fn of(stamp: &Stamp) -> Self {
         let bytes = stamp.detail();
         let (Some(version), Some(owner), Some(companion)) =
@@ -196,12 +194,12 @@ impl Detail {
     }
 }
 
-/// The text of a session.
+/// The id of a session, as paths and stamps spell it.
 pub(crate) fn session_text(session: i64) -> String {
     format!("{session:016x}")
 }
 
-/// The session that a text names.
+/// The server's number of a session.
 pub(crate) fn session_of(id: &SessionId) -> Option<i64> {
     u64::from_str_radix(id.as_str(), 16).ok().map(u64::cast_signed)
 }

@@ -23,22 +23,23 @@
 //!
 //! # How it keeps the contract
 //!
-//! * **A session is one of ZooKeeper's**, and a marker that lives as long. Every transaction checks
-//!   the version of the marker.
-//! * **A commit whose answer is lost** is killed first (the marker gets another version, which
-//!   kills every copy), then looked for, then sent again. So it is done once or never, and the
-//!   caller knows which.
-//! * **Renewals** are writes that a majority of the servers has to agree to, and count for half of
-//!   the ttl.
-//! * **Reusable names** have companions, because ZooKeeper cannot tell two incarnations of a node
-//!   apart.
-//! * **Watches** begin anew after each change of the connection.
-//! * **A store that went back** (a restored backup) is noticed on the first connection to it,
-//!   before anything else is said there: all grants are given up, and none are made until no holder
-//!   can believe in a forgotten one.
+//! * **A session** is one of ZooKeeper's, with an ephemeral node as its marker.
+//! * **A commit happens exactly once**, as [`CommitProtocol`](ha_core::backend::CommitProtocol)
+//!   explains. The version of the marker is its epoch.
+//! * **A renewal** is a write that a majority of the servers agrees to. It counts for half the ttl.
+//! * **A reusable name** has a companion node, since ZooKeeper cannot tell two incarnations apart.
+//! * **A watch** starts again after each change of the connection.
+//! * **A restored backup** is detected by the first request on a connection to it. The process then
+//!   gives up all grants, and makes none until every forgotten holder has given up too.
 //!
-//! The README of the crate lists the settings, what is stored, and the habits of servers that are
-//! worked around.
+//! # Features
+//!
+//! | feature | what it adds |
+//! |---|---|
+//! | `zookeeper-client` | a transport on that crate, for URLs with `client=zookeeper-client` |
+//!
+//! The README of the crate compares the transports. It also lists the settings, the stored layout,
+//! and the defects of servers that the backend works around.
 
 // The layers, from the bottom. A module imports only from the lines above its own:
 //

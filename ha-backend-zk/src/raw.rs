@@ -1,5 +1,5 @@
-//! The client alone, for the tests and benchmarks of this crate. It belongs to no promise of the
-//! crate, and changes whenever they do.
+//! The bare client, for the tests and benchmarks of this crate. It carries no promise, and changes
+//! with them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ pub const READ: i32 = 1;
 /// To administer the permissions.
 pub const ADMINISTER: i32 = 16;
 
-/// A session without anything of the toolkit.
+/// A session without the toolkit's marker and checks.
 #[derive(Debug)]
 pub struct Client(Connection);
 
@@ -28,11 +28,11 @@ pub struct Node {
     pub data: Vec<u8>,
     /// The transaction that created it.
     pub created: u64,
-    /// The session that it goes with, or 0.
+    /// The session that owns it, or 0.
     pub owner: i64,
 }
 
-/// A watch of one node that tells one change.
+/// A watch that reports one change of one node.
 #[derive(Debug)]
 pub struct Watcher(NodeWatcher);
 
@@ -50,7 +50,7 @@ impl Client {
     /// If no server takes it.
     pub async fn connect(servers: &[String], ttl: Duration) -> Result<Self, Error> {
         let settings = Settings::new(servers.to_vec(), ttl);
-        Connection::open(&Arc::new(settings), ttl, ttl).await.map(Self).map_err(told)
+        Connection::open(&Arc::new(settings), ttl, ttl).await.map(Self).map_err(to_error)
     }
 
     /// The id of the session.
@@ -64,7 +64,7 @@ impl Client {
     /// # Errors
     /// If the server refuses it.
     pub async fn read(&self, path: &str) -> Result<Option<Node>, Error> {
-        let node = self.0.get(path).await.map_err(told)?;
+        let node = self.0.get(path).await.map_err(to_error)?;
         Ok(node.map(|node| Node {
             data: node.data.to_vec(),
             created: node.stat.created,
@@ -79,7 +79,7 @@ impl Client {
     pub async fn write(&self, path: &str) -> Result<u64, Error> {
         /// In any version.
         const ANY: i32 = -1;
-        self.0.set(path, b"", ANY).await.map(|stat| stat.modified).map_err(told)
+        self.0.set(path, b"", ANY).await.map(|stat| stat.modified).map_err(to_error)
     }
 
     /// Creates a node, unless it exists.
@@ -90,7 +90,7 @@ impl Client {
         self.create_as(path, data, CreateMode::Persistent).await.map(drop)
     }
 
-    /// Creates a node that goes with the session, unless it exists.
+    /// Creates an ephemeral node, unless it exists.
     ///
     /// # Errors
     /// If the server refuses it.
@@ -98,7 +98,7 @@ impl Client {
         self.create_as(path, b"", CreateMode::Ephemeral).await.map(drop)
     }
 
-    /// Creates a node that goes with the session, with a number behind its name; returns its path.
+    /// Creates an ephemeral sequential node, and returns its path.
     ///
     /// # Errors
     /// If the server refuses it.
@@ -109,7 +109,7 @@ impl Client {
     async fn create_as(&self, path: &str, data: &[u8], mode: CreateMode) -> Result<String, Error> {
         match self.0.create(path, data, mode).await {
             Err(failure) if failure.kind == FailureKind::Exists => Ok(path.to_owned()),
-            created => created.map_err(told),
+            created => created.map_err(to_error),
         }
     }
 
@@ -118,7 +118,7 @@ impl Client {
     /// # Errors
     /// If the server refuses it.
     pub async fn delete(&self, path: &str) -> Result<(), Error> {
-        self.0.delete(path).await.map_err(told)
+        self.0.delete(path).await.map_err(to_error)
     }
 
     /// The names of the children, in any order.
@@ -126,26 +126,26 @@ impl Client {
     /// # Errors
     /// If the server refuses it, also because there is no such node.
     pub async fn children(&self, path: &str) -> Result<Vec<String>, Error> {
-        let children = self.0.children(path).await.map_err(told)?;
+        let children = self.0.children(path).await.map_err(to_error)?;
         children.map(|children| children.names).ok_or_else(|| {
             Error::new(ErrorKind::InvalidInput, "list children").because("there is no such node")
         })
     }
 
-    /// Whether there is such a node, to the server that it is connected to.
+    /// Whether the connected server knows such a node.
     ///
     /// # Errors
     /// If the server refuses it.
     pub async fn exists(&self, path: &str) -> Result<bool, Error> {
-        self.0.get(path).await.map(|node| node.is_some()).map_err(told)
+        self.0.get(path).await.map(|node| node.is_some()).map_err(to_error)
     }
 
-    /// Lets the server that it is connected to catch up.
+    /// Lets the connected server catch up.
     ///
     /// # Errors
     /// If the server refuses it.
     pub async fn sync(&self, path: &str) -> Result<(), Error> {
-        self.0.sync(path).await.map_err(told)
+        self.0.sync(path).await.map_err(to_error)
     }
 
     /// Watches a node, if there is one.
@@ -153,16 +153,16 @@ impl Client {
     /// # Errors
     /// If the server refuses it.
     pub async fn watch(&self, path: &str) -> Result<Option<Watcher>, Error> {
-        let (node, watcher) = self.0.watch_node(path).await.map_err(told)?;
+        let (node, watcher) = self.0.watch_node(path).await.map_err(to_error)?;
         Ok(node.map(|_| Watcher(watcher)))
     }
 
-    /// Lets everybody do this with a node, and nothing else.
+    /// Gives every client these rights on a node, and no others.
     ///
     /// # Errors
     /// If the server refuses it.
     pub async fn permit(&self, path: &str, rights: i32) -> Result<(), Error> {
-        self.0.permit(path, rights).await.map_err(told)
+        self.0.permit(path, rights).await.map_err(to_error)
     }
 
     /// Checks that a node is there, and writes to it, in one transaction.
@@ -183,8 +183,8 @@ impl Client {
         self.create_each(paths.iter().map(|path| (path.clone(), data.to_vec(), false))).await
     }
 
-    /// Creates nodes in one transaction: the path and the data of each, and whether it goes with
-    /// the session.
+    /// Creates nodes in one transaction. Each comes with its path, its data, and whether it is
+    /// ephemeral.
     ///
     /// # Errors
     /// If the server refuses it.
@@ -211,10 +211,10 @@ impl Client {
     }
 
     async fn transaction(&self, steps: &[Step]) -> Result<(), Error> {
-        self.0.multi(steps).await.map(drop).map_err(|failed| told(failed.failure))
+        self.0.multi(steps).await.map(drop).map_err(|failed| to_error(failed.failure))
     }
 }
 
-fn told(failure: Failure) -> Error {
+fn to_error(failure: Failure) -> Error {
     failure.into_error("ask ZooKeeper")
 }

@@ -1,10 +1,9 @@
-//! A transaction of the contract as one of ZooKeeper's, and what a refusal means for it.
+//! Translates a transaction of the contract into one of ZooKeeper, and interprets its refusal.
 //!
-//! The first step is that the marker of the session is in the version that we know. Then come the
-//! guards, each once, and then the operations: the steps of ZooKeeper are done one after the other,
-//! and a guard must not see what an operation did. The last step writes the name of the operation
-//! to a slot of the session: it shows whether the transaction was done, and its answer tells the
-//! revision.
+//! The first step checks the version of the session's marker. The guards follow, each once, and
+//! then the operations. A server applies the steps in order, and a guard must not see the effect of
+//! an operation. The last step writes the name of the operation to a slot of the session. That mark
+//! shows whether the transaction was applied, and the step's result tells the revision.
 
 use std::collections::BTreeSet;
 
@@ -17,11 +16,11 @@ use crate::client::{CreateMode, Stat, Step};
 use crate::error::{Failure, FailureKind, MultiFailure};
 use crate::keys::{self, Detail, Layout, session_text};
 
-/// What a server with the default limit takes in one request, less what its envelope may need. A
-/// longer one is answered by hanging up.
+/// The longest request that a server takes by default, less room for the envelope. A server hangs
+/// up on a longer one.
 const REQUEST_BYTES_MAX: usize = 1_048_575 - 16 * 1024;
 
-/// A transaction on its way.
+/// A transaction, translated into steps.
 #[derive(Debug)]
 pub(crate) struct Plan {
     txn: Txn,
@@ -29,17 +28,17 @@ pub(crate) struct Plan {
     session: i64,
     /// The steps of the guards and operations, each with the key that it is about.
     steps: Vec<(Key, Step)>,
-    /// The collections that something is created in, be it only to see that it is absent.
+    /// The collections in which it creates a node, even if only to check an absence.
     pub(crate) collections: BTreeSet<String>,
-    /// What stands in the stamps, one for each operation.
+    /// The details of the stamps, one for each operation.
     details: Vec<Option<Detail>>,
-    /// How many bytes of paths it creates that go with the session.
+    /// How many bytes of paths it adds to what the session owns.
     pub(crate) owned_bytes: usize,
-    /// The same of what it deletes.
+    /// How many such bytes it deletes.
     pub(crate) released_bytes: usize,
 }
 
-/// A place in a queue that a transaction creates, and asks who else is there.
+/// A queue entry that a transaction creates, together with a read of that queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entered {
     /// The path of the collection.
@@ -57,11 +56,11 @@ pub(crate) enum Refused {
     Fenced,
     /// The slot is not there.
     NoSlot,
-    /// A collection, or what all collections stand in, is not there yet.
+    /// A collection, or one of its ancestors, does not exist.
     NoParent(Key),
     /// A guard was not satisfied.
     Conflict(Key),
-    /// Something else.
+    /// Any other refusal.
     Failed(Failure),
 }
 
@@ -69,7 +68,7 @@ impl Plan {
     /// Plans `txn` for the session, as the operation with this name.
     ///
     /// # Errors
-    /// `TooLarge` if a server with the default limits would not take it, `Unsupported` for a guard
+    /// `TooLarge` if a server with the default limits would not take it. `Unsupported` for a guard
     /// or an operation that this release does not know.
     pub(crate) fn new(txn: Txn, operation: String, session: i64, layout: &Layout) -> Result<Self, Error> {
         let mut plan = Self {
@@ -97,8 +96,7 @@ impl Plan {
     }
 
     fn add_guards(&mut self, txn: &Txn, layout: &Layout) -> Result<(), Error> {
-        // What an operation checks anyway. An absence that a creation needs, too, would be checked
-        // by creating the node twice.
+        // A creation checks the absence anyway. A further check would create the node twice.
         let created: BTreeSet<&Key> = txn
             .operations()
             .iter()
@@ -112,8 +110,8 @@ impl Plan {
                 Guard::Absent(key) => {
                     let path = layout.entry(key);
                     self.collections.insert(layout.collection(key.collection()));
-                    // Nothing else checks for an absence: who watches sees nothing, because both
-                    // are done at one instant.
+                    // ZooKeeper has no other check of an absence. A reader never sees the node,
+                    // since both steps happen at one instant.
                     let create =
                         Step::Create { path: path.clone(), data: Vec::new(), mode: CreateMode::Persistent };
                     self.add(key, create);
@@ -179,7 +177,7 @@ impl Plan {
         Ok(())
     }
 
-    /// The incarnation of the stamp is there as long as its companion is.
+    /// Checks the companion, which exists exactly as long as its incarnation.
     fn add_companion(&mut self, key: &Key, detail: &Detail, layout: &Layout) {
         if !detail.companion.is_empty() {
             self.add(key, check(layout.companion(&detail.companion), None));
@@ -197,7 +195,7 @@ impl Plan {
         &self.txn
     }
 
-    /// The queue that it enters, if all that it reads back is who else is in it.
+    /// The queue that the transaction enters, if it reads back nothing but that queue.
     pub(crate) fn entered(&self, layout: &Layout) -> Option<Entered> {
         let [read] = self.txn.reads() else { return None };
         let is_own_entry = |operation: &&Operation| {
@@ -210,8 +208,8 @@ impl Plan {
         Some(Entered { queue: queue.to_owned(), name: name.to_owned() })
     }
 
-    /// The request: guarded by the marker being in the version `version`, and written down in `slot`.
-    /// Writing to the collection `counted` tells how many children it has then.
+    /// The steps to send, guarded by this `version` of the marker, with their mark in `slot`. A
+    /// write to the collection `counted` returns its number of children.
     pub(crate) fn request(&self, marker: &str, version: i32, slot: &str, counted: Option<&str>) -> Vec<Step> {
         let guard = check(marker.to_owned(), Some(version));
         let count = counted.map(|path| Step::Set { path: path.to_owned(), data: Vec::new(), version: None });
@@ -221,7 +219,7 @@ impl Plan {
         std::iter::once(guard).chain(steps).chain(count).chain([mark]).collect()
     }
 
-    /// What it means that a step was refused.
+    /// Interprets the refusal of a step.
     pub(crate) fn refused(&self, failed: MultiFailure) -> Refused {
         use FailureKind::{BadVersion, Exists, NoNode};
         let MultiFailure { step: Some(step), failure } = failed else {
@@ -244,18 +242,18 @@ impl Plan {
         }
     }
 
-    /// The revision of a commit, from what its steps left.
+    /// The revision of a commit, from the results of its steps.
     pub(crate) fn revision(results: &[Option<Stat>]) -> Option<u64> {
         results.last().copied().flatten().map(|stat| stat.modified)
     }
 
-    /// How many children a collection has that was counted, from what the steps left.
+    /// The number of children of the counted collection, from the results of the steps.
     pub(crate) fn count(results: &[Option<Stat>]) -> Option<i32> {
         results.iter().rev().nth(1).copied().flatten().map(|stat| stat.children)
     }
 
-    /// The entry that a commit at `revision` created there, if no other process has a reason to
-    /// touch it: it is owned, and its name is used once.
+    /// The entry that a commit at `revision` created under this name, if it is owned and unique. No
+    /// other process has a reason to change such an entry.
     pub(crate) fn own_creation(&self, collection: &Collection, name: &Name, revision: u64) -> Option<Entry> {
         let is_it = |operation: &&Operation| {
             let key = operation.key();
@@ -297,7 +295,7 @@ pub(crate) fn bytes_of(path: &str) -> usize {
     path.len() + 4
 }
 
-/// What an entry and its companion, if it has one, weigh among all that a session owns.
+/// How many bytes an entry and its companion add to what a session owns.
 fn owned_bytes(path: &str, companion: &str, layout: &Layout) -> usize {
     let beside = if companion.is_empty() { 0 } else { bytes_of(&layout.companion(companion)) };
     bytes_of(path) + beside
@@ -307,7 +305,7 @@ fn check(path: String, version: Option<i32>) -> Step {
     Step::Check { path, version }
 }
 
-/// The contract may grow; what is not understood must not be committed.
+/// The contract may grow, and the backend must not commit what it does not understand.
 fn unknown() -> Error {
     Error::new(ErrorKind::Unsupported, "commit").because(
         "it has a guard or an operation that the ZooKeeper backend does not know; update it with the core",

@@ -427,8 +427,9 @@ fn panicked() -> io::Error {
 
 /// Reads the files of TLS for the crate.
 ///
-/// The crate uses the default provider of rustls. Without one, rustls panics in a program that links
-/// two providers. A library must not install a default for its service, so this refuses instead.
+/// The crate uses the default provider of rustls. Without one, rustls panics in a program that
+/// links two providers. A library must not install a default for its service, so this refuses
+/// instead.
 pub(crate) fn load_tls(files: &TlsFiles, operation: &'static str) -> Result<zk::TlsOptions, Error> {
     if rustls::crypto::CryptoProvider::get_default().is_none() {
         return Err(Error::new(ErrorKind::Unsupported, operation).because(

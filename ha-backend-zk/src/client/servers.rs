@@ -24,7 +24,8 @@ pub(super) trait Transport: Sized + Send + 'static {
     /// What resumes the session on another connection.
     type Credentials: Send + Sync;
 
-    /// Connects to `server`, begins or resumes the session, and logs in. The caller limits the time.
+    /// Connects to `server`, begins or resumes the session, and logs in. The caller limits the
+    /// time.
     fn connect(
         settings: &Settings,
         server: &Server,
@@ -46,8 +47,8 @@ pub(super) trait Transport: Sized + Send + 'static {
     /// A listener has gone. The transport removes the server's watch if no other one is left.
     fn unwatch(&mut self, scope: Scope, path: &str);
 
-    /// Drives the connection until the oldest request has its reply. Listeners get each event before
-    /// this returns a reply that the server sent after it.
+    /// Drives the connection until the oldest request has its reply. Listeners get each event
+    /// before this returns a reply that the server sent after it.
     ///
     /// # Errors
     /// Why the connection is broken, such as a silent server.

@@ -165,7 +165,8 @@ impl<T: Transport> SessionTask<T> {
             };
             tracing::debug!(server = %server.address, %error, "the connection broke");
             self.publish(Status::Disconnected, None);
-            // The callers hear of it after the change of the state, so that they can see that change.
+            // The callers hear of it after the change of the state, so that they can see that
+            // change.
             in_flight
                 .fail(&Failure::new(FailureKind::Unknown, format_args!("the connection broke: {error}")));
             let Some(next) = self.reconnect().await else { break };
@@ -190,8 +191,8 @@ impl<T: Transport> SessionTask<T> {
         });
     }
 
-    /// Serves calls until the connection breaks or the handle is dropped. Then it closes the session,
-    /// and returns whether the server has confirmed that.
+    /// Serves calls until the connection breaks or the handle is dropped. Then it closes the
+    /// session, and returns whether the server has confirmed that.
     async fn serve(&mut self, transport: &mut T, in_flight: &mut InFlight) -> io::Result<bool> {
         let queues = &mut self.queues;
         loop {

@@ -59,7 +59,8 @@ impl SessionInner {
         Ok(CollectionNames::choose(page, found, revision, self.current_lineage()))
     }
 
-    /// Reads a page at one instant. That instant is not before this call, unless the page is relaxed.
+    /// Reads a page at one instant. That instant is not before this call, unless the page is
+    /// relaxed.
     pub(crate) async fn read_page(self: &Arc<Self>, page: &PageRead) -> Result<Listing, Failure> {
         let connection = self.verified().await?;
         let path = self.layout.collection(page.collection());

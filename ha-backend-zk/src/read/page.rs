@@ -1,10 +1,8 @@
-//! Pages of a collection: which nodes to read for one, and whether what was read is the state of
-//! one instant. Pure.
+//! Chooses the nodes to read for a page, and checks that they show one instant. It does no I/O.
 //!
-//! The server lists the names of the children only, in no order and without their age. So a page
-//! takes two looks: the names, and then the nodes together with the names once more, at one
-//! instant. Names that came in between may belong on the page; then it is read again, unless its
-//! order shows that they do not.
+//! A server lists only the names of the children, without order or age. So a page takes two reads:
+//! first the names, then the nodes together with the names again. If a name has appeared in between
+//! and may belong on the page, the page is read again.
 
 use std::collections::BTreeSet;
 
@@ -13,14 +11,14 @@ use ha_core::spi::{Collection, Entry, Lineage, Listing, Name, Order, Page, Revis
 use crate::client::{Children, Node, Reading};
 use crate::keys::{self, entry};
 
-/// A page to read, of a collection.
+/// A page of a collection that is to be read.
 #[derive(Clone, Debug)]
 pub(crate) struct PageRead {
     collection: Collection,
     page: Page,
 }
 
-/// What to read for a page.
+/// The nodes to read for a page.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Wanted {
     /// The names to read, in the order of the page as far as that is known.
@@ -30,7 +28,7 @@ pub(crate) struct Wanted {
 }
 
 impl Wanted {
-    /// These names, which are all that there can be.
+    /// These names, with no entries behind them.
     pub(crate) fn all(names: Vec<Name>) -> Self {
         Self { names, more: false }
     }
@@ -47,8 +45,8 @@ impl PageRead {
         Self { collection, page }
     }
 
-    /// The same page for a read after a commit at `revision`, which has to show what the commit
-    /// would have shown or later.
+    /// The same page as a read-back of a commit at `revision`. It shows the state at the commit, or
+    /// a later one.
     pub(crate) fn at_commit(self, revision: u64) -> Self {
         let page = match self.page.order() {
             Order::Newest { up_to: None } => Page::newest_up_to(Revision::new(revision), self.page.limit()),
@@ -61,7 +59,7 @@ impl PageRead {
         &self.collection
     }
 
-    /// Whether the entry belongs on the page, if there is no other.
+    /// Whether `entry` belongs on the page if the collection has no other entry.
     pub(crate) fn holds(&self, entry: &Entry) -> bool {
         match self.page.order() {
             Order::Name { after } => after.as_ref().is_none_or(|after| after < entry.key().name()),
@@ -80,8 +78,8 @@ impl PageRead {
         !matches!(self.page.order(), Order::Name { .. })
     }
 
-    /// The name of the only entry that can be on the page, if it was asked for by its name: nothing
-    /// has to be listed then.
+    /// The name of the only entry that can be on the page, if the page asks for one. Such a page
+    /// needs no list of names.
     pub(crate) fn only(&self) -> Option<&Name> {
         match self.page.order() {
             Order::Only { name } => Some(name),
@@ -104,13 +102,12 @@ impl PageRead {
         }
     }
 
-    /// Whether no names that came since the collection was found like that belong on the page: what
-    /// came is younger than the latest change that it told.
+    /// Whether entries that were created after the listing `before` are too young for the page.
     pub(crate) fn is_settled(&self, before: &Children) -> bool {
         self.up_to().is_some_and(|up_to| up_to <= before.changed)
     }
 
-    /// What to read: for a page by name its names, otherwise all of them.
+    /// The nodes to read: those on a page by name, or all for a page by age.
     pub(crate) fn wanted(&self, children: &[String]) -> Wanted {
         let mut names: Vec<Name> = children.iter().filter_map(|node| keys::name(node)).collect();
         if let Order::Name { after } = self.page.order() {
@@ -123,7 +120,7 @@ impl PageRead {
         Wanted { names, more: false }
     }
 
-    /// Of a page by age: what to read in the end, once the age of each name is known.
+    /// The nodes on a page by age, once the age of each name is known.
     pub(crate) fn chosen(&self, mut aged: Vec<(u64, Name)>) -> Wanted {
         self.sort(&mut aged);
         let more = aged.len() > self.page.limit();
@@ -131,7 +128,7 @@ impl PageRead {
         Wanted { names: aged.into_iter().map(|(_, name)| name).collect(), more }
     }
 
-    /// By age, without what is too young for the page.
+    /// Sorts by age, and drops the entries that are too young for the page.
     fn sort(&self, aged: &mut Vec<(u64, Name)>) {
         match self.page.order() {
             Order::Newest { up_to } => {
@@ -142,8 +139,10 @@ impl PageRead {
         }
     }
 
-    /// The listing, from what was read of `wanted`, of which the names were found in `before`.
-    /// `floor` is a transaction that was known before that.
+    /// Builds the listing from the `reading` of the `wanted` nodes, whose names come from `before`.
+    /// `floor` is a transaction that was known before the reading.
+    ///
+    /// Returns `None` if the collection has changed so that the page has to be read again.
     pub(crate) fn listing(
         &self,
         before: &Children,
@@ -163,7 +162,7 @@ impl PageRead {
             && (is_short
                 || self.is_by_age() && found.iter().any(|(_, node)| node.stat.created > before.changed))
         {
-            // Others move up.
+            // Entries behind the page move up onto it.
             return None;
         }
         let (found, more) = self.cut(found);
@@ -177,7 +176,7 @@ impl PageRead {
         Some(Listing::new(entries, more || wanted.more, revision, lineage))
     }
 
-    /// What is on the page of what was found, and whether that leaves anything behind it.
+    /// The nodes of `found` that are on the page, and whether any are left behind it.
     fn cut<'a>(&self, mut found: Vec<(&'a Name, &'a Node)>) -> (Vec<(&'a Name, &'a Node)>, bool) {
         match self.page.order() {
             Order::Name { .. } => {}
@@ -192,9 +191,8 @@ impl PageRead {
         (found, more)
     }
 
-    /// Whether there are names at the instant of the reading that were not read and may belong on
-    /// the page. What came since the names were listed is younger than the latest change that the
-    /// list told.
+    /// Whether `reading` shows names that were not read and may belong on the page. Such entries
+    /// are younger than the latest change in `before`.
     fn has_new_names(
         &self,
         before: &Children,

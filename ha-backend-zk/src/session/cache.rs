@@ -87,8 +87,8 @@ impl ChildrenCache {
         }
     }
 
-    /// The entries at `path` that were created up to `transaction` and may still exist; `None` if the
-    /// cache cannot tell.
+    /// The entries at `path` that were created up to `transaction` and may still exist; `None` if
+    /// the cache cannot tell.
     pub(crate) fn up_to(&self, path: &str, transaction: u64) -> Option<CachedChildren> {
         let cache = lock(&self.0);
         let children = cache.get(path).filter(|children| transaction <= children.changed)?;

@@ -3,9 +3,9 @@
 //! # The proof of life
 //!
 //! A server that is cut off from the others still answers reads, and even `sync`, although they may
-//! have ended the session long ago. Only a write proves that the session lives, since a majority has
-//! to agree to it. That write also [detects a rollback](crate::rollback). A store can roll back only
-//! while no client is connected, so each new connection begins with a proof too.
+//! have ended the session long ago. Only a write proves that the session lives, since a majority
+//! has to agree to it. That write also [detects a rollback](crate::rollback). A store can roll back
+//! only while no client is connected, so each new connection begins with a proof too.
 
 pub(crate) mod cache;
 pub(crate) mod owned;
@@ -111,8 +111,8 @@ pub(crate) struct Verified {
 }
 
 impl Verified {
-    /// Fails if the connection has changed since. The replies so far may then come from a server that
-    /// lags, or from a restored store.
+    /// Fails if the connection has changed since. The replies so far may then come from a server
+    /// that lags, or from a restored store.
     pub(crate) fn confirm(&self) -> Result<(), Failure> {
         if self.epoch == self.connection.state().epoch {
             return Ok(());
@@ -174,7 +174,8 @@ impl SessionInner {
         self.rollback.saw(self.generation, transaction);
     }
 
-    /// The latest transaction that the session has seen. Its later reads are not older, on any server.
+    /// The latest transaction that the session has seen. Its later reads are not older, on any
+    /// server.
     pub(crate) fn seen(&self) -> u64 {
         self.seen.load(Ordering::Relaxed)
     }
@@ -218,14 +219,14 @@ impl SessionInner {
         verified.ok_or_else(Failure::ended)
     }
 
-    /// Makes a write that changes nothing, so that the reads behind it are not older than this call.
-    /// Returns `false` if the session's marker is gone.
+    /// Makes a write that changes nothing, so that the reads behind it are not older than this
+    /// call. Returns `false` if the session's marker is gone.
     pub(crate) async fn barrier(&self, connection: &Connection) -> Result<bool, Failure> {
         Ok(has_marker(connection, &self.marker).await? || self.context.ttl().is_none())
     }
 
-    /// The error of an `operation` that was not applied. If `failure` says that the session is over,
-    /// this ends it and waits for a server to confirm that.
+    /// The error of an `operation` that was not applied. If `failure` says that the session is
+    /// over, this ends it and waits for a server to confirm that.
     pub(crate) async fn error_for(self: &Arc<Self>, failure: Failure, operation: &'static str) -> Error {
         let context = &self.context;
         if failure.kind == FailureKind::Ended {
@@ -286,8 +287,8 @@ impl SessionInner {
     /// Returns once a second connection shows that the marker is gone.
     ///
     /// A server that ends a session during its handshake can keep the connection open and drop its
-    /// requests (`ZooKeeperServer.submitRequestNow`). Silence proves nothing, and its timeout can be
-    /// longer than a grant is valid.
+    /// requests (`ZooKeeperServer.submitRequestNow`). Silence proves nothing, and its timeout can
+    /// be longer than a grant is valid.
     async fn marker_gone_elsewhere(&self) {
         let Some(ttl) = self.context.ttl() else { return std::future::pending().await };
         let runtime = &**self.context.runtime();
@@ -330,8 +331,8 @@ impl SessionInner {
         }
     }
 
-    /// Why the session cannot go on in this `state`. Each connection negotiates the ttl again. With a
-    /// shorter one, the servers would end the session before its grants run out.
+    /// Why the session cannot go on in this `state`. Each connection negotiates the ttl again. With
+    /// a shorter one, the servers would end the session before its grants run out.
     fn reason_to_end(&self, state: &State) -> Option<EndReason> {
         let ttl = self.context.ttl();
         match state.status {
@@ -351,11 +352,11 @@ impl SessionInner {
     /// Makes a proof of life on a new connection, before the session sends any other request there.
     ///
     /// The proof is a write, so later reads are not older than an event that a watch has reported.
-    /// An event carries no transaction number by which a lagging server could be refused. An observer
-    /// holds no grants, so it only writes and detects no rollback.
+    /// An event carries no transaction number by which a lagging server could be refused. An
+    /// observer holds no grants, so it only writes and detects no rollback.
     ///
-    /// Returns a new watch of the marker if the server sets one. Without it, the next renewal notices
-    /// a deleted marker.
+    /// Returns a new watch of the marker if the server sets one. Without it, the next renewal
+    /// notices a deleted marker.
     async fn verify_connection(self: &Arc<Self>) -> Option<TreeWatcher> {
         let attempt = || async {
             let Some(connection) = self.connection() else { return Ok(None) };
@@ -386,8 +387,8 @@ impl SessionInner {
         }
     }
 
-    /// Ends the session once it was not renewed for its ttl. The client's pings would otherwise keep
-    /// it alive as long as the process.
+    /// Ends the session once it was not renewed for its ttl. The client's pings would otherwise
+    /// keep it alive as long as the process.
     async fn enforce_deadline(self: Arc<Self>) {
         loop {
             let deadline = *lock(&self.deadline);
@@ -482,8 +483,8 @@ impl fmt::Debug for SessionInner {
     }
 }
 
-/// Writes to the node at `history` if `marker` exists. Returns the node's new status; `None` without
-/// the marker.
+/// Writes to the node at `history` if `marker` exists. Returns the node's new status; `None`
+/// without the marker.
 pub(crate) async fn write_proof(
     connection: &Connection,
     marker: &str,

@@ -99,7 +99,8 @@ impl SessionInner {
         if let Some(reservation) = self.owned.reserve(bytes) {
             return Ok(reservation);
         }
-        // Other sessions may have deleted some nodes. One commit asks the servers for all that wait.
+        // Other sessions may have deleted some nodes. One commit asks the servers for all that
+        // wait.
         let mut last_recount = self.owned.last_recount.lock().await;
         if last_recount.is_none_or(|last| self.context.now() >= last + RECOUNT_INTERVAL) {
             if let Err(failure) = self.recount().await {

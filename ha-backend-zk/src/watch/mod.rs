@@ -181,8 +181,8 @@ struct EntryWatch {
 }
 
 impl EntryWatch {
-    /// Watches and reads the entry. It needs no barrier: the contract promises only that the read is
-    /// not older than what the session has seen.
+    /// Watches and reads the entry. It needs no barrier: the contract promises only that the read
+    /// is not older than what the session has seen.
     async fn read(
         &mut self,
         session: &SessionInner,

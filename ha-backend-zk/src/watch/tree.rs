@@ -104,7 +104,8 @@ impl TreeWatch {
         Ok(Some(found.into_iter().filter_map(change).collect()))
     }
 
-    /// Replaces `view` by the `children`, which were listed after the transaction `floor` was known.
+    /// Replaces `view` by the `children`, which were listed after the transaction `floor` was
+    /// known.
     async fn load(
         &self,
         session: &SessionInner,

@@ -1,10 +1,10 @@
-//! What the consumer of a watch believes. Pure.
+//! The state that the consumer of a watch has been told. It does no I/O.
 
 use std::collections::BTreeMap;
 
 use ha_core::spi::{Change, Entry, Name, SessionId};
 
-/// The entries that exist, as far as told.
+/// The entries that exist, as far as the consumer knows.
 #[derive(Debug, Default)]
 pub(super) struct View {
     live: BTreeMap<Name, Entry>,
@@ -22,18 +22,18 @@ impl View {
         self.revision
     }
 
-    /// The view is not older than `floor`, a transaction that was known before the reading, and
-    /// than what was read.
+    /// Raises the revision to `floor`, which was known before a read, and to the revisions that the
+    /// read returned.
     pub(super) fn advance(&mut self, floor: u64, read: impl IntoIterator<Item = u64>) {
         self.revision = read.into_iter().fold(self.revision.max(floor), u64::max);
     }
 
-    /// Everything, as read.
+    /// Replaces all entries.
     pub(super) fn replace(&mut self, entries: impl IntoIterator<Item = Entry>) {
         self.live = entries.into_iter().map(|entry| (entry.key().name().clone(), entry)).collect();
     }
 
-    /// One entry, as read; what the consumer has to be told of that.
+    /// Notes one entry as it was read. Returns the change, if it is new to the consumer.
     pub(super) fn change(&mut self, name: Name, entry: Option<Entry>) -> Option<Change> {
         match entry {
             Some(entry) if self.live.get(&name).is_some_and(|known| known.stamp() == entry.stamp()) => None,
@@ -45,21 +45,24 @@ impl View {
         }
     }
 
-    /// The incarnation of that name that was created then is gone; what the consumer has to be told
-    /// of that, if it believes in it. Nothing if it was the session's own.
+    /// Notes that the incarnation `created` was deleted. Returns the change if the consumer knows
+    /// that incarnation.
+    ///
+    /// The session's own entries are left to a read. They also vanish when the session ends, and
+    /// the consumer has to hear of that end first.
     pub(super) fn forget(&mut self, name: &Name, created: u64, session: &SessionId) -> Option<Change> {
         let is_it = |entry: &&Entry| entry.created().as_u64() == created && entry.owner() != Some(session);
         self.live.get(name).filter(is_it)?;
-        // It was there at the revision of the view.
+        // The entry still existed at the revision of the view.
         self.revision += 1;
         self.live.remove(name).map(|gone| Change::Removed(gone.stamp().clone()))
     }
 
-    /// The incarnation of that name that was created then was written, and what was written is not
-    /// known; what the consumer has to be told of that, if it believes in it.
+    /// Notes that the incarnation `created` was written. Returns the change if the consumer knows
+    /// that incarnation.
     pub(super) fn touch(&mut self, name: &Name, created: u64) -> Option<Change> {
         let known = self.live.get(name).filter(|entry| entry.created().as_u64() == created)?;
-        // That was so at the revision of the view.
+        // The entry was still unchanged at the revision of the view.
         self.revision += 1;
         Some(Change::Touched(known.stamp().clone()))
     }

@@ -48,7 +48,8 @@ const ALL_RIGHTS: i32 = 31;
 
 /// The length and the number of a request, which are filled in last.
 const HEADER_BYTES: usize = 8;
-/// The most texts of one list. Each takes about 56 bytes in memory, however short it is on the wire.
+/// The most texts of one list. Each takes about 56 bytes in memory, however short it is on the
+/// wire.
 const TEXTS_MAX: usize = 1 << 22;
 
 /// The first message of a connection.

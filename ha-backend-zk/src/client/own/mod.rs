@@ -235,7 +235,8 @@ impl OwnTransport {
         }
     }
 
-    /// Keeps the listener of a `request` that was answered with `status`, if the server set a watch.
+    /// Keeps the listener of a `request` that was answered with `status`, if the server set a
+    /// watch.
     fn register_listener(&mut self, request: Request, status: i32) {
         let is_set = status == 0 || status == code::NO_NODE && matches!(request, Request::WatchExistence(..));
         let (scope, path, listener) = match request {

@@ -1,8 +1,8 @@
 //! Closing the session of another process, which takes the password of that session.
 //!
 //! A server derives the password from the session's id, in a way that has not changed since its
-//! first release. This module derives it too, resumes the session, and closes it at once. The server
-//! then deletes all ephemeral nodes of the session in one transaction.
+//! first release. This module derives it too, resumes the session, and closes it at once. The
+//! server then deletes all ephemeral nodes of the session in one transaction.
 //!
 //! Both transports use this module, since `zookeeper-client` cannot resume a session by its id.
 
