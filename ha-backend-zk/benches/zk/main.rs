@@ -1,5 +1,5 @@
-//! How fast the recipes are on ZooKeeper, beside the client alone on the same server in the same run: see
-//! [`ha_conformance::figures`].
+//! Measures the recipes on ZooKeeper beside the bare client, on the same server in the same run.
+//! See [`ha_conformance::figures`].
 
 mod raw;
 
@@ -40,9 +40,10 @@ const fn targets() -> Targets {
 
 fn main() -> ExitCode {
     figures::main::<OnZooKeeper, _>(|| {
-        // One server, in memory, with room for the items. A session ends up to a tick late, and it is a quarter of the default here.
+        // One server in memory, with room for the items. A session ends up to a tick late, so the
+        // tick is short.
         let builder = ZooKeeper::builder().tick(Duration::from_millis(500)).java("-Xmx1g");
-        // What runs often is compiled as well as in production, which tests do not wait for.
+        // The JVM optimises hot code as in production, which the tests turn off.
         let zookeeper = builder.java("-XX:TieredStopAtLevel=4").start()?;
         let address = zookeeper.member(0).client_address().to_string();
         Ok((zookeeper, address))

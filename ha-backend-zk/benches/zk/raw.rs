@@ -36,7 +36,7 @@ impl figures::Raw for Raw {
         Ok(self.client.create(&format!("/{queue}"), b"").await?)
     }
 
-    /// Creates a place and lists who is there, in one flight, and deletes the place: two round trips.
+    /// Creates a queue entry and lists the queue in one round trip, then deletes the entry.
     async fn pair(&self, queue: &str) -> Result<(), Failure> {
         let (place, names) = self.enter(queue).await?;
         if names.iter().any(|name| *name < place) {
@@ -45,7 +45,7 @@ impl figures::Raw for Raw {
         Ok(self.client.delete(&format!("/{queue}/{place}")).await?)
     }
 
-    /// By the recipe that everybody knows: the next one watches the one before.
+    /// The usual recipe: each waiter watches its predecessor.
     async fn contended_pair(&self, queue: &str) -> Result<(), Failure> {
         let (place, mut names) = self.enter(queue).await?;
         while let Some(before) = names.into_iter().filter(|name| *name < place).max() {

@@ -1,4 +1,4 @@
-//! The tests of this target, tested: on a backend with one defect each of these fails.
+//! Checks the tests of this program: each has to fail on a backend with one defect.
 
 use ha_conformance::servers::broken::{Defect, failure_of, with};
 
@@ -9,7 +9,7 @@ use super::{Test, commits, links};
 pub(crate) const TESTS: &[Test] = &[
     ("broken::a_copy_that_nobody_kills_is_caught", repeats),
     ("broken::a_renewal_that_nobody_answered_is_caught", || TESTBED.catch_blind_renewals(&site::ensemble())),
-    ("broken::a_session_that_does_not_ask_whether_it_is_over_is_caught", asks_nobody),
+    ("broken::a_session_that_does_not_ask_whether_it_is_over_is_caught", never_asks),
 ];
 
 fn repeats() {
@@ -19,7 +19,7 @@ fn repeats() {
     assert!(failure.contains("a late copy was applied"), "it fails for another reason: {failure}");
 }
 
-fn asks_nobody() {
+fn never_asks() {
     let failure = failure_of(|| links::unanswered_on(&|backend| with(Defect::RenewsBlindly, backend)));
-    assert!(failure.contains("nobody tells the holder"), "it fails for another reason: {failure}");
+    assert!(failure.contains("the holder is not told"), "it fails for another reason: {failure}");
 }

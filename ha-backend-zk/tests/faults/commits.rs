@@ -20,10 +20,10 @@ pub(crate) const TESTS: &[Test] = &[
     ("commits::a_request_of_more_than_a_megabyte_is_refused_and_disturbs_nobody", too_large),
 ];
 
-/// What the next commit of the node meets; later ones pass.
+/// The fate of the next commit of the node. Later ones pass.
 type Next = Arc<Mutex<Option<Fate>>>;
 
-/// A session whose ways to all servers obey `next`.
+/// A session whose gateways to all servers obey `next`.
 async fn session(
     zookeeper: &ZooKeeper,
     next: &Next,
@@ -58,7 +58,7 @@ fn late_copies() {
     late_copies_on(&site::ensemble(), &|backend| backend);
 }
 
-/// The test, on an ensemble and with a backend that is wrapped.
+/// Runs the test on this ensemble, with a wrapped backend.
 pub(crate) fn late_copies_on(zookeeper: &ZooKeeper, wrap: Wrap<'_>) {
     site::runtime().block_on(async {
         let next = Next::default();

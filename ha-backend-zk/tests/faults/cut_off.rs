@@ -1,4 +1,4 @@
-//! Servers that are cut off from the others and go on answering whoever is connected to them.
+//! Servers that are cut off from the others and keep answering their clients.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,14 +18,14 @@ pub(crate) const TESTS: &[Test] = &[
     ("cut_off::a_holder_on_a_leader_without_followers_stops_before_the_next_one_begins", leader),
 ];
 
-/// The lock that is held, and where its places are.
+/// The lock that is held, and the path of its queue.
 const LOCK: &str = "kept";
 const PLACES: &str = "/faults/faults/e/lock.kept";
 
 /// How often the server that is cut off is asked.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Three servers that stay what they are for much longer than a session lasts that they hear nothing of.
+/// Three servers that keep their roles for much longer than a silent session lasts.
 fn ensemble() -> ZooKeeper {
     let builder = ZooKeeper::builder().members(3).separable().setting("syncLimit", "600");
     builder.start().unwrap_or_else(|missing| panic!("{missing}"))
@@ -48,8 +48,8 @@ fn leader() {
     });
 }
 
-/// Cuts the server off on which somebody holds a lock, and lets another one have it while that server still says that the first one is there. `sync`
-/// says whether it also goes on answering that.
+/// Cuts the holder's server off. A second node gets the lock while that server still shows the
+/// first one's entry. `sync` says whether the server keeps answering `sync` too.
 fn overlapped_by_none(zookeeper: &ZooKeeper, alone: usize, sync: bool, others_go_on: impl FnOnce()) {
     let scene = TESTBED.scene(zookeeper);
     let addresses = zookeeper.addresses();
@@ -77,12 +77,12 @@ fn overlapped_by_none(zookeeper: &ZooKeeper, alone: usize, sync: bool, others_go
     zookeeper.wait_until_ready();
     scene.healed(fault);
     second.end();
-    // On a session of its own, behind the one that it lost its lock to.
+    // The first node gets the lock again on a new session, after the second one.
     first.wait_for_grant(2, LONG);
     TESTBED.end(&scene, &mut [first]);
 }
 
-/// When it was granted what it wants for the first time, on the clock of the records.
+/// When the holder got its first grant, on the clock of the records.
 fn granted_at(holder: &Holder) -> u64 {
     let history = holder.history();
     let granted = history.records().iter().find(|record| matches!(record.event, Event::Granted { .. }));

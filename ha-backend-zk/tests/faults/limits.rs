@@ -43,7 +43,7 @@ fn shorter_ttl() {
         let mut settings = OpenOptions::new().append(true).open(settings).unwrap();
         settings.write_all(b"maxSessionTimeout=4000\n").unwrap();
         zookeeper.member(0).start();
-        // From now on the server would end the session before the grant runs out that was made for longer.
+        // The server would now end the session before the grant runs out.
         let lost = tokio::time::timeout(TTL, kept.lost()).await.expect("the holder goes on believing");
         assert_eq!(lost, LossReason::SessionLost);
         drop(node.shutdown(Duration::from_secs(10)).await);

@@ -25,7 +25,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("links::a_session_that_is_over_hears_of_it_though_its_server_says_nothing", unanswered),
 ];
 
-/// The ways of one node to all servers.
+/// The proxies between one node and all servers.
 struct Ways(Vec<Proxy>);
 
 impl Ways {
@@ -58,7 +58,8 @@ fn slow() {
     site::runtime().block_on(async {
         let backend = site::connect(&ways.url());
         let usable = ttl * backend.capabilities().validity_per_mille / 1_000;
-        // There and back. To open a session takes so many requests one after the other that it would be over when they are answered, if it counted from the first one.
+        // The delay applies in both directions. Opening a session takes several round trips, so the
+        // session would be over at once if its ttl counted from the first one.
         ways.0.iter().for_each(|way| way.delay(usable / 6, Duration::ZERO));
         let builder = Coordinator::builder(backend).namespace(site::NAMESPACE).node("node").ttl(ttl);
         let node = builder.connect_timeout(LONG).connect().await.unwrap();
@@ -67,7 +68,7 @@ fn slow() {
     });
 }
 
-/// Nothing gets through, and nobody is told.
+/// Drops all traffic, and tells neither side.
 fn hold(way: &Proxy) {
     way.hold(Direction::ToServer);
     way.hold(Direction::ToClient);
@@ -86,7 +87,8 @@ fn silence() {
         let kept = node.mutex("kept").unwrap().acquire().await.unwrap();
         for silent in &ways.0 {
             hold(silent);
-            // Longer than a grant is valid without a renewal: whoever stays on the silent server loses it.
+            // Longer than a grant is valid without a renewal. A node that stays on the silent
+            // server loses its grant.
             tokio::time::sleep(TTL * 3 / 5).await;
             work(&node).await;
             assert!(kept.is_valid(), "what was held before is lost");
@@ -121,7 +123,8 @@ fn unanswered() {
     unanswered_on(&|backend| backend);
 }
 
-/// The test, with a backend that is wrapped. A server that ends a session while that takes up a new connection can keep the connection open and answer nothing there.
+/// Runs the test on a wrapped backend. A server that ends a session during its handshake can keep
+/// the connection open and answer nothing.
 pub(crate) fn unanswered_on(wrap: Wrap<'_>) {
     let zookeeper = site::servers(1);
     let (is_unheard, silent) = (Arc::new(AtomicBool::new(false)), Arc::new(Notify::new()));
@@ -136,7 +139,7 @@ pub(crate) fn unanswered_on(wrap: Wrap<'_>) {
             if !has_lost.swap(true, Ordering::SeqCst) {
                 return Fate::LoseRequest;
             }
-            // The first thing that is said there.
+            // The first request on that connection.
             if request.windows(3).any(|part| part == b"/h/") {
                 silent.notify_one();
                 return Fate::Silence;
@@ -158,7 +161,7 @@ pub(crate) fn unanswered_on(wrap: Wrap<'_>) {
         // From then on the server can do with the connection what it wants.
         tokio::time::timeout(LONG, silent.notified()).await.expect("nothing was said on the next connection");
         judge.end(&owner).await.unwrap();
-        let lost = tokio::time::timeout(TTL * 2 / 5, kept.lost()).await.expect("nobody tells the holder");
+        let lost = tokio::time::timeout(TTL * 2 / 5, kept.lost()).await.expect("the holder is not told");
         assert_eq!(lost, LossReason::SessionLost, "its grant had to run out");
         is_unheard.store(false, Ordering::SeqCst);
         work(&node).await;

@@ -1,6 +1,7 @@
-//! What only real servers can do: die, freeze, and everything that can happen to three of them.
+//! Faults that need real servers: they die, freeze, or lose each other.
 //!
-//! Each test has an ensemble of its own. Holders are processes of their own, and their histories go through the checkers of the suite.
+//! Each test has its own ensemble. Holders are separate processes, and the suite's checkers judge
+//! their histories.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
 mod broken;

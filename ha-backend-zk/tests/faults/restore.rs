@@ -14,7 +14,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("restore::a_restored_server_ends_all_grants_and_no_token_comes_again", alone),
 ];
 
-/// So long that holders still believe when the servers are back.
+/// So long that holders still believe in their grants when the servers are back.
 const TTL: Duration = Duration::from_secs(20);
 
 fn ensemble() {
@@ -70,7 +70,7 @@ fn restored(members: usize) {
     site::runtime().block_on(async {
         let (first, other) = (node(&zookeeper, "first").await, node(&zookeeper, "other").await);
         let known = first.mutex("known").unwrap().acquire().await.unwrap();
-        // Everybody goes on after the backup, also who has done nothing but renew.
+        // All nodes go on after the backup. One of them only renews.
         back_up(&zookeeper);
         let late = node(&zookeeper, "late").await;
         let forgotten = first.mutex("forgotten").unwrap().acquire().await.unwrap();
@@ -80,12 +80,14 @@ fn restored(members: usize) {
         restore(&zookeeper);
         for (old, name) in [(forgotten, "forgotten"), (lates, "lates"), (known, "known")] {
             let mutex = other.mutex(name).unwrap();
-            let next =
-                tokio::time::timeout(LONG * 2, mutex.acquire()).await.expect("nobody gets it").unwrap();
-            // The backup knows one of them and not the others; nothing that it says about sessions is believed.
+            let next = tokio::time::timeout(LONG * 2, mutex.acquire())
+                .await
+                .expect("the lock is never granted")
+                .unwrap();
+            // The backup knows only one of the grants. The backend trusts none of its sessions.
             assert!(!old.is_valid(), "unsafe: two hold {name}");
             assert!(next.token() > old.token(), "unsafe: {:?} after {:?}", next.token(), old.token());
-            assert!(since.elapsed() >= TTL, "{name} was granted before everybody had given up");
+            assert!(since.elapsed() >= TTL, "{name} was granted before all holders had given up");
             next.release().await.unwrap();
         }
         for node in [first, other, late] {

@@ -29,7 +29,7 @@ fn start(builder: ZooKeeperBuilder) -> ZooKeeper {
     builder.start().unwrap_or_else(|missing| panic!("{missing}"))
 }
 
-/// The URL of all servers with this in front of the hosts, such as `user:password@`, and this behind the path.
+/// The URL of all servers. `login` precedes the hosts, and `options` follow the path.
 fn url(zookeeper: &ZooKeeper, login: &str, options: &str) -> String {
     format!("zk://{login}{}/faults{options}", zookeeper.addresses().join(","))
 }
@@ -46,7 +46,7 @@ async fn works(url: &str) {
     node.shutdown(Duration::from_secs(10)).await.unwrap();
 }
 
-/// Is not let in, and the message does not give the password away.
+/// Expects a denial whose message does not show the password.
 async fn is_denied(url: &str) -> String {
     let error = refused(connect(url).await.map(drop), ErrorKind::Denied);
     assert!(!error.to_string().contains("secret"), "{error}");
@@ -69,7 +69,7 @@ fn revoked() {
     site::runtime().block_on(async {
         let session = site::session(&*site::connect(&url(&zookeeper, "", "")), "node").await;
         let before = session.own(&key("before"), "").await;
-        // An operator, who takes the right to create something away, and gives it back.
+        // An operator takes the right to create nodes away, and later gives it back.
         let operator = Client::connect(&zookeeper.addresses(), site::LONG).await.unwrap();
         let path = format!("/faults/{}/e/c", site::NAMESPACE);
         let give = async |rights| operator.permit(&path, rights).await.unwrap();
@@ -170,7 +170,7 @@ fn certificates() {
     ends_a_dead_session(&format!("{known}&acl=creator"));
     let stranger = need(Authority::new());
     site::runtime().block_on(async {
-        // Whoever has a certificate is somebody, so what it creates can be its own.
+        // A certificate is an identity, so its client can keep its nodes to itself.
         let node = connect(&format!("{known}&acl=creator")).await.unwrap();
         let guard = node.mutex("m").unwrap().acquire().await.unwrap();
         zookeeper.member(zookeeper.leader()).kill();
@@ -188,7 +188,7 @@ fn certificates() {
     });
 }
 
-/// A connection to `url` is not made.
+/// Expects that the connection to `url` fails.
 async fn is_refused(url: &str, who: &str) {
     let builder = Coordinator::builder(site::connect(url)).namespace(site::NAMESPACE).node("stranger");
     let connected = builder.connect_timeout(Duration::from_secs(5)).connect().await;
