@@ -11,11 +11,13 @@ use ha_core::{Error, ErrorKind, Scheme, Secret, StoreUrl};
 use crate::client::{Access, Login, Settings, TransportKind};
 
 const DEFAULT_CHROOT: &str = "/ha";
+/// The service name that ZooKeeper's own client assumes too.
+const DEFAULT_PRINCIPAL: &str = "zookeeper";
 /// After which silence the next server is tried: long for a network, short beside a ttl of 10 s.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The options of a URL.
-const OPTIONS: &[&str] = &["acl", "auth", "ca", "cert", "client", "hold", "key", "timeout"];
+const OPTIONS: &[&str] = &["acl", "auth", "ca", "cert", "client", "hold", "key", "principal", "timeout"];
 
 const CONFIGURE: &str = "configure ZooKeeper";
 const CONFIGURE_TLS: &str = "configure TLS for zookeeper";
@@ -78,8 +80,12 @@ impl ZkConfig {
             None => format!("{host}:{port}"),
         };
         let mut config = Self::new(url.hosts().iter().map(address))?.log_in(url, options)?;
-        if options.choice("client", &[("own", false), ("zookeeper-client", true)])? == Some(true) {
-            config = config.zookeeper_client()?;
+        match options.choice("client", &[("own", false), ("zookeeper-client", true)])? {
+            Some(true) => config = config.zookeeper_client()?,
+            Some(false) if config.transport != TransportKind::Own => {
+                return Err(options.refuse("client", "auth=kerberos needs zookeeper-client"));
+            }
+            _ => {}
         }
         if !url.path().is_empty() {
             config = config.chroot(url.path())?;
@@ -164,6 +170,33 @@ impl ZkConfig {
         Ok(self)
     }
 
+    /// Logs in by Kerberos, with the tickets of this process. It selects the transport
+    /// [`zookeeper_client`](Self::zookeeper_client). Only this user can access the nodes that the
+    /// backend creates, unless they are [opened](Self::open_to_everybody).
+    ///
+    /// `principal` is that of the servers, without the realm. With `zookeeper`, each server is
+    /// `zookeeper/HOST`, by the host in its address. With `zookeeper/zk.example.org`, all share
+    /// one.
+    ///
+    /// # Errors
+    /// `InvalidInput` for another form of principal. `Unsupported` if this build lacks the feature
+    /// `kerberos`.
+    pub fn kerberos(self, principal: &str) -> Result<Self, Error> {
+        let parts: Vec<&str> = principal.split('/').collect();
+        if parts.len() > 2 || parts.contains(&"") || principal.contains('@') {
+            return Err(invalid(
+                "a principal is like zookeeper or zookeeper/HOST; krb5.conf gives its realm",
+            ));
+        }
+        #[cfg(feature = "kerberos")]
+        {
+            let (service, host) = (parts[0].to_owned(), parts.get(1).map(|host| (*host).to_owned()));
+            Self { login: Login::Kerberos { service, host }, ..self }.zookeeper_client()
+        }
+        #[cfg(not(feature = "kerberos"))]
+        Err(missing_feature("auth=kerberos", "kerberos"))
+    }
+
     /// Lets every client access the nodes that the backend creates, as is the case without a login.
     #[must_use]
     pub fn open_to_everybody(mut self) -> Self {
@@ -218,9 +251,20 @@ impl ZkConfig {
     }
 
     fn log_in(self, url: &StoreUrl, options: UrlOptions<'_>) -> Result<Self, Error> {
-        let auth = options.choice("auth", &[("digest", Auth::Digest), ("sasl", Auth::Sasl)])?;
+        let auth = options.choice(
+            "auth",
+            &[("digest", Auth::Digest), ("sasl", Auth::Sasl), ("kerberos", Auth::Kerberos)],
+        )?;
+        let principal = options.text("principal");
+        if principal.is_some() && auth != Some(Auth::Kerberos) {
+            return Err(options.refuse("principal", "it needs auth=kerberos"));
+        }
         match (url.user(), url.password(), auth) {
             (None, None, None) => Ok(self),
+            (None, None, Some(Auth::Kerberos)) => self.kerberos(principal.unwrap_or(DEFAULT_PRINCIPAL)),
+            (_, _, Some(Auth::Kerberos)) => {
+                Err(options.refuse("auth", "kerberos takes the user from its ticket; remove it from the url"))
+            }
             (Some(user), Some(password), None | Some(Auth::Digest)) => self.digest(user, password.clone()),
             (Some(user), Some(password), Some(Auth::Sasl)) => self.sasl(user, password.clone()),
             _ => Err(invalid("a user needs a password, and auth needs a user").on(url)),
@@ -247,10 +291,11 @@ impl fmt::Debug for ZkConfig {
 }
 
 /// The values of the option `auth`.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Auth {
     Digest,
     Sasl,
+    Kerberos,
 }
 
 /// The files that TLS needs, in PEM format.
@@ -308,7 +353,7 @@ fn invalid(reason: &'static str) -> Error {
     Error::new(ErrorKind::InvalidInput, CONFIGURE).because(reason)
 }
 
-#[cfg(not(feature = "zookeeper-client"))]
+#[cfg(not(feature = "kerberos"))]
 fn missing_feature(option: &str, feature: &str) -> Error {
     Error::new(ErrorKind::Unsupported, CONFIGURE).because(format_args!(
         "{option} needs the feature `{feature}` of ha-toolkit, hactl or ha-backend-zk, which this build lacks"

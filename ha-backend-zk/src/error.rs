@@ -173,7 +173,7 @@ fn meaning(code: i32) -> (FailureKind, &'static str) {
 fn advice(code: i32) -> Option<&'static str> {
     match code {
         -120 => Some("set localSessionsUpgradingEnabled=true on the servers, or localSessionsEnabled=false"),
-        -124 => Some("log in with auth=sasl"),
+        -124 => Some("log in with auth=sasl or auth=kerberos"),
         -125 => Some("raise the quota (setquota), or remove nodes that are not needed"),
         _ => None,
     }

@@ -2,9 +2,9 @@
 //!
 //! ```text
 //! <chroot>/<namespace>/s/<session>                     the marker of a session, ephemeral
-//! <chroot>/<namespace>/h/<node>                        what the proofs of life of a node write to
+//! <chroot>/<namespace>/h/<node>                        the target of proofs of life
 //! <chroot>/<namespace>/o/<session>.<slot>              the latest operation of a slot, ephemeral
-//! <chroot>/<namespace>/i/<operation>.<number>          the companion of an entry whose name can be used again
+//! <chroot>/<namespace>/i/<operation>.<number>          the companion of a reusable name
 //! <chroot>/<namespace>/e/<segment>.<segment>/<name>    an entry, ephemeral if a session owns it
 //! ```
 //!

@@ -15,8 +15,9 @@
 //! use ha_backend_zk::{ZkBackend, ZkConfig};
 //!
 //! # async fn connect() -> Result<(), ha_core::Error> {
-//! let config = ZkConfig::new(["10.0.0.1:2181", "10.0.0.2:2181", "10.0.0.3:2181"])?.chroot("/platform")?;
-//! let node = ha_core::Coordinator::builder(Arc::new(ZkBackend::new(config))).node("box-1").connect().await?;
+//! let config = ZkConfig::new(["10.0.0.1:2181", "10.0.0.2:2181", "10.0.0.3:2181"])?;
+//! let backend = Arc::new(ZkBackend::new(config.chroot("/platform")?));
+//! let node = ha_core::Coordinator::builder(backend).node("box-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```
@@ -37,6 +38,7 @@
 //! | feature | what it adds |
 //! |---|---|
 //! | `zookeeper-client` | a transport on that crate, for URLs with `client=zookeeper-client` |
+//! | `kerberos` | `auth=kerberos` on that transport; its build needs GSSAPI and libclang |
 //!
 //! The README of the crate compares the transports. It also lists the settings, the stored layout,
 //! and the defects of servers that the backend works around.

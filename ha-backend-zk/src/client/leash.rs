@@ -71,6 +71,10 @@ impl Transport for Leash {
         }
         connector = match &settings.login {
             Login::Anonymous => connector,
+            #[cfg(feature = "kerberos")]
+            Login::Kerberos { service, host } => {
+                connector.with_sasl(super::kerberos::login(service, host.as_deref(), server).await?)
+            }
             Login::Digest(user, password) => {
                 connector.with_auth("digest", format!("{user}:{}", password.expose()).as_bytes())
             }
@@ -406,9 +410,9 @@ fn connect_error(error: &zk::Error) -> ConnectError {
         // While it connects, the crate reports this only if the server said so.
         zk::Error::SessionExpired => ConnectError::SessionOver,
         // The crate has one error for a wrong login and for a missing one.
-        zk::Error::AuthFailed => ConnectError::Failed(
-            failure(error).advise("check the user and its password, and which `auth` the servers insist on"),
-        ),
+        zk::Error::AuthFailed => ConnectError::Failed(failure(error).advise(
+            "check the user and its password, or the principal, and which `auth` the servers insist on",
+        )),
         // The crate logs the cause, and returns only this.
         zk::Error::NoHosts => ConnectError::unreachable(
             "the connection or its handshake failed (the log target zookeeper_client has the cause)",

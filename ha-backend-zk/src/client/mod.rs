@@ -3,15 +3,17 @@
 //! | module | job |
 //! |---|---|
 //! | this one | the handle of a session, and the types of requests and replies |
-//! | [`session`] | the task that queues requests, reconnects, and decides when the session is over |
-//! | [`servers`] | the order in which servers are tried, and the [`Transport`](servers::Transport) |
+//! | [`session`] | the task that queues requests, reconnects, and learns of the end |
+//! | [`servers`] | the order of servers, and the [`Transport`](servers::Transport) |
 //! | [`watches`] | the listeners of watches |
 //! | [`own`] | the default transport, which speaks the protocol itself |
-//! | `leash` | the transport on the crate `zookeeper-client` |
+//! | `leash`, `kerberos` | the transport on the crate `zookeeper-client`, and its further login |
 //!
 //! A request ends with a reply or a [`Failure`]. The failure says what it proves: nothing was sent,
 //! the server refused, or the request may have been applied.
 
+#[cfg(feature = "kerberos")]
+mod kerberos;
 #[cfg(feature = "zookeeper-client")]
 mod leash;
 mod own;

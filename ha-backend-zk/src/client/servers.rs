@@ -84,6 +84,12 @@ pub(crate) enum Login {
     Anonymous,
     Digest(String, Secret),
     Sasl(String, Secret),
+    /// By a ticket for the principal `service/host`. Without a host, each server has its own.
+    #[cfg(feature = "kerberos")]
+    Kerberos {
+        service: String,
+        host: Option<String>,
+    },
 }
 
 /// How to connect.
@@ -252,6 +258,8 @@ impl Servers {
                         failure.at(&format!("as {user:?} at {server}"))
                     }
                     Login::Anonymous => failure.at(&format!("at {server}")),
+                    #[cfg(feature = "kerberos")]
+                    Login::Kerberos { .. } => failure.at(&format!("by Kerberos at {server}")),
                 }
             }
             Ok(Err(ConnectError::Failed(failure))) => not_sent(server, failure),

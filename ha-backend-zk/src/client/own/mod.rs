@@ -356,6 +356,8 @@ impl Socket {
         let denied = |text| ConnectError::Failed(Failure::new(FailureKind::Denied, text));
         match login {
             Login::Anonymous => Ok(()),
+            #[cfg(feature = "kerberos")]
+            Login::Kerberos { .. } => Err(denied("only client=zookeeper-client logs in by Kerberos")),
             Login::Digest(user, password) => {
                 self.exchange(jute::digest_login(user, password), LOGIN_NUMBER).await.map(drop)
             }
