@@ -77,15 +77,18 @@ impl Apt {
         Ok(apt)
     }
 
-    /// Unpacks `package` and those of its dependencies whose names start so, into `root`.
-    pub(crate) fn unpack(&self, root: &Path, package: &str, libraries: &[&str]) -> Result<(), Failure> {
+    /// Unpacks `packages` and those of their dependencies whose names start so, into `root`.
+    pub(crate) fn unpack(&self, root: &Path, packages: &[&str], libraries: &[&str]) -> Result<(), Failure> {
         let archives = root.join("archives");
         if root.exists() {
             // What an interrupted attempt left, perhaps of another version.
             fs::remove_dir_all(root).map_err(Failure::because(format!("remove {}", root.display())))?;
         }
         create_directory(&archives)?;
-        let names = with_dependencies(package, libraries, |name| self.dependencies(name))?;
+        let mut names = BTreeSet::new();
+        for package in packages {
+            names.extend(with_dependencies(package, libraries, |name| self.dependencies(name))?);
+        }
         command::run(self.command("apt-get", &["download"]).args(names).current_dir(&archives))?;
         let attempt = || Failure::because(format!("list {}", archives.display()));
         for archive in fs::read_dir(&archives).map_err(attempt())? {

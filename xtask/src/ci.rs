@@ -4,7 +4,7 @@ use crate::failure::Failure;
 use crate::stage::{self, Stage, Tier, Verdict};
 use crate::suite::{self, SUITES};
 use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{dependencies, docs, examples, lints, python, quick, released, setup, sim, soak, tidy};
+use crate::{dependencies, docs, examples, kerberos, lints, python, quick, released, setup, sim, soak, tidy};
 
 const STAGES: &[Stage] = &[
     Stage::new("test", |workspace, _| quick::stage(workspace)),
@@ -26,6 +26,7 @@ const STAGES: &[Stage] = &[
     Stage::new("launchers", |workspace, tier| suite::LAUNCHERS.run(workspace, tier)).only_in_full(),
     Stage::new("etcd", |workspace, tier| suite::ETCD.run(workspace, tier)),
     Stage::new("zk", |workspace, tier| suite::ZK.run(workspace, tier)),
+    Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in_full(),
     Stage::new("redis", |workspace, tier| suite::REDIS.run(workspace, tier)),
     Stage::new("readme", |workspace, _| examples::run(workspace)).only_in_full(),
     Stage::new("released", |workspace, _| released::compile_programs(workspace)).only_in_full(),

@@ -20,6 +20,7 @@ mod examples;
 mod executables;
 mod failure;
 mod fix;
+mod kerberos;
 mod licences;
 mod lints;
 mod manifest;

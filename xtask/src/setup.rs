@@ -319,18 +319,42 @@ fn java_is_here(tools: &Path) -> bool {
     has_java()
 }
 
+/// Unpacks `packages` with their `libraries` under this `name`, unless that was done. Returns the
+/// folder. Without `releases` they come from the release of the machine.
+pub(crate) fn unpack(
+    workspace: &Workspace,
+    name: &str,
+    releases: &[&str],
+    packages: &[&str],
+    libraries: &[&str],
+) -> Result<PathBuf, Failure> {
+    let tools = workspace.target().join("tools");
+    let root = tools.join("packages").join(name);
+    let (done, wanted) = (root.join("unpacked"), [packages, libraries].concat().join(" "));
+    if !fs::read_to_string(&done).is_ok_and(|unpacked| unpacked == wanted) {
+        let unpacked = apt(&tools, releases).and_then(|apt| apt.unpack(&root, packages, libraries));
+        unpacked.map_err(Failure::because(format!("unpack Debian's {}", packages.join(", "))))?;
+        fs::write(&done, wanted).map_err(Failure::because(format!("write {}", done.display())))?;
+    }
+    Ok(root)
+}
+
+/// Lets tests find a `program` that was [unpacked](unpack) into `root`, by its file name.
+pub(crate) fn add_launcher(workspace: &Workspace, root: &Path, program: &'static str) -> Result<(), Failure> {
+    let name = program.rsplit('/').next().unwrap_or(program);
+    write_launcher(&workspace.target().join("tools/bin").join(name), root, Program::Binary(program))
+}
+
+/// A fresh container has no package lists, and old ones name archives that the mirrors have dropped.
+fn apt(tools: &Path, releases: &[&str]) -> Result<Apt, Failure> {
+    if releases.is_empty() { Apt::with_own_lists(tools) } else { Apt::of_releases(releases, tools) }
+}
+
 /// Unpacks the package of `tool` and writes its launcher.
 fn get(workspace: &Workspace, tool: &Tool) -> Result<(), Failure> {
     let tools = workspace.target().join("tools");
     let root = tools.join("packages").join(tool.name);
-    // A fresh container has no package lists, and old ones name archives that the mirrors have
-    // dropped.
-    let apt = if tool.releases.is_empty() {
-        Apt::with_own_lists(&tools)
-    } else {
-        Apt::of_releases(tool.releases, &tools)
-    };
-    apt?.unpack(&root, tool.package, tool.libraries)?;
+    apt(&tools, tool.releases)?.unpack(&root, &[tool.package], tool.libraries)?;
     if let Program::Renamed { file, name } = tool.program {
         let (file, renamed) = (root.join(file), root.join(file).with_file_name(name));
         fs::copy(&file, &renamed).map_err(Failure::because(format!("copy {}", file.display())))?;

@@ -87,3 +87,25 @@ fn tls_on_the_crate_is_refused_without_a_default_provider() {
     assert_eq!(error.kind(), ErrorKind::Unsupported);
     assert!(error.to_string().contains("install_default"), "{error}");
 }
+
+#[test]
+fn kerberos_selects_the_crate_or_the_error_names_its_feature() {
+    let said = format!("{:?}", parse("zk://h?auth=kerberos&principal=zk/all"));
+    let expected =
+        if cfg!(feature = "kerberos") { "transport: ZookeeperClient" } else { "feature `kerberos`" };
+    assert!(said.contains(expected), "{said}");
+}
+
+#[test]
+fn options_that_contradict_kerberos_are_refused() {
+    for url in [
+        "zk://h?principal=zookeeper",
+        "zk://u:p@h?auth=kerberos",
+        "zk://h?auth=kerberos&principal=zookeeper/h%40REALM",
+        "zk://h?auth=kerberos&principal=zookeeper/",
+        "zk://h?auth=kerberos&principal=a/b/c",
+    ] {
+        assert_eq!(parse(url).unwrap_err().kind(), ErrorKind::InvalidInput, "{url}");
+    }
+    assert!(parse("zk://h?auth=kerberos&client=own").is_err());
+}
