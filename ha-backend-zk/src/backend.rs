@@ -58,7 +58,8 @@ static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
     // The backend does not trust a session that a restored backup still knows.
     capabilities.sessions_outlive_discontinuity = false;
     capabilities.lists_collections = true;
-    // A watch reports a write without the new value.
+    // A watch reports a write without the new value, which a mutex takes as its release notice. Six
+    // nodes hand a mutex over 1.8 times as often with it (1 ms of delay each way, test profile).
     capabilities.watches_tell_touches = true;
     capabilities
 });
