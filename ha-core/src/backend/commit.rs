@@ -79,7 +79,8 @@ pub trait CommitProtocol: SessionProtocol {
         epoch: u64,
     ) -> impl Future<Output = Result<Option<Revision>, Error>> + Send;
 
-    /// Rebuilds the answer of a commit that was applied at `revision`. Only `Corrupt` is final.
+    /// Rebuilds the answer of a commit that was applied at `revision`. Only `Corrupt` is final:
+    /// the caller gets it, with the effect `Unknown`.
     fn read_back(
         self: &Arc<Self>,
         plan: &Self::Plan,
@@ -243,10 +244,11 @@ async fn read_back<P: CommitProtocol>(
             decided => Ok(decided),
         }
     };
-    let read = protocol.context().persist("read back a commit", attempt).await;
-    read.unwrap_or_else(|reason| Err(reason.error(COMMIT)))
-        .map(Outcome::Committed)
-        .map_err(|error| error.with_effect(effect_after_end(plan.as_ref())))
+    match protocol.context().persist("read back a commit", attempt).await {
+        // The session lives, so its entries are there too.
+        Ok(read) => read.map(Outcome::Committed).map_err(|corrupt| corrupt.with_effect(Effect::Unknown)),
+        Err(reason) => Err(reason.error(COMMIT).with_effect(effect_after_end(plan.as_ref()))),
+    }
 }
 
 /// What may be left of `txn` once its session is over: only its persistent writes.
