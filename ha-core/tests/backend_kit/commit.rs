@@ -261,9 +261,9 @@ async fn a_commit_in_doubt_fails_only_once_the_end_of_its_session_is_complete() 
 
 #[tokio::test]
 async fn an_applied_commit_whose_answer_cannot_be_read_never_claims_that_nothing_was_done() {
-    for failure in [Does::BeginEnd, Does::Fail(ErrorKind::Corrupt)] {
+    for (failure, txn) in [(Does::BeginEnd, lasting()), (Does::Fail(ErrorKind::Corrupt), owning())] {
         let store = Scripted::new([Does::Succeed, failure]);
-        assert_eq!(store.session().commit(lasting()).await.unwrap_err().effect(), Effect::Unknown);
+        assert_eq!(store.session().commit(txn).await.unwrap_err().effect(), Effect::Unknown);
     }
 }
 
