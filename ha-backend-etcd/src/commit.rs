@@ -278,6 +278,7 @@ async fn after_failure(
         // A full server can apply what it refuses. It has answered, so no copy is under way, and it
         // would refuse a fence too.
         let found = find_commit(session, commit, epoch).await?;
+        session.context.note_doubt();
         return Ok(found.map_or_else(|| Attempt::NotApplied(into_error(failure)), Attempt::Applied));
     }
     Ok(Attempt::Unknown(into_error(failure)))

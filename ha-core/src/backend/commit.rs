@@ -3,7 +3,6 @@
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
 
 use super::{EndReason, Retry, SessionProtocol};
@@ -219,7 +218,7 @@ async fn resolve<P: CommitProtocol>(
         Ok(next) => find_commit(protocol, plan, next).await?,
         Err(reason) => return Err(unresolved(&**protocol, plan, reason).await),
     };
-    protocol.context().doubts.fetch_add(1, Ordering::Relaxed);
+    protocol.context().note_doubt();
     Ok(found)
 }
 

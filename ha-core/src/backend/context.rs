@@ -30,7 +30,7 @@ pub struct SessionContext {
     epoch: AtomicU64,
     /// Held while the epoch is changed, so that commits in doubt share one change.
     pub(super) fencing: Mutex<()>,
-    pub(super) doubts: AtomicU64,
+    doubts: AtomicU64,
 }
 
 impl SessionContext {
@@ -130,6 +130,16 @@ impl SessionContext {
     /// `current`. Does nothing if another task has left `sent` behind already.
     pub fn learn_epoch(&self, sent: u64, current: u64) {
         self.epoch.compare_exchange(sent, current, Ordering::AcqRel, Ordering::Acquire).ok();
+    }
+
+    /// Counts a commit whose fate had to be looked up. The kit does so after each lost reply.
+    pub fn note_doubt(&self) {
+        self.doubts.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// How many were counted.
+    pub(super) fn doubts(&self) -> u64 {
+        self.doubts.load(Ordering::Relaxed)
     }
 
     /// Repeats `attempt` until it succeeds or the session ends. `task` names it in the log.

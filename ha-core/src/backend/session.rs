@@ -3,7 +3,6 @@
 use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -116,7 +115,7 @@ impl<P: SessionProtocol> Session for CheckedSession<P> {
     }
 
     fn doubts(&self) -> u64 {
-        self.0.context().doubts.load(Ordering::Relaxed)
+        self.0.context().doubts()
     }
 
     async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
