@@ -36,5 +36,8 @@ fn main() -> ExitCode {
         report(panic);
         std::process::abort();
     }));
+    // The TLS of that crate takes the default provider. Nothing has installed one before this line.
+    #[cfg(feature = "zookeeper-client")]
+    rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
     guard::play_role().unwrap_or_else(cli::run)
 }
