@@ -125,7 +125,8 @@ impl<'a> Changes<'a> {
         };
         let is_helper = !tests.clone().any(owns);
         let chosen = tests.filter(|program| is_helper || owns(program));
-        self.programs.extend(chosen.filter(|program| !ONLY_IN_SOAKS.contains(&program.name.as_str())));
+        let runs_elsewhere = |name: &str| ONLY_IN_SOAKS.contains(&name) || name == crate::kerberos::PROGRAM;
+        self.programs.extend(chosen.filter(|program| !runs_elsewhere(&program.name)));
     }
 
     fn add_stages(&mut self, package: &Package) {

@@ -44,11 +44,11 @@ pub(crate) fn stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     let variables = set_up(workspace)?;
     let run = |subcommand: &[&str], rest: &[&str]| {
         let mut cargo = workspace.cargo_on_all(subcommand);
-        cargo.args(["--features", "ha-backend-zk/kerberos", "--test", PROGRAM]).args(rest);
+        cargo.args(["--features", "hactl/kerberos", "--test", PROGRAM]).args(rest);
         command::run(cargo.envs(variables.iter().cloned()))
     };
-    // Clippy also lints the library that the program links.
-    run(&["clippy", "--profile", "test"], &["--", "-D", "warnings"])?;
+    // Clippy also lints the libraries that these two programs link.
+    run(&["clippy", "--profile", "test"], &["--bin", "hactl", "--", "-D", "warnings"])?;
     run(&["test"], &[])?;
     Ok(Verdict::Passed)
 }

@@ -1,14 +1,17 @@
 //! rustfmt and clippy, on all code.
 
-use crate::command;
 use crate::failure::Failure;
 use crate::stage::Verdict;
 use crate::transport::Transport;
 use crate::workspace::Workspace;
+use crate::{command, kerberos};
 
 /// The arguments of two runs that reach every target. `--all-targets` leaves out the test programs
-/// that plain `cargo test` does not run.
-pub(crate) const ALL_TARGETS: [&[&str]; 2] = [&["--all-targets"], &["--test", "*"]];
+/// that plain `cargo test` does not run. The stage `kerberos` lints its own.
+pub(crate) fn all_targets(workspace: &Workspace) -> Result<[Vec<&str>; 2], Failure> {
+    let slow = workspace.programs()?.filter(|program| !program.is_quick && program.name != kerberos::PROGRAM);
+    Ok([vec!["--all-targets"], slow.flat_map(|program| ["--test", &program.name]).collect()])
+}
 
 pub(crate) fn fmt(workspace: &Workspace) -> Result<Verdict, Failure> {
     command::run(&mut workspace.cargo(["fmt", "--check"]))?;
@@ -16,7 +19,7 @@ pub(crate) fn fmt(workspace: &Workspace) -> Result<Verdict, Failure> {
 }
 
 pub(crate) fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
-    for targets in ALL_TARGETS {
+    for targets in all_targets(workspace)? {
         let mut clippy = workspace.cargo_on_all(&["clippy", "--profile", "test"]);
         command::run(clippy.args(targets).args(["--", "-D", "warnings"]))?;
     }

@@ -28,7 +28,9 @@ pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     let packages = unpack(workspace, &folder.0)?;
     write_workspace(workspace, &folder.0, &packages)?;
     // The programs below use few of the packages. A file that another one lacks shows only here.
-    command::run(cargo_in(workspace, &folder.0).args(["check", "--workspace", "--all-features"]))?;
+    let mut check = cargo_in(workspace, &folder.0);
+    check.env("PROTOC", crate::setup::protoc(workspace)?).envs(crate::kerberos::set_up(workspace)?);
+    command::run(check.args(["check", "--workspace", "--all-features"]))?;
     // The folder of the workspace has most of what these are built from.
     let mut build = cargo_in(workspace, &folder.0);
     build.args(["build", "--package", SERVICE, "--package", "ha-examples"]);
