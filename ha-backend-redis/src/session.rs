@@ -294,12 +294,18 @@ impl SessionInner {
         let session = Arc::clone(self);
         let closing = async move {
             let call = Call::new(Script::End, session.caller()).with(session.id().as_str());
-            let ending = session.context.persist(END, || session.call(&session.requests, &call));
+            // It goes on past the local end, which an earlier close may have set without an answer.
+            let ending = async {
+                let mut backoff = Backoff::urgent();
+                while let Err(failure) = session.call(&session.requests, &call).await {
+                    tracing::debug!(session = %session.id(), %failure, "cannot end the session yet");
+                    backoff.wait(&**session.runtime()).await;
+                }
+            };
             // Without renewals the session has run out by then.
             let ended = within(&**session.runtime(), ttl * 2, ending).await;
             session.end(EndReason::Closed);
-            // The mailbox may report the end before the answer does.
-            matches!(ended, Some(Ok(_) | Err(EndReason::Lost)))
+            ended.is_some()
         };
         self.context.close_with(closing).await
     }
