@@ -30,12 +30,18 @@ const COMMIT: &str = "commit";
 const SLOTS_MAX: u32 = 9_999;
 
 /// A session, with the state that only its commits need.
-#[derive(Debug)]
 pub(crate) struct RedisSession {
     pub(crate) inner: Arc<SessionInner>,
     pub(crate) capabilities: Arc<Capabilities>,
     slots: OpSlots,
     batcher: Arc<Batcher>,
+}
+
+/// Leaves out the commits that wait, which hold the values of the user.
+impl std::fmt::Debug for RedisSession {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.inner.fmt(f)
+    }
 }
 
 /// What the attempts of one commit share.
