@@ -237,6 +237,11 @@ async fn read_back<P: CommitProtocol>(
     plan: &P::Plan,
     revision: Revision,
 ) -> Result<Outcome, Error> {
+    // Without reads the answer needs no request, so it is known even if the session is over.
+    let has_reads = !plan.as_ref().reads().is_empty() || plan.as_ref().choice().is_some();
+    if !has_reads && let Ok(committed) = protocol.read_back(plan, revision).await {
+        return Ok(Outcome::Committed(committed));
+    }
     let attempt = || async {
         match protocol.read_back(plan, revision).await {
             Err(error) if error.kind() != ErrorKind::Corrupt => Err(error),
