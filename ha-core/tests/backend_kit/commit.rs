@@ -178,7 +178,9 @@ impl CommitProtocol for Scripted {
     }
 
     async fn read_back(self: &Arc<Self>, plan: &Plan, at: Revision) -> Result<Committed, Error> {
-        self.step("read".into()).await?;
+        if !plan.0.reads().is_empty() {
+            self.step("read".into()).await?;
+        }
         let stamps =
             plan.0.operations().iter().map(|it| Some(Stamp::new(it.key().clone(), at, at, Bytes::new())));
         Ok(Committed::new(at, stamps.collect(), Vec::new(), self.lineage()))
@@ -202,7 +204,9 @@ fn key(name: &str) -> Key {
 }
 
 fn owning() -> Txn {
-    Txn::new().create_owned(key("owned"), "", Naming::Reusable)
+    Txn::new()
+        .create_owned(key("owned"), "", Naming::Reusable)
+        .read_back(key("a").collection().clone(), Page::oldest(1))
 }
 
 fn lasting() -> Txn {
@@ -265,6 +269,16 @@ async fn an_applied_commit_whose_answer_cannot_be_read_never_claims_that_nothing
         let store = Scripted::new([Does::Succeed, failure]);
         assert_eq!(store.session().commit(txn).await.unwrap_err().effect(), Effect::Unknown);
     }
+}
+
+#[tokio::test]
+async fn a_commit_without_reads_that_was_found_is_reported_although_its_session_ended() {
+    let store = Scripted::new([lost_reply(), Does::Succeed, Does::Hold]);
+    let mut commit = pin!(backend::commit(&store, Txn::new().create(key("a"), "")));
+    assert!(commit.as_mut().now_or_never().is_none());
+    store.context.end().set(EndReason::Closed);
+    store.release.notify_one();
+    assert!(commit.await.unwrap().is_committed());
 }
 
 #[tokio::test]
