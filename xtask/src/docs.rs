@@ -11,9 +11,17 @@ use crate::workspace::{Workspace, missing_is_a_failure};
 
 pub(crate) const LISTING: &str = "docs/public-api.txt";
 
+/// Their builds need `protoc` or Kerberos. They add no public item.
+const FEATURES_WITH_TOOLS: [&str; 2] = ["etcd-client", "kerberos"];
+
 /// Builds the pages of all crates, and the same as JSON.
 pub(crate) fn build(workspace: &Workspace) -> Result<Verdict, Failure> {
     let mut doc = workspace.cargo_on_all(&["doc", "--no-deps", "--profile", "test"]);
+    // Docs are built without the dev-dependencies that turn these features on for tests.
+    for package in workspace.packages()? {
+        let features = package.features.iter().filter(|it| !FEATURES_WITH_TOOLS.contains(&it.as_str()));
+        doc.args(features.map(|feature| format!("--features={}/{feature}", package.name)));
+    }
     // The unused `cfg` keeps cargo from taking pages that were built without JSON for these.
     doc.env("RUSTDOCFLAGS", "-D warnings --cfg with_json");
     command::run(doc.env("RUSTDOC", workspace.root().join("xtask/api/rustdoc.sh")))?;

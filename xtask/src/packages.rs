@@ -13,6 +13,7 @@ pub(crate) struct Package {
     /// The name of its library, if it has one.
     pub(crate) library: Option<String>,
     pub(crate) is_published: bool,
+    pub(crate) features: Vec<String>,
     pub(crate) programs: Vec<Program>,
     dependencies: Vec<String>,
     dev_dependencies: Vec<String>,
@@ -69,6 +70,7 @@ impl Package {
             name: text(&package["name"]).to_owned(),
             library: targets.iter().find(|it| it["kind"][0] == "lib").map(|it| text(&it["name"]).to_owned()),
             is_published: package["publish"].is_null(),
+            features: package["features"].as_object().into_iter().flat_map(|it| it.keys().cloned()).collect(),
             programs: targets.iter().filter_map(program).collect(),
             dependencies: dependencies(false),
             dev_dependencies: dependencies(true),
