@@ -53,7 +53,7 @@ impl Desk {
         let work = Work::begin(self);
         let mut commit: BoxFuture<'static, _> = Box::pin(async move {
             let _permit = life.throttle().pass(txn.only_asks()).await.ok_or_else(|| no_session("commit"))?;
-            let outcome = life.session().commit(txn).await;
+            let outcome = life.session().commit(txn).await.map_err(|error| work.desk.for_caller(error));
             work.desk.note(&life, outcome.as_ref().map(Outcome::lineage));
             outcome
         });
@@ -89,6 +89,7 @@ impl Desk {
         let life = self.life("list collections")?;
         let session = Arc::clone(life.session());
         let names = self.on_runtime("list collections", async move { session.collections(page).await }).await;
+        let names = names.map_err(|error| self.for_caller(error));
         self.note(&life, names.as_ref().map(CollectionNames::lineage));
         names.map_err(|error| match error.kind() {
             ErrorKind::SessionLost => no_session("list collections").with_source(error),
@@ -99,7 +100,8 @@ impl Desk {
     /// Ends the session of another process.
     pub(crate) async fn end(&self, other: SessionId) -> Result<(), Error> {
         let session = Arc::clone(self.life("end session")?.session());
-        self.on_runtime("end session", async move { session.end(&other).await }).await
+        let ended = self.on_runtime("end session", async move { session.end(&other).await }).await;
+        ended.map_err(|error| self.for_caller(error))
     }
 
     /// Makes a request where the backend expects it: on the runtime of the coordinator.
@@ -116,7 +118,8 @@ impl Desk {
     async fn read(&self, life: &Lifetime, collection: &Collection, page: Page) -> Result<Listing, Error> {
         let _permit = life.throttle().pass(false).await.ok_or_else(|| no_session("list"))?;
         for _ in 0..ROUNDS {
-            let listing = life.session().list(collection, page.clone()).await;
+            let listing =
+                life.session().list(collection, page.clone()).await.map_err(|error| self.for_caller(error));
             self.note(life, listing.as_ref().map(Listing::lineage));
             match listing {
                 // Of a history that was over before the answer was here.
@@ -133,6 +136,17 @@ impl Desk {
         Err(Error::new(ErrorKind::Unavailable, "list")
             .on(collection)
             .because("the server still answers from a history that is over; try again later"))
+    }
+
+    /// The coordinator closes a session that it has lost, and goes on with the next one. A caller
+    /// would take the `Closed` of that session for a shutdown, and stop.
+    fn for_caller(&self, error: Error) -> Error {
+        if error.kind() != ErrorKind::Closed || self.hub.is_closing() {
+            return error;
+        }
+        Error::new(ErrorKind::SessionLost, error.operation().to_owned())
+            .because("the session was lost meanwhile; try again with the next one")
+            .with_effect(error.effect())
     }
 
     /// Tells the coordinator what an answer says about the store or the session.
