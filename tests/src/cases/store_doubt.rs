@@ -26,6 +26,7 @@ crate::case::cases! {
     a_write_that_outlives_its_session_says_what_is_known { guarantee: "G102", needs: [Need::Fault(FaultKind::CutReplies), Need::EndsSessions] }
     a_late_write_of_an_ended_session_changes_nothing { guarantee: "G102", needs: [COMMITS, Need::EndsSessions] }
     a_write_goes_on_with_the_next_session { guarantee: "G102", needs: [Need::EndsSessions] }
+    a_read_that_outlives_its_session_says_to_try_again { guarantee: "G102", needs: [Need::Fault(FaultKind::Cut)] }
     a_write_dropped_at_any_point_is_applied_whole_or_not_at_all { guarantee: "G103", needs: [YIELDS] }
     a_dropped_write_whose_reply_is_lost_blocks_nobody { guarantee: "G103", needs: [COMMITS] }
     a_shutdown_waits_for_a_write_under_way { guarantee: "G103", needs: [COMMITS] }
@@ -183,6 +184,24 @@ async fn a_write_goes_on_with_the_next_session(cx: Context) {
         }
     };
     assert_eq!(*judge.read(&key("a")).await.unwrap().stamp(), updated, "stamps outlive the session");
+}
+
+async fn a_read_that_outlives_its_session_says_to_try_again(cx: Context) {
+    let node = cx.mortal_node("node").await;
+    let (all, guard) = (entries(&node), node.mutex("witness").unwrap().acquire().await.unwrap());
+    cx.inject(Fault::Cut(name("node"))).await;
+    let reading = async {
+        while let Err(error) = all.get("a").await {
+            assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
+            tokio::time::sleep(cx.ttl() / 50).await;
+        }
+    };
+    let outage = async {
+        guard.lost().await;
+        tokio::time::sleep(cx.ttl() / 2).await;
+        cx.inject(Fault::Heal(name("node"))).await;
+    };
+    cx.within("an answer of the next session", 30, async { tokio::join!(reading, outage) }).await;
 }
 
 async fn a_write_dropped_at_any_point_is_applied_whole_or_not_at_all(cx: Context) {
