@@ -100,7 +100,8 @@ fn capabilities_of(config: &RedisConfig) -> Capabilities {
     // Gain: 1.2 times the items of eight workers that claim 100 at a time (test profile).
     capabilities.takes = true;
     // The caller of a commit queues it for the connection, whose task writes it. Together with
-    // `plain.lua` an uncontended mutex is 1.2 times as fast; alone it shows no gain (test profile).
+    // `plain.lua` an uncontended mutex is 1.2 times as fast (test profile). Alone it gains 1.07
+    // (`uncontended`, release build).
     capabilities.commits_inline = true;
     capabilities.backend = match config.site {
         Site::One(_) => "redis",
