@@ -67,6 +67,12 @@ impl Outcome {
         }
     }
 
+    /// A test that prints splits its own line, so the summary counts too.
+    pub(crate) fn ran_nothing(&self) -> bool {
+        let mut summaries = self.lines.iter().filter_map(|line| line.strip_prefix("test result: ok. "));
+        self.passed == 0 && self.ignored.is_empty() && summaries.all(|counts| counts.starts_with("0 passed"))
+    }
+
     fn read(&mut self, line: String) {
         self.is_unsafe |= line.starts_with("test panicked: ") && line.contains(UNSAFE);
         match verdict(&line) {
@@ -120,5 +126,12 @@ pub(crate) mod tests {
         let outcome = Outcome::within(Duration::from_millis(300), &mut hanging, |_| ()).unwrap();
         assert!(outcome.failure.unwrap().to_string().ends_with("printed nothing for 300ms"));
         assert!(outcome.failed.is_empty());
+    }
+
+    #[test]
+    fn a_program_whose_tests_print_has_run_them() {
+        let ran_nothing = |script| Outcome::of(&mut shell(script), |_| ()).unwrap().ran_nothing();
+        assert!(!ran_nothing("echo 'test a ... 5 s'; echo ok; echo 'test result: ok. 1 passed; 0 failed'"));
+        assert!(ran_nothing("echo 'test result: ok. 0 passed; 0 failed'"));
     }
 }

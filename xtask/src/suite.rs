@@ -203,7 +203,7 @@ fn run_lane(
         }
         println!("$ {}{}", command::line(&program), run.transport.remark());
         let outcome = Outcome::of(&mut program, show)?;
-        if outcome.failure.is_none() && outcome.passed == 0 && outcome.ignored.is_empty() {
+        if outcome.failure.is_none() && outcome.ran_nothing() {
             return Err(Failure::new(format!("{} has run no test; was one renamed?", run.program)));
         }
         outcomes.push((*run, outcome));
