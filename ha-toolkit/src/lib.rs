@@ -47,8 +47,8 @@
 //! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //!
-//! All items of `ha-core` are re-exported here, so a service depends on one crate. A backend of your own gets its
-//! URLs by [`backend::register`].
+//! All items of `ha-core` are re-exported here, so a service depends on one crate. A backend of your
+//! own gets its URLs by [`backend::register`].
 
 mod backends;
 mod builder;
