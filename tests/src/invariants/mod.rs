@@ -1,6 +1,6 @@
 //! What must hold in every run, judged from its [`History`] alone.
 //!
-//! One file per invariant; the ids are those of the test programme. [`check_all`] judges a history by all of them, [`ALL`] lists them, and
+//! One file per recipe; the ids are those of the test programme. [`check_all`] judges a history by all of them, [`ALL`] lists them, and
 //! this table says where each comes from: G numbers are guarantees of the guide of `ha-core`, R numbers the safety rules of the design.
 //!
 //! | id | what must hold | from |
@@ -67,62 +67,19 @@
 //! [`Phase::Liveness`]: crate::history::Phase::Liveness
 
 mod bounds;
-mod e1_one_leader;
-mod e2_terms_grow;
-mod e3_no_return;
-mod e4_observers_go_forward;
-mod e5_leader_steps_down;
-mod e6_somebody_leads;
-mod e7_no_ghost_leader;
-mod e8_no_flapping;
-mod h1_well_formed;
+mod election;
+mod group;
 mod index;
-mod k1_linearizable;
-mod k2_once_per_version;
-mod k3_expiry;
-mod k4_loss_reported;
-mod k5_unknown_surfaces;
-mod k6_applied_once;
-mod k7_limits;
-mod l10_shared_tokens;
-mod l11_nobody_starves;
-mod l1_tokens_grow;
-mod l2_fenced_exclusion;
-mod l3_lease_exclusion;
-mod l4_loss_noticed;
-mod l5_waiters_served;
-mod l6_no_ghost_holder;
-mod l7_stale_changes_nothing;
-mod l8_lock_linearizable;
-mod l9_shares_fit;
 pub mod linearizability;
-mod m1_views_numbered;
-mod m2_dead_are_gone;
-mod m3_nobody_removed;
-mod m4_views_agree;
-mod m5_incarnations_grow;
-mod m6_joins_are_seen;
-mod m7_updates_last;
-mod p1_one_owner;
-mod p2_every_partition_is_owned;
-mod p3_given_up_for_good;
-mod p4_balanced;
-mod p5_moves_are_few;
-mod p6_nothing_moves_for_nothing;
-mod p7_only_the_elected_assigns;
-mod replay;
+mod lock;
+mod partition;
 mod rules;
-mod s1_one_holder;
-mod s2_free_slots_are_taken;
-mod v1_nothing_missed;
-mod v3_never_back;
+mod slots;
+mod store;
 mod violation;
-mod w1_completed_once;
-mod w2_nothing_is_lost;
-mod w3_one_claimer;
-mod w4_answers_are_true;
-mod w5_given_up_for_good;
-mod w6_taken_up_again;
+mod watch;
+mod well_formed;
+mod work_set;
 
 pub use bounds::Bounds;
 pub use violation::Violation;
@@ -167,57 +124,57 @@ impl fmt::Debug for Invariant {
 
 /// All invariants. A history that is not well formed fails by the first.
 pub const ALL: &[Invariant] = &[
-    h1_well_formed::INVARIANT,
-    l1_tokens_grow::INVARIANT,
-    l2_fenced_exclusion::INVARIANT,
-    l3_lease_exclusion::INVARIANT,
-    l4_loss_noticed::INVARIANT,
-    l5_waiters_served::INVARIANT,
-    l6_no_ghost_holder::INVARIANT,
-    l7_stale_changes_nothing::INVARIANT,
-    l8_lock_linearizable::INVARIANT,
-    l9_shares_fit::INVARIANT,
-    l10_shared_tokens::INVARIANT,
-    l11_nobody_starves::INVARIANT,
-    e1_one_leader::INVARIANT,
-    e2_terms_grow::INVARIANT,
-    e3_no_return::INVARIANT,
-    e4_observers_go_forward::INVARIANT,
-    e5_leader_steps_down::INVARIANT,
-    e6_somebody_leads::INVARIANT,
-    e7_no_ghost_leader::INVARIANT,
-    e8_no_flapping::INVARIANT,
-    m1_views_numbered::INVARIANT,
-    m2_dead_are_gone::INVARIANT,
-    m3_nobody_removed::INVARIANT,
-    m4_views_agree::INVARIANT,
-    m5_incarnations_grow::INVARIANT,
-    m6_joins_are_seen::INVARIANT,
-    m7_updates_last::INVARIANT,
-    p1_one_owner::INVARIANT,
-    p2_every_partition_is_owned::INVARIANT,
-    p3_given_up_for_good::INVARIANT,
-    p4_balanced::INVARIANT,
-    p5_moves_are_few::INVARIANT,
-    p6_nothing_moves_for_nothing::INVARIANT,
-    p7_only_the_elected_assigns::INVARIANT,
-    w1_completed_once::INVARIANT,
-    w2_nothing_is_lost::INVARIANT,
-    w3_one_claimer::INVARIANT,
-    w4_answers_are_true::INVARIANT,
-    w5_given_up_for_good::INVARIANT,
-    w6_taken_up_again::INVARIANT,
-    s1_one_holder::INVARIANT,
-    s2_free_slots_are_taken::INVARIANT,
-    v1_nothing_missed::INVARIANT,
-    v3_never_back::INVARIANT,
-    k1_linearizable::INVARIANT,
-    k2_once_per_version::INVARIANT,
-    k3_expiry::INVARIANT,
-    k4_loss_reported::INVARIANT,
-    k5_unknown_surfaces::INVARIANT,
-    k6_applied_once::INVARIANT,
-    k7_limits::INVARIANT,
+    well_formed::H1_WELL_FORMED,
+    lock::L1_TOKENS_GROW,
+    lock::L2_FENCED_EXCLUSION,
+    lock::L3_LEASE_EXCLUSION,
+    lock::L4_LOSS_NOTICED,
+    lock::L5_WAITERS_SERVED,
+    lock::L6_NO_GHOST_HOLDER,
+    lock::L7_STALE_CHANGES_NOTHING,
+    lock::L8_LOCK_LINEARIZABLE,
+    lock::L9_SHARES_FIT,
+    lock::L10_SHARED_TOKENS,
+    lock::L11_NOBODY_STARVES,
+    election::E1_ONE_LEADER,
+    election::E2_TERMS_GROW,
+    election::E3_NO_RETURN,
+    election::E4_OBSERVERS_GO_FORWARD,
+    election::E5_LEADER_STEPS_DOWN,
+    election::E6_SOMEBODY_LEADS,
+    election::E7_NO_GHOST_LEADER,
+    election::E8_NO_FLAPPING,
+    group::M1_VIEWS_NUMBERED,
+    group::M2_DEAD_ARE_GONE,
+    group::M3_NOBODY_REMOVED,
+    group::M4_VIEWS_AGREE,
+    group::M5_INCARNATIONS_GROW,
+    group::M6_JOINS_ARE_SEEN,
+    group::M7_UPDATES_LAST,
+    partition::P1_ONE_OWNER,
+    partition::P2_EVERY_PARTITION_IS_OWNED,
+    partition::P3_GIVEN_UP_FOR_GOOD,
+    partition::P4_BALANCED,
+    partition::P5_MOVES_ARE_FEW,
+    partition::P6_NOTHING_MOVES_FOR_NOTHING,
+    partition::P7_ONLY_THE_ELECTED_ASSIGNS,
+    work_set::W1_COMPLETED_ONCE,
+    work_set::W2_NOTHING_IS_LOST,
+    work_set::W3_ONE_CLAIMER,
+    work_set::W4_ANSWERS_ARE_TRUE,
+    work_set::W5_GIVEN_UP_FOR_GOOD,
+    work_set::W6_TAKEN_UP_AGAIN,
+    slots::S1_ONE_HOLDER,
+    slots::S2_FREE_SLOTS_ARE_TAKEN,
+    watch::V1_NOTHING_MISSED,
+    watch::V3_NEVER_BACK,
+    store::K1_LINEARIZABLE,
+    store::K2_ONCE_PER_VERSION,
+    store::K3_EXPIRY,
+    store::K4_LOSS_REPORTED,
+    store::K5_UNKNOWN_SURFACES,
+    store::K6_APPLIED_ONCE,
+    store::K7_LIMITS,
 ];
 
 /// Judges a history by all invariants.

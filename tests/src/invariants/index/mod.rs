@@ -45,7 +45,7 @@ pub(crate) struct Index<'a> {
     /// Records that contradict others in form: the recorder is wrong.
     pub(crate) flaws: Vec<(Mark, &'static str)>,
     /// What the replay of the watches found: several checkers share it.
-    pub(crate) replay: OnceCell<super::replay::Findings>,
+    pub(crate) replay: OnceCell<super::watch::Findings>,
 }
 
 impl<'a> Index<'a> {

@@ -1,17 +1,45 @@
-//! Replays what watches delivered against the store's own log.
+//! The invariants of watches.
 
+use super::Invariant;
 use super::bounds::Bounds;
 use super::index::{Index, KeyStates, Mark, Watch};
 use super::violation::Broken;
 use crate::history::{Change, Item};
 
+/// V1: a watch is complete.
+///
+/// Every committed state is delivered, or covered by a later state of the same entry or by a snapshot; what is shown was committed, with its
+/// `created`, so that a re-creation is never hidden. Needs the store's own log, but for the rule that changes follow a snapshot.
+pub(super) const V1_NOTHING_MISSED: Invariant = Invariant {
+    id: "V1",
+    sentence: "a watch shows committed states only and misses none silently: what its revision covers was told, or a later state was, and a gap ends with a snapshot",
+    guarantees: "G30, G31, G32, G33",
+    judge: nothing_missed,
+};
+
+fn nothing_missed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    findings(index, bounds).missed.clone().map_or(Ok(()), Err)
+}
+
+/// V3: a watch is resumed without going back, whatever gap there was.
+pub(super) const V3_NEVER_BACK: Invariant = Invariant {
+    id: "V3",
+    sentence: "a watch never goes back, neither in its revision nor in the state of an entry, and does not begin before what its session had seen",
+    guarantees: "G33, G34",
+    judge: never_back,
+};
+
+fn never_back(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    findings(index, bounds).went_back.clone().map_or(Ok(()), Err)
+}
+
 /// The first finding of each kind.
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
     /// Something was missed, or made up.
-    pub(crate) missed: Option<Broken>,
+    missed: Option<Broken>,
     /// Something went back.
-    pub(crate) went_back: Option<Broken>,
+    went_back: Option<Broken>,
 }
 
 /// What is wrong with one item.
@@ -21,7 +49,7 @@ enum Wrong {
 }
 
 /// The findings of all watches of a history, made once.
-pub(crate) fn findings<'i>(index: &'i Index<'_>, bounds: &Bounds) -> &'i Findings {
+fn findings<'i>(index: &'i Index<'_>, bounds: &Bounds) -> &'i Findings {
     index.replay.get_or_init(|| {
         let mut findings = Findings::default();
         for watch in &index.requests.watches {

@@ -1,0 +1,258 @@
+//! The invariants of elections.
+
+use super::bounds::Bounds;
+use super::index::{Index, Mark, Observer, Thing};
+use super::violation::Broken;
+use super::{Invariant, rules};
+use crate::history::{EndReason, Event, Recipe, Sight};
+
+/// E1: at most one leader, by its own deadline, at every instant.
+///
+/// Conditional on what L3 is conditional on.
+pub(super) const E1_ONE_LEADER: Invariant = Invariant {
+    id: "E1",
+    sentence: "at every instant at most one node believes that it leads an election",
+    guarantees: "R1, R2, G22, G25",
+    judge: one_leader,
+};
+
+fn one_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    if bounds.exclusive_in_time { rules::nobody_overlaps(index, Recipe::Election) } else { Ok(()) }
+}
+
+/// E2: terms strictly increase, with one leader per term.
+pub(super) const E2_TERMS_GROW: Invariant = Invariant {
+    id: "E2",
+    sentence: "each leader of an election has a larger term than every earlier one",
+    guarantees: "R3, G6",
+    judge: terms_grow,
+};
+
+fn terms_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+    rules::tokens_grow(index, Recipe::Election)
+}
+
+/// E3: no leadership returns after it was resigned.
+pub(super) const E3_NO_RETURN: Invariant = Invariant {
+    id: "E3",
+    sentence: "leadership that was resigned or lost does not return: its belief ends before the resignation is answered, no later renewal extends it, and no campaign is won twice",
+    guarantees: "R4, R7",
+    judge: no_return,
+};
+
+fn no_return(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+    rules::the_ended_stay_ended(index, Recipe::Election)?;
+    rules::nobody_is_granted_twice(index, Recipe::Election)
+}
+
+/// E4: what an observer is told never goes back, and ends at the newest.
+pub(super) const E4_OBSERVERS_GO_FORWARD: Invariant = Invariant {
+    id: "E4",
+    sentence: "an observer is told growing terms, each with the one node that has it, and in the end the newest",
+    guarantees: "R9, G31, G32, G34",
+    judge: observers_go_forward,
+};
+
+fn observers_go_forward(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    for observer in &index.sightings.observers {
+        let election =
+            rules::things(&index.holding, Recipe::Election).find(|thing| thing.name == observer.name);
+        goes_forward(index, observer)?;
+        if let Some(election) = election {
+            names_the_leader(index, observer, election)?;
+            ends_at_the_newest(index, bounds, observer, election)?;
+        }
+    }
+    Ok(())
+}
+
+fn goes_forward(index: &Index<'_>, observer: &Observer<'_>) -> Result<(), Broken> {
+    let mut newest: Option<(u64, &str, Mark)> = None;
+    let mut vacant_since: Option<Mark> = None;
+    // A store that forgot its newest commits shows older ones, once per discontinuity. One that happened while the
+    // observer was frozen may be told to it late, after others.
+    let mut forgiven = 0;
+    for (mark, sight) in &observer.sights {
+        match sight {
+            Sight::Unknown => vacant_since = None,
+            Sight::Vacant => vacant_since = Some(*mark),
+            Sight::Leader { term, node } => {
+                let wrong = newest.and_then(|(newest, leader, _)| match () {
+                    () if *term < newest => Some(format!("term {term} after term {newest}")),
+                    () if *term == newest && leader != node => {
+                        Some(format!("both {leader} and {node} as the leader of term {term}"))
+                    }
+                    () if *term == newest && vacant_since.is_some() => {
+                        Some(format!("that term {term} goes on after it had ended"))
+                    }
+                    () => None,
+                });
+                if let Some(what) = wrong {
+                    let forgot =
+                        index.log.discontinuities.iter().filter(|forgot| forgot.at <= mark.at).count();
+                    if forgot <= forgiven {
+                        let message = format!(
+                            "an observer of {:?} at {} was told {what}",
+                            observer.name,
+                            index.who(observer.process)
+                        );
+                        let before = newest.map(|(_, _, mark)| mark);
+                        return Err(Broken::new(
+                            message,
+                            before.into_iter().chain(vacant_since).chain([*mark]),
+                        ));
+                    }
+                    forgiven += 1;
+                }
+                newest = Some((*term, node, *mark));
+                vacant_since = None;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The leader that an observer is told is the one that was granted the term, if anybody was told of the grant.
+fn names_the_leader(index: &Index<'_>, observer: &Observer<'_>, election: &Thing<'_>) -> Result<(), Broken> {
+    let grants = &index.holding.grants;
+    for (mark, sight) in &observer.sights {
+        let Sight::Leader { term, node } = sight else { continue };
+        // Terms grow (E2), so that the grant is found by bisection.
+        let place = election.grants.partition_point(|grant| grants[*grant].token < *term);
+        let Some(grant) = election.grants.get(place).map(|grant| &grants[*grant]) else { continue };
+        let leader = index.cluster.processes[grant.process].node_name;
+        if grant.token == *term && leader != node {
+            let message = format!(
+                "an observer of {:?} was told that {node} leads in term {term}, which is {leader}'s",
+                observer.name
+            );
+            return Err(Broken::new(message, [grant.granted, *mark]));
+        }
+    }
+    Ok(())
+}
+
+/// In a calm run a healthy observer knows, within the bound, who leads, and that nobody does.
+fn ends_at_the_newest(
+    index: &Index<'_>,
+    bounds: &Bounds,
+    observer: &Observer<'_>,
+    election: &Thing<'_>,
+) -> Result<(), Broken> {
+    let Some(calm) = index.cluster.calm() else { return Ok(()) };
+    let is_gone = observer.ended || index.cluster.processes[observer.process].over.is_some();
+    let Some((told, sight)) = observer.sights.last() else { return Ok(()) };
+    if is_gone || !index.cluster.is_well(observer.process) {
+        return Ok(());
+    }
+    let settled = |mark: Mark| mark.at.max(calm).saturating_add(bounds.recovery) <= index.end();
+    let Some(last) = election.grants.last().map(|grant| &index.holding.grants[*grant]) else { return Ok(()) };
+    let leader = index.cluster.processes[last.process].node_name;
+    let shown = matches!(sight, Sight::Leader { term, node } if *term == last.token && node == leader);
+    if last.until > index.end() && settled(last.granted) && !shown {
+        let message = format!(
+            "an observer of {:?} at {} was not told in the end that {leader} leads in term {}",
+            observer.name,
+            index.who(observer.process),
+            last.token,
+        );
+        return Err(Broken::new(message, [last.granted, *told]));
+    }
+    let resigned = last.released.filter(|_| matches!(last.ended, Some((EndReason::Released, _))));
+    if let Some(resigned) = resigned.filter(|resigned| shown && settled(*resigned)) {
+        let message = format!(
+            "an observer of {:?} at {} was not told in the end that term {} is over",
+            observer.name,
+            index.who(observer.process),
+            last.token,
+        );
+        return Err(Broken::new(message, [*told, resigned]));
+    }
+    Ok(())
+}
+
+/// E5: a leader that is cut off from the backend steps down by its deadline, and its work is told.
+pub(super) const E5_LEADER_STEPS_DOWN: Invariant = Invariant {
+    id: "E5",
+    sentence: "the loss of leadership is noticed within the bound after the instant up to which it was valid, or after the thaw of its process",
+    guarantees: "R1, R2",
+    judge: leader_steps_down,
+};
+
+fn leader_steps_down(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::losses_are_noticed(index, bounds, Recipe::Election)
+}
+
+/// E6: after the last disturbance somebody leads; without a quorum nobody is elected.
+pub(super) const E6_SOMEBODY_LEADS: Invariant = Invariant {
+    id: "E6",
+    sentence: "after the last disturbance a healthy candidate leads within the bound if no node does, and while the store answers no node, no campaign that began meanwhile is won",
+    guarantees: "R7, R9, R10",
+    judge: somebody_leads,
+};
+
+fn somebody_leads(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::somebody_is_served(index, bounds, Recipe::Election)?;
+    for outage in index.cluster.fault_list.iter().filter(|fault| fault.kind == Event::OUTAGE) {
+        let healed = outage.healed.map_or(u64::MAX, |mark| mark.at);
+        for thing in rules::things(&index.holding, Recipe::Election) {
+            for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+                // A reply that was under way when the outage began may still arrive.
+                let asked = grant.call.map(|call| index.holding.calls[call].asked);
+                let within = |at: u64| outage.from.at < at && at < healed;
+                if let Some(asked) = asked.filter(|asked| within(asked.at) && within(grant.granted.at)) {
+                    let message = format!(
+                        "{} was elected in {} while the store answered nobody",
+                        index.who(grant.process),
+                        rules::title(thing),
+                    );
+                    return Err(Broken::new(message, [outage.from, asked, grant.granted]));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// E7: a candidate that withdrew or crashed is not elected later than its session can live on.
+pub(super) const E7_NO_GHOST_LEADER: Invariant = Invariant {
+    id: "E7",
+    sentence: "a campaign that was given up is not won, and no candidate or leader entry of a node that does not stand stays for longer than its session can live on",
+    guarantees: "R4, R5, G22, G27",
+    judge: no_ghost_leader,
+};
+
+fn no_ghost_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::nothing_after_giving_up(index, Recipe::Election)?;
+    rules::nothing_left_behind(index, bounds, Recipe::Election)
+}
+
+/// E8: no flapping: nobody loses leadership for nothing.
+pub(super) const E8_NO_FLAPPING: Invariant = Invariant {
+    id: "E8",
+    sentence: "once the run is calm and the bound has passed, no healthy leader loses leadership unless it gives it up itself",
+    guarantees: "R1, R6, G25",
+    judge: no_flapping,
+};
+
+fn no_flapping(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(calm) = index.cluster.calm() else { return Ok(()) };
+    let settled = calm.saturating_add(bounds.recovery);
+    for thing in rules::things(&index.holding, Recipe::Election) {
+        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+            let over = index.cluster.processes[grant.process].over;
+            let Some((EndReason::Lost | EndReason::Expired, ended)) = grant.ended else { continue };
+            let by_itself = over.is_some_and(|over| over.at <= ended.at);
+            if grant.until > settled && !by_itself && index.cluster.is_well(grant.process) {
+                let message = format!(
+                    "{} lost {} in term {}, though nothing had been disturbed since {calm}",
+                    index.who(grant.process),
+                    rules::title(thing),
+                    grant.token,
+                );
+                return Err(Broken::new(message, grant.proof()));
+            }
+        }
+    }
+    Ok(())
+}

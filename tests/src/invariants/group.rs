@@ -1,0 +1,473 @@
+//! The invariants of groups.
+
+use std::collections::BTreeMap;
+
+use super::Invariant;
+use super::bounds::Bounds;
+use super::index::{Group, Index, Mark, Stay, View, Watcher};
+use super::violation::Broken;
+use crate::history::Shown;
+
+/// M1: the views of a watcher are numbered without a gap, or it is told everything anew.
+pub(super) const M1_VIEWS_NUMBERED: Invariant = Invariant {
+    id: "M1",
+    sentence: "the numbers of the views of a watcher grow, by one for each change, which is about one member; what is told first, and after a gap, is the whole view",
+    guarantees: "G126",
+    judge: views_numbered,
+};
+
+fn views_numbered(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+    for group in &index.groups.groups {
+        for watcher in &group.watchers {
+            let mut last: Option<&View<'_>> = None;
+            for view in &watcher.views {
+                if let Some(what) = wrong(last, view) {
+                    let (name, who) = (title(group), index.who(watcher.process));
+                    let message = format!("of {name} {who} was told view {}, which {what}", view.number);
+                    let marks = last.into_iter().chain([view]).map(|view| view.mark);
+                    return Err(Broken::new(message, marks));
+                }
+                last = Some(view);
+            }
+        }
+    }
+    Ok(())
+}
+
+fn wrong(last: Option<&View<'_>>, view: &View<'_>) -> Option<&'static str> {
+    let mut nodes: Vec<&str> = view.members.iter().map(|shown| shown.node.as_str()).collect();
+    nodes.sort_unstable();
+    if nodes.windows(2).any(|pair| pair[0] == pair[1]) {
+        return Some("shows a node twice");
+    }
+    let Some(last) = last else {
+        return (!view.whole).then_some("is told as a change of nothing");
+    };
+    if view.number <= last.number {
+        return Some("is not newer than the one before");
+    }
+    if view.whole {
+        return None;
+    }
+    if view.number != last.number + 1 {
+        return Some("leaves out a change");
+    }
+    let come = view.members.iter().filter(|shown| last.get(&shown.node) != Some(shown));
+    let gone = last.members.iter().filter(|shown| view.get(&shown.node).is_none());
+    match come.chain(gone).count() {
+        0 => Some("changes nothing"),
+        1 => None,
+        _ => Some("changes more than one member"),
+    }
+}
+
+/// M2: whoever is no member any more is in nobody's view.
+pub(super) const M2_DEAD_ARE_GONE: Invariant = Invariant {
+    id: "M2",
+    sentence: "a member that died, left, or never joined is out of every healthy watcher's view within a ttl and the slack",
+    guarantees: "G27, G120, G122, G138",
+    judge: dead_are_gone,
+};
+
+fn dead_are_gone(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(settled) = settled_from(index, bounds) else { return Ok(()) };
+    for group in &index.groups.groups {
+        for (watcher, end) in healthy_watchers(index, group) {
+            for (view, until) in watcher.spans(end) {
+                let mut members = view.members.iter();
+                members.try_for_each(|shown| {
+                    is_member(index, bounds, settled, group, (watcher, view, until), shown)
+                })?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Whether what a view shows up to an instant was a member up to then, or shortly before.
+fn is_member(
+    index: &Index<'_>,
+    bounds: &Bounds,
+    settled: u64,
+    group: &Group<'_>,
+    (watcher, view, until): (&Watcher<'_>, &View<'_>, u64),
+    shown: &Shown,
+) -> Result<(), Broken> {
+    let (entitled, proof) = entitled(index, group, shown, until);
+    let due = settled.max(entitled.saturating_add(bounds.expiry()));
+    if until <= due {
+        return Ok(());
+    }
+    let message = format!(
+        "{} shows {}/{} as incarnation {} to {} later than {due}, though it was no member after {entitled}",
+        title(group),
+        shown.node,
+        shown.process,
+        shown.incarnation,
+        index.who(watcher.process),
+    );
+    Err(Broken::new(message, proof.into_iter().chain([view.mark])))
+}
+
+/// The last instant up to `until` at which the member was one, or wanted to be, and what ended that.
+fn entitled(index: &Index<'_>, group: &Group<'_>, shown: &Shown, until: u64) -> (u64, Option<Mark>) {
+    let Some(process) = index.cluster.find(&shown.node, shown.process) else { return (0, None) };
+    let its = |stay: &&Stay| stay.process == process && stay.from.at <= until;
+    let known =
+        group.stays.iter().filter(its).find_map(|stay| stay.end_of(shown.incarnation, &index.cluster));
+    let ends = match known {
+        Some(end) => vec![end],
+        // Its process was not told of it: any time at which it wanted to be a member explains it.
+        None => group.stays.iter().filter(its).map(|stay| stay.ended(&index.cluster)).collect(),
+    };
+    let spans = ends.into_iter().map(|end| (end.map_or(until, |mark| mark.at.min(until)), end));
+    spans.max_by_key(|(at, _)| *at).unwrap_or((0, None))
+}
+
+/// M3: nobody who is there is said to be gone.
+pub(super) const M3_NOBODY_REMOVED: Invariant = Invariant {
+    id: "M3",
+    sentence: "once the run is calm and the bound has passed, no healthy member that does not leave disappears from a view or changes its incarnation",
+    guarantees: "G25, G122",
+    judge: nobody_removed,
+};
+
+fn nobody_removed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(settled) = settled_from(index, bounds) else { return Ok(()) };
+    for group in &index.groups.groups {
+        for (watcher, _) in healthy_watchers(index, group) {
+            nobody_goes(index, settled, group, watcher)?;
+        }
+    }
+    Ok(())
+}
+
+fn nobody_goes(
+    index: &Index<'_>,
+    settled: u64,
+    group: &Group<'_>,
+    watcher: &Watcher<'_>,
+) -> Result<(), Broken> {
+    for pair in watcher.views.windows(2) {
+        let [before, after] = pair else { continue };
+        if after.mark.at <= settled {
+            continue;
+        }
+        for shown in before.members {
+            let stays = after.get(&shown.node).is_some_and(|other| other.incarnation == shown.incarnation);
+            let process = index.cluster.find(&shown.node, shown.process);
+            let mut members = healthy_stays(index, group);
+            let is_member = members.any(|stay| {
+                let held =
+                    stay.joined.iter().position(|(other, _)| *other == shown.incarnation).is_some_and(|at| {
+                        stay.joined.get(at + 1).is_none_or(|(_, replaced)| replaced.at > settled)
+                    });
+                Some(stay.process) == process && held && stay.until(&index.cluster) > after.mark.at
+            });
+            if is_member && !stays {
+                let message = format!(
+                    "{} told {} that {} is gone as incarnation {}, though nothing had been disturbed since it joined and it did not leave",
+                    title(group),
+                    index.who(watcher.process),
+                    shown.node,
+                    shown.incarnation,
+                );
+                return Err(Broken::new(message, [before.mark, after.mark]));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// M4: in the end all see the same.
+pub(super) const M4_VIEWS_AGREE: Invariant = Invariant {
+    id: "M4",
+    sentence: "once the run is calm and the bound has passed, all healthy watchers have the same view, unless something has just changed",
+    guarantees: "G120, G126",
+    judge: views_agree,
+};
+
+fn views_agree(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(settled) = settled_from(index, bounds) else { return Ok(()) };
+    for group in &index.groups.groups {
+        let quiet = changed(index, group).saturating_add(bounds.visible);
+        if index.end() < quiet.max(settled) {
+            continue;
+        }
+        let watchers = healthy_watchers(index, group).filter_map(|(watcher, end)| {
+            let (first, last) = (watcher.views.first()?, watcher.views.last()?);
+            let knows = first.mark.at.saturating_add(bounds.recovery) <= index.end();
+            (end == index.end() && knows).then_some((watcher, last))
+        });
+        let watchers: Vec<_> = watchers.collect();
+        for pair in watchers.windows(2) {
+            let [(one, view), (other, its_view)] = pair else { continue };
+            if sorted(view) != sorted(its_view) {
+                let message = format!(
+                    "{} looks different to {} and to {} in the end",
+                    title(group),
+                    index.who(one.process),
+                    index.who(other.process),
+                );
+                return Err(Broken::new(message, [view.mark, its_view.mark]));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// When a member did something, or ended, for the last time. What a dead one leaves is gone later: see M2.
+fn changed(index: &Index<'_>, group: &Group<'_>) -> u64 {
+    let marks = group.stays.iter().flat_map(|stay| {
+        let told = stay.joined.iter().chain(&stay.updates).map(|(_, mark)| *mark);
+        told.chain([stay.from]).chain(stay.left).chain(stay.ended(&index.cluster))
+    });
+    marks.map(|mark| mark.at).max().unwrap_or(0)
+}
+
+fn sorted<'a>(view: &View<'a>) -> Vec<&'a Shown> {
+    let mut members: Vec<_> = view.members.iter().collect();
+    members.sort_unstable_by(|a, b| a.node.cmp(&b.node));
+    members
+}
+
+/// M5: the incarnations of a node grow, and an earlier one does not come back.
+pub(super) const M5_INCARNATIONS_GROW: Invariant = Invariant {
+    id: "M5",
+    sentence: "each life of a node is a larger incarnation than all before it, one incarnation is one life, and no watcher is shown an earlier one after a later one",
+    guarantees: "R3, G6, G121",
+    judge: incarnations_grow,
+};
+
+fn incarnations_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+    for group in &index.groups.groups {
+        one_life_each(index, group)?;
+        for watcher in &group.watchers {
+            goes_forward(index, group, watcher)?;
+        }
+    }
+    Ok(())
+}
+
+/// What members were told themselves.
+fn one_life_each(index: &Index<'_>, group: &Group<'_>) -> Result<(), Broken> {
+    let mut newest: BTreeMap<usize, Vec<(u64, usize, Mark)>> = BTreeMap::new();
+    let mut owners: BTreeMap<u64, (usize, Mark)> = BTreeMap::new();
+    let joined = group.stays.iter().flat_map(|stay| stay.joined.iter().map(move |joined| (stay, *joined)));
+    let mut joined: Vec<_> = joined.collect();
+    joined.sort_by_key(|(_, (_, mark))| (mark.at, mark.record));
+    for (stay, (incarnation, mark)) in joined {
+        let node = index.cluster.processes[stay.process].node;
+        let broken = |what: String, other: Mark| {
+            let who = index.who(stay.process);
+            let message = format!("{who} joined {} as incarnation {incarnation}, {what}", title(group));
+            Err(Broken::new(message, [other, mark]))
+        };
+        if let Some((other, its)) = owners.insert(incarnation, (node, mark))
+            && other != node
+        {
+            return broken("which another node is".into(), its);
+        }
+        // A process that was frozen may be told of its own life after a later one has begun.
+        let before = newest.entry(node).or_default();
+        let mut earlier =
+            before.iter().filter(|(_, process, its)| *process == stay.process || its.at <= stay.from.at);
+        if let Some((other, _, its)) = earlier.find(|(other, ..)| incarnation <= *other) {
+            return broken(format!("which is not larger than {other} before"), *its);
+        }
+        before.push((incarnation, stay.process, mark));
+    }
+    Ok(())
+}
+
+/// What a watcher is shown. A store that forgot its newest commits shows older ones, once per discontinuity.
+fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Result<(), Broken> {
+    let mut newest: BTreeMap<&str, (u64, u64, Mark)> = BTreeMap::new();
+    let mut forgiven = BTreeMap::<&str, usize>::new();
+    for view in &watcher.views {
+        for shown in view.members {
+            let seen = (shown.incarnation, shown.process, view.mark);
+            let Some((incarnation, process, mark)) = newest.insert(&shown.node, seen) else { continue };
+            // Of two processes of one node either may be the later one, but one incarnation is one of them.
+            let is_back = shown.incarnation < incarnation;
+            let is_split = shown.incarnation == incarnation && shown.process != process;
+            if !is_back && !is_split {
+                continue;
+            }
+            let forgot = index.log.discontinuities.iter().filter(|forgot| forgot.at <= view.mark.at).count();
+            let forgiven = forgiven.entry(&shown.node).or_default();
+            if *forgiven >= forgot {
+                let message = format!(
+                    "{} showed {} incarnation {} of {}/{} after incarnation {incarnation} of its life {process}",
+                    title(group),
+                    index.who(watcher.process),
+                    shown.incarnation,
+                    shown.node,
+                    shown.process,
+                );
+                return Err(Broken::new(message, [mark, view.mark]));
+            }
+            *forgiven += 1;
+        }
+    }
+    Ok(())
+}
+
+/// M6: whoever is a member is in everybody's view.
+pub(super) const M6_JOINS_ARE_SEEN: Invariant = Invariant {
+    id: "M6",
+    sentence: "once the run is calm, every healthy watcher sees a healthy member within a second of its joining, and as long as it stays; a healthy process that wants to join has joined within the bound",
+    guarantees: "R9, G120, G123",
+    judge: joins_are_seen,
+};
+
+fn joins_are_seen(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(settled) = settled_from(index, bounds) else { return Ok(()) };
+    for group in &index.groups.groups {
+        let name = title(group);
+        for stay in healthy_stays(index, group) {
+            let until = stay.until(&index.cluster).min(index.end());
+            let Some((incarnation, joined)) = stay.joined.last().copied() else {
+                // It may have to wait for the end of its node's last life.
+                let due = settled.max(stay.from.at.saturating_add(bounds.recovery));
+                if until > due {
+                    let message =
+                        format!("{} did not become a member of {name} by {due}", index.who(stay.process));
+                    return Err(Broken::new(message, [stay.from]));
+                }
+                continue;
+            };
+            let process = &index.cluster.processes[stay.process];
+            for (watcher, end) in healthy_watchers(index, group) {
+                let Some(first) = watcher.views.first() else { continue };
+                let due = visible_by(bounds, settled, first.mark.at, joined.at);
+                let until = until.min(end);
+                let missing = watcher.spans(end).find(|(view, told_until)| {
+                    let seen = view.get(process.node_name);
+                    let is_shown = seen.is_some_and(|shown| shown.process == process.incarnation);
+                    !is_shown && view.mark.at < until && *told_until > due && until > due
+                });
+                if let Some((view, _)) = missing {
+                    let message = format!(
+                        "{name} did not show {} as incarnation {incarnation} to {} after {due}",
+                        index.who(stay.process),
+                        index.who(watcher.process),
+                    );
+                    return Err(Broken::new(message, [joined, view.mark]));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// M7: what a member says of itself is neither lost nor reverted.
+pub(super) const M7_UPDATES_LAST: Invariant = Invariant {
+    id: "M7",
+    sentence: "no watcher is shown an older state of a member after a newer one, and once the run is calm every healthy watcher sees within a second what a member was told is stored",
+    guarantees: "R9, G120, G124",
+    judge: updates_last,
+};
+
+fn updates_last(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    for group in &index.groups.groups {
+        for watcher in &group.watchers {
+            never_back(index, group, watcher)?;
+        }
+        if let Some(settled) = settled_from(index, bounds) {
+            all_is_seen(index, bounds, settled, group)?;
+        }
+    }
+    Ok(())
+}
+
+/// A store that forgot its newest commits shows older ones, once per discontinuity.
+fn never_back(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Result<(), Broken> {
+    let mut newest: BTreeMap<(&str, u64), (u64, Mark)> = BTreeMap::new();
+    let mut forgiven = BTreeMap::<&str, usize>::new();
+    for view in &watcher.views {
+        for shown in view.members {
+            let seen = (shown.version, view.mark);
+            let Some((version, mark)) = newest.insert((&shown.node, shown.process), seen) else { continue };
+            if version <= shown.version {
+                continue;
+            }
+            let forgot = index.log.discontinuities.iter().filter(|forgot| forgot.at <= view.mark.at).count();
+            let forgiven = forgiven.entry(&shown.node).or_default();
+            if *forgiven >= forgot {
+                let message = format!(
+                    "{} showed {} version {} of {} after version {version}",
+                    title(group),
+                    index.who(watcher.process),
+                    shown.version,
+                    shown.node,
+                );
+                return Err(Broken::new(message, [mark, view.mark]));
+            }
+            *forgiven += 1;
+        }
+    }
+    Ok(())
+}
+
+fn all_is_seen(index: &Index<'_>, bounds: &Bounds, settled: u64, group: &Group<'_>) -> Result<(), Broken> {
+    for stay in healthy_stays(index, group) {
+        let process = &index.cluster.processes[stay.process];
+        for (version, stored) in &stay.updates {
+            for (watcher, end) in healthy_watchers(index, group) {
+                let Some(first) = watcher.views.first() else { continue };
+                let due = visible_by(bounds, settled, first.mark.at, stored.at);
+                if due > end.min(stay.until(&index.cluster)) {
+                    continue;
+                }
+                let Some(view) = watcher.at(due) else { continue };
+                let shown = view.get(process.node_name);
+                let older =
+                    shown.filter(|shown| shown.process == process.incarnation && shown.version < *version);
+                if let Some(older) = older {
+                    let message = format!(
+                        "{} still showed version {} of {} to {} at {due}, though it was told that {version} is stored",
+                        title(group),
+                        older.version,
+                        index.who(stay.process),
+                        index.who(watcher.process),
+                    );
+                    return Err(Broken::new(message, [*stored, view.mark]));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// A group, for messages.
+fn title(group: &Group<'_>) -> String {
+    format!("group {:?}", group.name)
+}
+
+/// From when on everybody who is well knows the group as it is, but for what has just happened.
+fn settled_from(index: &Index<'_>, bounds: &Bounds) -> Option<u64> {
+    index.cluster.calm().map(|calm| calm.saturating_add(bounds.recovery))
+}
+
+/// The watchers on processes that are well once the run is calm, each with the instant up to which it watches.
+fn healthy_watchers<'i, 'a>(
+    index: &'i Index<'a>,
+    group: &'i Group<'a>,
+) -> impl Iterator<Item = (&'i Watcher<'a>, u64)> {
+    let well = group.watchers.iter().filter(|watcher| index.cluster.is_well(watcher.process));
+    well.map(|watcher| {
+        let over = index.cluster.processes[watcher.process].over;
+        (watcher, over.map_or(index.end(), |over| over.at))
+    })
+}
+
+/// The stays of processes that are well once the run is calm.
+fn healthy_stays<'i>(index: &'i Index<'_>, group: &'i Group<'_>) -> impl Iterator<Item = &'i Stay> {
+    group.stays.iter().filter(|stay| index.cluster.is_well(stay.process))
+}
+
+/// When a watcher that was told something for the first time at `first` has to know what happened at `happened`.
+fn visible_by(bounds: &Bounds, settled: u64, first: u64, happened: u64) -> u64 {
+    settled.max(happened.saturating_add(bounds.visible)).max(first.saturating_add(bounds.recovery))
+}

@@ -1,0 +1,394 @@
+//! The invariants of partitions.
+
+use std::collections::BTreeMap;
+
+use super::bounds::Bounds;
+use super::index::{Grant, Index, Mark, Step, Thing};
+use super::violation::Broken;
+use super::{Invariant, rules};
+use crate::history::{EndReason, Recipe};
+
+/// P1: at most one owner of a partition, by its own deadline, at every instant, with ever larger tokens.
+///
+/// The first half is conditional on what L3 is conditional on. A partition that may be moved by force, because its resource refuses smaller tokens, is recorded as a share of several: then its
+/// tokens alone protect it.
+pub(super) const P1_ONE_OWNER: Invariant = Invariant {
+    id: "P1",
+    sentence: "at every instant at most one member believes that it owns a partition that is not moved by force, with a larger token than every earlier one; and no two members get the same token",
+    guarantees: "R1, R2, R3, G170",
+    judge: one_owner,
+};
+
+fn one_owner(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::tokens_grow(index, Recipe::Partition)?;
+    if !bounds.exclusive_in_time {
+        return Ok(());
+    }
+    for thing in rules::things(&index.holding, Recipe::Partition) {
+        let mut believed: Vec<&Grant> = Vec::new();
+        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+            if grant.is_stillborn() {
+                continue;
+            }
+            // They may touch.
+            believed.retain(|other| other.until > grant.granted.at);
+            if let Some(other) = believed.iter().find(|other| !other.goes_with(grant)) {
+                let message = format!(
+                    "{} was owned by {} with token {} and by {} with token {} at the same time, from {} on",
+                    rules::title(thing),
+                    index.who(other.process),
+                    other.token,
+                    index.who(grant.process),
+                    grant.token,
+                    grant.granted.at,
+                );
+                return Err(Broken::new(message, other.proof().chain(grant.proof())));
+            }
+            believed.push(grant);
+        }
+    }
+    Ok(())
+}
+
+/// P2: once the run is calm, a partition that nobody owns is given to a healthy member within the bound.
+pub(super) const P2_EVERY_PARTITION_IS_OWNED: Invariant = Invariant {
+    id: "P2",
+    sentence: "after the last disturbance every partition has an owner within the bound, if a healthy member would own it",
+    guarantees: "R7, R9, G170, G173, G174",
+    judge: every_partition_is_owned,
+};
+
+fn every_partition_is_owned(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::somebody_is_served(index, bounds, Recipe::Partition)
+}
+
+/// P3: what a member has given up, or lost, it does not believe in again, and it is told of what it loses.
+pub(super) const P3_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
+    id: "P3",
+    sentence: "a grant of a partition that was given up or lost is not believed in again, none is given after its member had gone, and a loss is noticed within the bound",
+    guarantees: "R1, R2, R4, G172, G182",
+    judge: given_up_for_good,
+};
+
+fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::the_ended_stay_ended(index, Recipe::Partition)?;
+    rules::nobody_is_granted_twice(index, Recipe::Partition)?;
+    rules::nothing_after_giving_up(index, Recipe::Partition)?;
+    rules::losses_are_noticed(index, bounds, Recipe::Partition)
+}
+
+/// P4: in the end the healthy members own as many partitions each, or one more.
+///
+/// Judged of members that all would own each partition of a group, which is called `<group>/<number>`.
+pub(super) const P4_BALANCED: Invariant = Invariant {
+    id: "P4",
+    sentence: "when nothing has been disturbed for twice the bound, the numbers of partitions that two healthy members of a group own differ by at most one",
+    guarantees: "G171",
+    judge: balanced,
+};
+
+fn balanced(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(calm) = index.cluster.calm() else { return Ok(()) };
+    let end = index.end();
+    if end < calm.saturating_add(bounds.recovery.saturating_mul(2)) {
+        return Ok(());
+    }
+    let mut groups: BTreeMap<&str, Vec<&Thing<'_>>> = BTreeMap::new();
+    for thing in rules::things(&index.holding, Recipe::Partition) {
+        groups
+            .entry(thing.name.rsplit_once('/').map_or(thing.name, |(group, _)| group))
+            .or_default()
+            .push(thing);
+    }
+    for (group, partitions) in groups {
+        let owned = owned_by(index, &partitions, end);
+        let (least, most) =
+            (owned.iter().min_by_key(|share| share.1.len()), owned.iter().max_by_key(|share| share.1.len()));
+        if let (Some((poor, few)), Some((rich, many))) = (least, most)
+            && many.len() > few.len() + 1
+        {
+            let message = format!(
+                "of the partitions of {group:?}, {} owns {} and {} owns {}, though nothing had been disturbed since {calm}",
+                index.who(*rich),
+                many.len(),
+                index.who(*poor),
+                few.len(),
+            );
+            return Err(Broken::new(message, many.iter().copied()));
+        }
+    }
+    Ok(())
+}
+
+/// What each healthy member owns at the end that was one for long enough before.
+fn owned_by(index: &Index<'_>, partitions: &[&Thing<'_>], end: u64) -> BTreeMap<usize, Vec<Mark>> {
+    let mut owned: BTreeMap<usize, Vec<Mark>> = BTreeMap::new();
+    for thing in partitions {
+        for call in thing.calls.iter().map(|call| &index.holding.calls[*call]) {
+            // Whoever still wants the partition, or owns it, is a member.
+            if index.cluster.is_well(call.process) && call.concerned_until > end {
+                owned.entry(call.process).or_default();
+            }
+        }
+        for grant in thing.grants.iter().map(|grant| &index.holding.grants[*grant]) {
+            if grant.until > end
+                && let Some(owned) = owned.get_mut(&grant.process)
+            {
+                owned.push(grant.granted);
+            }
+        }
+    }
+    owned
+}
+
+/// P5: a member that comes or goes moves as few partitions as can be.
+///
+/// Judged where nothing is disturbed from before the change until all partitions have an owner again and are shared evenly, and where nothing else changes meanwhile. Members all would own
+/// each partition of a group, which is called `<group>/<number>`.
+pub(super) const P5_MOVES_ARE_FEW: Invariant = Invariant {
+    id: "P5",
+    sentence: "one member that comes or goes moves at most one partition more than its share, and none between two others",
+    guarantees: "G171, G175",
+    judge: moves_are_few,
+};
+
+fn moves_are_few(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let mut groups: BTreeMap<&str, Vec<&Thing<'_>>> = BTreeMap::new();
+    for thing in rules::things(&index.holding, Recipe::Partition) {
+        groups
+            .entry(thing.name.rsplit_once('/').map_or(thing.name, |(group, _)| group))
+            .or_default()
+            .push(thing);
+    }
+    groups.into_values().try_for_each(|things| Group::new(index, things).judge(bounds))
+}
+
+/// One process begins or ceases to be a member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Change {
+    at: u64,
+    process: usize,
+    comes: bool,
+}
+
+/// The partitions of one group, and who was a member of it when.
+struct Group<'i, 'a> {
+    index: &'i Index<'a>,
+    things: Vec<&'i Thing<'a>>,
+    /// For each process, the spans in which it wanted partitions.
+    stays: BTreeMap<usize, Vec<(u64, u64)>>,
+}
+
+/// Who owns what at an instant: by partition, where there is one owner and no more.
+type Owners = BTreeMap<usize, usize>;
+
+impl<'i, 'a> Group<'i, 'a> {
+    fn new(index: &'i Index<'a>, things: Vec<&'i Thing<'a>>) -> Self {
+        let mut spans: BTreeMap<usize, Vec<(u64, u64)>> = BTreeMap::new();
+        for call in things.iter().flat_map(|thing| &thing.calls).map(|call| &index.holding.calls[*call]) {
+            let until = call.gave_up.map_or(u64::MAX, |mark| mark.at).min(call.concerned_until);
+            spans.entry(call.process).or_default().push((call.asked.at, until));
+        }
+        for stay in spans.values_mut() {
+            stay.sort_unstable();
+            let mut merged: Vec<(u64, u64)> = Vec::new();
+            for (from, to) in stay.drain(..) {
+                match merged.last_mut() {
+                    Some(last) if from <= last.1 => last.1 = to.max(last.1),
+                    _ => merged.push((from, to)),
+                }
+            }
+            *stay = merged;
+        }
+        Self { index, things, stays: spans }
+    }
+
+    fn grants(&self) -> impl Iterator<Item = (usize, &'i Grant)> {
+        let index = self.index;
+        let of = move |(place, thing): (usize, &&'i Thing<'a>)| {
+            thing.grants.iter().map(move |grant| (place, &index.holding.grants[*grant]))
+        };
+        self.things.iter().enumerate().flat_map(of)
+    }
+
+    fn members(&self, at: u64) -> impl Iterator<Item = usize> {
+        let is_there = move |stay: &&(u64, u64)| stay.0 <= at && at < stay.1;
+        self.stays
+            .iter()
+            .filter(move |(_, stays)| stays.iter().any(|stay| is_there(&stay)))
+            .map(|(process, _)| *process)
+    }
+
+    /// The owners at an instant at which every partition that was ever granted has one, and they have as many each, or one more; `None` at any other.
+    fn settled(&self, at: u64) -> Option<Owners> {
+        let mut counts: BTreeMap<usize, usize> = self.members(at).map(|member| (member, 0)).collect();
+        let mut owners = Owners::new();
+        let mut known = Vec::new();
+        for (place, grant) in self.grants().filter(|(_, grant)| grant.granted.at <= at) {
+            known.push(place);
+            if grant.until > at {
+                *counts.get_mut(&grant.process)? += 1;
+                if owners.insert(place, grant.process).is_some() {
+                    return None;
+                }
+            }
+        }
+        let (least, most) = (counts.values().min()?, counts.values().max()?);
+        (known.iter().all(|place| owners.contains_key(place)) && most - least <= 1).then_some(owners)
+    }
+
+    fn judge(&self, bounds: &Bounds) -> Result<(), Broken> {
+        let mut changes: Vec<Change> = Vec::new();
+        for (process, stays) in &self.stays {
+            for (from, to) in stays {
+                changes.push(Change { at: *from, process: *process, comes: true });
+                changes.push(Change { at: *to, process: *process, comes: false });
+            }
+        }
+        changes.retain(|change| change.at <= self.index.end());
+        changes.sort_unstable();
+        for (place, change) in changes.iter().enumerate() {
+            let before = place.checked_sub(1).map_or(0, |before| changes[before].at);
+            let next = changes.get(place + 1).map_or(self.index.end(), |next| next.at);
+            self.judge_change(*change, before, next, bounds)?;
+        }
+        Ok(())
+    }
+
+    fn judge_change(&self, change: Change, before: u64, next: u64, bounds: &Bounds) -> Result<(), Broken> {
+        let began = change.at.saturating_sub(bounds.visible);
+        let stirs = |grant: &Grant, from: u64, to: u64| {
+            let is_within = |at: u64| from < at && at <= to;
+            is_within(grant.granted.at) || is_within(grant.until)
+        };
+        if began <= before || self.grants().any(|(_, grant)| stirs(grant, began, change.at - 1)) {
+            return Ok(());
+        }
+        let Some(owners) = self.settled(began).filter(|owners| !owners.is_empty()) else { return Ok(()) };
+        let mut instants: Vec<u64> =
+            self.grants().flat_map(|(_, grant)| [grant.granted.at, grant.until]).collect();
+        instants.retain(|at| change.at < *at && *at < next);
+        instants.push(change.at);
+        instants.sort_unstable();
+        let is_calm = |at: &u64| {
+            let (from, to) = (*at, at.saturating_add(bounds.visible));
+            to <= next && !self.grants().any(|(_, grant)| stirs(grant, from, to))
+        };
+        let Some((ended, after)) =
+            instants.into_iter().filter(is_calm).find_map(|at| Some((at, self.settled(at)?)))
+        else {
+            return Ok(());
+        };
+        let (from, to) = (began.saturating_sub(bounds.expiry()), ended.saturating_add(bounds.visible));
+        let is_well = |member: usize| self.index.cluster.last_trouble(member, to) < from;
+        let is_lost = |grant: &Grant| {
+            let lost = |(reason, mark): (EndReason, Mark)| {
+                reason != EndReason::Released && from <= mark.at && mark.at <= to
+            };
+            grant.ended.is_some_and(lost)
+        };
+        let undisturbed = self.index.cluster.is_quiet(from, to)
+            && self.members(began).chain(self.members(ended)).all(is_well)
+            && !self.grants().any(|(_, grant)| is_lost(grant));
+        if undisturbed { self.judge_moves(change, ended, &owners, &after) } else { Ok(()) }
+    }
+
+    fn judge_moves(&self, change: Change, ended: u64, owners: &Owners, after: &Owners) -> Result<(), Broken> {
+        let is_move = |(place, grant): &(usize, &Grant)| {
+            let is_within = change.at <= grant.granted.at && grant.granted.at <= ended;
+            is_within && owners.get(place).is_some_and(|owner| *owner != grant.process)
+        };
+        let moves: Vec<(usize, &Grant)> = self.grants().filter(is_move).collect();
+        // One that is new is not moved.
+        let members = self.members(if change.comes { ended } else { change.at - 1 }).count().max(1);
+        let most = owners.len().div_ceil(members) + 1;
+        let what = format!(
+            "{} {} a group of {members} with {} partitions",
+            self.index.who(change.process),
+            if change.comes { "came to" } else { "left" },
+            owners.len(),
+        );
+        let proof = moves.iter().map(|(_, grant)| grant.granted);
+        if moves.len() > most {
+            let message = format!("{what}, and {} were moved, from {} on", moves.len(), change.at);
+            return Err(Broken::new(message, proof));
+        }
+        let astray = moves.iter().find(|(place, grant)| {
+            let (from, to) = (owners.get(place), after.get(place));
+            from != Some(&change.process)
+                && to == Some(&grant.process)
+                && *to.unwrap_or(&change.process) != change.process
+        });
+        if let Some((place, grant)) = astray {
+            let message = format!(
+                "{what}, and {} went from one of the others to another",
+                rules::title(self.things[*place])
+            );
+            return Err(Broken::new(message, [grant.granted]));
+        }
+        Ok(())
+    }
+}
+
+/// P6: stable members keep what they own.
+pub(super) const P6_NOTHING_MOVES_FOR_NOTHING: Invariant = Invariant {
+    id: "P6",
+    sentence: "when nothing has been disturbed for twice the bound, no healthy member loses a partition or is given one that another healthy member had",
+    guarantees: "G171, G175",
+    judge: nothing_moves_for_nothing,
+};
+
+fn nothing_moves_for_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(calm) = index.cluster.calm() else { return Ok(()) };
+    let settled = calm.saturating_add(bounds.recovery.saturating_mul(2));
+    for thing in rules::things(&index.holding, Recipe::Partition) {
+        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+            let Some((reason, ended)) = grant.ended.filter(|(_, ended)| ended.at > settled) else { continue };
+            let process = &index.cluster.processes[grant.process];
+            // Who stops wanting it gives it up; so does a process that ends.
+            let call = grant.call.and_then(|call| index.holding.calls[call].gave_up);
+            let by_itself = reason == EndReason::Yielded
+                || process.over.is_some_and(|over| over.at <= ended.at)
+                || call.is_some_and(|gave_up| gave_up.at <= ended.at);
+            if !by_itself && index.cluster.is_well(grant.process) {
+                let message = format!(
+                    "{} lost {} with token {}, though nothing had been disturbed since {calm}",
+                    index.who(grant.process),
+                    rules::title(thing),
+                    grant.token,
+                );
+                return Err(Broken::new(message, grant.proof()));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// P7: what a deposed assignor has planned is never adopted.
+pub(super) const P7_ONLY_THE_ELECTED_ASSIGNS: Invariant = Invariant {
+    id: "P7",
+    sentence: "each change of the assignments is committed by the member that is elected to assign at that instant, and a number that it gives the plan is larger than every one before it",
+    guarantees: "R11, G174",
+    judge: only_the_elected_assigns,
+};
+
+fn only_the_elected_assigns(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+    let mut newest: BTreeMap<&str, (u64, &Step<'_>)> = BTreeMap::new();
+    for step in &index.sightings.steps {
+        let what =
+            |what: &str| format!("a step of session {:?} in group {:?} {what}", step.session, step.group);
+        if step.leader != Some(step.session) {
+            let who = step.leader.map_or("nobody".to_owned(), |leader| format!("session {leader:?}"));
+            return Err(Broken::new(what(&format!("was applied while {who} was elected")), [step.mark]));
+        }
+        // That every step writes the plan is a matter of form, which a test of the recipe sees.
+        let Some(number) = step.number else { continue };
+        if let Some((before, older)) = newest.insert(step.group, (number, step))
+            && before >= number
+        {
+            let message = what(&format!("has number {number} after one with number {before}"));
+            return Err(Broken::new(message, [older.mark, step.mark]));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,51 @@
+//! The invariants of slots.
+
+use super::bounds::Bounds;
+use super::index::Index;
+use super::violation::Broken;
+use super::{Invariant, rules};
+use crate::history::Recipe;
+
+/// S1: at most one holder of a slot, by its own deadline, at every instant, with ever larger tokens; what is over stays over.
+pub(super) const S1_ONE_HOLDER: Invariant = Invariant {
+    id: "S1",
+    sentence: "at every instant at most one process believes that it holds a slot, with a larger token than every earlier one; what was given up or lost is not believed in again, and a loss is noticed within the bound",
+    guarantees: "R1, R2, R3, R4, G210, G212",
+    judge: one_holder,
+};
+
+fn one_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::tokens_grow(index, Recipe::Slot)?;
+    if bounds.exclusive_in_time {
+        rules::nobody_overlaps(index, Recipe::Slot)?;
+    }
+    rules::the_ended_stay_ended(index, Recipe::Slot)?;
+    rules::nobody_is_granted_twice(index, Recipe::Slot)?;
+    rules::nothing_after_giving_up(index, Recipe::Slot)?;
+    rules::losses_are_noticed(index, bounds, Recipe::Slot)
+}
+
+/// S2: once the run is calm, a slot that nobody holds is given to a healthy process that wants one.
+pub(super) const S2_FREE_SLOTS_ARE_TAKEN: Invariant = Invariant {
+    id: "S2",
+    sentence: "after the last disturbance a free slot is given within the bound to a healthy process that wants one, if it was ever held",
+    guarantees: "R7, R9, R10, G210, G212",
+    judge: free_slots_are_taken,
+};
+
+fn free_slots_are_taken(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(calm) = index.cluster.calm() else { return Ok(()) };
+    for slots in rules::things(&index.holding, Recipe::Slot).filter(|thing| !thing.calls.is_empty()) {
+        for slot in index.holding.parts(slots) {
+            let what = rules::title(slot);
+            let waiting = rules::Waiting { what: &what, callers: slots, shown: None };
+            let mut free_from = calm;
+            for grant in slot.grants.iter().map(|number| &index.holding.grants[*number]) {
+                rules::waited_in_vain(index, bounds, &waiting, free_from, grant.granted.at)?;
+                free_from = free_from.max(grant.until);
+            }
+            rules::waited_in_vain(index, bounds, &waiting, free_from, index.end())?;
+        }
+    }
+    Ok(())
+}

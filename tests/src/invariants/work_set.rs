@@ -1,0 +1,450 @@
+//! The invariants of work-sets.
+
+use std::collections::BTreeMap;
+
+use super::bounds::Bounds;
+use super::index::{Filing, Index, Item, Mark, Settling, Thing};
+use super::violation::Broken;
+use super::{Invariant, rules};
+use crate::history::{Recipe, Settlement, Stage, Verdict};
+
+/// W1: an item is completed once, by whoever has claimed it last.
+pub(super) const W1_COMPLETED_ONCE: Invariant = Invariant {
+    id: "W1",
+    sentence: "an item is completed only under the claim that it is in, what is done is not claimed, changed or completed again until it is forgotten, and of its completions one is accepted",
+    guarantees: "G190, G194, G202",
+    judge: completed_once,
+};
+
+fn completed_once(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+    index.items.items.iter().try_for_each(done_under_its_claim)?;
+    accepted_once(index)
+}
+
+fn done_under_its_claim(item: &Item<'_>) -> Result<(), Broken> {
+    for (before, after) in item.steps() {
+        // What the store itself changes is an administrator's, or what it forgot.
+        let Some(session) = after.session else { continue };
+        let was = before.map_or(Stage::Gone, |before| before.stage);
+        let claimed_by_it = before.is_some_and(|before| {
+            before.stage == Stage::Claimed && item.claimant(before.revision) == Some(session)
+        });
+        let what = match (was, after.stage) {
+            (_, Stage::Done) if !claimed_by_it => "completed by",
+            (Stage::Done, Stage::Claimed | Stage::Dead) => "taken up again by",
+            _ => continue,
+        };
+        let message = format!("item {:?} was {what} session {session:?} when it was {was:?}", item.name);
+        let last_claim = item
+            .filings
+            .iter()
+            .rfind(|filing| filing.stage == Stage::Claimed && filing.mark.record < after.mark.record);
+        let marks = [before, last_claim].into_iter().flatten().map(|filing| filing.mark);
+        return Err(Broken::new(message, marks.chain([after.mark])));
+    }
+    Ok(())
+}
+
+/// Where the store records nothing, what the workers were told has to do.
+fn accepted_once(index: &Index<'_>) -> Result<(), Broken> {
+    let mut accepted: Vec<(&str, u64, Mark)> = Vec::new();
+    for settling in &index.items.settlings {
+        let Some((Settlement::Applied, at)) = settling.answer else { continue };
+        let name = index.holding.name_of(settling.grant).unwrap_or_default();
+        if settling.verdict == Verdict::Complete {
+            accepted.push((name, index.holding.grants[settling.grant].token, at));
+        }
+    }
+    accepted.sort_unstable_by_key(|(name, token, at)| (*name, *token, at.record));
+    for pair in accepted.windows(2) {
+        let [(name, first, one), (other, second, two)] = pair else { continue };
+        let item = index.items.find(name);
+        if name != other || item.is_some_and(|item| !item.filings.is_empty()) {
+            continue;
+        }
+        let (from, to) = (one.record.min(two.record), one.record.max(two.record));
+        let begun = item.into_iter().flat_map(|item| item.begun.iter().chain(&item.removals));
+        let mut forgotten = begun.chain(&index.log.discontinuities);
+        if !forgotten.any(|mark| (from..to).contains(&mark.record)) {
+            let message = format!("item {name:?} was completed with token {first} and with token {second}");
+            return Err(Broken::new(message, [*one, *two]));
+        }
+    }
+    Ok(())
+}
+
+/// W2: what is added stays until it has been done for as long as that is remembered, or somebody wants it to be forgotten.
+pub(super) const W2_NOTHING_IS_LOST: Invariant = Invariant {
+    id: "W2",
+    sentence: "an item that is new to the process that added it was begun once for it, and it is there, done within the retention or not done, until it has been done for that long or a caller asked to forget it",
+    guarantees: "G191, G202",
+    judge: nothing_is_lost,
+};
+
+fn nothing_is_lost(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    for item in index.items.items.iter().filter(|item| !item.filings.is_empty()) {
+        begun_once(item)?;
+        kept(index, item, bounds)?;
+    }
+    Ok(())
+}
+
+/// Whoever was told that an item is new has begun it, and nobody else was told so.
+fn begun_once(item: &Item<'_>) -> Result<(), Broken> {
+    let is_begun = |before: Option<&Filing<'_>>, after: &Filing<'_>| {
+        let was = before.map_or(Stage::Gone, |before| before.stage);
+        after.session.is_some()
+            && matches!(after.stage, Stage::Ready { .. })
+            && matches!(was, Stage::Gone | Stage::Done)
+    };
+    let begun: Vec<_> = item
+        .steps()
+        .filter(|(before, after)| is_begun(*before, after))
+        .map(|(_, after)| after.mark)
+        .collect();
+    for (told, mark) in item.begun.iter().enumerate() {
+        let before = begun.iter().filter(|begun| begun.record < mark.record).count();
+        if before <= told {
+            let message = format!(
+                "item {:?} was new for the {}. time, but it was begun {before} times until then",
+                item.name,
+                told + 1
+            );
+            return Err(Broken::new(message, begun.iter().copied().chain([*mark])));
+        }
+    }
+    Ok(())
+}
+
+fn kept(index: &Index<'_>, item: &Item<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let mut removed = 0;
+    let discontinuities = &index.log.discontinuities;
+    for (before, after) in item.steps() {
+        let Some(before) = before else { continue };
+        let between = before.mark.record..=after.mark.record;
+        if discontinuities.iter().any(|mark| between.contains(&mark.record)) {
+            // Whoever had removed it cannot know whether it is, and does so again.
+            removed = 0;
+        }
+        if after.session.is_none() {
+            continue;
+        }
+        let is_forgotten = match (before.stage, after.stage) {
+            (Stage::Done, Stage::Gone | Stage::Ready { .. }) => {
+                let done = done_at(index, item, before);
+                after.mark.at.saturating_add(bounds.wall_clocks) >= done.saturating_add(bounds.retention)
+            }
+            (_, Stage::Gone) => false,
+            _ => continue,
+        };
+        let wanted = item.removals.iter().filter(|mark| mark.record < after.mark.record).count();
+        if is_forgotten {
+            continue;
+        }
+        if after.stage == Stage::Gone && wanted > removed {
+            removed += 1;
+            continue;
+        }
+        let message = format!(
+            "item {:?} was {:?}, and then {:?}, though nobody asked to forget it",
+            item.name, before.stage, after.stage
+        );
+        return Err(Broken::new(message, [before.mark, after.mark]));
+    }
+    Ok(())
+}
+
+/// From when on an item counts as completed: since its worker said so, by the clock of whom. The store may have heard of it later, and after it went back once more.
+fn done_at(index: &Index<'_>, item: &Item<'_>, done: &Filing<'_>) -> u64 {
+    let is_it = |filing: &Filing<'_>| filing.stage == Stage::Done && filing.revision == done.revision;
+    let first = item.steps().find(|(_, filing)| is_it(filing));
+    let stored = first.map_or(done.mark, |(_, filing)| filing.mark);
+    let token = first.and_then(|(before, _)| before).map(|before| before.revision);
+    let of_it = |settling: &&Settling| {
+        let grant = &index.holding.grants[settling.grant];
+        settling.verdict == Verdict::Complete
+            && settling.asked.record < stored.record
+            && Some(grant.token) == token
+            && index.holding.name_of(settling.grant) == Some(item.name)
+    };
+    let said = index.items.settlings.iter().find(of_it);
+    said.map_or(stored.at, |settling| settling.asked.at)
+}
+
+/// W3: at most one claim of an item, by its own deadline, at every instant, with ever larger tokens.
+pub(super) const W3_ONE_CLAIMER: Invariant = Invariant {
+    id: "W3",
+    sentence: "at every instant at most one worker believes in its claim of an item, with a larger token and a later attempt than every earlier one; an item is claimed only when it is ready and its time has come, and no worker takes it back while its holder believes in it",
+    guarantees: "R1, R2, R3, G192, G193, G196",
+    judge: one_claimer,
+};
+
+fn one_claimer(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::tokens_grow(index, Recipe::Claim)?;
+    attempts_grow(index)?;
+    for item in &index.items.items {
+        claimed_in_its_time(item, bounds)?;
+    }
+    if !bounds.exclusive_in_time {
+        return Ok(());
+    }
+    rules::nobody_overlaps(index, Recipe::Claim)?;
+    index.items.items.iter().try_for_each(|item| taken_from_nobody(index, item))
+}
+
+/// Unless an item is begun anew, or the store forgets, each claim is a later attempt.
+fn attempts_grow(index: &Index<'_>) -> Result<(), Broken> {
+    let mut latest: BTreeMap<&str, (u64, u64, Mark)> = BTreeMap::new();
+    let mut attempts: Vec<_> = index.items.attempts.iter().collect();
+    attempts.sort_by_key(|(grant, ..)| index.holding.grants[*grant].token);
+    for (grant, attempt, mark) in attempts {
+        let token = index.holding.grants[*grant].token;
+        let Some(name) = index.holding.name_of(*grant) else { continue };
+        let Some((before, older, then)) = latest.insert(name, (token, *attempt, *mark)) else { continue };
+        if older < *attempt || is_another_life(index, name, [before, token], [then, *mark]) {
+            continue;
+        }
+        let message = format!(
+            "token {token} of item {name:?} is attempt {attempt}, after token {before} was attempt {older}"
+        );
+        return Err(Broken::new(message, [then, *mark]));
+    }
+    Ok(())
+}
+
+/// Whether an item was begun anew between two claims, or may have been.
+fn is_another_life(index: &Index<'_>, name: &str, tokens: [u64; 2], marks: [Mark; 2]) -> bool {
+    let Some(item) = index.items.find(name) else { return !index.log.discontinuities.is_empty() };
+    let between = |mark: &Mark| (marks[0].record..marks[1].record).contains(&mark.record);
+    let told = item.begun.iter().chain(&item.removals).any(between);
+    let of_store = item.filings.iter().any(|filing| {
+        let anew = filing.session.is_none() || filing.stage == Stage::Gone || filing.stage == Stage::Done;
+        anew && (tokens[0]..tokens[1]).contains(&filing.revision)
+    });
+    told || of_store || !index.log.discontinuities.is_empty()
+}
+
+fn claimed_in_its_time(item: &Item<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    for (before, after) in item.steps().filter(|(_, after)| after.stage == Stage::Claimed) {
+        let Some(session) = after.session else { continue };
+        let what = match before.map_or(Stage::Gone, |before| before.stage) {
+            Stage::Ready { from } if from <= after.mark.at.saturating_add(bounds.wall_clocks) => continue,
+            Stage::Ready { from } => format!("before its time, which is {from}"),
+            stage => format!("when it was {stage:?}"),
+        };
+        let message = format!("item {:?} was claimed by session {session:?} {what}", item.name);
+        let before = before.map(|before| before.mark);
+        return Err(Broken::new(message, before.into_iter().chain([after.mark])));
+    }
+    Ok(())
+}
+
+/// What somebody has claimed and believes in is not made anything else by others.
+fn taken_from_nobody(index: &Index<'_>, item: &Item<'_>) -> Result<(), Broken> {
+    let Some(thing) = rules::things(&index.holding, Recipe::Claim).find(|thing| thing.name == item.name)
+    else {
+        return Ok(());
+    };
+    for (before, after) in item.steps() {
+        let Some(before) = before.filter(|before| before.stage == Stage::Claimed) else { continue };
+        // Whoever wants it forgotten tells its holder no sooner than when it asks.
+        let by_other = after.session.is_some() && after.session != item.claimant(before.revision);
+        if !by_other || after.stage == Stage::Gone {
+            continue;
+        }
+        let claims = thing.grants.iter().map(|number| &index.holding.grants[*number]);
+        let believed = claims
+            .filter(|grant| grant.token == before.revision)
+            .find(|grant| grant.granted.at <= after.mark.at && grant.until > after.mark.at);
+        if let Some(grant) = believed {
+            let message = format!(
+                "item {:?} was taken from {}, which believed in token {} until {}",
+                item.name,
+                index.who(grant.process),
+                grant.token,
+                grant.until
+            );
+            return Err(Broken::new(message, grant.proof().chain([before.mark, after.mark])));
+        }
+    }
+    Ok(())
+}
+
+/// W4: what the holder of a claim is told is what the store has.
+pub(super) const W4_ANSWERS_ARE_TRUE: Invariant = Invariant {
+    id: "W4",
+    sentence: "a settlement that was applied changed the item from the very claim to what it says, one that is stale or failed did not complete it, and a result that another worker stored is that of the claim it names",
+    guarantees: "G190, G193, G194",
+    judge: answers_are_true,
+};
+
+fn answers_are_true(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+    for thing in rules::things(&index.holding, Recipe::Claim) {
+        let Some(item) = index.items.find(thing.name).filter(|item| !item.filings.is_empty()) else {
+            continue;
+        };
+        for &grant in &thing.grants {
+            let held = &index.holding.grants[grant];
+            if item.claimant(held.token).is_none() {
+                let message = format!("item {:?} has no claim with token {}", item.name, held.token);
+                return Err(Broken::new(message, [held.granted]));
+            }
+        }
+    }
+    for settling in &index.items.settlings {
+        let item = index.holding.name_of(settling.grant).and_then(|name| index.items.find(name));
+        let Some(item) = item.filter(|item| !item.filings.is_empty()) else { continue };
+        if let Some(what) = lie(index, item, settling) {
+            let token = index.holding.grants[settling.grant].token;
+            let message = format!("{:?} of token {token} of item {:?} {what}", settling.verdict, item.name);
+            let shown =
+                item.steps().filter(|(before, _)| before.is_some_and(|before| before.is_claim(token)));
+            let shown: Vec<_> = shown.map(|(_, after)| after.mark).collect();
+            let answer = settling.answer.map(|(_, mark)| mark);
+            return Err(Broken::new(message, [settling.asked].into_iter().chain(answer).chain(shown)));
+        }
+    }
+    Ok(())
+}
+
+/// What is wrong with an answer, if anything is.
+fn lie(index: &Index<'_>, item: &Item<'_>, settling: &Settling) -> Option<&'static str> {
+    let token = index.holding.grants[settling.grant].token;
+    let (answer, mark) = settling.answer?;
+    let steps_of = |token: u64| {
+        let steps =
+            item.steps().filter(move |(before, _)| before.is_some_and(|before| before.is_claim(token)));
+        let own = steps.map(|(_, after)| after);
+        own.filter(move |after| after.session.is_some() && after.session == item.claimant(token))
+    };
+    let became = |token: u64, wanted: &dyn Fn(Stage) -> bool| {
+        steps_of(token).any(|after| wanted(after.stage) && after.mark.record < mark.record)
+    };
+    match (answer, settling.verdict) {
+        (Settlement::Applied, Verdict::Extend) => {
+            (!stood(item, token, settling.asked.at, mark.at)).then_some("was applied when the claim was over")
+        }
+        (Settlement::Applied, verdict) => (!became(token, &|stage| leads_to(verdict, stage)))
+            .then_some("was applied, but the item did not change so"),
+        (Settlement::Done { token }, _) => (!became(token, &|stage| stage == Stage::Done))
+            .then_some("was told of a result that no claim stored"),
+        (Settlement::Stale | Settlement::Failed, Verdict::Complete) => {
+            let went_back = |from: usize| {
+                let mut filings = item.filings.iter().filter(|filing| filing.session.is_none());
+                filings.any(|filing| (from..mark.record).contains(&filing.mark.record))
+            };
+            // What the store forgot before the answer was not there any more when it was looked for.
+            let is_done = steps_of(token).any(|after| {
+                let record = after.mark.record;
+                after.stage == Stage::Done && !went_back(record) && !is_asked_again(index, settling, record)
+            });
+            (is_done && !went_back(settling.asked.record) && always_refused(index, settling.grant))
+                .then_some("was refused, but it was applied")
+        }
+        _ => None,
+    }
+}
+
+/// Whether the same completion was asked for again after its answer, and that was under way at `record`: what was done then is judged by the answer to that.
+fn is_asked_again(index: &Index<'_>, settling: &Settling, record: usize) -> bool {
+    let answered = settling.answer.map_or(usize::MAX, |(_, mark)| mark.record);
+    index.items.settlings.iter().any(|other| {
+        other.grant == settling.grant
+            && other.verdict == Verdict::Complete
+            && (answered..record).contains(&other.asked.record)
+            && other.answer.is_none_or(|(_, mark)| record < mark.record)
+    })
+}
+
+/// Whether every completion that was asked for under a claim was refused.
+fn always_refused(index: &Index<'_>, grant: usize) -> bool {
+    let settlings = index.items.settlings.iter();
+    let mut completions =
+        settlings.filter(|other| other.grant == grant && other.verdict == Verdict::Complete);
+    completions.all(|other| {
+        let answer = other.answer.map(|(answer, _)| answer);
+        answer.is_some_and(|answer| !matches!(answer, Settlement::Applied | Settlement::Unknown))
+    })
+}
+
+fn leads_to(verdict: Verdict, stage: Stage) -> bool {
+    match verdict {
+        Verdict::Complete => stage == Stage::Done,
+        Verdict::Fail => matches!(stage, Stage::Ready { .. } | Stage::Dead),
+        Verdict::Bury => stage == Stage::Dead,
+        Verdict::Release => matches!(stage, Stage::Ready { .. }),
+        Verdict::Extend => false,
+    }
+}
+
+/// Whether the item was in the claim `token` at some instant of the span.
+fn stood(item: &Item<'_>, token: u64, from: u64, to: u64) -> bool {
+    item.filings.iter().enumerate().any(|(at, filing)| {
+        let until = item.filings.get(at + 1).map_or(u64::MAX, |next| next.mark.at);
+        filing.is_claim(token) && filing.mark.at <= to && until >= from
+    })
+}
+
+/// W5: what a worker has given up, or lost, it does not believe in again, and it is told of what it loses.
+pub(super) const W5_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
+    id: "W5",
+    sentence: "a claim that was settled or lost is not believed in again, none is given to a caller that had gone or twice to one, and a loss is noticed within the bound",
+    guarantees: "R1, R2, R4, G199",
+    judge: given_up_for_good,
+};
+
+fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    rules::the_ended_stay_ended(index, Recipe::Claim)?;
+    rules::nobody_is_granted_twice(index, Recipe::Claim)?;
+    rules::nothing_after_giving_up(index, Recipe::Claim)?;
+    rules::losses_are_noticed(index, bounds, Recipe::Claim)
+}
+
+/// W6: nothing that could be worked on stays where it is while a healthy worker wants something to do.
+pub(super) const W6_TAKEN_UP_AGAIN: Invariant = Invariant {
+    id: "W6",
+    sentence: "after the last disturbance an item whose time has come, or whose claim no worker believes in any more, is taken up within the bound, if a healthy worker wants items",
+    guarantees: "R7, R9, G192, G195, G196, G200",
+    judge: taken_up_again,
+};
+
+fn taken_up_again(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+    let Some(calm) = index.cluster.calm() else { return Ok(()) };
+    for set in rules::things(&index.holding, Recipe::Claim).filter(|thing| !thing.calls.is_empty()) {
+        let is_part =
+            |item: &&Item<'_>| item.name.strip_prefix(set.name).is_some_and(|rest| rest.starts_with('/'));
+        for item in index.items.items.iter().filter(is_part) {
+            let claims = index.holding.parts(set).find(|thing| thing.name == item.name);
+            for (at, filing) in item.filings.iter().enumerate() {
+                let to = item.filings.get(at + 1).map_or(index.end(), |next| next.mark.at);
+                let Some(from) = waits_from(index, bounds, claims, filing) else { continue };
+                let what = format!("an item of work-set {:?}", set.name);
+                let waiting = rules::Waiting { what: &what, callers: set, shown: Some(filing.mark) };
+                rules::waited_in_vain(index, bounds, &waiting, from.max(calm), to)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// From when on an item in this state is there for others; `None`: not at all.
+fn waits_from(
+    index: &Index<'_>,
+    bounds: &Bounds,
+    claims: Option<&Thing<'_>>,
+    filing: &Filing<'_>,
+) -> Option<u64> {
+    match filing.stage {
+        Stage::Ready { from } => Some(filing.mark.at.max(from.saturating_add(bounds.wall_clocks))),
+        Stage::Claimed => {
+            let grants = claims
+                .into_iter()
+                .flat_map(|thing| &thing.grants)
+                .map(|number| &index.holding.grants[*number]);
+            let believed =
+                grants.filter(|grant| grant.token == filing.revision).map(|grant| grant.until).max();
+            Some(filing.mark.at.max(believed.unwrap_or(0)))
+        }
+        _ => None,
+    }
+}
