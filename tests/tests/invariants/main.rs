@@ -1,28 +1,17 @@
 //! Tests of the checkers: each accepts what is legal, however odd, and rejects what is not, under its own name.
 
-mod balance;
-mod claiming;
-mod contract;
 mod dsl;
-mod effects;
-mod electing;
 mod election;
-mod fenced;
-mod files;
-mod ghosts;
-mod items;
+mod group;
+mod history;
+mod linearizability;
 mod lock;
-mod members;
-mod owning;
-mod queue;
+mod partition;
 mod registry;
-mod search;
-mod sessions;
-mod settling;
-mod shared;
 mod slots;
-mod views;
+mod store;
 mod watch;
+mod work_set;
 
 use std::time::Duration;
 

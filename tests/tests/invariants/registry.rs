@@ -2,33 +2,19 @@
 
 use ha_conformance::invariants::ALL;
 
-use crate::{
-    Table, balance, claiming, contract, effects, electing, election, fenced, files, ghosts, items, lock,
-    members, owning, queue, sessions, settling, shared, slots, views, watch,
-};
+use crate::{Table, election, group, history, lock, partition, slots, store, watch, work_set};
 
 /// The tables of all checkers.
 const TABLES: &[&[&Table]] = &[
-    files::TABLES,
+    history::TABLES,
     lock::TABLES,
-    queue::TABLES,
-    fenced::TABLES,
-    ghosts::TABLES,
     election::TABLES,
-    electing::TABLES,
-    watch::TABLES,
-    contract::TABLES,
-    effects::TABLES,
-    sessions::TABLES,
-    shared::TABLES,
-    owning::TABLES,
-    balance::TABLES,
-    settling::TABLES,
-    items::TABLES,
-    claiming::TABLES,
+    group::TABLES,
+    partition::TABLES,
+    work_set::TABLES,
     slots::TABLES,
-    views::TABLES,
-    members::TABLES,
+    watch::TABLES,
+    store::TABLES,
 ];
 
 #[test]

@@ -1,4 +1,4 @@
-//! S1 and S2: holders of slots.
+//! Good and bad histories for the invariants of slots.
 
 use crate::{Table, judge};
 
@@ -7,11 +7,6 @@ pub(crate) const TABLES: &[&Table] = &[&S1, &S2];
 #[test]
 fn s1_one_holder() {
     judge(&S1);
-}
-
-#[test]
-fn s2_free_slots_are_taken() {
-    judge(&S2);
 }
 
 const S1: Table = Table {
@@ -134,6 +129,11 @@ const S1: Table = Table {
         ),
     ],
 };
+
+#[test]
+fn s2_free_slots_are_taken() {
+    judge(&S2);
+}
 
 const S2: Table = Table {
     id: "S2",

@@ -1,4 +1,4 @@
-//! V1 and V3: what watches deliver, against the store's own log.
+//! Good and bad histories for the invariants of watches.
 
 use crate::{Table, judge};
 
@@ -7,11 +7,6 @@ pub(crate) const TABLES: &[&Table] = &[&V1, &V3];
 #[test]
 fn v1_watches_miss_nothing() {
     judge(&V1);
-}
-
-#[test]
-fn v3_watches_never_go_back() {
-    judge(&V3);
 }
 
 const V1: Table = Table {
@@ -157,6 +152,11 @@ const V1: Table = Table {
         ),
     ],
 };
+
+#[test]
+fn v3_watches_never_go_back() {
+    judge(&V3);
+}
 
 const V3: Table = Table {
     id: "V3",

@@ -2,9 +2,7 @@
 
 use ha_conformance::history::{Event, History, MalformedKind, Record};
 
-use crate::{
-    Table, contract, dsl, effects, electing, election, fenced, ghosts, judge, lock, queue, sessions, watch,
-};
+use crate::{Table, dsl, election, judge, lock, store, watch};
 
 pub(crate) const TABLES: &[&Table] = &[&H1];
 
@@ -65,19 +63,7 @@ const H1: Table = Table {
 
 /// Every history of these tests.
 fn everything() -> Vec<History> {
-    let tables = [
-        TABLES,
-        lock::TABLES,
-        queue::TABLES,
-        fenced::TABLES,
-        ghosts::TABLES,
-        election::TABLES,
-        electing::TABLES,
-        watch::TABLES,
-        contract::TABLES,
-        effects::TABLES,
-        sessions::TABLES,
-    ];
+    let tables = [TABLES, lock::TABLES, election::TABLES, watch::TABLES, store::TABLES];
     let cases =
         tables.iter().flat_map(|tables| tables.iter()).flat_map(|table| table.good.iter().chain(table.bad));
     cases.map(|(_, text)| dsl::history(text)).collect()

@@ -35,7 +35,7 @@
 //! ```
 
 mod store;
-mod work;
+mod work_set;
 
 use ha_conformance::history::{
     Answer, EndReason, Event, History, Key, Phase, Recipe, Record, SessionEnd, Shown, Sight, Target,
