@@ -5,8 +5,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use super::counters::{Counter, Counters};
+use super::defects::Defect;
 use super::run::{Report, Settings, Subject, run};
-use super::zoo::Defect;
 use crate::clock::Stopwatch;
 
 /// From how many seeds on every kind of fault has to have happened.

@@ -1,9 +1,9 @@
 //! Judges the history of a run.
 
-use super::cluster::nanos;
-use super::node::WALL_CLOCKS;
 use super::plan::Plan;
-use super::work::Manner;
+use super::workloads::work::Manner;
+use super::world::cluster::nanos;
+use super::world::node::WALL_CLOCKS;
 use crate::history::History;
 use crate::invariants::{Bounds, check_all};
 

@@ -6,41 +6,18 @@
 //! `cargo xtask sim --recipe <recipe> --seed <seed>`.
 
 pub mod batch;
-mod cluster;
 mod counters;
-mod desks;
-mod election;
-mod events;
-mod executor;
-mod fate;
-mod group;
-mod handler;
-mod items;
+mod defects;
 mod judge;
-mod mutex;
-mod nemesis;
-mod network;
-mod node;
-mod overtaking;
-mod partitions;
 mod plan;
-mod processes;
 mod recorder;
-mod requests;
 mod run;
-mod server;
-mod shared;
-mod steering;
-mod steps;
-mod storage;
-mod store;
-mod watch;
-mod work;
-mod zoo;
+mod workloads;
+mod world;
 
 pub use crate::random::Random;
 pub use counters::{Counter, Counters};
-pub use executor::{NodeId, Sleep, World};
-pub use node::{Clock, SimRuntime};
+pub use defects::{Defect, StoreBug};
 pub use run::{Report, Settings, Subject, run};
-pub use zoo::{Defect, StoreBug};
+pub use world::executor::{NodeId, Sleep, World};
+pub use world::node::{Clock, SimRuntime};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::network::Weather;
-use super::steps::LastAct;
+use super::recorder::steps::LastAct;
+use super::world::network::Weather;
 use crate::random::Random;
 
 /// The options of one run.

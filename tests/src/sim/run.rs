@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use ha_core::spi::Collection;
 
-use super::cluster::{Cluster, NAMESPACE};
 use super::counters::{Counter, Counters};
+use super::defects::{Defect, Planted};
 use super::plan::{FaultKind, Plan};
-use super::zoo::{Defect, Planted};
-use super::{desks, election, group, items, mutex, partitions, shared, steering, steps, storage, work};
+use super::recorder::{items, steps};
+use super::workloads::{election, group, mutex, partitions, shared, slots, steering, store, work};
+use super::world::cluster::{Cluster, NAMESPACE};
 use crate::history::{History, Key};
 use crate::random::Random;
 
@@ -103,9 +104,9 @@ impl Subject {
                 steps::ACKS,
             ],
             Self::Work => {
-                &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, desks::SLOTS]
+                &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, slots::SLOTS]
             }
-            Self::Store => &[storage::OWNED],
+            Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
         };
         segments.iter().filter_map(|segments| Collection::parse(segments).ok()).collect()
@@ -187,7 +188,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         Subject::Group => group::program(),
         Subject::Partitions => partitions::program(),
         Subject::Work => work::program(),
-        Subject::Store => storage::program(),
+        Subject::Store => store::program(),
         Subject::Steering => steering::program(),
     };
     let _planted = Planted::new(settings.defect);

@@ -7,8 +7,8 @@ use ha_core::spi::SessionId;
 
 use super::{Open, Recorder, State};
 use crate::history::{EndReason, Event, Recipe, Target};
-use crate::sim::cluster::{Life, nanos};
-use crate::sim::store::PATIENCE;
+use crate::sim::world::cluster::{Life, nanos};
+use crate::sim::world::store::client::PATIENCE;
 
 impl State {
     /// Whether an administrator took away what is granted, and the process may have decided before that. An answer that was held up
@@ -43,7 +43,7 @@ impl State {
 impl Recorder {
     /// An administrator took away what `node` holds: from now on others may hold it, whatever the holder believes. Its fence, not its clock, protects
     /// the resource.
-    pub(in super::super) fn excuse(&self, life: &Life) {
+    pub(crate) fn excuse(&self, life: &Life) {
         let node = &life.name;
         // Also those of the node that run beside it.
         let lives = (1..=life.incarnation).map(|incarnation| (node.clone(), incarnation));
@@ -64,7 +64,7 @@ impl Recorder {
     }
 
     /// An administrator deleted the entry of the grant with this token: its holder need not notice, as if its session had been ended.
-    pub(in super::super) fn excuse_token(&self, token: u64) {
+    pub(crate) fn excuse_token(&self, token: u64) {
         let theirs: Vec<u64> = {
             let mut state = self.state();
             state.deleted.insert(token, self.world.now());
@@ -78,7 +78,7 @@ impl Recorder {
 
     /// An administrator deleted the place with this token in the queue of a mutex whose holders say when they release it: whoever waits there can be let in by that, and sees a moment
     /// later that its place is gone. If nobody else held the lock any more, the place was that of a holder, who only had not heard of its turn: nobody promises that it sees that.
-    pub(in super::super) fn excuse_waiter(&self, token: u64) {
+    pub(crate) fn excuse_waiter(&self, token: u64) {
         let mut state = self.state();
         let is_held = state.open.values().any(|open| open.recipe == Recipe::Mutex);
         state.deleted_places.insert(token, is_held);
@@ -110,7 +110,7 @@ impl Recorder {
     }
 
     /// Somebody deleted an item that is claimed with this token: its holder hears of it when it settles the claim.
-    pub(in super::super) fn excuse_item(&self, name: &str, token: u64) {
+    pub(crate) fn excuse_item(&self, name: &str, token: u64) {
         let theirs: Vec<u64> = {
             let mut state = self.state();
             state.deleted_items.insert((name.to_owned(), token), self.world.now());
@@ -124,7 +124,7 @@ impl Recorder {
 
     /// An administrator took away what a process was granted in the steps up to `upto`: from now on others may have it. The process is told of it, soon after `late` at the latest;
     /// until then nobody can expect that somebody else is granted the same.
-    pub(in super::super) fn excuse_steps(self: &Arc<Self>, life: &Life, upto: u64, late: u64) {
+    pub(crate) fn excuse_steps(self: &Arc<Self>, life: &Life, upto: u64, late: u64) {
         let theirs: Vec<(u64, Grant)> = {
             let mut state = self.state();
             let before = state.robbed_of.entry((life.name.clone(), life.incarnation)).or_default();
@@ -163,7 +163,7 @@ impl Recorder {
 
     /// An administrator deleted the place of this session in the queue of a lock. A waiter sees that its place is gone only when the one ahead of it goes, and is last from then on: its node is in
     /// trouble until it is granted something. Returns the trouble, which [`Recorder::recovered`] ends at the latest.
-    pub(in super::super) fn deleted_of(&self, session: &str) -> Option<u64> {
+    pub(crate) fn deleted_of(&self, session: &str) -> Option<u64> {
         let node = self.state().sessions.get(session).cloned()?;
         let trouble = self.number();
         let mut state = self.state();
@@ -174,7 +174,7 @@ impl Recorder {
     }
 
     /// A trouble of [`Recorder::deleted_of`] is over.
-    pub(in super::super) fn recovered(&self, trouble: u64) {
+    pub(crate) fn recovered(&self, trouble: u64) {
         let mut state = self.state();
         if state.robbed.remove(&trouble).is_some() {
             self.push(&mut state, "nemesis", 1, Event::Healed { fault: trouble });
@@ -209,7 +209,7 @@ impl Recorder {
     }
 
     /// The process has a session that nobody has ended yet.
-    pub(in super::super) fn opened(&self, life: &Life, session: &SessionId) {
+    pub(crate) fn opened(&self, life: &Life, session: &SessionId) {
         let mut state = self.state();
         let process = (life.name.clone(), life.incarnation);
         state.condemned.remove(&process);
@@ -220,7 +220,7 @@ impl Recorder {
 
     /// The process is connected, while these sessions of its node live. Nobody follows its events before that, so it may have been told of later histories of the store unheard: if its
     /// session lives, a later history has brought it back. It was granted nothing yet.
-    pub(in super::super) fn connected(&self, life: &Life, living: &[SessionId]) {
+    pub(crate) fn connected(&self, life: &Life, living: &[SessionId]) {
         let process = (life.name.clone(), life.incarnation);
         let mut state = self.state();
         if state.latest.get(&process).is_some_and(|latest| living.contains(latest)) {
@@ -229,7 +229,7 @@ impl Recorder {
     }
 
     /// The process was told of a later history of the store, and its session is part of that.
-    pub(in super::super) fn goes_on(self: &Arc<Self>, life: &Life, generation: u64) {
+    pub(crate) fn goes_on(self: &Arc<Self>, life: &Life, generation: u64) {
         let process = (life.name.clone(), life.incarnation);
         let mut state = self.state();
         if state.condemned.get(&process).is_some_and(|condemned| *condemned < generation) {

@@ -1,37 +1,312 @@
-//! What becomes of the items of a work-set, as the store has it and as their workers are told.
+//! The items of a work-set, as the store sees them: each change of one is written into the history. Also what an administrator takes away by deleting entries.
+//!
+//! An item says which list was created with it. It is claimed while a list of claims says that it was taken from there.
 
-use super::Recorder;
-use crate::history::{Event, Settlement, Stage, Verdict};
-use crate::sim::cluster::Life;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
-impl Recorder {
-    /// The store has committed a change of an item.
-    pub(in super::super) fn filed(&self, item: String, session: Option<String>, stage: Stage, revision: u64) {
-        self.lapse();
-        let event = Event::Filed { item, session, stage, revision };
-        self.push(&mut self.state(), "store", 1, event);
+use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
+
+use super::overtaking::Overtaking;
+use crate::history::Stage;
+use crate::sim::counters::Counter;
+use crate::sim::world::cluster::{Cluster, NAMESPACE, nanos};
+use crate::sim::world::node::EPOCH;
+use crate::sim::world::store::server::Witness;
+
+/// The work-set.
+pub(crate) const SET: &str = "jobs";
+/// Its parts from which an administrator deletes. Without a list nobody finds what it names: that is said of work-sets, and not tried.
+pub(crate) const ITEMS: &[&str] = &["work", SET, "item"];
+pub(crate) const WORKERS: &[&str] = &["work", SET, "worker"];
+const CLAIMS: &[&str] = &["work", SET, "claim"];
+const IDLE: &[&str] = &["work", SET, "idle"];
+pub(crate) const DONE: &[&str] = &["work", SET, "done"];
+pub(crate) const DEAD: &[&str] = &["work", SET, "dead"];
+pub(crate) const TALLIES: &[&str] = &["work", SET, "tally"];
+
+/// What is remembered of the items.
+#[derive(Debug)]
+pub(crate) struct Items {
+    items: Option<Collection>,
+    workers: Option<Collection>,
+    claims: Option<Collection>,
+    idle: Option<Collection>,
+    /// The latest state of each that is there.
+    known: Mutex<BTreeMap<String, Known>>,
+    overtaking: Mutex<Overtaking>,
+}
+
+/// What an item is since some revision.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Known {
+    since: Revision,
+    stage: Stage,
+    /// The list that was created with it.
+    list: String,
+}
+
+impl Default for Items {
+    fn default() -> Self {
+        let of = |part| Collection::parse(part).ok();
+        Self {
+            items: of(ITEMS),
+            workers: of(WORKERS),
+            claims: of(CLAIMS),
+            idle: of(IDLE),
+            known: Mutex::default(),
+            overtaking: Mutex::default(),
+        }
+    }
+}
+
+impl Items {
+    fn known(&self) -> MutexGuard<'_, BTreeMap<String, Known>> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Looks at commits for a cluster, which owns the server that tells of them.
+#[derive(Debug)]
+struct ItemWitness(Weak<Cluster>);
+
+impl Witness for ItemWitness {
+    fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision) {
+        let Some(cluster) = self.0.upgrade() else { return };
+        let of_items =
+            |operation: &&Operation| Some(operation.key().collection()) == cluster.items.items.as_ref();
+        for operation in operations {
+            if let Operation::Create { key, value, .. } = operation
+                && Some(key.collection()) == cluster.items.claims.as_ref()
+            {
+                cluster.claimed(session, &claims_in(value), revision);
+            }
+            if let Operation::Delete { stamp } = operation
+                && Some(stamp.key().collection()) == cluster.items.idle.as_ref()
+                && !stamp.key().name().as_str().starts_with(&format!("{session}-"))
+            {
+                cluster.counters.add(Counter::SleeperWoken);
+            }
+        }
+        for operation in operations.iter().filter(of_items) {
+            let id = operation.key().name().as_str();
+            let (Operation::Create { value, .. } | Operation::Update { value, .. }) = operation else {
+                cluster.excuse_holder(id);
+                cluster.filed(id, Some(session), Stage::Gone, String::new(), revision);
+                continue;
+            };
+            match item_in(value) {
+                Some((stage, list)) => cluster.filed(id, Some(session), stage, list, revision),
+                None => {
+                    cluster.recorder.mistake(format!("item {id:?} has a value that is not of the layout"))
+                }
+            }
+        }
+    }
+}
+
+impl Cluster {
+    /// Looks at every commit from now on.
+    pub(crate) fn watch_items(self: &Arc<Self>) {
+        self.server.watch_commits(ItemWitness(Arc::downgrade(self)));
     }
 
-    /// Which attempt a claim is.
-    pub(in super::super) fn attempt(&self, life: &Life, grant: u64, attempt: u64) {
-        if self.is_known(grant) {
-            self.record(life, Event::Attempt { grant, attempt });
+    fn filed(&self, id: &str, session: Option<&SessionId>, stage: Stage, list: String, since: Revision) {
+        let name = format!("{SET}/{id}");
+        let before = match stage {
+            Stage::Gone => self.items.known().remove(&name),
+            stage => self.items.known().insert(name.clone(), Known { since, stage, list }),
+        };
+        self.count(before.map(|known| known.stage), stage);
+        self.recorder.filed(name, session.map(ToString::to_string), stage, since.as_u64());
+    }
+
+    /// Somebody has claimed these items, each from a list. One that begun another life since is not among them.
+    fn claimed(&self, session: &SessionId, items: &[(String, String)], revision: Revision) {
+        let by_store = self.plan.takes();
+        self.counters.add(if by_store { Counter::ChosenByStore } else { Counter::ChosenByWorker });
+        for (list, id) in items {
+            let known = self.items.known().get(&format!("{SET}/{id}")).cloned();
+            if known.is_some_and(|known| known.list == *list && matches!(known.stage, Stage::Ready { .. })) {
+                self.filed(id, Some(session), Stage::Claimed, list.clone(), revision);
+            }
+        }
+        self.check_order(session, items);
+    }
+
+    /// A claim of these items must not let another one starve, unless the store has lost its list.
+    fn check_order(&self, session: &SessionId, claimed: &[(String, String)]) {
+        if self.counters.get(Counter::Lost) > 0 {
+            return;
+        }
+        let known = self.items.known().clone();
+        let ready = known.values().filter(|known| matches!(known.stage, Stage::Ready { .. }));
+        let waiting: BTreeSet<&str> = ready.map(|known| known.list.as_str()).collect();
+        let taken = claimed.iter().map(|(list, _)| list.as_str());
+        let mut overtaking = self.items.overtaking.lock().unwrap_or_else(PoisonError::into_inner);
+        let (by_store, now) = (self.plan.takes(), self.world.now());
+        if let Some(list) = overtaking.count(session.as_str(), by_store, now, taken, waiting.into_iter()) {
+            self.recorder.mistake(format!("starved: {session} keeps claiming items that come after {list}"));
         }
     }
 
-    /// The holder of a claim asks for an end of it, or for more time; the number is for [`settled`](Self::settled).
-    pub(in super::super) fn settling(&self, life: &Life, grant: u64, verdict: Verdict) -> Option<u64> {
-        let settlement = self.number();
-        self.is_known(grant).then(|| {
-            self.record(life, Event::Settling { grant, settlement, verdict });
-            settlement
-        })
+    /// Somebody deletes an item. Its holder, if it has one, hears of it when it settles the claim; until then the item may be added and claimed again.
+    fn excuse_holder(&self, id: &str) {
+        let name = format!("{SET}/{id}");
+        let known = self.items.known().get(&name).cloned();
+        if let Some(claimed) = known.filter(|known| known.stage == Stage::Claimed) {
+            self.recorder.excuse_item(&name, claimed.since.as_u64());
+        }
     }
 
-    /// The holder is answered.
-    pub(in super::super) fn settled(&self, life: &Life, settlement: Option<u64>, answer: Settlement) {
-        if let Some(settlement) = settlement {
-            self.record(life, Event::Settled { settlement, answer });
+    fn count(&self, before: Option<Stage>, after: Stage) {
+        self.counters.add(match (before, after) {
+            (_, Stage::Done) => Counter::Completed,
+            (_, Stage::Dead) => Counter::DeadLetter,
+            (Some(Stage::Done), Stage::Gone | Stage::Ready { .. }) => Counter::ForgottenItem,
+            (Some(Stage::Claimed), Stage::Ready { .. }) => Counter::GivenBack,
+            _ => return,
+        });
+    }
+
+    fn of_work(&self, part: &[&str]) -> Vec<Entry> {
+        let collection = Collection::parse(part);
+        collection.map_or_else(|_| Vec::new(), |of| self.server.memory().entries(NAMESPACE, &of))
+    }
+
+    /// What every item is that is there.
+    fn items_there(&self) -> BTreeMap<String, Known> {
+        let mut claims = BTreeMap::new();
+        for entry in self.of_work(CLAIMS) {
+            claims.extend(claims_in(entry.value()).into_iter().map(|claim| (claim, entry.created())));
         }
+        let known = |entry: Entry| {
+            let (id, (stage, list)) = (entry.key().name().to_string(), item_in(entry.value())?);
+            let claimed =
+                claims.get(&(list.clone(), id.clone())).filter(|_| matches!(stage, Stage::Ready { .. }));
+            let (since, stage) = match claimed {
+                Some(since) => (*since, Stage::Claimed),
+                None => (entry.stamp().modified(), stage),
+            };
+            Some((id, Known { since, stage, list }))
+        };
+        self.of_work(ITEMS).into_iter().filter_map(known).collect()
+    }
+
+    /// The store is not what it was: the items are written down anew.
+    pub(crate) fn file_anew(&self) {
+        let (there, known) = (self.items_there(), self.items.known().clone());
+        for id in known.keys().filter_map(|name| name.split_once('/').map(|(_, id)| id)) {
+            if !there.contains_key(id) {
+                let revision = self.server.memory().faults().revision(NAMESPACE);
+                self.filed(id, None, Stage::Gone, String::new(), revision);
+            }
+        }
+        for (id, now) in there {
+            if known.get(&format!("{SET}/{id}")) != Some(&now) {
+                self.filed(&id, None, now.stage, now.list, now.since);
+            }
+        }
+    }
+
+    /// An administrator deletes this entry of the work-set.
+    pub(crate) fn delete_of_work(self: &Arc<Self>, entry: &Entry) {
+        let faults = self.server.memory().faults();
+        let upto = faults.revision(NAMESPACE).as_u64();
+        if Some(entry.key().collection()) == self.items.items.as_ref() {
+            self.excuse_holder(entry.key().name().as_str());
+        }
+        faults.delete(NAMESPACE, entry.key());
+        self.file_anew();
+        let owner = entry.owner().filter(|_| Some(entry.key().collection()) == self.items.workers.as_ref());
+        let Some(life) = owner.and_then(|owner| self.steps.life_of(owner)) else { return };
+        // Whoever sees that a worker is not there may take what was claimed under it. Whoever has not heard of it well after all is calm never will.
+        let late =
+            self.recorder.start() + nanos(self.plan.safety + self.plan.weather.slow_max + self.plan.ttl * 4);
+        self.recorder.excuse_steps(&life, upto, late);
+    }
+
+    /// The numbers of the workers together are the numbers of the items, unless an administrator has deleted some, or the store lost some.
+    pub(crate) fn check_numbers(&self) {
+        if self.counters.get(Counter::Deleted) + self.counters.get(Counter::Lost) > 0 {
+            return;
+        }
+        let mut sum = [0; 4];
+        for tally in self.of_work(TALLIES).iter().filter_map(|entry| tally_in(entry.value())) {
+            sum.iter_mut().zip(tally).for_each(|(sum, by)| *sum += by);
+        }
+        let mut there = [0; 4];
+        for item in self.items_there().values() {
+            let place = match item.stage {
+                Stage::Ready { .. } => 0,
+                Stage::Claimed => 1,
+                Stage::Done => 2,
+                _ => 3,
+            };
+            there[place] += 1;
+        }
+        if sum != there {
+            let what = "numbers: ready, claimed, done and dead items are";
+            self.recorder.mistake(format!("{what} {there:?}, and the workers say {sum:?}"));
+        }
+    }
+}
+
+/// What the value of an item says, and the list that was created with it: format, state, priority, three counters, when it is due, one more number, the list.
+fn item_in(value: &[u8]) -> Option<(Stage, String)> {
+    let mut numbers = Numbers(value);
+    let [format, stage] = [numbers.next()?, numbers.next()?];
+    let due = numbers.nth(4)?;
+    let list = numbers.next().and_then(|_| numbers.text())?;
+    let stage = match stage {
+        0 => Stage::Ready { from: (due * 1_000_000).saturating_sub(nanos(EPOCH)) },
+        1 => Stage::Done,
+        _ => Stage::Dead,
+    };
+    (format == 1).then_some((stage, list))
+}
+
+/// What a list of claims says: of each item the list that it was taken from, and its id.
+fn claims_in(value: &[u8]) -> Vec<(String, String)> {
+    let (mut numbers, mut items) = (Numbers(value), Vec::new());
+    numbers.next();
+    while let Some(list) = numbers.text() {
+        for _ in 0..numbers.next().unwrap_or(0) {
+            items.extend(numbers.text().map(|id| (list.clone(), id)));
+        }
+    }
+    items
+}
+
+/// By how much a worker changed the number of items in each state.
+fn tally_in(value: &[u8]) -> Option<[i64; 4]> {
+    let mut numbers = Numbers(value).skip(1);
+    // The sign is in the lowest bit.
+    let mut signed =
+        || numbers.next().map(|number| (number >> 1).cast_signed() ^ -(number & 1).cast_signed());
+    Some([signed()?, signed()?, signed()?, signed()?])
+}
+
+/// Numbers of seven bits a byte, the lowest first, the highest bit set in all bytes but the last.
+struct Numbers<'v>(&'v [u8]);
+
+impl Numbers<'_> {
+    /// A text, behind its length.
+    fn text(&mut self) -> Option<String> {
+        let length = usize::try_from(self.next()?).ok()?;
+        let (text, rest) = self.0.split_at_checked(length)?;
+        self.0 = rest;
+        String::from_utf8(text.to_vec()).ok()
+    }
+}
+
+impl Iterator for Numbers<'_> {
+    type Item = u64;
+
+    fn next(&mut self) -> Option<u64> {
+        let length = self.0.iter().position(|byte| byte & 0x80 == 0)? + 1;
+        let (number, rest) = self.0.split_at_checked(length)?;
+        self.0 = rest;
+        Some(number.iter().rev().fold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f)))
     }
 }

@@ -6,19 +6,20 @@ use std::time::Duration;
 use ha_core::Coordinator;
 use ha_core::work_set::Slot;
 
-use super::cluster::{Cluster, Life};
-use super::counters::Counter;
-use super::fate::{Fate, suffer};
+use super::cancel::{Fate, suffer};
 use crate::history::{EndReason, Recipe};
+use crate::sim::counters::Counter;
+use crate::sim::recorder::events;
+use crate::sim::world::cluster::{Cluster, Life};
 
 /// Where they are in the store.
-pub(super) const SLOTS: &[&str] = &["slot", DESKS];
+pub(crate) const SLOTS: &[&str] = &["slot", DESKS];
 const DESKS: &str = "desks";
 /// The slots, as the history calls them.
 const THINGS: [&str; 3] = ["desks/0", "desks/1", "desks/2"];
 
 /// Takes a slot, holds it for a while, gives it back, and begins again.
-pub(super) async fn want(cluster: Arc<Cluster>, life: Life, coordinator: Coordinator) {
+pub(crate) async fn want(cluster: Arc<Cluster>, life: Life, coordinator: Coordinator) {
     let start = cluster.recorder.start();
     let count = u32::try_from(THINGS.len()).unwrap_or(1);
     let slots = match coordinator.slots(DESKS, count) {
@@ -51,7 +52,7 @@ async fn hold(cluster: &Arc<Cluster>, life: &Life, call: u64, slot: Slot) {
     };
     let number = cluster.recorder.granted(life, call, Recipe::Slot, name, &slot);
     cluster.counters.add(Counter::SlotTaken);
-    super::events::notice_loss(cluster, life, number, slot.grant());
+    events::notice_loss(cluster, life, number, slot.grant());
     for _ in 0..cluster.world.draw(|random| random.below(3)) {
         let pause = cluster.pause();
         tokio::select! {

@@ -23,18 +23,19 @@ use ha_core::spi::{Collection, SessionId};
 use ha_core::steer::{Answer, Steering};
 use ha_core::{Coordinator, Error, Grant, LossReason, Timestamp, Token};
 
-use super::cluster::{Cluster, Life, NAMESPACE, Program};
-use super::counters::Counter;
-use super::fate::{Fate, suffer};
-use super::plan::FaultKind;
+use super::cancel::{Fate, suffer};
 use crate::history::{EndReason, Recipe};
+use crate::sim::counters::Counter;
+use crate::sim::plan::FaultKind;
+use crate::sim::recorder::events;
+use crate::sim::world::cluster::{Cluster, Life, NAMESPACE, Program};
 
 const ELECTION: &str = "timers";
 const MUTEX: &str = "deploy";
 const WORK: &str = "jobs";
 
 /// Where no session may own anything in the end.
-pub(super) const COLLECTIONS: &[&[&str]] = &[
+pub(crate) const COLLECTIONS: &[&[&str]] = &[
     &["_ha", "wishes"],
     &["lock", MUTEX],
     &["election", ELECTION, "candidates"],
@@ -65,7 +66,7 @@ struct Process {
 
 /// The program of every node. The first one also starts the operator, which suffers only the weather.
 #[must_use]
-pub(super) fn program() -> Program {
+pub(crate) fn program() -> Program {
     let (ledger, first) = (Arc::<Mutex<Ledger>>::default(), Once::new());
     Arc::new(move |cluster, life| {
         first.call_once(|| {
@@ -87,7 +88,7 @@ pub(super) fn program() -> Program {
 impl Process {
     async fn connect(cluster: Arc<Cluster>, life: Life, ledger: Arc<Mutex<Ledger>>) -> Self {
         let node = cluster.connect(&life).await;
-        super::events::follow(&cluster, &life, node.events());
+        events::follow(&cluster, &life, node.events());
         Self { cluster, life, node, ledger }
     }
 
@@ -170,7 +171,7 @@ impl Process {
             Err(error) => return cluster.recorder.gave_up(life, call, &format!("{:?}", error.kind())),
         };
         let number = cluster.recorder.granted(life, call, recipe, name, &guard);
-        super::events::notice_loss(cluster, life, number, guard.clone());
+        events::notice_loss(cluster, life, number, guard.clone());
         self.work(&guard).await;
         cluster.recorder.ended(number, EndReason::Released);
     }

@@ -7,25 +7,25 @@ use std::time::Duration;
 
 use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
 
-use super::cluster::{Cluster, Life, NAMESPACE, nanos};
-use super::counters::Counter;
-use super::server::Witness;
 use crate::history::Event;
+use crate::sim::counters::Counter;
+use crate::sim::world::cluster::{Cluster, Life, NAMESPACE, nanos};
+use crate::sim::world::store::server::Witness;
 
 /// The group whose partitions are assigned.
-pub(super) const GROUP: &str = "sensors";
+pub(crate) const GROUP: &str = "sensors";
 /// The parts of what is stored of it.
-pub(super) const MEMBERS: &[&str] = &["partition", GROUP, "members"];
-pub(super) const NAME_OF_ONE: &[&str] = &["partition", GROUP, "ids", "n0"];
-pub(super) const CANDIDATES: &[&str] = &["partition", GROUP, "candidates"];
-pub(super) const LEADER: &[&str] = &["partition", GROUP, "record"];
-pub(super) const PLAN: &[&str] = &["partition", GROUP, "plan"];
-pub(super) const ASSIGNED: &[&str] = &["partition", GROUP, "assigned"];
-pub(super) const ACKS: &[&str] = &["partition", GROUP, "acks"];
+pub(crate) const MEMBERS: &[&str] = &["partition", GROUP, "members"];
+pub(crate) const NAME_OF_ONE: &[&str] = &["partition", GROUP, "ids", "n0"];
+pub(crate) const CANDIDATES: &[&str] = &["partition", GROUP, "candidates"];
+pub(crate) const LEADER: &[&str] = &["partition", GROUP, "record"];
+pub(crate) const PLAN: &[&str] = &["partition", GROUP, "plan"];
+pub(crate) const ASSIGNED: &[&str] = &["partition", GROUP, "assigned"];
+pub(crate) const ACKS: &[&str] = &["partition", GROUP, "acks"];
 
 /// What is remembered of steps, sessions and what was deleted.
 #[derive(Debug)]
-pub(super) struct Steps {
+pub(crate) struct Steps {
     plan: Option<Collection>,
     members: Option<Collection>,
     assigned: Option<Collection>,
@@ -45,9 +45,9 @@ struct State {
 
 /// When authors of steps crash: all of them right after their n-th step, so many times in a run.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct LastAct {
-    pub(super) step: u64,
-    pub(super) times: u64,
+pub(crate) struct LastAct {
+    pub(crate) step: u64,
+    pub(crate) times: u64,
 }
 
 impl Default for Steps {
@@ -69,12 +69,12 @@ impl Steps {
     }
 
     /// `life` has this session.
-    pub(super) fn opened(&self, life: &Life, session: &SessionId) {
+    pub(crate) fn opened(&self, life: &Life, session: &SessionId) {
         self.state().lives.insert(session.to_string(), life.clone());
     }
 
     /// Whose session it is.
-    pub(super) fn life_of(&self, session: &SessionId) -> Option<Life> {
+    pub(crate) fn life_of(&self, session: &SessionId) -> Option<Life> {
         self.state().lives.get(session.as_str()).cloned()
     }
 }
@@ -93,7 +93,7 @@ impl Witness for StepWitness {
 
 impl Cluster {
     /// Looks at every commit from now on.
-    pub(super) fn watch_steps(self: &Arc<Self>) {
+    pub(crate) fn watch_steps(self: &Arc<Self>) {
         self.server.watch_commits(StepWitness(Arc::downgrade(self)));
     }
 
@@ -145,7 +145,7 @@ impl Cluster {
 
     /// An administrator has deleted this entry of the group. What a member has is in its record; without that, and without both entries that its session
     /// owns, others may be given it, whatever it has heard. `upto` is the step that the plan was at.
-    pub(super) fn rob_owner(self: &Arc<Self>, deleted: &Entry, upto: u64) {
+    pub(crate) fn rob_owner(self: &Arc<Self>, deleted: &Entry, upto: u64) {
         let (collection, member) = (Some(deleted.key().collection()), deleted.key().name().as_str());
         let steps = &self.steps;
         let is_of_session = collection == steps.members.as_ref() || collection == steps.acks.as_ref();
@@ -157,7 +157,7 @@ impl Cluster {
     }
 
     /// The step that the plan is at.
-    pub(super) fn step_reached(&self) -> u64 {
+    pub(crate) fn step_reached(&self) -> u64 {
         self.stored(PLAN).iter().find_map(|entry| number_in(entry.value())).unwrap_or(u64::MAX)
     }
 

@@ -6,10 +6,11 @@ use std::time::Duration;
 use ha_core::lock::{ReadGuard, RwLock, Semaphore, SemaphoreGuard, WriteGuard};
 use ha_core::{Error, Grant};
 
-use super::cluster::{Cluster, Life, Program};
-use super::counters::Counter;
-use super::fate::{Fate, suffer};
+use super::cancel::{Fate, suffer};
 use crate::history::{EndReason, Recipe};
+use crate::sim::counters::Counter;
+use crate::sim::recorder::events;
+use crate::sim::world::cluster::{Cluster, Life, Program};
 
 const LOCK: &str = "config";
 const PERMITS_OF: &str = "jobs";
@@ -19,7 +20,7 @@ const READERS: u64 = 1_000;
 
 /// The program of every node.
 #[must_use]
-pub(super) fn program() -> Program {
+pub(crate) fn program() -> Program {
     Arc::new(|cluster, life| Box::pin(run(cluster, life)))
 }
 
@@ -33,7 +34,7 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
             return;
         }
     };
-    super::events::follow(&cluster, &life, coordinator.events());
+    events::follow(&cluster, &life, coordinator.events());
     for caller in 0..cluster.plan.callers {
         let (cluster_, life_) = (Arc::clone(&cluster), life.clone());
         let (lock, semaphore) = (lock.clone(), semaphore.clone());
@@ -196,7 +197,7 @@ fn record(cluster: &Arc<Cluster>, life: &Life, call: u64, share: &Share) -> u64 
     let (weight, permits) = share.weight();
     let number = cluster.recorder.granted(life, call, Recipe::Shared, share.name(), &share.grant());
     cluster.recorder.shares(life, number, weight, permits);
-    super::events::notice_loss(cluster, life, number, share.grant());
+    events::notice_loss(cluster, life, number, share.grant());
     number
 }
 

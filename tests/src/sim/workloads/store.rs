@@ -11,19 +11,19 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use tokio_util::sync::CancellationToken;
 
-use super::cluster::{Cluster, Life, NAMESPACE, Program, nanos};
-use super::fate::{Fate, suffer};
-use super::requests::{Requests, too_large};
+use super::cancel::{Fate, suffer};
 use crate::history::Action;
+use crate::sim::recorder::requests::{Requests, too_large};
+use crate::sim::world::cluster::{Cluster, Life, NAMESPACE, Program, nanos};
 
 /// Entries that everybody writes, and entries of sessions.
-pub(super) const SHARED: &[&str] = &["data"];
-pub(super) const OWNED: &[&str] = &["owned"];
+pub(crate) const SHARED: &[&str] = &["data"];
+pub(crate) const OWNED: &[&str] = &["owned"];
 const NAMES: u64 = 3;
 
 /// The program of every node.
 #[must_use]
-pub(super) fn program() -> Program {
+pub(crate) fn program() -> Program {
     Arc::new(|cluster, life| Box::pin(run(cluster, life)))
 }
 

@@ -7,14 +7,14 @@ use bytes::Bytes;
 use ha_core::spi::{Change, Collection, Entry, Outcome, Stamp, WatchEvent};
 use ha_core::{Effect, Error, ErrorKind};
 
-use super::cluster::{Cluster, Life};
 use crate::history::{self, Action, Event, Item, Key, Version};
+use crate::sim::world::cluster::{Cluster, Life};
 
 /// The longest value that every backend stores, in bytes.
 const LIMIT: usize = 64 * 1024;
 
 /// A value that no backend needs to store.
-pub(super) fn too_large(value: u64) -> Bytes {
+pub(crate) fn too_large(value: u64) -> Bytes {
     let mut text = value.to_string().into_bytes();
     text.resize(LIMIT + 1, b' ');
     text.into()
@@ -22,7 +22,7 @@ pub(super) fn too_large(value: u64) -> Bytes {
 
 /// The requests of one node.
 #[derive(Clone)]
-pub(super) struct Requests {
+pub(crate) struct Requests {
     cluster: Arc<Cluster>,
     life: Life,
     /// The newest revision that this session has seen.
@@ -30,7 +30,7 @@ pub(super) struct Requests {
 }
 
 impl Requests {
-    pub(super) fn new(cluster: &Arc<Cluster>, life: &Life) -> Self {
+    pub(crate) fn new(cluster: &Arc<Cluster>, life: &Life) -> Self {
         Self { cluster: Arc::clone(cluster), life: life.clone(), seen: Arc::default() }
     }
 
@@ -43,11 +43,11 @@ impl Requests {
     }
 
     /// A value that nobody else writes.
-    pub(super) fn next_value(&self) -> u64 {
+    pub(crate) fn next_value(&self) -> u64 {
         self.cluster.recorder.number()
     }
 
-    pub(super) fn invoked(&self, collection: &Collection, name: &str, action: Action, bytes: u64) -> u64 {
+    pub(crate) fn invoked(&self, collection: &Collection, name: &str, action: Action, bytes: u64) -> u64 {
         let op = self.cluster.recorder.number();
         let key = Key::new(collection.to_string(), name);
         self.event(Event::Invoked { op, key, action, bytes });
@@ -58,12 +58,12 @@ impl Requests {
         self.event(Event::Answered { op, outcome });
     }
 
-    pub(super) fn failed(&self, op: u64) {
+    pub(crate) fn failed(&self, op: u64) {
         self.answered(op, history::Outcome::Failed);
     }
 
     /// A read showed this entry, or none.
-    pub(super) fn seen_as(&self, op: u64, entry: Option<&Entry>) {
+    pub(crate) fn seen_as(&self, op: u64, entry: Option<&Entry>) {
         let version = entry.map(|entry| {
             let value = std::str::from_utf8(entry.value()).ok().and_then(|text| text.trim().parse().ok());
             Version::new(
@@ -77,7 +77,7 @@ impl Requests {
     }
 
     /// A commit was decided. The stamp of what it wrote, if it wrote something.
-    pub(super) fn decided(&self, op: u64, outcome: Result<Outcome, Error>) -> Option<Stamp> {
+    pub(crate) fn decided(&self, op: u64, outcome: Result<Outcome, Error>) -> Option<Stamp> {
         let (answer, stamp) = match outcome {
             Ok(Outcome::Committed(committed)) => {
                 let revision = committed.revision.as_u64();
@@ -93,11 +93,11 @@ impl Requests {
         stamp
     }
 
-    pub(super) fn renewed(&self, session: &str, sent: u64, acknowledged: bool) {
+    pub(crate) fn renewed(&self, session: &str, sent: u64, acknowledged: bool) {
         self.event(Event::Renewed { session: session.to_owned(), sent, acknowledged });
     }
 
-    pub(super) fn watch_opened(&self, collection: &[&str]) -> Watched {
+    pub(crate) fn watch_opened(&self, collection: &[&str]) -> Watched {
         let number = self.cluster.recorder.number();
         let (collection, seen) = (collection.join("/"), self.seen.load(Ordering::Relaxed));
         self.event(Event::WatchOpened { watch: number, collection, name: None, seen });
@@ -106,13 +106,13 @@ impl Requests {
 }
 
 /// A watch. It ends when it is dropped.
-pub(super) struct Watched {
+pub(crate) struct Watched {
     requests: Requests,
     number: u64,
 }
 
 impl Watched {
-    pub(super) fn delivered(&self, event: WatchEvent) {
+    pub(crate) fn delivered(&self, event: WatchEvent) {
         let item = match event {
             WatchEvent::Snapshot { entries, revision, .. } => {
                 let entries =
@@ -143,7 +143,7 @@ impl Drop for Watched {
 }
 
 /// A change, as a history writes it; `None` for a kind that it does not know.
-pub(super) fn told(change: &Change) -> Option<history::Change> {
+pub(crate) fn told(change: &Change) -> Option<history::Change> {
     let key = |stamp: &Stamp| Key::new(stamp.key().collection().to_string(), stamp.key().name().to_string());
     match change {
         Change::Put(entry) => Some(history::Change::Put {

@@ -12,34 +12,34 @@ use ha_core::spi::{
     SessionRequest, Txn,
 };
 
-use super::cluster::NAMESPACE;
-use super::counters::Counter;
-use super::executor::{NodeId, World};
-use super::node::{Clock, SimRuntime};
-use super::recorder::Recorder;
-use super::requests::told;
-use super::store::Wire;
-use super::zoo::StoreBug;
+use super::client::Wire;
+use crate::sim::counters::Counter;
+use crate::sim::defects::StoreBug;
+use crate::sim::recorder::Recorder;
+use crate::sim::recorder::requests::told;
+use crate::sim::world::cluster::NAMESPACE;
+use crate::sim::world::executor::{NodeId, World};
+use crate::sim::world::node::{Clock, SimRuntime};
 
 /// How many revisions a server may be behind.
 const BEHIND: u64 = 8;
 
 /// The store itself, on a node that never fails (what it may forget is a fault of its own).
 #[derive(Debug)]
-pub(super) struct Server {
-    pub(super) world: Arc<World>,
-    pub(super) node: NodeId,
-    pub(super) memory: MemoryBackend,
-    pub(super) bug: Option<StoreBug>,
+pub(crate) struct Server {
+    pub(crate) world: Arc<World>,
+    pub(crate) node: NodeId,
+    pub(crate) memory: MemoryBackend,
+    pub(crate) bug: Option<StoreBug>,
     runtime: Arc<SimRuntime>,
     /// Who writes down what is committed, if anybody does.
-    pub(super) log: OnceLock<Arc<Recorder>>,
+    pub(crate) log: OnceLock<Arc<Recorder>>,
     /// Who looks at each commit right after it, if anybody does.
     witness: OnceLock<Box<dyn Witness>>,
 }
 
 /// Who is told of each commit, and of whose it is, before anybody else is.
-pub(super) trait Witness: fmt::Debug + Send + Sync {
+pub(crate) trait Witness: fmt::Debug + Send + Sync {
     /// `session` has committed these `operations` with this revision, and nobody has heard of it yet.
     fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision);
 }
@@ -47,7 +47,7 @@ pub(super) trait Witness: fmt::Debug + Send + Sync {
 impl Server {
     /// A store on a node of its own.
     #[must_use]
-    pub(super) fn new(world: &Arc<World>, bug: Option<StoreBug>) -> Arc<Self> {
+    pub(crate) fn new(world: &Arc<World>, bug: Option<StoreBug>) -> Arc<Self> {
         let node = world.add_node(Clock::default());
         let memory = MemoryBackend::new();
         let runtime = world.runtime(node);
@@ -56,21 +56,21 @@ impl Server {
     }
 
     /// Tells `witness` of each commit from now on. The first one who asks is told.
-    pub(super) fn watch_commits(&self, witness: impl Witness + 'static) {
+    pub(crate) fn watch_commits(&self, witness: impl Witness + 'static) {
         self.witness.get_or_init(|| Box::new(witness));
     }
 
     /// The backend itself, for faults and for a look inside.
     #[must_use]
-    pub(super) fn memory(&self) -> &MemoryBackend {
+    pub(crate) fn memory(&self) -> &MemoryBackend {
         &self.memory
     }
 
-    pub(super) fn now(&self) -> Instant {
+    pub(crate) fn now(&self) -> Instant {
         self.runtime.now()
     }
 
-    pub(super) async fn open(&self, request: SessionRequest) -> Result<Arc<ServerSession>, Error> {
+    pub(crate) async fn open(&self, request: SessionRequest) -> Result<Arc<ServerSession>, Error> {
         let runtime: Arc<dyn Runtime> = self.runtime.clone();
         let mut here = SessionRequest::observer(request.namespace, request.node, runtime);
         here.ttl = request.ttl;
@@ -80,7 +80,7 @@ impl Server {
     }
 
     /// Writes down what was committed since the last time; the revision `by` was committed by that session.
-    pub(super) fn write_log(&self, by: Option<(Revision, &SessionId)>) {
+    pub(crate) fn write_log(&self, by: Option<(Revision, &SessionId)>) {
         let Some(log) = self.log.get() else { return };
         let mut commits: BTreeMap<Revision, Vec<_>> = BTreeMap::new();
         for (revision, change) in self.memory.faults().changes(NAMESPACE) {
@@ -93,7 +93,7 @@ impl Server {
     }
 
     /// The lineage of an answer, with its hold on the clock of the receiver instead of ours.
-    pub(super) fn lineage_for(&self, lineage: Lineage, receiver: &dyn Runtime) -> Lineage {
+    pub(crate) fn lineage_for(&self, lineage: Lineage, receiver: &dyn Runtime) -> Lineage {
         if self.bug == Some(StoreBug::LineageHidden) {
             return Lineage::new(0);
         }
@@ -120,14 +120,14 @@ struct Connection {
 
 /// A session, as the server sees it.
 #[derive(Debug)]
-pub(super) struct ServerSession {
-    pub(super) inner: Arc<dyn Session>,
+pub(crate) struct ServerSession {
+    pub(crate) inner: Arc<dyn Session>,
     connection: Mutex<Connection>,
 }
 
 /// What the server says to a commit.
 #[derive(Debug)]
-pub(super) enum Reply {
+pub(crate) enum Reply {
     Decided(Outcome),
     Refused(Error),
     /// It came over a connection that has been killed.
@@ -140,7 +140,7 @@ impl ServerSession {
     }
 
     /// Applies a transaction that arrives over the connection `epoch`.
-    pub(super) async fn commit(&self, server: &Server, epoch: u64, op: u64, txn: Txn) -> Reply {
+    pub(crate) async fn commit(&self, server: &Server, epoch: u64, op: u64, txn: Txn) -> Reply {
         let unchecked = matches!(server.bug, Some(StoreBug::NoKill | StoreBug::ReadConcludes));
         if epoch < self.connection().epoch && !unchecked {
             return Reply::Killed;
@@ -171,7 +171,7 @@ impl ServerSession {
     }
 
     /// A page for somebody who has seen everything up to `seen`. A relaxed one may come from a server that is behind.
-    pub(super) async fn list(
+    pub(crate) async fn list(
         &self,
         wire: &Wire,
         collection: &Collection,
@@ -218,7 +218,7 @@ impl ServerSession {
     }
 
     /// Kills every connection before `epoch`, then looks whether `op` was applied.
-    pub(super) fn kill_and_look(&self, epoch: u64, op: u64) -> Option<Outcome> {
+    pub(crate) fn kill_and_look(&self, epoch: u64, op: u64) -> Option<Outcome> {
         let mut connection = self.connection();
         connection.epoch = connection.epoch.max(epoch);
         connection.applied.get(&op).cloned()

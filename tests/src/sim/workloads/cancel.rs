@@ -6,16 +6,16 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-use super::cluster::Cluster;
-use super::counters::Counter;
 use crate::random::Random;
+use crate::sim::counters::Counter;
+use crate::sim::world::cluster::Cluster;
 
 /// How often a future is polled at most before it is dropped.
 const POLLS: u64 = 6;
 
 /// What becomes of a future.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Fate {
+pub(crate) enum Fate {
     /// It is polled until it ends.
     Lives,
     /// It is dropped after so long, if it has not ended.
@@ -26,7 +26,7 @@ pub(super) enum Fate {
 
 impl Fate {
     /// In `per_mille` of all cases the future is dropped: half of them within `longest`, half of them at one of the first polls.
-    pub(super) fn draw(random: &mut Random, per_mille: u64, longest: Duration) -> Self {
+    pub(crate) fn draw(random: &mut Random, per_mille: u64, longest: Duration) -> Self {
         if !random.chance(per_mille) {
             return Self::Lives;
         }
@@ -39,7 +39,7 @@ impl Fate {
 }
 
 /// Runs `future` for as long as its fate allows. `None`: it was dropped.
-pub(super) async fn suffer<T>(
+pub(crate) async fn suffer<T>(
     cluster: &Arc<Cluster>,
     fate: Fate,
     future: impl Future<Output = T>,

@@ -5,16 +5,17 @@ use std::time::Duration;
 
 use ha_core::lock::{Mutex, MutexGuard};
 
-use super::cluster::{Cluster, Life, Program};
-use super::counters::Counter;
-use super::fate::{Fate, suffer};
+use super::cancel::{Fate, suffer};
 use crate::history::{EndReason, Recipe};
+use crate::sim::counters::Counter;
+use crate::sim::recorder::events;
+use crate::sim::world::cluster::{Cluster, Life, Program};
 
 const NAME: &str = "deploy";
 
 /// The program of every node.
 #[must_use]
-pub(super) fn program() -> Program {
+pub(crate) fn program() -> Program {
     Arc::new(|cluster, life| Box::pin(run(cluster, life)))
 }
 
@@ -28,7 +29,7 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
             return;
         }
     };
-    super::events::follow(&cluster, &life, coordinator.events());
+    events::follow(&cluster, &life, coordinator.events());
     for _ in 0..cluster.plan.callers {
         let (cluster_, life_, mutex) = (Arc::clone(&cluster), life.clone(), mutex.clone());
         cluster.spawn(&life, async move {
@@ -76,7 +77,7 @@ async fn turn(cluster: &Arc<Cluster>, life: &Life, mutex: &Mutex) {
 
 async fn hold(cluster: &Arc<Cluster>, life: &Life, call: u64, guard: MutexGuard) {
     let grant = cluster.recorder.granted(life, call, Recipe::Mutex, NAME, &guard);
-    super::events::notice_loss(cluster, life, grant, guard.grant());
+    events::notice_loss(cluster, life, grant, guard.grant());
     let acts = cluster.world.draw(|random| random.below(4));
     for _ in 0..acts {
         let pause = cluster.pause();

@@ -6,31 +6,31 @@ use std::time::Duration;
 
 use ha_core::memory::Copy;
 
-use super::counters::{Counter, Counters};
 use super::executor::World;
 use crate::random::Random;
+use crate::sim::counters::{Counter, Counters};
 
 /// How badly the network of a run behaves; drawn per seed.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Weather {
+pub(crate) struct Weather {
     /// Per mille of requests that never arrive.
-    pub(super) lose_request: u64,
+    pub(crate) lose_request: u64,
     /// Per mille of replies that never arrive, though the request had its effect.
-    pub(super) lose_reply: u64,
+    pub(crate) lose_reply: u64,
     /// Per mille of requests of which a second copy arrives later.
-    pub(super) duplicate: u64,
+    pub(crate) duplicate: u64,
     /// Per mille of messages that take very long.
-    pub(super) slow: u64,
+    pub(crate) slow: u64,
     /// The longest that a slow message takes.
-    pub(super) slow_max: Duration,
+    pub(crate) slow_max: Duration,
     /// The longest that an ordinary message takes.
-    pub(super) fast_max: Duration,
+    pub(crate) fast_max: Duration,
 }
 
 impl Weather {
     /// Nothing is lost and everything is fast.
     #[must_use]
-    pub(super) fn calm() -> Self {
+    pub(crate) fn calm() -> Self {
         Self {
             lose_request: 0,
             lose_reply: 0,
@@ -43,14 +43,14 @@ impl Weather {
 
     /// Whether no message is lost or slow, on purpose.
     #[must_use]
-    pub(super) fn holds_nothing_up(&self) -> bool {
+    pub(crate) fn holds_nothing_up(&self) -> bool {
         [self.lose_request, self.lose_reply, self.slow] == [0; 3]
     }
 }
 
 /// The network between all nodes and the store.
 #[derive(Debug)]
-pub(super) struct Network {
+pub(crate) struct Network {
     world: Arc<World>,
     weather: Mutex<Weather>,
     counters: Arc<Counters>,
@@ -59,7 +59,7 @@ pub(super) struct Network {
 impl Network {
     /// A network with this weather.
     #[must_use]
-    pub(super) fn new(world: &Arc<World>, weather: Weather, counters: &Arc<Counters>) -> Arc<Self> {
+    pub(crate) fn new(world: &Arc<World>, weather: Weather, counters: &Arc<Counters>) -> Arc<Self> {
         Arc::new(Self {
             world: Arc::clone(world),
             weather: Mutex::new(weather),
@@ -68,20 +68,20 @@ impl Network {
     }
 
     /// Changes the weather.
-    pub(super) fn set_weather(&self, weather: Weather) {
+    pub(crate) fn set_weather(&self, weather: Weather) {
         *self.weather.lock().unwrap_or_else(PoisonError::into_inner) = weather;
     }
 
-    pub(super) fn weather(&self) -> Weather {
+    pub(crate) fn weather(&self) -> Weather {
         *self.weather.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn counters(&self) -> &Arc<Counters> {
+    pub(crate) fn counters(&self) -> &Arc<Counters> {
         &self.counters
     }
 
     /// How long the next message takes.
-    pub(super) fn delay(&self) -> Duration {
+    pub(crate) fn delay(&self) -> Duration {
         let weather = self.weather();
         let (nanos, slow) = self.world.draw(|random: &mut Random| {
             let slow = random.chance(weather.slow);
@@ -94,7 +94,7 @@ impl Network {
         Duration::from_nanos(nanos)
     }
 
-    pub(super) fn happens(&self, per_mille: u64, counter: Counter) -> bool {
+    pub(crate) fn happens(&self, per_mille: u64, counter: Counter) -> bool {
         let happens = per_mille > 0 && self.world.draw(|random| random.chance(per_mille));
         if happens {
             self.counters.add(counter);
@@ -105,7 +105,7 @@ impl Network {
 
 /// Renewals have a connection of their own: it may live while the other one is dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Road {
+pub(crate) enum Road {
     /// Everything but renewals.
     Data,
     /// Renewals.
@@ -114,7 +114,7 @@ pub(super) enum Road {
 
 /// The way of one node to the store and back.
 #[derive(Debug, Default)]
-pub(super) struct Link {
+pub(crate) struct Link {
     requests_cut: AtomicBool,
     replies_cut: AtomicBool,
     data_cut: AtomicBool,
@@ -124,43 +124,43 @@ pub(super) struct Link {
 
 impl Link {
     /// Cuts one direction or both.
-    pub(super) fn cut(&self, requests: bool, replies: bool) {
+    pub(crate) fn cut(&self, requests: bool, replies: bool) {
         self.requests_cut.store(requests, Ordering::Relaxed);
         self.replies_cut.store(replies, Ordering::Relaxed);
     }
 
     /// Cuts everything but renewals.
-    pub(super) fn cut_data(&self) {
+    pub(crate) fn cut_data(&self) {
         self.data_cut.store(true, Ordering::Relaxed);
     }
 
     /// Leads the node to a primary that has been replaced.
-    pub(super) fn mislead(&self, old_primary: Copy) {
+    pub(crate) fn mislead(&self, old_primary: Copy) {
         *lock(&self.old_primary) = Some(Arc::new(old_primary));
     }
 
     /// The old primary that answers the node, if one does.
-    pub(super) fn old_primary(&self) -> Option<Arc<Copy>> {
+    pub(crate) fn old_primary(&self) -> Option<Arc<Copy>> {
         let is_cut = self.requests_cut.load(Ordering::Relaxed) || self.replies_cut.load(Ordering::Relaxed);
         lock(&self.old_primary).clone().filter(|_| !is_cut)
     }
 
     /// Mends everything.
-    pub(super) fn heal(&self) {
+    pub(crate) fn heal(&self) {
         lock(&self.old_primary).take();
         self.cut(false, false);
         self.data_cut.store(false, Ordering::Relaxed);
     }
 
-    pub(super) fn is_whole(&self) -> bool {
+    pub(crate) fn is_whole(&self) -> bool {
         self.requests_pass(Road::Data) && self.replies_pass(Road::Data)
     }
 
-    pub(super) fn requests_pass(&self, road: Road) -> bool {
+    pub(crate) fn requests_pass(&self, road: Road) -> bool {
         !self.requests_cut.load(Ordering::Relaxed) && self.is_open(road)
     }
 
-    pub(super) fn replies_pass(&self, road: Road) -> bool {
+    pub(crate) fn replies_pass(&self, road: Road) -> bool {
         !self.replies_cut.load(Ordering::Relaxed) && self.is_open(road)
     }
 

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use ha_core::{Event, Events, Grant};
 
-use super::cluster::{Cluster, Life, nanos};
-use super::counters::Counter;
+use crate::sim::counters::Counter;
+use crate::sim::world::cluster::{Cluster, Life, nanos};
 
 /// Follows the events of a coordinator.
-pub(super) fn follow(cluster: &Arc<Cluster>, life: &Life, mut events: Events) {
+pub(crate) fn follow(cluster: &Arc<Cluster>, life: &Life, mut events: Events) {
     let (cluster_, life_) = (Arc::clone(cluster), life.clone());
     cluster.spawn(life, async move {
         while let Some(event) = events.next().await {
@@ -25,7 +25,7 @@ pub(super) fn follow(cluster: &Arc<Cluster>, life: &Life, mut events: Events) {
 }
 
 /// Records when the holder is told that the grant is lost.
-pub(super) fn notice_loss(cluster: &Arc<Cluster>, life: &Life, number: u64, grant: Grant) {
+pub(crate) fn notice_loss(cluster: &Arc<Cluster>, life: &Life, number: u64, grant: Grant) {
     let (cluster_, life_) = (Arc::clone(cluster), life.clone());
     cluster.spawn(life, async move {
         let reason = grant.lost().await;

@@ -5,16 +5,17 @@ use std::time::Duration;
 
 use ha_core::election::{Election, Leadership, Observation, Predecessor};
 
-use super::cluster::{Cluster, Life, Program};
-use super::counters::Counter;
-use super::fate::{Fate, suffer};
+use super::cancel::{Fate, suffer};
 use crate::history::{EndReason, Recipe, Sight};
+use crate::sim::counters::Counter;
+use crate::sim::recorder::events;
+use crate::sim::world::cluster::{Cluster, Life, Program};
 
 const NAME: &str = "timers";
 
 /// The program of every node.
 #[must_use]
-pub(super) fn program() -> Program {
+pub(crate) fn program() -> Program {
     Arc::new(|cluster, life| Box::pin(run(cluster, life)))
 }
 
@@ -28,7 +29,7 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
             return;
         }
     };
-    super::events::follow(&cluster, &life, coordinator.events());
+    events::follow(&cluster, &life, coordinator.events());
     observe(&cluster, &life, &election);
     let priority = i32::try_from(cluster.world.draw(|random| random.below(3))).unwrap_or(0);
     let election = election.priority(priority);
@@ -96,7 +97,7 @@ async fn turn(cluster: &Arc<Cluster>, life: &Life, election: &Election) {
 
 async fn lead(cluster: &Arc<Cluster>, life: &Life, call: u64, leadership: Leadership) {
     let grant = cluster.recorder.granted(life, call, Recipe::Election, NAME, &leadership);
-    super::events::notice_loss(cluster, life, grant, leadership.grant());
+    events::notice_loss(cluster, life, grant, leadership.grant());
     if matches!(leadership.predecessor(), Predecessor::Vanished { .. }) {
         cluster.counters.add(Counter::Vanished);
     }

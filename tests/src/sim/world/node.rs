@@ -10,9 +10,9 @@ use super::executor::{NodeId, World};
 use crate::random::Random;
 
 /// What wall clocks show when the world begins.
-pub(super) const EPOCH: Duration = Duration::from_secs(1_700_000_000);
+pub(crate) const EPOCH: Duration = Duration::from_secs(1_700_000_000);
 /// How far two wall clocks differ at most.
-pub(super) const WALL_CLOCKS: Duration = Duration::from_millis(300);
+pub(crate) const WALL_CLOCKS: Duration = Duration::from_millis(300);
 
 /// The clock of a node, against the time of the world.
 #[derive(Clone, Copy, Debug, Default)]
@@ -25,14 +25,14 @@ pub struct Clock {
 }
 
 impl Clock {
-    pub(super) fn read(self, world: u64) -> Instant {
+    pub(crate) fn read(self, world: u64) -> Instant {
         let drift = i128::from(world) * i128::from(self.rate_ppm) / 1_000_000;
         let nanos = u64::try_from(i128::from(world) + drift).unwrap_or(0);
         Instant::from_start(self.offset + Duration::from_nanos(nanos))
     }
 
     /// The first world time at which the clock shows `deadline`.
-    pub(super) fn world_time(self, deadline: Instant) -> u64 {
+    pub(crate) fn world_time(self, deadline: Instant) -> u64 {
         let local = deadline.since_start().saturating_sub(self.offset).as_nanos();
         let scaled = local * 1_000_000 / u128::from((1_000_000 + self.rate_ppm).unsigned_abs());
         let mut world = u64::try_from(scaled).unwrap_or(u64::MAX);
@@ -45,18 +45,18 @@ impl Clock {
 
 /// What a clock has missed that stood still. Without a planted defect none does.
 #[derive(Debug, Default)]
-pub(super) struct Standstill {
+pub(crate) struct Standstill {
     /// Since when it stands still; 0 if it goes.
     since: AtomicU64,
     missed: AtomicU64,
 }
 
 impl Standstill {
-    pub(super) fn begin(&self, world: u64) {
+    pub(crate) fn begin(&self, world: u64) {
         self.since.store(world, Ordering::Relaxed);
     }
 
-    pub(super) fn end(&self, world: u64) {
+    pub(crate) fn end(&self, world: u64) {
         let since = self.since.swap(0, Ordering::Relaxed);
         if since > 0 {
             self.missed.fetch_add(world - since, Ordering::Relaxed);
@@ -80,7 +80,7 @@ pub struct SimRuntime {
 }
 
 impl SimRuntime {
-    pub(super) fn new(world: Arc<World>, node: NodeId, clock: Clock, standstill: Arc<Standstill>) -> Self {
+    pub(crate) fn new(world: Arc<World>, node: NodeId, clock: Clock, standstill: Arc<Standstill>) -> Self {
         Self { world, node, clock, standstill }
     }
 }

@@ -6,10 +6,10 @@ use std::time::Duration;
 use ha_core::spi::{Change, WatchEvent, WatchStream, WatchTarget};
 use tokio::sync::mpsc;
 
-use super::counters::Counter;
-use super::network::Road;
-use super::store::{Client, Wire};
-use super::zoo::StoreBug;
+use super::client::{Client, Wire};
+use crate::sim::counters::Counter;
+use crate::sim::defects::StoreBug;
+use crate::sim::world::network::Road;
 
 /// Per mille of watch items at which the connection breaks, in bad weather.
 const GAP: u64 = 20;
@@ -17,7 +17,7 @@ const GAP: u64 = 20;
 const RETRY: Duration = Duration::from_millis(50);
 
 /// Opens a watch: a task at the server forwards what it sees to the client.
-pub(super) fn open(client: &Arc<Client>, target: WatchTarget) -> WatchStream {
+pub(crate) fn open(client: &Arc<Client>, target: WatchTarget) -> WatchStream {
     let (items, received) = mpsc::unbounded_channel();
     let (wire, session) = (client.wire.clone(), Arc::clone(&client.at_server));
     let forward = async move {

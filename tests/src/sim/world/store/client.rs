@@ -19,23 +19,23 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
-use super::cluster::nanos;
-use super::counters::Counter;
-use super::network::{Link, Network, Road};
-use super::plan::Plan;
 use super::server::{Reply, Server, ServerSession};
 use super::watch;
-use super::zoo::StoreBug;
+use crate::sim::counters::Counter;
+use crate::sim::defects::StoreBug;
+use crate::sim::plan::Plan;
+use crate::sim::world::cluster::nanos;
+use crate::sim::world::network::{Link, Network, Road};
 
 /// How long a client waits for one reply.
-pub(super) const PATIENCE: Duration = Duration::from_millis(400);
+pub(crate) const PATIENCE: Duration = Duration::from_millis(400);
 /// A renewal is given up on by the core, not by the client.
 const RENEWAL_PATIENCE: Duration = Duration::from_secs(60);
 
 /// The store as one node reaches it.
 #[derive(Clone)]
-pub(super) struct SimBackend {
-    pub(super) wire: Wire,
+pub(crate) struct SimBackend {
+    pub(crate) wire: Wire,
     capabilities: Arc<Capabilities>,
     opened: Opened,
 }
@@ -45,10 +45,10 @@ type Opened = Arc<dyn Fn(&SessionId) + Send + Sync>;
 
 /// What a client needs for a call.
 #[derive(Clone)]
-pub(super) struct Wire {
-    pub(super) server: Arc<Server>,
-    pub(super) network: Arc<Network>,
-    pub(super) link: Arc<Link>,
+pub(crate) struct Wire {
+    pub(crate) server: Arc<Server>,
+    pub(crate) network: Arc<Network>,
+    pub(crate) link: Arc<Link>,
 }
 
 impl fmt::Debug for SimBackend {
@@ -60,7 +60,7 @@ impl fmt::Debug for SimBackend {
 impl SimBackend {
     /// The store of `server` over `link`, which can do what this run has; calls `opened` whenever a session was opened.
     #[must_use]
-    pub(super) fn new(
+    pub(crate) fn new(
         server: &Arc<Server>,
         network: &Arc<Network>,
         link: &Arc<Link>,
@@ -91,7 +91,7 @@ impl Road {
 impl Wire {
     /// Lets `request` happen at the server after the way there, and brings its result back. `None`: no reply came in time; it may
     /// have happened, or may still happen.
-    pub(super) async fn call<T, F>(&self, runtime: &dyn Runtime, request: F) -> Option<T>
+    pub(crate) async fn call<T, F>(&self, runtime: &dyn Runtime, request: F) -> Option<T>
     where
         T: Send + 'static,
         F: Future<Output = T> + Send + 'static,
@@ -167,10 +167,10 @@ impl Backend for SimBackend {
 #[derive(Debug)]
 struct SimSession(Arc<Client>);
 
-pub(super) struct Client {
-    pub(super) wire: Wire,
-    pub(super) runtime: Arc<dyn Runtime>,
-    pub(super) at_server: Arc<ServerSession>,
+pub(crate) struct Client {
+    pub(crate) wire: Wire,
+    pub(crate) runtime: Arc<dyn Runtime>,
+    pub(crate) at_server: Arc<ServerSession>,
     epoch: AtomicU64,
     next_op: AtomicU64,
     /// The latest revision that the session has committed or was shown.
@@ -191,7 +191,7 @@ impl Client {
     }
 
     /// The session is about to be shown the state at `revision`.
-    pub(super) fn saw(&self, revision: Revision) {
+    pub(crate) fn saw(&self, revision: Revision) {
         self.seen.fetch_max(revision.as_u64(), Ordering::Relaxed);
     }
 

@@ -7,19 +7,20 @@ use std::time::Duration;
 use ha_core::ErrorKind;
 use ha_core::group::{Change, Group, Member, Membership, Profile};
 
-use super::cluster::{Cluster, Life, Program};
-use super::counters::Counter;
-use super::fate::{Fate, suffer};
+use super::cancel::{Fate, suffer};
 use crate::history::{Event, Shown};
+use crate::sim::counters::Counter;
+use crate::sim::recorder::events;
+use crate::sim::world::cluster::{Cluster, Life, Program, nanos};
 
 /// The group.
-pub(super) const NAME: &str = "fleet";
+pub(crate) const NAME: &str = "fleet";
 /// How often a member looks as which incarnation it is in the group.
 const LOOK: Duration = Duration::from_millis(100);
 
 /// The program of every node.
 #[must_use]
-pub(super) fn program() -> Program {
+pub(crate) fn program() -> Program {
     Arc::new(|cluster, life| Box::pin(run(cluster, life)))
 }
 
@@ -33,7 +34,7 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
             return;
         }
     };
-    super::events::follow(&cluster, &life, coordinator.events());
+    events::follow(&cluster, &life, coordinator.events());
     cluster.spawn(&life, follow(Arc::clone(&cluster), life.clone(), group.clone()));
     cluster.spawn(&life, look(Arc::clone(&cluster), life.clone(), group.clone()));
     let mut version = 0;
@@ -171,7 +172,7 @@ impl Present<'_> {
     }
 
     async fn spend(&mut self, span: Duration) {
-        let end = self.cluster.world.now() + super::cluster::nanos(span);
+        let end = self.cluster.world.now() + nanos(span);
         while self.cluster.world.now() < end {
             self.cluster.world.sleep(LOOK).await;
             self.notice();

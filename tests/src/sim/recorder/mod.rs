@@ -1,7 +1,11 @@
 //! Writes the history of a simulated run, and plays the resource that the grants protect.
 
+pub(super) mod events;
 mod excuses;
-mod items;
+pub(super) mod items;
+mod overtaking;
+pub(super) mod requests;
+pub(super) mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -9,14 +13,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use ha_core::spi::{Revision, SessionId};
 use ha_core::{Grant, LossReason, Standing, Token};
 
-use super::cluster::Life;
 use super::counters::{Counter, Counters};
-use super::executor::{NodeId, World};
-use crate::history::{Answer, Change, EndReason, Event, History, Key, Phase, Recipe, Record, Sight, Target};
+use super::world::cluster::Life;
+use super::world::executor::{NodeId, World};
+use crate::history::{
+    Answer, Change, EndReason, Event, History, Key, Phase, Recipe, Record, Settlement, Sight, Stage, Target,
+    Verdict,
+};
 
 /// Who wrote, and who else is asked.
 #[derive(Debug)]
-pub(super) struct Recorder {
+pub(crate) struct Recorder {
     world: Arc<World>,
     /// Where the recorder's own tasks run: never frozen, never crashed.
     witness: NodeId,
@@ -83,7 +90,7 @@ struct Open {
 impl Recorder {
     /// A recorder of this world.
     #[must_use]
-    pub(super) fn new(
+    pub(crate) fn new(
         world: &Arc<World>,
         witness: NodeId,
         counters: &Arc<Counters>,
@@ -100,7 +107,7 @@ impl Recorder {
 
     /// When the run began.
     #[must_use]
-    pub(super) fn start(&self) -> u64 {
+    pub(crate) fn start(&self) -> u64 {
         self.start
     }
 
@@ -117,48 +124,48 @@ impl Recorder {
         self.push(&mut self.state(), &life.name, life.incarnation, event);
     }
 
-    pub(super) fn number(&self) -> u64 {
+    pub(crate) fn number(&self) -> u64 {
         let mut state = self.state();
         state.next += 1;
         state.next
     }
 
     /// Records something that `life` did or saw.
-    pub(super) fn event(&self, life: &Life, event: Event) {
+    pub(crate) fn event(&self, life: &Life, event: Event) {
         self.record(life, event);
     }
 
     /// Records what the store has committed.
-    pub(super) fn committed(&self, revision: u64, session: Option<String>, changes: Vec<Change>) {
+    pub(crate) fn committed(&self, revision: u64, session: Option<String>, changes: Vec<Change>) {
         let event = Event::Committed { revision, session, op: None, changes };
         self.push(&mut self.state(), "store", 1, event);
     }
 
     /// Records a step of whoever assigns partitions.
-    pub(super) fn stepped(&self, step: Event) {
+    pub(crate) fn stepped(&self, step: Event) {
         self.push(&mut self.state(), "store", 1, step);
     }
 
     // Nodes and faults --------------------------------------------------------------------------------------------
 
-    pub(super) fn started(&self, life: &Life) {
+    pub(crate) fn started(&self, life: &Life) {
         self.record(life, Event::Started);
     }
 
-    pub(super) fn crashed(&self, life: &Life) {
+    pub(crate) fn crashed(&self, life: &Life) {
         self.record(life, Event::Crashed);
         let mut state = self.state();
         state.open.retain(|_, open| open.node != life.name || open.incarnation != life.incarnation);
     }
 
     /// The process ended in good order.
-    pub(super) fn stopped(&self, life: &Life) {
+    pub(crate) fn stopped(&self, life: &Life) {
         self.record(life, Event::Stopped);
         let mut state = self.state();
         state.open.retain(|_, open| open.node != life.name || open.incarnation != life.incarnation);
     }
 
-    pub(super) fn frozen(&self, life: &Life, frozen: bool) {
+    pub(crate) fn frozen(&self, life: &Life, frozen: bool) {
         self.record(life, if frozen { Event::Frozen } else { Event::Thawed });
         if !frozen {
             self.state().healed.insert(life.name.clone(), self.world.now());
@@ -166,7 +173,7 @@ impl Recorder {
     }
 
     /// Records a fault; the number is for [`healed`](Self::healed).
-    pub(super) fn fault(&self, kind: &str, node: Option<&str>) -> u64 {
+    pub(crate) fn fault(&self, kind: &str, node: Option<&str>) -> u64 {
         let fault = self.number();
         let mut state = self.state();
         state.faults.insert(fault, node.map(str::to_owned));
@@ -175,7 +182,7 @@ impl Recorder {
         fault
     }
 
-    pub(super) fn healed(&self, fault: u64) {
+    pub(crate) fn healed(&self, fault: u64) {
         let mut state = self.state();
         if let Some(node) = state.faults.remove(&fault) {
             let now = self.world.now();
@@ -185,7 +192,7 @@ impl Recorder {
     }
 
     /// The second phase begins: everything is healed but what strikes `broken`.
-    pub(super) fn liveness(&self, broken: Option<&str>) {
+    pub(crate) fn liveness(&self, broken: Option<&str>) {
         let mut state = self.state();
         for (fault, node) in std::mem::take(&mut state.faults) {
             if broken.is_some() && node.as_deref() == broken {
@@ -198,7 +205,7 @@ impl Recorder {
     }
 
     /// The store forgot its latest commits, the last of them at `revision`.
-    pub(super) fn forgot(&self, generation: u64, revision: Revision) {
+    pub(crate) fn forgot(&self, generation: u64, revision: Revision) {
         let mut state = self.state();
         state.forgot = Some(self.world.now());
         state.generation = generation;
@@ -207,25 +214,25 @@ impl Recorder {
     }
 
     /// Something went wrong that cannot go wrong.
-    pub(super) fn mistake(&self, what: String) {
+    pub(crate) fn mistake(&self, what: String) {
         self.state().mistakes.push(what);
     }
 
     // Grants ------------------------------------------------------------------------------------------------------
 
-    pub(super) fn asked(&self, life: &Life, recipe: Recipe, name: &str) -> u64 {
+    pub(crate) fn asked(&self, life: &Life, recipe: Recipe, name: &str) -> u64 {
         let call = self.number();
         self.record(life, Event::Asked { recipe, name: name.to_owned(), call });
         call
     }
 
-    pub(super) fn gave_up(&self, life: &Life, call: u64, reason: &str) {
+    pub(crate) fn gave_up(&self, life: &Life, call: u64, reason: &str) {
         self.world.note(call);
         self.record(life, Event::GaveUp { call, reason: reason.to_owned() });
     }
 
     /// Records a grant, and from then on until when it is believed in.
-    pub(super) fn granted(
+    pub(crate) fn granted(
         self: &Arc<Self>,
         life: &Life,
         call: u64,
@@ -265,7 +272,7 @@ impl Recorder {
     }
 
     /// How much a grant takes of what several can hold.
-    pub(super) fn shares(&self, life: &Life, grant: u64, weight: u64, permits: u64) {
+    pub(crate) fn shares(&self, life: &Life, grant: u64, weight: u64, permits: u64) {
         if self.is_known(grant) {
             self.record(life, Event::Shares { grant, weight, permits });
         }
@@ -301,7 +308,7 @@ impl Recorder {
     }
 
     /// The holder lets go, or sees that it has lost.
-    pub(super) fn ended(&self, number: u64, reason: EndReason) {
+    pub(crate) fn ended(&self, number: u64, reason: EndReason) {
         self.end(number, reason, false);
     }
 
@@ -317,7 +324,7 @@ impl Recorder {
         self.push(&mut state, &open.node, open.incarnation, Event::Ended { grant: number, reason });
     }
 
-    pub(super) fn loss_noticed(&self, life: &Life, number: u64, reason: LossReason) {
+    pub(crate) fn loss_noticed(&self, life: &Life, number: u64, reason: LossReason) {
         let by_itself = matches!(
             reason,
             LossReason::Released
@@ -333,7 +340,7 @@ impl Recorder {
         self.record(life, Event::LossNoticed { grant: number });
     }
 
-    pub(super) fn released(&self, life: &Life, number: u64) {
+    pub(crate) fn released(&self, life: &Life, number: u64) {
         if self.is_known(number) {
             self.record(life, Event::Released { grant: number });
         }
@@ -343,10 +350,42 @@ impl Recorder {
         self.state().known.contains(&number)
     }
 
+    // Work-sets ------------------------------------------------------------
+
+    /// The store has committed a change of an item.
+    pub(crate) fn filed(&self, item: String, session: Option<String>, stage: Stage, revision: u64) {
+        self.lapse();
+        let event = Event::Filed { item, session, stage, revision };
+        self.push(&mut self.state(), "store", 1, event);
+    }
+
+    /// Which attempt a claim is.
+    pub(crate) fn attempt(&self, life: &Life, grant: u64, attempt: u64) {
+        if self.is_known(grant) {
+            self.record(life, Event::Attempt { grant, attempt });
+        }
+    }
+
+    /// The holder of a claim asks for an end of it, or for more time; the number is for [`settled`](Self::settled).
+    pub(crate) fn settling(&self, life: &Life, grant: u64, verdict: Verdict) -> Option<u64> {
+        let settlement = self.number();
+        self.is_known(grant).then(|| {
+            self.record(life, Event::Settling { grant, settlement, verdict });
+            settlement
+        })
+    }
+
+    /// The holder is answered.
+    pub(crate) fn settled(&self, life: &Life, settlement: Option<u64>, answer: Settlement) {
+        if let Some(settlement) = settlement {
+            self.record(life, Event::Settled { settlement, answer });
+        }
+    }
+
     // The fenced resource -----------------------------------------------------------------------------------------
 
     /// A write with `token` reaches the resource: accepted unless a larger token has been seen.
-    pub(super) fn wrote(&self, resource: &'static str, token: Token) -> bool {
+    pub(crate) fn wrote(&self, resource: &'static str, token: Token) -> bool {
         let token = token.as_u64();
         let mut state = self.state();
         let newest = state.accepted.entry(resource).or_default();
@@ -360,30 +399,30 @@ impl Recorder {
 
     // Elections and sessions --------------------------------------------------------------------------------------
 
-    pub(super) fn observed(&self, life: &Life, observer: u64, name: &str, sight: Sight) {
+    pub(crate) fn observed(&self, life: &Life, observer: u64, name: &str, sight: Sight) {
         self.record(life, Event::Observed { observer, name: name.to_owned(), sight });
     }
 
     /// A number for an observer.
-    pub(super) fn observer(&self) -> u64 {
+    pub(crate) fn observer(&self) -> u64 {
         self.number()
     }
 
-    pub(super) fn session(&self, life: &Life, session: &str, ttl: u64) {
+    pub(crate) fn session(&self, life: &Life, session: &str, ttl: u64) {
         self.record(life, Event::SessionOpened { session: session.to_owned(), ttl });
     }
 
     // The end -----------------------------------------------------------------------------------------------------
 
     /// An entry that should not be there any more.
-    pub(super) fn leftover(&self, key: Key, owner: Option<String>) {
+    pub(crate) fn leftover(&self, key: Key, owner: Option<String>) {
         let owner_alive = owner.is_some();
         self.push(&mut self.state(), "store", 1, Event::Leftover { key, owner, owner_alive });
     }
 
     /// The history, and what went wrong that cannot go wrong.
     #[must_use]
-    pub(super) fn finish(&self) -> (History, Vec<String>) {
+    pub(crate) fn finish(&self) -> (History, Vec<String>) {
         let mut state = self.state();
         state.open.clear();
         (std::mem::take(&mut state.history), std::mem::take(&mut state.mistakes))

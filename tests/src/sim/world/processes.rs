@@ -12,11 +12,11 @@ const LIVES: u64 = 1_000_000;
 
 /// The processes that have ended, by node and incarnation.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Ended(Arc<Mutex<BTreeSet<(u64, u64)>>>);
+pub(crate) struct Ended(Arc<Mutex<BTreeSet<(u64, u64)>>>);
 
 impl Ended {
     /// `life` is over.
-    pub(super) fn add(&self, life: &Life) {
+    pub(crate) fn add(&self, life: &Life) {
         self.ended().insert((life.index as u64, life.incarnation));
     }
 
@@ -27,7 +27,7 @@ impl Ended {
 
 /// What one life of a node knows of the others. Every second one knows nothing, as in another container.
 #[derive(Debug)]
-pub(super) struct Lives {
+pub(crate) struct Lives {
     node: u64,
     incarnation: u64,
     ended: Ended,
@@ -35,7 +35,7 @@ pub(super) struct Lives {
 
 impl Lives {
     /// What `life` knows.
-    pub(super) fn new(life: &Life, ended: &Ended) -> Self {
+    pub(crate) fn new(life: &Life, ended: &Ended) -> Self {
         Self { node: life.index as u64, incarnation: life.incarnation, ended: ended.clone() }
     }
 }

@@ -8,70 +8,70 @@ use ha_core::runtime::BoxFuture;
 use ha_core::spi::{Collection, SessionId};
 use tokio_util::sync::CancellationToken;
 
-use super::counters::{Counter, Counters};
 use super::executor::{NodeId, World};
-use super::items::Items;
 use super::network::{Link, Network};
 use super::node::{Clock, SimRuntime};
-use super::plan::{FaultKind, Plan};
 use super::processes::{Ended, Lives};
-use super::recorder::Recorder;
-use super::server::Server;
-use super::steps::Steps;
-use super::store::SimBackend;
-use super::zoo::Defect;
+use super::store::client::SimBackend;
+use super::store::server::Server;
+use crate::sim::counters::{Counter, Counters};
+use crate::sim::defects::Defect;
+use crate::sim::plan::{FaultKind, Plan};
+use crate::sim::recorder::Recorder;
+use crate::sim::recorder::items::Items;
+use crate::sim::recorder::steps::Steps;
 
 /// The namespace of every run.
-pub(super) const NAMESPACE: &str = "sim";
+pub(crate) const NAMESPACE: &str = "sim";
 
 /// One life of a node: from its start to its crash.
 #[derive(Clone, Debug)]
-pub(super) struct Life {
+pub(crate) struct Life {
     /// Its place among the nodes.
-    pub(super) index: usize,
+    pub(crate) index: usize,
     /// Its stable name.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// Which life of the node this is: 1, 2, …
-    pub(super) incarnation: u64,
+    pub(crate) incarnation: u64,
     /// Its runtime.
-    pub(super) runtime: Arc<SimRuntime>,
-    pub(super) node: NodeId,
-    pub(super) link: Arc<Link>,
+    pub(crate) runtime: Arc<SimRuntime>,
+    pub(crate) node: NodeId,
+    pub(crate) link: Arc<Link>,
     /// Set when the node is to shut down in good order.
-    pub(super) stop: CancellationToken,
+    pub(crate) stop: CancellationToken,
 }
 
 /// What runs on a node: starts its tasks.
-pub(super) type Program = Arc<dyn Fn(Arc<Cluster>, Life) -> BoxFuture<'static, ()> + Send + Sync>;
+pub(crate) type Program = Arc<dyn Fn(Arc<Cluster>, Life) -> BoxFuture<'static, ()> + Send + Sync>;
 
 /// Everything that takes part in a run.
-pub(super) struct Cluster {
+pub(crate) struct Cluster {
     /// Time and tasks.
-    pub(super) world: Arc<World>,
+    pub(crate) world: Arc<World>,
     /// The store.
-    pub(super) server: Arc<Server>,
+    pub(crate) server: Arc<Server>,
     /// What is drawn for the run.
-    pub(super) plan: Plan,
+    pub(crate) plan: Plan,
     /// What happened how often.
-    pub(super) counters: Arc<Counters>,
+    pub(crate) counters: Arc<Counters>,
     /// What happened when.
-    pub(super) recorder: Arc<Recorder>,
-    pub(super) network: Arc<Network>,
+    pub(crate) recorder: Arc<Recorder>,
+    pub(crate) network: Arc<Network>,
     lives: Mutex<Vec<Life>>,
     program: Program,
-    pub(super) nemesis: NodeId,
+    pub(crate) nemesis: NodeId,
     /// The node that stays broken, if one does.
-    pub(super) broken: Mutex<Option<usize>>,
+    pub(crate) broken: Mutex<Option<usize>>,
     /// The processes that are over.
-    pub(super) ended: Ended,
+    pub(crate) ended: Ended,
     /// What those did who assigned partitions.
-    pub(super) steps: Arc<Steps>,
+    pub(crate) steps: Arc<Steps>,
     /// What the store has seen of the items of a work-set.
-    pub(super) items: Arc<Items>,
+    pub(crate) items: Arc<Items>,
     /// Where the recipe keeps its entries.
-    pub(super) collections: Vec<Collection>,
+    pub(crate) collections: Vec<Collection>,
     /// Whether the clock of a suspended node stands still: a planted defect.
-    pub(super) clock_stops: bool,
+    pub(crate) clock_stops: bool,
 }
 
 impl std::fmt::Debug for Cluster {
@@ -83,7 +83,7 @@ impl std::fmt::Debug for Cluster {
 impl Cluster {
     /// Builds the cluster of a run; nothing runs yet.
     #[must_use]
-    pub(super) fn new(
+    pub(crate) fn new(
         seed: u64,
         plan: Plan,
         defect: Option<Defect>,
@@ -118,12 +118,12 @@ impl Cluster {
         })
     }
 
-    pub(super) fn lives(&self) -> std::sync::MutexGuard<'_, Vec<Life>> {
+    pub(crate) fn lives(&self) -> std::sync::MutexGuard<'_, Vec<Life>> {
         self.lives.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Starts all nodes.
-    pub(super) fn start(self: &Arc<Self>) {
+    pub(crate) fn start(self: &Arc<Self>) {
         for index in 0..self.plan.nodes {
             let life = self.birth(index, 1);
             self.lives().push(life.clone());
@@ -131,7 +131,7 @@ impl Cluster {
         }
     }
 
-    pub(super) fn birth(&self, index: usize, incarnation: u64) -> Life {
+    pub(crate) fn birth(&self, index: usize, incarnation: u64) -> Life {
         let clock = self.world.draw(|random| Clock {
             offset: Duration::from_millis(
                 random.below(u64::try_from(self.plan.clock_offset.as_millis()).unwrap_or(0)),
@@ -152,24 +152,24 @@ impl Cluster {
         }
     }
 
-    pub(super) fn boot(self: &Arc<Self>, life: Life) {
+    pub(crate) fn boot(self: &Arc<Self>, life: Life) {
         self.recorder.started(&life);
         let node = life.node;
         self.world.spawn(node, (self.program)(Arc::clone(self), life));
     }
 
     /// Whether the life is over.
-    pub(super) fn has_crashed(&self, life: &Life) -> bool {
+    pub(crate) fn has_crashed(&self, life: &Life) -> bool {
         self.world.is_crashed(life.node)
     }
 
     /// Starts a task on the node of `life`.
-    pub(super) fn spawn(&self, life: &Life, task: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn spawn(&self, life: &Life, task: impl Future<Output = ()> + Send + 'static) {
         self.world.spawn(life.node, Box::pin(task));
     }
 
     /// The store as `life` reaches it.
-    pub(super) fn backend(&self, life: &Life) -> Arc<SimBackend> {
+    pub(crate) fn backend(&self, life: &Life) -> Arc<SimBackend> {
         let (recorder, steps, process) = (Arc::clone(&self.recorder), Arc::clone(&self.steps), life.clone());
         let opened = Arc::new(move |session: &SessionId| {
             recorder.opened(&process, session);
@@ -179,7 +179,7 @@ impl Cluster {
     }
 
     /// Connects a coordinator of `life`, as long as it takes.
-    pub(super) async fn connect(self: &Arc<Self>, life: &Life) -> Coordinator {
+    pub(crate) async fn connect(self: &Arc<Self>, life: &Life) -> Coordinator {
         let backend = self.backend(life);
         loop {
             let connected = Coordinator::builder(backend.clone())
@@ -217,13 +217,13 @@ impl Cluster {
     }
 
     /// Writes down everything that the store commits.
-    pub(super) fn write_log(&self) {
+    pub(crate) fn write_log(&self) {
         // The first run of a fresh cluster: nobody else has set it.
         self.server.log.set(Arc::clone(&self.recorder)).unwrap_or_default();
     }
 
     /// Runs both phases, and then for as long as it may take until everybody who still waits is served and lets go.
-    pub(super) fn run(self: &Arc<Self>) {
+    pub(crate) fn run(self: &Arc<Self>) {
         let start = self.world.now();
         self.start();
         self.unleash();
@@ -233,24 +233,24 @@ impl Cluster {
     }
 
     /// How long a holder does nothing between two acts. Short once everything is healed: then those who wait are to be served soon.
-    pub(super) fn pause(&self) -> Duration {
+    pub(crate) fn pause(&self) -> Duration {
         let longest =
             if self.is_healed() { Duration::from_millis(300).min(self.plan.hold) } else { self.plan.hold };
         Duration::from_nanos(self.world.draw(|random| random.between(1_000_000, nanos(longest))))
     }
 
     /// Whether no further faults happen.
-    pub(super) fn is_healed(&self) -> bool {
+    pub(crate) fn is_healed(&self) -> bool {
         self.world.now() >= self.recorder.start() + nanos(self.plan.safety)
     }
 
     /// Whether the program should go on asking.
     #[must_use]
-    pub(super) fn goes_on(&self, start: u64) -> bool {
+    pub(crate) fn goes_on(&self, start: u64) -> bool {
         self.world.now() < start + nanos(self.plan.safety + self.plan.liveness)
     }
 }
 
-pub(super) fn nanos(span: Duration) -> u64 {
+pub(crate) fn nanos(span: Duration) -> u64 {
     u64::try_from(span.as_nanos()).unwrap_or(u64::MAX / 4)
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::cluster::nanos;
-use super::node::{EPOCH, WALL_CLOCKS};
+use crate::sim::world::cluster::nanos;
+use crate::sim::world::node::{EPOCH, WALL_CLOCKS};
 
 /// How often one session may pass over an item where the store chooses: one request can be under way
 /// since before the item was due.
@@ -13,12 +13,12 @@ const WHERE_WORKERS_CHOOSE: u32 = 24;
 
 /// How often each session has passed over each list.
 #[derive(Debug, Default)]
-pub(super) struct Overtaking(BTreeMap<(String, String), u32>);
+pub(crate) struct Overtaking(BTreeMap<(String, String), u32>);
 
 impl Overtaking {
     /// Counts a claim of `session` from the lists `taken`, while the lists `waiting` stay. Returns one
     /// that starves.
-    pub(super) fn count<'a>(
+    pub(crate) fn count<'a>(
         &mut self,
         session: &str,
         by_store: bool,

@@ -6,14 +6,14 @@ use std::time::Duration;
 use ha_core::spi::Entry;
 
 use super::cluster::{Cluster, Life, NAMESPACE, nanos};
-use super::counters::Counter;
 use super::network::Weather;
-use super::plan::FaultKind;
-use super::zoo::StoreBug;
+use crate::sim::counters::Counter;
+use crate::sim::defects::StoreBug;
+use crate::sim::plan::FaultKind;
 
 impl Cluster {
     /// Lets faults happen until the end of the safety phase, then heals what is to be healed.
-    pub(super) fn unleash(self: &Arc<Self>) {
+    pub(crate) fn unleash(self: &Arc<Self>) {
         let cluster = Arc::clone(self);
         let end = self.world.now() + nanos(self.plan.safety);
         let nemesis = async move {
@@ -298,7 +298,7 @@ impl Cluster {
     }
 
     /// Starts the node of `life`, which has ended in good order, again.
-    pub(super) fn restart(self: &Arc<Self>, life: &Life) {
+    pub(crate) fn restart(self: &Arc<Self>, life: &Life) {
         life.link.cut(true, true);
         self.recorder.stopped(life);
         self.world.crash(life.node);
@@ -318,7 +318,7 @@ impl Cluster {
         self.boot(life);
     }
 
-    pub(super) fn crash(self: &Arc<Self>, life: &Life, restart_after: Option<Duration>) {
+    pub(crate) fn crash(self: &Arc<Self>, life: &Life, restart_after: Option<Duration>) {
         if self.world.is_crashed(life.node) {
             return;
         }

@@ -6,10 +6,11 @@ use std::time::Duration;
 use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership, Partitions};
 use ha_core::{Coordinator, Error};
 
-use super::cluster::{Cluster, Life, Program};
-use super::counters::Counter;
-use super::fate::{Fate, suffer};
+use super::cancel::{Fate, suffer};
 use crate::history::{EndReason, Recipe};
+use crate::sim::counters::Counter;
+use crate::sim::recorder::events;
+use crate::sim::world::cluster::{Cluster, Life, Program, nanos};
 
 const NAME: &str = "sensors";
 /// The partitions, as the history calls them. The last two are added while the others run.
@@ -52,14 +53,14 @@ impl Manner {
 
 /// The program of every node.
 #[must_use]
-pub(super) fn program() -> Program {
+pub(crate) fn program() -> Program {
     Arc::new(|cluster, life| Box::pin(run(cluster, life)))
 }
 
 async fn run(cluster: Arc<Cluster>, life: Life) {
     let start = cluster.recorder.start();
     let coordinator = cluster.connect(&life).await;
-    super::events::follow(&cluster, &life, coordinator.events());
+    events::follow(&cluster, &life, coordinator.events());
     while cluster.goes_on(start) && !cluster.has_crashed(&life) {
         let Some(ownership) = join(&cluster, &coordinator).await else { continue };
         let member = Member::new(&cluster, &life);
@@ -74,7 +75,7 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
 
 /// From when on there are two partitions more.
 fn half_way(cluster: &Cluster) -> u64 {
-    cluster.recorder.start() + super::cluster::nanos(cluster.plan.safety / 2)
+    cluster.recorder.start() + nanos(cluster.plan.safety / 2)
 }
 
 async fn join(cluster: &Arc<Cluster>, coordinator: &Coordinator) -> Option<Ownership> {
@@ -181,7 +182,7 @@ impl Member {
     }
 
     fn is_healed(&self) -> bool {
-        let safety = super::cluster::nanos(self.cluster.plan.safety);
+        let safety = nanos(self.cluster.plan.safety);
         self.cluster.world.now() >= self.cluster.recorder.start() + safety
     }
 
@@ -202,7 +203,7 @@ impl Member {
             // It may be moved by force: its tokens alone protect it.
             cluster.recorder.shares(life, number, 1, 1_000);
         }
-        super::events::notice_loss(cluster, life, number, grant);
+        events::notice_loss(cluster, life, number, grant);
         let member = Arc::clone(self);
         cluster.spawn(life, async move { member.hold(owned, number).await });
     }
