@@ -1,8 +1,8 @@
 //! The invariants of elections.
 
 use super::bounds::Bounds;
-use super::index::{Index, Mark, Observer, Thing};
-use super::violation::Broken;
+use super::index::{Index, Mark, Object, Observer};
+use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::{EndReason, Event, Recipe, Sight};
 
@@ -16,8 +16,8 @@ pub(super) const E1_ONE_LEADER: Invariant = Invariant {
     judge: one_leader,
 };
 
-fn one_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    if bounds.exclusive_in_time { rules::nobody_overlaps(index, Recipe::Election) } else { Ok(()) }
+fn one_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    if bounds.exclusive_in_time { rules::grants_do_not_overlap(index, Recipe::Election) } else { Ok(()) }
 }
 
 /// E2: terms strictly increase, with one leader per term.
@@ -28,7 +28,7 @@ pub(super) const E2_TERMS_GROW: Invariant = Invariant {
     judge: terms_grow,
 };
 
-fn terms_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn terms_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     rules::tokens_grow(index, Recipe::Election)
 }
 
@@ -40,9 +40,9 @@ pub(super) const E3_NO_RETURN: Invariant = Invariant {
     judge: no_return,
 };
 
-fn no_return(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
-    rules::the_ended_stay_ended(index, Recipe::Election)?;
-    rules::nobody_is_granted_twice(index, Recipe::Election)
+fn no_return(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
+    rules::ended_grants_stay_ended(index, Recipe::Election)?;
+    rules::calls_are_granted_once(index, Recipe::Election)
 }
 
 /// E4: what an observer is told never goes back, and ends at the newest.
@@ -53,10 +53,9 @@ pub(super) const E4_OBSERVERS_GO_FORWARD: Invariant = Invariant {
     judge: observers_go_forward,
 };
 
-fn observers_go_forward(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    for observer in &index.sightings.observers {
-        let election =
-            rules::things(&index.holding, Recipe::Election).find(|thing| thing.name == observer.name);
+fn observers_go_forward(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    for observer in &index.observations.observers {
+        let election = rules::objects(index, Recipe::Election).find(|object| object.name == observer.name);
         goes_forward(index, observer)?;
         if let Some(election) = election {
             names_the_leader(index, observer, election)?;
@@ -66,45 +65,43 @@ fn observers_go_forward(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken
     Ok(())
 }
 
-fn goes_forward(index: &Index<'_>, observer: &Observer<'_>) -> Result<(), Broken> {
-    let mut newest: Option<(u64, &str, Mark)> = None;
+/// The latest leader that an observer saw.
+#[derive(Clone, Copy)]
+struct SeenLeader<'a> {
+    term: u64,
+    node: &'a str,
+    mark: Mark,
+}
+
+fn goes_forward(index: &Index<'_>, observer: &Observer<'_>) -> Result<(), Finding> {
+    let mut newest: Option<SeenLeader<'_>> = None;
     let mut vacant_since: Option<Mark> = None;
-    // A store that forgot its newest commits shows older ones, once per discontinuity. One that happened while the
-    // observer was frozen may be told to it late, after others.
-    let mut forgiven = 0;
+    // Each rollback of the store excuses one step back. A frozen observer may take that step late,
+    // after other observations.
+    let mut excused = 0;
     for (mark, sight) in &observer.sights {
         match sight {
             Sight::Unknown => vacant_since = None,
             Sight::Vacant => vacant_since = Some(*mark),
             Sight::Leader { term, node } => {
-                let wrong = newest.and_then(|(newest, leader, _)| match () {
-                    () if *term < newest => Some(format!("term {term} after term {newest}")),
-                    () if *term == newest && leader != node => {
-                        Some(format!("both {leader} and {node} as the leader of term {term}"))
-                    }
-                    () if *term == newest && vacant_since.is_some() => {
-                        Some(format!("that term {term} goes on after it had ended"))
-                    }
-                    () => None,
-                });
-                if let Some(what) = wrong {
-                    let forgot =
-                        index.log.discontinuities.iter().filter(|forgot| forgot.at <= mark.at).count();
-                    if forgot <= forgiven {
+                let seen = SeenLeader { term: *term, node, mark: *mark };
+                if let Some(what) = newest.and_then(|newest| step_back(newest, seen, vacant_since.is_some()))
+                {
+                    if index.log.rollbacks_until(mark.at) <= excused {
                         let message = format!(
-                            "an observer of {:?} at {} was told {what}",
+                            "an observer of {:?} at {} saw {what}",
                             observer.name,
-                            index.who(observer.process)
+                            index.process_name(observer.process)
                         );
-                        let before = newest.map(|(_, _, mark)| mark);
-                        return Err(Broken::new(
+                        let before = newest.map(|newest| newest.mark);
+                        return Err(Finding::new(
                             message,
                             before.into_iter().chain(vacant_since).chain([*mark]),
                         ));
                     }
-                    forgiven += 1;
+                    excused += 1;
                 }
-                newest = Some((*term, node, *mark));
+                newest = Some(seen);
                 vacant_since = None;
             }
         }
@@ -112,21 +109,39 @@ fn goes_forward(index: &Index<'_>, observer: &Observer<'_>) -> Result<(), Broken
     Ok(())
 }
 
+/// Describes how `seen` contradicts the earlier observation `before`, if it does.
+fn step_back(before: SeenLeader<'_>, seen: SeenLeader<'_>, was_vacant: bool) -> Option<String> {
+    let SeenLeader { term, node, .. } = seen;
+    if term < before.term {
+        Some(format!("term {term} after term {}", before.term))
+    } else if term == before.term && node != before.node {
+        Some(format!("both {} and {node} as the leader of term {term}", before.node))
+    } else if term == before.term && was_vacant {
+        Some(format!("term {term} again after it had ended"))
+    } else {
+        None
+    }
+}
+
 /// The leader that an observer is told is the one that was granted the term, if anybody was told of the grant.
-fn names_the_leader(index: &Index<'_>, observer: &Observer<'_>, election: &Thing<'_>) -> Result<(), Broken> {
+fn names_the_leader(
+    index: &Index<'_>,
+    observer: &Observer<'_>,
+    election: &Object<'_>,
+) -> Result<(), Finding> {
     let grants = &index.holding.grants;
     for (mark, sight) in &observer.sights {
         let Sight::Leader { term, node } = sight else { continue };
         // Terms grow (E2), so that the grant is found by bisection.
-        let place = election.grants.partition_point(|grant| grants[*grant].token < *term);
-        let Some(grant) = election.grants.get(place).map(|grant| &grants[*grant]) else { continue };
+        let position = election.grants.partition_point(|grant| grants[*grant].token < *term);
+        let Some(grant) = election.grants.get(position).map(|grant| &grants[*grant]) else { continue };
         let leader = index.cluster.processes[grant.process].node_name;
         if grant.token == *term && leader != node {
             let message = format!(
                 "an observer of {:?} was told that {node} leads in term {term}, which is {leader}'s",
                 observer.name
             );
-            return Err(Broken::new(message, [grant.granted, *mark]));
+            return Err(Finding::new(message, [grant.granted, *mark]));
         }
     }
     Ok(())
@@ -137,12 +152,12 @@ fn ends_at_the_newest(
     index: &Index<'_>,
     bounds: &Bounds,
     observer: &Observer<'_>,
-    election: &Thing<'_>,
-) -> Result<(), Broken> {
+    election: &Object<'_>,
+) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
     let is_gone = observer.ended || index.cluster.processes[observer.process].over.is_some();
     let Some((told, sight)) = observer.sights.last() else { return Ok(()) };
-    if is_gone || !index.cluster.is_well(observer.process) {
+    if is_gone || !index.cluster.is_healthy(observer.process) {
         return Ok(());
     }
     let settled = |mark: Mark| mark.at.max(calm).saturating_add(bounds.recovery) <= index.end();
@@ -153,20 +168,20 @@ fn ends_at_the_newest(
         let message = format!(
             "an observer of {:?} at {} was not told in the end that {leader} leads in term {}",
             observer.name,
-            index.who(observer.process),
+            index.process_name(observer.process),
             last.token,
         );
-        return Err(Broken::new(message, [last.granted, *told]));
+        return Err(Finding::new(message, [last.granted, *told]));
     }
     let resigned = last.released.filter(|_| matches!(last.ended, Some((EndReason::Released, _))));
     if let Some(resigned) = resigned.filter(|resigned| shown && settled(*resigned)) {
         let message = format!(
             "an observer of {:?} at {} was not told in the end that term {} is over",
             observer.name,
-            index.who(observer.process),
+            index.process_name(observer.process),
             last.token,
         );
-        return Err(Broken::new(message, [*told, resigned]));
+        return Err(Finding::new(message, [*told, resigned]));
     }
     Ok(())
 }
@@ -179,7 +194,7 @@ pub(super) const E5_LEADER_STEPS_DOWN: Invariant = Invariant {
     judge: leader_steps_down,
 };
 
-fn leader_steps_down(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn leader_steps_down(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     rules::losses_are_noticed(index, bounds, Recipe::Election)
 }
 
@@ -191,22 +206,22 @@ pub(super) const E6_SOMEBODY_LEADS: Invariant = Invariant {
     judge: somebody_leads,
 };
 
-fn somebody_leads(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    rules::somebody_is_served(index, bounds, Recipe::Election)?;
+fn somebody_leads(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    rules::free_objects_are_granted(index, bounds, Recipe::Election)?;
     for outage in index.cluster.fault_list.iter().filter(|fault| fault.kind == Event::OUTAGE) {
         let healed = outage.healed.map_or(u64::MAX, |mark| mark.at);
-        for thing in rules::things(&index.holding, Recipe::Election) {
-            for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+        for object in rules::objects(index, Recipe::Election) {
+            for grant in index.grants_of(object) {
                 // A reply that was under way when the outage began may still arrive.
                 let asked = grant.call.map(|call| index.holding.calls[call].asked);
                 let within = |at: u64| outage.from.at < at && at < healed;
                 if let Some(asked) = asked.filter(|asked| within(asked.at) && within(grant.granted.at)) {
                     let message = format!(
                         "{} was elected in {} while the store answered nobody",
-                        index.who(grant.process),
-                        rules::title(thing),
+                        index.process_name(grant.process),
+                        rules::title(object),
                     );
-                    return Err(Broken::new(message, [outage.from, asked, grant.granted]));
+                    return Err(Finding::new(message, [outage.from, asked, grant.granted]));
                 }
             }
         }
@@ -222,9 +237,9 @@ pub(super) const E7_NO_GHOST_LEADER: Invariant = Invariant {
     judge: no_ghost_leader,
 };
 
-fn no_ghost_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    rules::nothing_after_giving_up(index, Recipe::Election)?;
-    rules::nothing_left_behind(index, bounds, Recipe::Election)
+fn no_ghost_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    rules::no_grant_after_giving_up(index, Recipe::Election)?;
+    rules::no_orphans(index, bounds, Recipe::Election)
 }
 
 /// E8: no flapping: nobody loses leadership for nothing.
@@ -235,22 +250,22 @@ pub(super) const E8_NO_FLAPPING: Invariant = Invariant {
     judge: no_flapping,
 };
 
-fn no_flapping(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn no_flapping(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
     let settled = calm.saturating_add(bounds.recovery);
-    for thing in rules::things(&index.holding, Recipe::Election) {
-        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+    for object in rules::objects(index, Recipe::Election) {
+        for grant in index.grants_of(object) {
             let over = index.cluster.processes[grant.process].over;
             let Some((EndReason::Lost | EndReason::Expired, ended)) = grant.ended else { continue };
             let by_itself = over.is_some_and(|over| over.at <= ended.at);
-            if grant.until > settled && !by_itself && index.cluster.is_well(grant.process) {
+            if grant.until > settled && !by_itself && index.cluster.is_healthy(grant.process) {
                 let message = format!(
                     "{} lost {} in term {}, though nothing had been disturbed since {calm}",
-                    index.who(grant.process),
-                    rules::title(thing),
+                    index.process_name(grant.process),
+                    rules::title(object),
                     grant.token,
                 );
-                return Err(Broken::new(message, grant.proof()));
+                return Err(Finding::new(message, grant.proof()));
             }
         }
     }

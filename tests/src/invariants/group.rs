@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::Invariant;
 use super::bounds::Bounds;
-use super::index::{Group, Index, Mark, Stay, View, Watcher};
-use super::violation::Broken;
+use super::index::{Group, Index, Mark, Membership, View, Watcher};
+use super::violation::Finding;
 use crate::history::Shown;
 
 /// M1: the views of a watcher are numbered without a gap, or it is told everything anew.
@@ -16,16 +16,16 @@ pub(super) const M1_VIEWS_NUMBERED: Invariant = Invariant {
     judge: views_numbered,
 };
 
-fn views_numbered(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn views_numbered(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     for group in &index.groups.groups {
         for watcher in &group.watchers {
             let mut last: Option<&View<'_>> = None;
             for view in &watcher.views {
-                if let Some(what) = wrong(last, view) {
-                    let (name, who) = (title(group), index.who(watcher.process));
+                if let Some(what) = wrong_view(last, view) {
+                    let (name, who) = (title(group), index.process_name(watcher.process));
                     let message = format!("of {name} {who} was told view {}, which {what}", view.number);
                     let marks = last.into_iter().chain([view]).map(|view| view.mark);
-                    return Err(Broken::new(message, marks));
+                    return Err(Finding::new(message, marks));
                 }
                 last = Some(view);
             }
@@ -34,7 +34,7 @@ fn views_numbered(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
     Ok(())
 }
 
-fn wrong(last: Option<&View<'_>>, view: &View<'_>) -> Option<&'static str> {
+fn wrong_view(last: Option<&View<'_>>, view: &View<'_>) -> Option<&'static str> {
     let mut nodes: Vec<&str> = view.members.iter().map(|shown| shown.node.as_str()).collect();
     nodes.sort_unstable();
     if nodes.windows(2).any(|pair| pair[0] == pair[1]) {
@@ -69,7 +69,7 @@ pub(super) const M2_DEAD_ARE_GONE: Invariant = Invariant {
     judge: dead_are_gone,
 };
 
-fn dead_are_gone(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn dead_are_gone(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(settled) = settled_from(index, bounds) else { return Ok(()) };
     for group in &index.groups.groups {
         for (watcher, end) in healthy_watchers(index, group) {
@@ -92,7 +92,7 @@ fn is_member(
     group: &Group<'_>,
     (watcher, view, until): (&Watcher<'_>, &View<'_>, u64),
     shown: &Shown,
-) -> Result<(), Broken> {
+) -> Result<(), Finding> {
     let (entitled, proof) = entitled(index, group, shown, until);
     let due = settled.max(entitled.saturating_add(bounds.expiry()));
     if until <= due {
@@ -104,21 +104,26 @@ fn is_member(
         shown.node,
         shown.process,
         shown.incarnation,
-        index.who(watcher.process),
+        index.process_name(watcher.process),
     );
-    Err(Broken::new(message, proof.into_iter().chain([view.mark])))
+    Err(Finding::new(message, proof.into_iter().chain([view.mark])))
 }
 
 /// The last instant up to `until` at which the member was one, or wanted to be, and what ended that.
 fn entitled(index: &Index<'_>, group: &Group<'_>, shown: &Shown, until: u64) -> (u64, Option<Mark>) {
     let Some(process) = index.cluster.find(&shown.node, shown.process) else { return (0, None) };
-    let its = |stay: &&Stay| stay.process == process && stay.from.at <= until;
-    let known =
-        group.stays.iter().filter(its).find_map(|stay| stay.end_of(shown.incarnation, &index.cluster));
+    let its = |membership: &&Membership| membership.process == process && membership.from.at <= until;
+    let known = group
+        .memberships
+        .iter()
+        .filter(its)
+        .find_map(|membership| membership.end_of(shown.incarnation, &index.cluster));
     let ends = match known {
         Some(end) => vec![end],
         // Its process was not told of it: any time at which it wanted to be a member explains it.
-        None => group.stays.iter().filter(its).map(|stay| stay.ended(&index.cluster)).collect(),
+        None => {
+            group.memberships.iter().filter(its).map(|membership| membership.ended(&index.cluster)).collect()
+        }
     };
     let spans = ends.into_iter().map(|end| (end.map_or(until, |mark| mark.at.min(until)), end));
     spans.max_by_key(|(at, _)| *at).unwrap_or((0, None))
@@ -132,47 +137,49 @@ pub(super) const M3_NOBODY_REMOVED: Invariant = Invariant {
     judge: nobody_removed,
 };
 
-fn nobody_removed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn nobody_removed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(settled) = settled_from(index, bounds) else { return Ok(()) };
     for group in &index.groups.groups {
         for (watcher, _) in healthy_watchers(index, group) {
-            nobody_goes(index, settled, group, watcher)?;
+            members_stay_in_view(index, settled, group, watcher)?;
         }
     }
     Ok(())
 }
 
-fn nobody_goes(
+fn members_stay_in_view(
     index: &Index<'_>,
     settled: u64,
     group: &Group<'_>,
     watcher: &Watcher<'_>,
-) -> Result<(), Broken> {
+) -> Result<(), Finding> {
     for pair in watcher.views.windows(2) {
         let [before, after] = pair else { continue };
         if after.mark.at <= settled {
             continue;
         }
         for shown in before.members {
-            let stays = after.get(&shown.node).is_some_and(|other| other.incarnation == shown.incarnation);
+            let is_shown = after.get(&shown.node).is_some_and(|other| other.incarnation == shown.incarnation);
             let process = index.cluster.find(&shown.node, shown.process);
-            let mut members = healthy_stays(index, group);
-            let is_member = members.any(|stay| {
+            let mut members = healthy_memberships(index, group);
+            let is_member = members.any(|membership| {
                 let held =
-                    stay.joined.iter().position(|(other, _)| *other == shown.incarnation).is_some_and(|at| {
-                        stay.joined.get(at + 1).is_none_or(|(_, replaced)| replaced.at > settled)
-                    });
-                Some(stay.process) == process && held && stay.until(&index.cluster) > after.mark.at
+                    membership.joined.iter().position(|(other, _)| *other == shown.incarnation).is_some_and(
+                        |at| membership.joined.get(at + 1).is_none_or(|(_, replaced)| replaced.at > settled),
+                    );
+                Some(membership.process) == process
+                    && held
+                    && membership.until(&index.cluster) > after.mark.at
             });
-            if is_member && !stays {
+            if is_member && !is_shown {
                 let message = format!(
                     "{} told {} that {} is gone as incarnation {}, though nothing had been disturbed since it joined and it did not leave",
                     title(group),
-                    index.who(watcher.process),
+                    index.process_name(watcher.process),
                     shown.node,
                     shown.incarnation,
                 );
-                return Err(Broken::new(message, [before.mark, after.mark]));
+                return Err(Finding::new(message, [before.mark, after.mark]));
             }
         }
     }
@@ -187,7 +194,7 @@ pub(super) const M4_VIEWS_AGREE: Invariant = Invariant {
     judge: views_agree,
 };
 
-fn views_agree(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn views_agree(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(settled) = settled_from(index, bounds) else { return Ok(()) };
     for group in &index.groups.groups {
         let quiet = changed(index, group).saturating_add(bounds.visible);
@@ -206,10 +213,10 @@ fn views_agree(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
                 let message = format!(
                     "{} looks different to {} and to {} in the end",
                     title(group),
-                    index.who(one.process),
-                    index.who(other.process),
+                    index.process_name(one.process),
+                    index.process_name(other.process),
                 );
-                return Err(Broken::new(message, [view.mark, its_view.mark]));
+                return Err(Finding::new(message, [view.mark, its_view.mark]));
             }
         }
     }
@@ -218,9 +225,9 @@ fn views_agree(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
 
 /// When a member did something, or ended, for the last time. What a dead one leaves is gone later: see M2.
 fn changed(index: &Index<'_>, group: &Group<'_>) -> u64 {
-    let marks = group.stays.iter().flat_map(|stay| {
-        let told = stay.joined.iter().chain(&stay.updates).map(|(_, mark)| *mark);
-        told.chain([stay.from]).chain(stay.left).chain(stay.ended(&index.cluster))
+    let marks = group.memberships.iter().flat_map(|membership| {
+        let told = membership.joined.iter().chain(&membership.updates).map(|(_, mark)| *mark);
+        told.chain([membership.from]).chain(membership.left).chain(membership.ended(&index.cluster))
     });
     marks.map(|mark| mark.at).max().unwrap_or(0)
 }
@@ -239,9 +246,9 @@ pub(super) const M5_INCARNATIONS_GROW: Invariant = Invariant {
     judge: incarnations_grow,
 };
 
-fn incarnations_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn incarnations_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     for group in &index.groups.groups {
-        one_life_each(index, group)?;
+        joins_grow(index, group)?;
         for watcher in &group.watchers {
             goes_forward(index, group, watcher)?;
         }
@@ -250,18 +257,21 @@ fn incarnations_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
 }
 
 /// What members were told themselves.
-fn one_life_each(index: &Index<'_>, group: &Group<'_>) -> Result<(), Broken> {
+fn joins_grow(index: &Index<'_>, group: &Group<'_>) -> Result<(), Finding> {
     let mut newest: BTreeMap<usize, Vec<(u64, usize, Mark)>> = BTreeMap::new();
     let mut owners: BTreeMap<u64, (usize, Mark)> = BTreeMap::new();
-    let joined = group.stays.iter().flat_map(|stay| stay.joined.iter().map(move |joined| (stay, *joined)));
+    let joined = group
+        .memberships
+        .iter()
+        .flat_map(|membership| membership.joined.iter().map(move |joined| (membership, *joined)));
     let mut joined: Vec<_> = joined.collect();
     joined.sort_by_key(|(_, (_, mark))| (mark.at, mark.record));
-    for (stay, (incarnation, mark)) in joined {
-        let node = index.cluster.processes[stay.process].node;
+    for (membership, (incarnation, mark)) in joined {
+        let node = index.cluster.processes[membership.process].node;
         let broken = |what: String, other: Mark| {
-            let who = index.who(stay.process);
+            let who = index.process_name(membership.process);
             let message = format!("{who} joined {} as incarnation {incarnation}, {what}", title(group));
-            Err(Broken::new(message, [other, mark]))
+            Err(Finding::new(message, [other, mark]))
         };
         if let Some((other, its)) = owners.insert(incarnation, (node, mark))
             && other != node
@@ -270,20 +280,21 @@ fn one_life_each(index: &Index<'_>, group: &Group<'_>) -> Result<(), Broken> {
         }
         // A process that was frozen may be told of its own life after a later one has begun.
         let before = newest.entry(node).or_default();
-        let mut earlier =
-            before.iter().filter(|(_, process, its)| *process == stay.process || its.at <= stay.from.at);
+        let mut earlier = before
+            .iter()
+            .filter(|(_, process, its)| *process == membership.process || its.at <= membership.from.at);
         if let Some((other, _, its)) = earlier.find(|(other, ..)| incarnation <= *other) {
             return broken(format!("which is not larger than {other} before"), *its);
         }
-        before.push((incarnation, stay.process, mark));
+        before.push((incarnation, membership.process, mark));
     }
     Ok(())
 }
 
 /// What a watcher is shown. A store that forgot its newest commits shows older ones, once per discontinuity.
-fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Result<(), Broken> {
+fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Result<(), Finding> {
     let mut newest: BTreeMap<&str, (u64, u64, Mark)> = BTreeMap::new();
-    let mut forgiven = BTreeMap::<&str, usize>::new();
+    let mut excused = BTreeMap::<&str, usize>::new();
     for view in &watcher.views {
         for shown in view.members {
             let seen = (shown.incarnation, shown.process, view.mark);
@@ -294,20 +305,20 @@ fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> 
             if !is_back && !is_split {
                 continue;
             }
-            let forgot = index.log.discontinuities.iter().filter(|forgot| forgot.at <= view.mark.at).count();
-            let forgiven = forgiven.entry(&shown.node).or_default();
-            if *forgiven >= forgot {
+            let rollbacks = index.log.rollbacks_until(view.mark.at);
+            let excused = excused.entry(&shown.node).or_default();
+            if *excused >= rollbacks {
                 let message = format!(
                     "{} showed {} incarnation {} of {}/{} after incarnation {incarnation} of its life {process}",
                     title(group),
-                    index.who(watcher.process),
+                    index.process_name(watcher.process),
                     shown.incarnation,
                     shown.node,
                     shown.process,
                 );
-                return Err(Broken::new(message, [mark, view.mark]));
+                return Err(Finding::new(message, [mark, view.mark]));
             }
-            *forgiven += 1;
+            *excused += 1;
         }
     }
     Ok(())
@@ -321,23 +332,25 @@ pub(super) const M6_JOINS_ARE_SEEN: Invariant = Invariant {
     judge: joins_are_seen,
 };
 
-fn joins_are_seen(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn joins_are_seen(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(settled) = settled_from(index, bounds) else { return Ok(()) };
     for group in &index.groups.groups {
         let name = title(group);
-        for stay in healthy_stays(index, group) {
-            let until = stay.until(&index.cluster).min(index.end());
-            let Some((incarnation, joined)) = stay.joined.last().copied() else {
+        for membership in healthy_memberships(index, group) {
+            let until = membership.until(&index.cluster).min(index.end());
+            let Some((incarnation, joined)) = membership.joined.last().copied() else {
                 // It may have to wait for the end of its node's last life.
-                let due = settled.max(stay.from.at.saturating_add(bounds.recovery));
+                let due = settled.max(membership.from.at.saturating_add(bounds.recovery));
                 if until > due {
-                    let message =
-                        format!("{} did not become a member of {name} by {due}", index.who(stay.process));
-                    return Err(Broken::new(message, [stay.from]));
+                    let message = format!(
+                        "{} did not become a member of {name} by {due}",
+                        index.process_name(membership.process)
+                    );
+                    return Err(Finding::new(message, [membership.from]));
                 }
                 continue;
             };
-            let process = &index.cluster.processes[stay.process];
+            let process = &index.cluster.processes[membership.process];
             for (watcher, end) in healthy_watchers(index, group) {
                 let Some(first) = watcher.views.first() else { continue };
                 let due = visible_by(bounds, settled, first.mark.at, joined.at);
@@ -350,10 +363,10 @@ fn joins_are_seen(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
                 if let Some((view, _)) = missing {
                     let message = format!(
                         "{name} did not show {} as incarnation {incarnation} to {} after {due}",
-                        index.who(stay.process),
-                        index.who(watcher.process),
+                        index.process_name(membership.process),
+                        index.process_name(watcher.process),
                     );
-                    return Err(Broken::new(message, [joined, view.mark]));
+                    return Err(Finding::new(message, [joined, view.mark]));
                 }
             }
         }
@@ -369,7 +382,7 @@ pub(super) const M7_UPDATES_LAST: Invariant = Invariant {
     judge: updates_last,
 };
 
-fn updates_last(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn updates_last(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     for group in &index.groups.groups {
         for watcher in &group.watchers {
             never_back(index, group, watcher)?;
@@ -382,9 +395,9 @@ fn updates_last(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
 }
 
 /// A store that forgot its newest commits shows older ones, once per discontinuity.
-fn never_back(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Result<(), Broken> {
+fn never_back(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Result<(), Finding> {
     let mut newest: BTreeMap<(&str, u64), (u64, Mark)> = BTreeMap::new();
-    let mut forgiven = BTreeMap::<&str, usize>::new();
+    let mut excused = BTreeMap::<&str, usize>::new();
     for view in &watcher.views {
         for shown in view.members {
             let seen = (shown.version, view.mark);
@@ -392,32 +405,32 @@ fn never_back(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Re
             if version <= shown.version {
                 continue;
             }
-            let forgot = index.log.discontinuities.iter().filter(|forgot| forgot.at <= view.mark.at).count();
-            let forgiven = forgiven.entry(&shown.node).or_default();
-            if *forgiven >= forgot {
+            let rollbacks = index.log.rollbacks_until(view.mark.at);
+            let excused = excused.entry(&shown.node).or_default();
+            if *excused >= rollbacks {
                 let message = format!(
                     "{} showed {} version {} of {} after version {version}",
                     title(group),
-                    index.who(watcher.process),
+                    index.process_name(watcher.process),
                     shown.version,
                     shown.node,
                 );
-                return Err(Broken::new(message, [mark, view.mark]));
+                return Err(Finding::new(message, [mark, view.mark]));
             }
-            *forgiven += 1;
+            *excused += 1;
         }
     }
     Ok(())
 }
 
-fn all_is_seen(index: &Index<'_>, bounds: &Bounds, settled: u64, group: &Group<'_>) -> Result<(), Broken> {
-    for stay in healthy_stays(index, group) {
-        let process = &index.cluster.processes[stay.process];
-        for (version, stored) in &stay.updates {
+fn all_is_seen(index: &Index<'_>, bounds: &Bounds, settled: u64, group: &Group<'_>) -> Result<(), Finding> {
+    for membership in healthy_memberships(index, group) {
+        let process = &index.cluster.processes[membership.process];
+        for (version, stored) in &membership.updates {
             for (watcher, end) in healthy_watchers(index, group) {
                 let Some(first) = watcher.views.first() else { continue };
                 let due = visible_by(bounds, settled, first.mark.at, stored.at);
-                if due > end.min(stay.until(&index.cluster)) {
+                if due > end.min(membership.until(&index.cluster)) {
                     continue;
                 }
                 let Some(view) = watcher.at(due) else { continue };
@@ -429,10 +442,10 @@ fn all_is_seen(index: &Index<'_>, bounds: &Bounds, settled: u64, group: &Group<'
                         "{} still showed version {} of {} to {} at {due}, though it was told that {version} is stored",
                         title(group),
                         older.version,
-                        index.who(stay.process),
-                        index.who(watcher.process),
+                        index.process_name(membership.process),
+                        index.process_name(watcher.process),
                     );
-                    return Err(Broken::new(message, [*stored, view.mark]));
+                    return Err(Finding::new(message, [*stored, view.mark]));
                 }
             }
         }
@@ -455,7 +468,7 @@ fn healthy_watchers<'i, 'a>(
     index: &'i Index<'a>,
     group: &'i Group<'a>,
 ) -> impl Iterator<Item = (&'i Watcher<'a>, u64)> {
-    let well = group.watchers.iter().filter(|watcher| index.cluster.is_well(watcher.process));
+    let well = group.watchers.iter().filter(|watcher| index.cluster.is_healthy(watcher.process));
     well.map(|watcher| {
         let over = index.cluster.processes[watcher.process].over;
         (watcher, over.map_or(index.end(), |over| over.at))
@@ -463,8 +476,11 @@ fn healthy_watchers<'i, 'a>(
 }
 
 /// The stays of processes that are well once the run is calm.
-fn healthy_stays<'i>(index: &'i Index<'_>, group: &'i Group<'_>) -> impl Iterator<Item = &'i Stay> {
-    group.stays.iter().filter(|stay| index.cluster.is_well(stay.process))
+fn healthy_memberships<'i>(
+    index: &'i Index<'_>,
+    group: &'i Group<'_>,
+) -> impl Iterator<Item = &'i Membership> {
+    group.memberships.iter().filter(|membership| index.cluster.is_healthy(membership.process))
 }
 
 /// When a watcher that was told something for the first time at `first` has to know what happened at `happened`.

@@ -1,9 +1,9 @@
 //! The invariants of locks.
 
 use super::bounds::Bounds;
-use super::index::{Call, Grant, Index, Mark, Owned, Thing, Write};
+use super::index::{Call, Grant, Index, Mark, Object, Owned, Write};
 use super::linearizability::{FencedMutexModel, MutexOperation, Timed, Verdict, check};
-use super::violation::Broken;
+use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::{Answer, Recipe};
 
@@ -15,7 +15,7 @@ pub(super) const L1_TOKENS_GROW: Invariant = Invariant {
     judge: tokens_grow,
 };
 
-fn tokens_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn tokens_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     rules::tokens_grow(index, Recipe::Mutex)
 }
 
@@ -27,8 +27,8 @@ pub(super) const L2_FENCED_EXCLUSION: Invariant = Invariant {
     judge: fenced_exclusion,
 };
 
-fn fenced_exclusion(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
-    for resource in &index.sightings.resources {
+fn fenced_exclusion(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
+    for resource in &index.observations.resources {
         let mut counter = Counter::default();
         let mut newest: Option<&Write> = None;
         for write in &resource.writes {
@@ -38,13 +38,13 @@ fn fenced_exclusion(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
                         "resource {:?} accepted a write with token {} after one with token {}",
                         resource.name, write.token, newest.token
                     );
-                    return Err(Broken::new(message, [newest.mark, write.mark]));
+                    return Err(Finding::new(message, [newest.mark, write.mark]));
                 }
                 newest = Some(write);
             }
             if let Some(what) = counter.count(write) {
                 let message = format!("counter {:?} {what}", resource.name);
-                return Err(Broken::new(
+                return Err(Finding::new(
                     message,
                     counter.last.map(|(_, mark)| mark).into_iter().chain([write.mark]),
                 ));
@@ -99,8 +99,8 @@ pub(super) const L3_LEASE_EXCLUSION: Invariant = Invariant {
     judge: lease_exclusion,
 };
 
-fn lease_exclusion(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    if bounds.exclusive_in_time { rules::nobody_overlaps(index, Recipe::Mutex) } else { Ok(()) }
+fn lease_exclusion(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    if bounds.exclusive_in_time { rules::grants_do_not_overlap(index, Recipe::Mutex) } else { Ok(()) }
 }
 
 /// L4: whoever loses a lock is told in time, without any contact to the backend.
@@ -111,13 +111,13 @@ pub(super) const L4_LOSS_NOTICED: Invariant = Invariant {
     judge: loss_noticed,
 };
 
-fn loss_noticed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn loss_noticed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     rules::losses_are_noticed(index, bounds, Recipe::Mutex)?;
     rules::losses_are_noticed(index, bounds, Recipe::Shared)
 }
 
 /// How many places of one process can be in front of another's without being granted yet.
-const PLACES_AHEAD: usize = 2;
+const ENTRIES_AHEAD: usize = 2;
 
 /// L5: waiters get the lock, in order.
 ///
@@ -131,39 +131,39 @@ pub(super) const L5_WAITERS_SERVED: Invariant = Invariant {
     judge: waiters_served,
 };
 
-fn waiters_served(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    rules::somebody_is_served(index, bounds, Recipe::Mutex)?;
-    rules::somebody_is_served(index, bounds, Recipe::Shared)?;
-    for thing in rules::things(&index.holding, Recipe::Mutex) {
-        callers_in_order(index, bounds, thing)?;
-        nobody_is_overtaken(index, bounds, thing)?;
+fn waiters_served(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    rules::free_objects_are_granted(index, bounds, Recipe::Mutex)?;
+    rules::free_objects_are_granted(index, bounds, Recipe::Shared)?;
+    for object in rules::objects(index, Recipe::Mutex) {
+        callers_in_order(index, bounds, object)?;
+        overtaking_is_bounded(index, bounds, object)?;
     }
     Ok(())
 }
 
 /// No caller is granted before another of its process that asked earlier and still waits.
-fn callers_in_order(index: &Index<'_>, bounds: &Bounds, thing: &Thing<'_>) -> Result<(), Broken> {
+fn callers_in_order(index: &Index<'_>, bounds: &Bounds, object: &Object<'_>) -> Result<(), Finding> {
     let calls = &index.holding.calls;
     // Calls before this one no longer wait.
     let mut oldest = 0;
-    for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
-        while oldest < thing.calls.len() && calls[thing.calls[oldest]].until < grant.granted.at {
+    for grant in index.grants_of(object) {
+        while oldest < object.calls.len() && calls[object.calls[oldest]].until < grant.granted.at {
             oldest += 1;
         }
         let Some(served) = grant.call.map(|call| &calls[call]) else { continue };
         let before = |call: &&Call| call.asked.at.saturating_add(bounds.call_order) < served.asked.at;
-        let ahead = thing.calls[oldest..].iter().map(|number| &calls[*number]).take_while(before);
+        let ahead = object.calls[oldest..].iter().map(|number| &calls[*number]).take_while(before);
         let skipped = |call: &Call| call.process == served.process && call.until > grant.granted.at;
         for call in ahead {
             if skipped(call) {
                 let message = format!(
                     "{} served a caller of {} that asked at {} before one that asked at {} and still waited",
-                    index.who(call.process),
-                    rules::title(thing),
+                    index.process_name(call.process),
+                    rules::title(object),
                     served.asked.at,
                     call.asked.at,
                 );
-                return Err(Broken::new(message, [call.asked, served.asked, grant.granted]));
+                return Err(Finding::new(message, [call.asked, served.asked, grant.granted]));
             }
         }
     }
@@ -171,30 +171,30 @@ fn callers_in_order(index: &Index<'_>, bounds: &Bounds, thing: &Thing<'_>) -> Re
 }
 
 /// While the oldest caller of a process waits, no other process is granted more than the places that it had in front.
-fn nobody_is_overtaken(index: &Index<'_>, bounds: &Bounds, thing: &Thing<'_>) -> Result<(), Broken> {
+fn overtaking_is_bounded(index: &Index<'_>, bounds: &Bounds, object: &Object<'_>) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
     let calls = &index.holding.calls;
-    for call in thing.calls.iter().map(|number| &calls[*number]) {
-        let during = rules::granted_between(index, thing, call.asked.at.max(calm), call.until);
+    for call in object.calls.iter().map(|number| &calls[*number]) {
+        let during = rules::granted_between(index, object, call.asked.at.max(calm), call.until);
         // Most calls are short, and nothing more has to be computed for them.
-        if during.len() <= PLACES_AHEAD || !index.cluster.is_well(call.process) {
+        if during.len() <= ENTRIES_AHEAD || !index.cluster.is_healthy(call.process) {
             continue;
         }
-        let from = rules::queued_from(index, thing, call).max(calm).saturating_add(bounds.commit_time);
+        let from = rules::queued_from(index, object, call).max(calm).saturating_add(bounds.commit_time);
         let mut overtakers: Vec<usize> = Vec::new();
-        for grant in rules::granted_between(index, thing, from, call.until) {
+        for grant in rules::granted_between(index, object, from, call.until) {
             let grant = &index.holding.grants[*grant];
             overtakers.push(grant.process);
             let times = overtakers.iter().filter(|process| **process == grant.process).count();
-            if times > PLACES_AHEAD {
+            if times > ENTRIES_AHEAD {
                 let message = format!(
                     "{} waited for {} since {} and {} was granted it {times} times meanwhile",
-                    index.who(call.process),
-                    rules::title(thing),
+                    index.process_name(call.process),
+                    rules::title(object),
                     call.asked.at,
-                    index.who(grant.process),
+                    index.process_name(grant.process),
                 );
-                return Err(Broken::new(message, [call.asked, grant.granted]));
+                return Err(Finding::new(message, [call.asked, grant.granted]));
             }
         }
     }
@@ -209,11 +209,11 @@ pub(super) const L6_NO_GHOST_HOLDER: Invariant = Invariant {
     judge: no_ghost_holder,
 };
 
-fn no_ghost_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn no_ghost_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     for recipe in [Recipe::Mutex, Recipe::Shared] {
-        rules::nothing_after_giving_up(index, recipe)?;
-        rules::nobody_is_granted_twice(index, recipe)?;
-        rules::nothing_left_behind(index, bounds, recipe)?;
+        rules::no_grant_after_giving_up(index, recipe)?;
+        rules::calls_are_granted_once(index, recipe)?;
+        rules::no_orphans(index, bounds, recipe)?;
     }
     Ok(())
 }
@@ -229,10 +229,10 @@ pub(super) const L7_STALE_CHANGES_NOTHING: Invariant = Invariant {
     judge: stale_changes_nothing,
 };
 
-fn stale_changes_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    rules::the_ended_stay_ended(index, Recipe::Mutex)?;
+fn stale_changes_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    rules::ended_grants_stay_ended(index, Recipe::Mutex)?;
     for owned in &index.log.owned {
-        if index.holding.thing_of(&owned.key.collection).is_some() {
+        if index.holding.object_of(&owned.key.collection).is_some() {
             touched_by_its_owner_only(index, owned)?;
             not_deleted_while_held(index, bounds, owned)?;
         }
@@ -240,44 +240,45 @@ fn stale_changes_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broke
     Ok(())
 }
 
-fn touched_by_its_owner_only(index: &Index<'_>, owned: &Owned<'_>) -> Result<(), Broken> {
+fn touched_by_its_owner_only(index: &Index<'_>, owned: &Owned<'_>) -> Result<(), Finding> {
     let sessions = &index.log.sessions;
     let node =
-        |session: usize| sessions[session].opened.map(|(process, ..)| index.cluster.processes[process].node);
+        |session: usize| sessions[session].opened.map(|opened| index.cluster.processes[opened.process].node);
     let deleted = owned.gone.and_then(|(mark, by)| Some((mark, by?)));
     for (mark, by) in owned.touched.into_iter().chain(deleted) {
         // A node may clean up behind a session of its own that is over.
-        let stranger = by != owned.session && node(by).is_none_or(|other| node(owned.session) != Some(other));
-        if stranger {
+        let is_foreign =
+            by != owned.session && node(by).is_none_or(|other| node(owned.session) != Some(other));
+        if is_foreign {
             let message = format!(
                 "session {} changed {:?} in {:?}, which session {} owned",
                 sessions[by].name, owned.key.name, owned.key.collection, sessions[owned.session].name
             );
-            return Err(Broken::new(message, [owned.born, mark]));
+            return Err(Finding::new(message, [owned.born, mark]));
         }
     }
     Ok(())
 }
 
-fn not_deleted_while_held(index: &Index<'_>, bounds: &Bounds, owned: &Owned<'_>) -> Result<(), Broken> {
+fn not_deleted_while_held(index: &Index<'_>, bounds: &Bounds, owned: &Owned<'_>) -> Result<(), Finding> {
     // An expiry, and an administrator, are not a release.
     let Some((gone, Some(_))) = owned.gone else { return Ok(()) };
-    let Some(thing) = index.holding.thing_of(&owned.key.collection) else { return Ok(()) };
-    let thing = &index.holding.things[thing];
-    if thing.recipe == Recipe::Election && !owned.key.collection.ends_with("/record") {
+    let Some(object) = index.holding.object_of(&owned.key.collection) else { return Ok(()) };
+    let object = &index.holding.objects[object];
+    if object.recipe == Recipe::Election && !owned.key.collection.ends_with("/record") {
         return Ok(());
     }
     let token = owned.created.saturating_add(bounds.token_base);
-    let mut grants = thing.grants.iter().map(|number| &index.holding.grants[*number]);
+    let mut grants = index.grants_of(object);
     if let Some(grant) =
-        grants.find(|grant| grant.token == token && grant.until > gone.at && !grant.is_stillborn())
+        grants.find(|grant| grant.token == token && grant.until > gone.at && !grant.is_expired_on_delivery())
     {
         let message = format!(
             "the entry behind token {token} of {} was deleted while {} still held it",
-            rules::title(thing),
-            index.who(grant.process),
+            rules::title(object),
+            index.process_name(grant.process),
         );
-        return Err(Broken::new(message, grant.proof().chain([gone])));
+        return Err(Finding::new(message, grant.proof().chain([gone])));
     }
     Ok(())
 }
@@ -293,26 +294,26 @@ pub(super) const L8_LOCK_LINEARIZABLE: Invariant = Invariant {
     judge: lock_linearizable,
 };
 
-fn lock_linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn lock_linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     if !bounds.exclusive_in_time {
         return Ok(());
     }
-    for thing in rules::things(&index.holding, Recipe::Mutex) {
-        let (operations, marks) = operations(index, thing);
+    for object in rules::objects(index, Recipe::Mutex) {
+        let (operations, marks) = operations(index, object);
         match check(&FencedMutexModel, &operations, bounds.search_steps) {
             Verdict::Linearizable => {}
             Verdict::Impossible { stuck_at } => {
                 let message = format!(
                     "no order of the grants and releases of {} explains {:?}",
-                    rules::title(thing),
+                    rules::title(object),
                     operations[stuck_at].operation
                 );
-                return Err(Broken::new(message, [marks[stuck_at]]));
+                return Err(Finding::new(message, [marks[stuck_at]]));
             }
             Verdict::Undecided => {
-                return Err(Broken::undecided(format!(
+                return Err(Finding::undecided(format!(
                     "whether the history of {} can be put in order was not decided in {} steps",
-                    rules::title(thing),
+                    rules::title(object),
                     bounds.search_steps
                 )));
             }
@@ -323,10 +324,10 @@ fn lock_linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
 
 /// Acquired between the question and the grant; given up between the end of the belief and the answer to the release, which never comes
 /// after an expiry or a crash.
-fn operations(index: &Index<'_>, thing: &Thing<'_>) -> (Vec<Timed<MutexOperation>>, Vec<Mark>) {
-    let mut operations = Vec::with_capacity(2 * thing.grants.len());
-    let mut marks = Vec::with_capacity(2 * thing.grants.len());
-    for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+fn operations(index: &Index<'_>, object: &Object<'_>) -> (Vec<Timed<MutexOperation>>, Vec<Mark>) {
+    let mut operations = Vec::with_capacity(2 * object.grants.len());
+    let mut marks = Vec::with_capacity(2 * object.grants.len());
+    for grant in index.grants_of(object) {
         let asked = grant.call.map_or(grant.granted, |call| index.holding.calls[call].asked);
         let token = grant.token;
         operations.push(Timed::new(asked.at, grant.granted.at, MutexOperation::Acquire { token }));
@@ -355,14 +356,14 @@ pub(super) const L9_SHARES_FIT: Invariant = Invariant {
     judge: shares_fit,
 };
 
-fn shares_fit(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn shares_fit(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     if !bounds.exclusive_in_time {
         return Ok(());
     }
-    for thing in rules::things(&index.holding, Recipe::Shared) {
+    for object in rules::objects(index, Recipe::Shared) {
         let mut held: Vec<&Grant> = Vec::new();
-        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
-            if grant.is_stillborn() {
+        for grant in index.grants_of(object) {
+            if grant.is_expired_on_delivery() {
                 continue;
             }
             // They may touch.
@@ -374,14 +375,14 @@ fn shares_fit(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
             if used > permits {
                 let message = format!(
                     "of {} {used} were held where there are {permits}, from {} on, when {} was granted {} with token {}",
-                    rules::title(thing),
+                    rules::title(object),
                     grant.granted.at,
-                    index.who(grant.process),
+                    index.process_name(grant.process),
                     grant.weight,
                     grant.token,
                 );
                 let proof: Vec<Mark> = held.iter().flat_map(|grant| grant.proof()).collect();
-                return Err(Broken::new(message, proof));
+                return Err(Finding::new(message, proof));
             }
         }
     }
@@ -399,22 +400,22 @@ pub(super) const L10_SHARED_TOKENS: Invariant = Invariant {
     judge: shared_tokens,
 };
 
-fn shared_tokens(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
-    for thing in rules::things(&index.holding, Recipe::Shared) {
-        for (place, number) in thing.grants.iter().enumerate() {
+fn shared_tokens(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
+    for object in rules::objects(index, Recipe::Shared) {
+        for (position, number) in object.grants.iter().enumerate() {
             let grant = &index.holding.grants[*number];
-            let before = thing.grants[..place].iter().map(|number| &index.holding.grants[*number]);
+            let before = object.grants[..position].iter().map(|number| &index.holding.grants[*number]);
             for other in before {
-                if let Some(how) = wrong(other, grant) {
+                if let Some(how) = wrong_token(other, grant) {
                     let message = format!(
                         "{} was granted to {} with token {}, which {how} that of {}, {}",
-                        rules::title(thing),
-                        index.who(grant.process),
+                        rules::title(object),
+                        index.process_name(grant.process),
                         grant.token,
-                        index.who(other.process),
+                        index.process_name(other.process),
                         other.token,
                     );
-                    return Err(Broken::new(message, [other.granted, grant.granted]));
+                    return Err(Finding::new(message, [other.granted, grant.granted]));
                 }
             }
         }
@@ -423,15 +424,15 @@ fn shared_tokens(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
 }
 
 /// What is wrong with the token of `grant` after `other` was granted.
-fn wrong(other: &Grant, grant: &Grant) -> Option<&'static str> {
+fn wrong_token(other: &Grant, grant: &Grant) -> Option<&'static str> {
     if grant.token == other.token {
-        return (!grant.goes_on_from(other)).then_some("is");
+        return (!grant.is_downgrade_of(other)).then_some("is");
     }
     // One that was told of its grant too late never believed in it, so its token may be an older one.
-    if grant.token > other.token || grant.is_stillborn() {
+    if grant.token > other.token || grant.is_expired_on_delivery() {
         return None;
     }
-    (!grant.goes_with(other)).then_some("is not larger than")
+    (!grant.is_compatible_with(other)).then_some("is not larger than")
 }
 
 /// L11: nobody is let past somebody who waits, so that neither writers nor those who want many permits starve.
@@ -445,38 +446,38 @@ pub(super) const L11_NOBODY_STARVES: Invariant = Invariant {
     judge: nobody_starves,
 };
 
-fn nobody_starves(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn nobody_starves(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
-    for thing in rules::things(&index.holding, Recipe::Shared) {
-        for number in &thing.calls {
+    for object in rules::objects(index, Recipe::Shared) {
+        for number in &object.calls {
             let call = &index.holding.calls[*number];
-            if index.cluster.is_well(call.process) {
-                nobody_passes(index, bounds, thing, call, calm)?;
+            if index.cluster.is_healthy(call.process) {
+                no_later_call_passes(index, bounds, object, call, calm)?;
             }
         }
     }
     Ok(())
 }
 
-fn nobody_passes(
+fn no_later_call_passes(
     index: &Index<'_>,
     bounds: &Bounds,
-    thing: &Thing<'_>,
+    object: &Object<'_>,
     call: &Call,
     calm: u64,
-) -> Result<(), Broken> {
-    let asked = rules::queued_from(index, thing, call).max(calm);
+) -> Result<(), Finding> {
+    let asked = rules::queued_from(index, object, call).max(calm);
     let queued = asked.saturating_add(bounds.commit_time);
     let mut times: Vec<(usize, usize)> = Vec::new();
-    for number in rules::granted_between(index, thing, queued, call.until) {
+    for number in rules::granted_between(index, object, queued, call.until) {
         let grant = &index.holding.grants[*number];
-        let same_release = hears_soon(index, call, grant, bounds);
-        if grant.process == call.process || same_release || is_weakened(index, thing, *number) {
+        let same_release = may_share_a_release(index, call, grant, bounds);
+        if grant.process == call.process || same_release || is_downgrade(index, object, *number) {
             continue;
         }
         let at = times.iter().position(|(process, _)| *process == grant.process).unwrap_or(times.len());
         if at == times.len() {
-            times.push((grant.process, waiting(index, thing, grant.process, asked, queued, bounds)));
+            times.push((grant.process, waiting_callers(index, object, grant.process, asked, queued, bounds)));
         }
         let (process, left) = &mut times[at];
         match left.checked_sub(1) {
@@ -484,12 +485,12 @@ fn nobody_passes(
             None => {
                 let message = format!(
                     "{} waited for {} since {}, and {} was granted it for calls that came later",
-                    index.who(call.process),
-                    rules::title(thing),
+                    index.process_name(call.process),
+                    rules::title(object),
                     call.asked.at,
-                    index.who(*process),
+                    index.process_name(*process),
                 );
-                return Err(Broken::new(message, [call.asked, grant.granted]));
+                return Err(Finding::new(message, [call.asked, grant.granted]));
             }
         }
     }
@@ -497,29 +498,29 @@ fn nobody_passes(
 }
 
 /// Whether the caller stopped waiting so soon after `grant` that one release may have admitted both, and the news of it took its time.
-fn hears_soon(index: &Index<'_>, call: &Call, grant: &Grant, bounds: &Bounds) -> bool {
-    let excludes = call.grant.is_some_and(|own| !index.holding.grants[own].goes_with(grant));
+fn may_share_a_release(index: &Index<'_>, call: &Call, grant: &Grant, bounds: &Bounds) -> bool {
+    let excludes = call.grant.is_some_and(|own| !index.holding.grants[own].is_compatible_with(grant));
     !excludes && call.until <= grant.granted.at.saturating_add(bounds.commit_time)
 }
 
 /// Whether it is what its holder had before, as a writer that goes on as a reader: nobody was let past anybody.
-fn is_weakened(index: &Index<'_>, thing: &Thing<'_>, number: usize) -> bool {
+fn is_downgrade(index: &Index<'_>, object: &Object<'_>, number: usize) -> bool {
     let grants = &index.holding.grants;
-    let mut before = thing.grants.iter().take_while(|other| **other != number);
-    before.any(|other| grants[number].goes_on_from(&grants[*other]))
+    let mut before = object.grants.iter().take_while(|other| **other != number);
+    before.any(|other| grants[number].is_downgrade_of(&grants[*other]))
 }
 
 /// How many callers of a process can have had a place when another one queued between two instants. A place that was made for a caller who gave up serves
 /// the next one, for as long as it takes to leave it.
-fn waiting(
+fn waiting_callers(
     index: &Index<'_>,
-    thing: &Thing<'_>,
+    object: &Object<'_>,
     process: usize,
     from: u64,
     to: u64,
     bounds: &Bounds,
 ) -> usize {
-    let calls = thing.calls.iter().map(|number| &index.holding.calls[*number]);
+    let calls = index.calls_of(object);
     let there = |call: &&Call| call.asked.at <= to && call.until.saturating_add(bounds.commit_time) >= from;
     calls.filter(|call| call.process == process).filter(there).count()
 }

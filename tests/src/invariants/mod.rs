@@ -88,7 +88,7 @@ use std::fmt;
 
 use crate::history::History;
 use index::Index;
-use violation::Broken;
+use violation::Finding;
 
 /// Something that must hold in every run.
 #[non_exhaustive]
@@ -99,7 +99,7 @@ pub struct Invariant {
     pub sentence: &'static str,
     /// Which guarantees of the guide and rules of the design it comes from.
     pub guarantees: &'static str,
-    judge: fn(&Index<'_>, &Bounds) -> Result<(), Broken>,
+    judge: fn(&Index<'_>, &Bounds) -> Result<(), Finding>,
 }
 
 impl Invariant {

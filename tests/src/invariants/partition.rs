@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::bounds::Bounds;
-use super::index::{Grant, Index, Mark, Step, Thing};
-use super::violation::Broken;
+use super::index::{Grant, Index, Mark, Object, Step};
+use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::{EndReason, Recipe};
 
@@ -19,30 +19,30 @@ pub(super) const P1_ONE_OWNER: Invariant = Invariant {
     judge: one_owner,
 };
 
-fn one_owner(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn one_owner(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     rules::tokens_grow(index, Recipe::Partition)?;
     if !bounds.exclusive_in_time {
         return Ok(());
     }
-    for thing in rules::things(&index.holding, Recipe::Partition) {
+    for object in rules::objects(index, Recipe::Partition) {
         let mut believed: Vec<&Grant> = Vec::new();
-        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
-            if grant.is_stillborn() {
+        for grant in index.grants_of(object) {
+            if grant.is_expired_on_delivery() {
                 continue;
             }
             // They may touch.
             believed.retain(|other| other.until > grant.granted.at);
-            if let Some(other) = believed.iter().find(|other| !other.goes_with(grant)) {
+            if let Some(other) = believed.iter().find(|other| !other.is_compatible_with(grant)) {
                 let message = format!(
                     "{} was owned by {} with token {} and by {} with token {} at the same time, from {} on",
-                    rules::title(thing),
-                    index.who(other.process),
+                    rules::title(object),
+                    index.process_name(other.process),
                     other.token,
-                    index.who(grant.process),
+                    index.process_name(grant.process),
                     grant.token,
                     grant.granted.at,
                 );
-                return Err(Broken::new(message, other.proof().chain(grant.proof())));
+                return Err(Finding::new(message, other.proof().chain(grant.proof())));
             }
             believed.push(grant);
         }
@@ -58,8 +58,8 @@ pub(super) const P2_EVERY_PARTITION_IS_OWNED: Invariant = Invariant {
     judge: every_partition_is_owned,
 };
 
-fn every_partition_is_owned(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    rules::somebody_is_served(index, bounds, Recipe::Partition)
+fn every_partition_is_owned(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    rules::free_objects_are_granted(index, bounds, Recipe::Partition)
 }
 
 /// P3: what a member has given up, or lost, it does not believe in again, and it is told of what it loses.
@@ -70,10 +70,10 @@ pub(super) const P3_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
     judge: given_up_for_good,
 };
 
-fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    rules::the_ended_stay_ended(index, Recipe::Partition)?;
-    rules::nobody_is_granted_twice(index, Recipe::Partition)?;
-    rules::nothing_after_giving_up(index, Recipe::Partition)?;
+fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    rules::ended_grants_stay_ended(index, Recipe::Partition)?;
+    rules::calls_are_granted_once(index, Recipe::Partition)?;
+    rules::no_grant_after_giving_up(index, Recipe::Partition)?;
     rules::losses_are_noticed(index, bounds, Recipe::Partition)
 }
 
@@ -87,50 +87,55 @@ pub(super) const P4_BALANCED: Invariant = Invariant {
     judge: balanced,
 };
 
-fn balanced(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn balanced(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
     let end = index.end();
     if end < calm.saturating_add(bounds.recovery.saturating_mul(2)) {
         return Ok(());
     }
-    let mut groups: BTreeMap<&str, Vec<&Thing<'_>>> = BTreeMap::new();
-    for thing in rules::things(&index.holding, Recipe::Partition) {
-        groups
-            .entry(thing.name.rsplit_once('/').map_or(thing.name, |(group, _)| group))
-            .or_default()
-            .push(thing);
-    }
-    for (group, partitions) in groups {
+    for (group, partitions) in by_group(index) {
         let owned = owned_by(index, &partitions, end);
         let (least, most) =
             (owned.iter().min_by_key(|share| share.1.len()), owned.iter().max_by_key(|share| share.1.len()));
-        if let (Some((poor, few)), Some((rich, many))) = (least, most)
+        if let (Some((least_loaded, few)), Some((most_loaded, many))) = (least, most)
             && many.len() > few.len() + 1
         {
             let message = format!(
                 "of the partitions of {group:?}, {} owns {} and {} owns {}, though nothing had been disturbed since {calm}",
-                index.who(*rich),
+                index.process_name(*most_loaded),
                 many.len(),
-                index.who(*poor),
+                index.process_name(*least_loaded),
                 few.len(),
             );
-            return Err(Broken::new(message, many.iter().copied()));
+            return Err(Finding::new(message, many.iter().copied()));
         }
     }
     Ok(())
 }
 
+/// The partitions of each group. The history names a partition `<group>/<number>`.
+fn by_group<'i, 'a>(index: &'i Index<'a>) -> BTreeMap<&'a str, Vec<&'i Object<'a>>> {
+    let mut groups: BTreeMap<&str, Vec<&Object<'_>>> = BTreeMap::new();
+    for object in rules::objects(index, Recipe::Partition) {
+        groups
+            .entry(object.name.rsplit_once('/').map_or(object.name, |(group, _)| group))
+            .or_default()
+            .push(object);
+    }
+    groups
+}
+
 /// What each healthy member owns at the end that was one for long enough before.
-fn owned_by(index: &Index<'_>, partitions: &[&Thing<'_>], end: u64) -> BTreeMap<usize, Vec<Mark>> {
+fn owned_by(index: &Index<'_>, partitions: &[&Object<'_>], end: u64) -> BTreeMap<usize, Vec<Mark>> {
     let mut owned: BTreeMap<usize, Vec<Mark>> = BTreeMap::new();
-    for thing in partitions {
-        for call in thing.calls.iter().map(|call| &index.holding.calls[*call]) {
+    for object in partitions {
+        for call in index.calls_of(object) {
             // Whoever still wants the partition, or owns it, is a member.
-            if index.cluster.is_well(call.process) && call.concerned_until > end {
+            if index.cluster.is_healthy(call.process) && call.concerned_until > end {
                 owned.entry(call.process).or_default();
             }
         }
-        for grant in thing.grants.iter().map(|grant| &index.holding.grants[*grant]) {
+        for grant in index.grants_of(object) {
             if grant.until > end
                 && let Some(owned) = owned.get_mut(&grant.process)
             {
@@ -152,15 +157,8 @@ pub(super) const P5_MOVES_ARE_FEW: Invariant = Invariant {
     judge: moves_are_few,
 };
 
-fn moves_are_few(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    let mut groups: BTreeMap<&str, Vec<&Thing<'_>>> = BTreeMap::new();
-    for thing in rules::things(&index.holding, Recipe::Partition) {
-        groups
-            .entry(thing.name.rsplit_once('/').map_or(thing.name, |(group, _)| group))
-            .or_default()
-            .push(thing);
-    }
-    groups.into_values().try_for_each(|things| Group::new(index, things).judge(bounds))
+fn moves_are_few(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    by_group(index).into_values().try_for_each(|objects| Group::new(index, objects).judge(bounds))
 }
 
 /// One process begins or ceases to be a member.
@@ -174,7 +172,7 @@ struct Change {
 /// The partitions of one group, and who was a member of it when.
 struct Group<'i, 'a> {
     index: &'i Index<'a>,
-    things: Vec<&'i Thing<'a>>,
+    objects: Vec<&'i Object<'a>>,
     /// For each process, the spans in which it wanted partitions.
     stays: BTreeMap<usize, Vec<(u64, u64)>>,
 }
@@ -183,9 +181,9 @@ struct Group<'i, 'a> {
 type Owners = BTreeMap<usize, usize>;
 
 impl<'i, 'a> Group<'i, 'a> {
-    fn new(index: &'i Index<'a>, things: Vec<&'i Thing<'a>>) -> Self {
+    fn new(index: &'i Index<'a>, objects: Vec<&'i Object<'a>>) -> Self {
         let mut spans: BTreeMap<usize, Vec<(u64, u64)>> = BTreeMap::new();
-        for call in things.iter().flat_map(|thing| &thing.calls).map(|call| &index.holding.calls[*call]) {
+        for call in objects.iter().flat_map(|object| &object.calls).map(|call| &index.holding.calls[*call]) {
             let until = call.gave_up.map_or(u64::MAX, |mark| mark.at).min(call.concerned_until);
             spans.entry(call.process).or_default().push((call.asked.at, until));
         }
@@ -200,15 +198,15 @@ impl<'i, 'a> Group<'i, 'a> {
             }
             *stay = merged;
         }
-        Self { index, things, stays: spans }
+        Self { index, objects, stays: spans }
     }
 
     fn grants(&self) -> impl Iterator<Item = (usize, &'i Grant)> {
         let index = self.index;
-        let of = move |(place, thing): (usize, &&'i Thing<'a>)| {
-            thing.grants.iter().map(move |grant| (place, &index.holding.grants[*grant]))
+        let of = move |(position, object): (usize, &&'i Object<'a>)| {
+            object.grants.iter().map(move |grant| (position, &index.holding.grants[*grant]))
         };
-        self.things.iter().enumerate().flat_map(of)
+        self.objects.iter().enumerate().flat_map(of)
     }
 
     fn members(&self, at: u64) -> impl Iterator<Item = usize> {
@@ -224,20 +222,20 @@ impl<'i, 'a> Group<'i, 'a> {
         let mut counts: BTreeMap<usize, usize> = self.members(at).map(|member| (member, 0)).collect();
         let mut owners = Owners::new();
         let mut known = Vec::new();
-        for (place, grant) in self.grants().filter(|(_, grant)| grant.granted.at <= at) {
-            known.push(place);
+        for (position, grant) in self.grants().filter(|(_, grant)| grant.granted.at <= at) {
+            known.push(position);
             if grant.until > at {
                 *counts.get_mut(&grant.process)? += 1;
-                if owners.insert(place, grant.process).is_some() {
+                if owners.insert(position, grant.process).is_some() {
                     return None;
                 }
             }
         }
         let (least, most) = (counts.values().min()?, counts.values().max()?);
-        (known.iter().all(|place| owners.contains_key(place)) && most - least <= 1).then_some(owners)
+        (known.iter().all(|position| owners.contains_key(position)) && most - least <= 1).then_some(owners)
     }
 
-    fn judge(&self, bounds: &Bounds) -> Result<(), Broken> {
+    fn judge(&self, bounds: &Bounds) -> Result<(), Finding> {
         let mut changes: Vec<Change> = Vec::new();
         for (process, stays) in &self.stays {
             for (from, to) in stays {
@@ -247,21 +245,21 @@ impl<'i, 'a> Group<'i, 'a> {
         }
         changes.retain(|change| change.at <= self.index.end());
         changes.sort_unstable();
-        for (place, change) in changes.iter().enumerate() {
-            let before = place.checked_sub(1).map_or(0, |before| changes[before].at);
-            let next = changes.get(place + 1).map_or(self.index.end(), |next| next.at);
+        for (position, change) in changes.iter().enumerate() {
+            let before = position.checked_sub(1).map_or(0, |before| changes[before].at);
+            let next = changes.get(position + 1).map_or(self.index.end(), |next| next.at);
             self.judge_change(*change, before, next, bounds)?;
         }
         Ok(())
     }
 
-    fn judge_change(&self, change: Change, before: u64, next: u64, bounds: &Bounds) -> Result<(), Broken> {
+    fn judge_change(&self, change: Change, before: u64, next: u64, bounds: &Bounds) -> Result<(), Finding> {
         let began = change.at.saturating_sub(bounds.visible);
-        let stirs = |grant: &Grant, from: u64, to: u64| {
+        let changes_within = |grant: &Grant, from: u64, to: u64| {
             let is_within = |at: u64| from < at && at <= to;
             is_within(grant.granted.at) || is_within(grant.until)
         };
-        if began <= before || self.grants().any(|(_, grant)| stirs(grant, began, change.at - 1)) {
+        if began <= before || self.grants().any(|(_, grant)| changes_within(grant, began, change.at - 1)) {
             return Ok(());
         }
         let Some(owners) = self.settled(began).filter(|owners| !owners.is_empty()) else { return Ok(()) };
@@ -272,7 +270,7 @@ impl<'i, 'a> Group<'i, 'a> {
         instants.sort_unstable();
         let is_calm = |at: &u64| {
             let (from, to) = (*at, at.saturating_add(bounds.visible));
-            to <= next && !self.grants().any(|(_, grant)| stirs(grant, from, to))
+            to <= next && !self.grants().any(|(_, grant)| changes_within(grant, from, to))
         };
         let Some((ended, after)) =
             instants.into_iter().filter(is_calm).find_map(|at| Some((at, self.settled(at)?)))
@@ -280,7 +278,7 @@ impl<'i, 'a> Group<'i, 'a> {
             return Ok(());
         };
         let (from, to) = (began.saturating_sub(bounds.expiry()), ended.saturating_add(bounds.visible));
-        let is_well = |member: usize| self.index.cluster.last_trouble(member, to) < from;
+        let is_healthy = |member: usize| self.index.cluster.last_trouble(member, to) < from;
         let is_lost = |grant: &Grant| {
             let lost = |(reason, mark): (EndReason, Mark)| {
                 reason != EndReason::Released && from <= mark.at && mark.at <= to
@@ -288,15 +286,21 @@ impl<'i, 'a> Group<'i, 'a> {
             grant.ended.is_some_and(lost)
         };
         let undisturbed = self.index.cluster.is_quiet(from, to)
-            && self.members(began).chain(self.members(ended)).all(is_well)
+            && self.members(began).chain(self.members(ended)).all(is_healthy)
             && !self.grants().any(|(_, grant)| is_lost(grant));
         if undisturbed { self.judge_moves(change, ended, &owners, &after) } else { Ok(()) }
     }
 
-    fn judge_moves(&self, change: Change, ended: u64, owners: &Owners, after: &Owners) -> Result<(), Broken> {
-        let is_move = |(place, grant): &(usize, &Grant)| {
+    fn judge_moves(
+        &self,
+        change: Change,
+        ended: u64,
+        owners: &Owners,
+        after: &Owners,
+    ) -> Result<(), Finding> {
+        let is_move = |(position, grant): &(usize, &Grant)| {
             let is_within = change.at <= grant.granted.at && grant.granted.at <= ended;
-            is_within && owners.get(place).is_some_and(|owner| *owner != grant.process)
+            is_within && owners.get(position).is_some_and(|owner| *owner != grant.process)
         };
         let moves: Vec<(usize, &Grant)> = self.grants().filter(is_move).collect();
         // One that is new is not moved.
@@ -304,27 +308,27 @@ impl<'i, 'a> Group<'i, 'a> {
         let most = owners.len().div_ceil(members) + 1;
         let what = format!(
             "{} {} a group of {members} with {} partitions",
-            self.index.who(change.process),
+            self.index.process_name(change.process),
             if change.comes { "came to" } else { "left" },
             owners.len(),
         );
         let proof = moves.iter().map(|(_, grant)| grant.granted);
         if moves.len() > most {
             let message = format!("{what}, and {} were moved, from {} on", moves.len(), change.at);
-            return Err(Broken::new(message, proof));
+            return Err(Finding::new(message, proof));
         }
-        let astray = moves.iter().find(|(place, grant)| {
-            let (from, to) = (owners.get(place), after.get(place));
+        let needless = moves.iter().find(|(position, grant)| {
+            let (from, to) = (owners.get(position), after.get(position));
             from != Some(&change.process)
                 && to == Some(&grant.process)
                 && *to.unwrap_or(&change.process) != change.process
         });
-        if let Some((place, grant)) = astray {
+        if let Some((position, grant)) = needless {
             let message = format!(
                 "{what}, and {} went from one of the others to another",
-                rules::title(self.things[*place])
+                rules::title(self.objects[*position])
             );
-            return Err(Broken::new(message, [grant.granted]));
+            return Err(Finding::new(message, [grant.granted]));
         }
         Ok(())
     }
@@ -338,11 +342,11 @@ pub(super) const P6_NOTHING_MOVES_FOR_NOTHING: Invariant = Invariant {
     judge: nothing_moves_for_nothing,
 };
 
-fn nothing_moves_for_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn nothing_moves_for_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
     let settled = calm.saturating_add(bounds.recovery.saturating_mul(2));
-    for thing in rules::things(&index.holding, Recipe::Partition) {
-        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+    for object in rules::objects(index, Recipe::Partition) {
+        for grant in index.grants_of(object) {
             let Some((reason, ended)) = grant.ended.filter(|(_, ended)| ended.at > settled) else { continue };
             let process = &index.cluster.processes[grant.process];
             // Who stops wanting it gives it up; so does a process that ends.
@@ -350,14 +354,14 @@ fn nothing_moves_for_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), B
             let by_itself = reason == EndReason::Yielded
                 || process.over.is_some_and(|over| over.at <= ended.at)
                 || call.is_some_and(|gave_up| gave_up.at <= ended.at);
-            if !by_itself && index.cluster.is_well(grant.process) {
+            if !by_itself && index.cluster.is_healthy(grant.process) {
                 let message = format!(
                     "{} lost {} with token {}, though nothing had been disturbed since {calm}",
-                    index.who(grant.process),
-                    rules::title(thing),
+                    index.process_name(grant.process),
+                    rules::title(object),
                     grant.token,
                 );
-                return Err(Broken::new(message, grant.proof()));
+                return Err(Finding::new(message, grant.proof()));
             }
         }
     }
@@ -372,14 +376,14 @@ pub(super) const P7_ONLY_THE_ELECTED_ASSIGNS: Invariant = Invariant {
     judge: only_the_elected_assigns,
 };
 
-fn only_the_elected_assigns(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn only_the_elected_assigns(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     let mut newest: BTreeMap<&str, (u64, &Step<'_>)> = BTreeMap::new();
-    for step in &index.sightings.steps {
+    for step in &index.observations.steps {
         let what =
             |what: &str| format!("a step of session {:?} in group {:?} {what}", step.session, step.group);
         if step.leader != Some(step.session) {
             let who = step.leader.map_or("nobody".to_owned(), |leader| format!("session {leader:?}"));
-            return Err(Broken::new(what(&format!("was applied while {who} was elected")), [step.mark]));
+            return Err(Finding::new(what(&format!("was applied while {who} was elected")), [step.mark]));
         }
         // That every step writes the plan is a matter of form, which a test of the recipe sees.
         let Some(number) = step.number else { continue };
@@ -387,7 +391,7 @@ fn only_the_elected_assigns(index: &Index<'_>, _: &Bounds) -> Result<(), Broken>
             && before >= number
         {
             let message = what(&format!("has number {number} after one with number {before}"));
-            return Err(Broken::new(message, [older.mark, step.mark]));
+            return Err(Finding::new(message, [older.mark, step.mark]));
         }
     }
     Ok(())

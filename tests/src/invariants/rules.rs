@@ -1,41 +1,41 @@
 //! Rules that hold for the grants of several recipes.
 
 use super::bounds::Bounds;
-use super::index::{Call, Grant, Holding, Index, Mark, Thing};
-use super::violation::Broken;
+use super::index::{Call, Grant, Index, Leftover, Mark, Object, Opening};
+use super::violation::Finding;
 use crate::history::{EndReason, Recipe};
 
 /// Every grant of a thing carries a larger token than all grants before it.
 ///
 /// A process that was frozen between the commit and the delivery can be told of its grant after somebody else had his. It never believed in
 /// it, so such a grant only has to have a token of its own.
-pub(super) fn tokens_grow(index: &Index<'_>, recipe: Recipe) -> Result<(), Broken> {
+pub(super) fn tokens_grow(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
     let grants = &index.holding.grants;
-    for thing in things(&index.holding, recipe) {
+    for object in objects(index, recipe) {
         let mut newest: Option<usize> = None;
-        for (place, &number) in thing.grants.iter().enumerate() {
+        for (position, &number) in object.grants.iter().enumerate() {
             let grant = &grants[number];
             let Some(before) = newest.filter(|newest| grants[*newest].token >= grant.token) else {
                 newest = Some(number);
                 continue;
             };
-            let twin = |other: &&usize| grants[**other].token == grant.token;
+            let duplicate = |other: &&usize| grants[**other].token == grant.token;
             // Whoever may lose it by force may hear of that late, and of what it was granted before that later still.
-            let other = if grant.is_stillborn() || grant.permits > 1 {
-                thing.grants[..place].iter().find(twin).copied()
+            let other = if grant.is_expired_on_delivery() || grant.permits > 1 {
+                object.grants[..position].iter().find(duplicate).copied()
             } else {
                 Some(before)
             };
             if let Some(other) = other.map(|other| &grants[other]) {
                 let message = format!(
                     "{} was granted to {} with token {} after token {} had been granted to {}",
-                    title(thing),
-                    index.who(grant.process),
+                    title(object),
+                    index.process_name(grant.process),
                     grant.token,
                     other.token,
-                    index.who(other.process),
+                    index.process_name(other.process),
                 );
-                return Err(Broken::new(message, [other.granted, grant.granted]));
+                return Err(Finding::new(message, [other.granted, grant.granted]));
             }
         }
     }
@@ -43,13 +43,13 @@ pub(super) fn tokens_grow(index: &Index<'_>, recipe: Recipe) -> Result<(), Broke
 }
 
 /// The spans in which holders of one thing believe in their grants do not overlap. They may touch.
-pub(super) fn nobody_overlaps(index: &Index<'_>, recipe: Recipe) -> Result<(), Broken> {
+pub(super) fn grants_do_not_overlap(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
     let grants = &index.holding.grants;
-    for thing in things(&index.holding, recipe) {
+    for object in objects(index, recipe) {
         let mut longest: Option<usize> = None;
-        for &number in &thing.grants {
+        for &number in &object.grants {
             let grant = &grants[number];
-            if grant.is_stillborn() {
+            if grant.is_expired_on_delivery() {
                 continue;
             }
             let Some(other) = longest.map(|longest| &grants[longest]) else {
@@ -59,14 +59,14 @@ pub(super) fn nobody_overlaps(index: &Index<'_>, recipe: Recipe) -> Result<(), B
             if grant.granted.at < other.until {
                 let message = format!(
                     "{} was held by {} with token {} and by {} with token {} at the same time, from {} on",
-                    title(thing),
-                    index.who(other.process),
+                    title(object),
+                    index.process_name(other.process),
                     other.token,
-                    index.who(grant.process),
+                    index.process_name(grant.process),
                     grant.token,
                     grant.granted.at,
                 );
-                return Err(Broken::new(message, other.proof().chain(grant.proof())));
+                return Err(Finding::new(message, other.proof().chain(grant.proof())));
             }
             longest = Some(number);
         }
@@ -75,9 +75,9 @@ pub(super) fn nobody_overlaps(index: &Index<'_>, recipe: Recipe) -> Result<(), B
 }
 
 /// A grant that was released is no longer believed in, and none that ended becomes valid again.
-pub(super) fn the_ended_stay_ended(index: &Index<'_>, recipe: Recipe) -> Result<(), Broken> {
-    for thing in things(&index.holding, recipe) {
-        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+pub(super) fn ended_grants_stay_ended(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
+    for object in objects(index, recipe) {
+        for grant in index.grants_of(object) {
             let what = match (grant.revived, grant.released) {
                 (Some(revived), _) => Some(("became valid again after it had ended", revived)),
                 (_, Some(released)) if released.at < grant.until => {
@@ -89,10 +89,10 @@ pub(super) fn the_ended_stay_ended(index: &Index<'_>, recipe: Recipe) -> Result<
                 let message = format!(
                     "token {} of {}, granted to {}, {what}",
                     grant.token,
-                    title(thing),
-                    index.who(grant.process),
+                    title(object),
+                    index.process_name(grant.process),
                 );
-                return Err(Broken::new(message, grant.proof().chain([mark])));
+                return Err(Finding::new(message, grant.proof().chain([mark])));
             }
         }
     }
@@ -100,13 +100,16 @@ pub(super) fn the_ended_stay_ended(index: &Index<'_>, recipe: Recipe) -> Result<
 }
 
 /// One call is granted at most once.
-pub(super) fn nobody_is_granted_twice(index: &Index<'_>, recipe: Recipe) -> Result<(), Broken> {
-    for thing in things(&index.holding, recipe) {
-        for call in thing.calls.iter().map(|number| &index.holding.calls[*number]) {
+pub(super) fn calls_are_granted_once(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
+    for object in objects(index, recipe) {
+        for call in index.calls_of(object) {
             if let Some(again) = call.granted_again {
-                let message =
-                    format!("one call of {} for {} was granted twice", index.who(call.process), title(thing));
-                return Err(Broken::new(message, [call.asked, again]));
+                let message = format!(
+                    "one call of {} for {} was granted twice",
+                    index.process_name(call.process),
+                    title(object)
+                );
+                return Err(Finding::new(message, [call.asked, again]));
             }
         }
     }
@@ -114,9 +117,9 @@ pub(super) fn nobody_is_granted_twice(index: &Index<'_>, recipe: Recipe) -> Resu
 }
 
 /// The loss of a grant is noticed soon after the instant from which its holder must not believe in it any more.
-pub(super) fn losses_are_noticed(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> Result<(), Broken> {
-    for thing in things(&index.holding, recipe) {
-        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+pub(super) fn losses_are_noticed(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> Result<(), Finding> {
+    for object in objects(index, recipe) {
+        for grant in index.grants_of(object) {
             let Some(due) = due(index, bounds, grant) else { continue };
             if grant.noticed.is_some_and(|noticed| noticed.at <= due) {
                 continue;
@@ -127,12 +130,12 @@ pub(super) fn losses_are_noticed(index: &Index<'_>, bounds: &Bounds, recipe: Rec
             };
             let message = format!(
                 "{} lost {} with token {} at {} and {when}",
-                index.who(grant.process),
-                title(thing),
+                index.process_name(grant.process),
+                title(object),
                 grant.token,
                 grant.until,
             );
-            return Err(Broken::new(message, grant.proof().chain(grant.noticed)));
+            return Err(Finding::new(message, grant.proof().chain(grant.noticed)));
         }
     }
     Ok(())
@@ -153,20 +156,20 @@ fn due(index: &Index<'_>, bounds: &Bounds, grant: &Grant) -> Option<u64> {
 }
 
 /// A call that was given up, withdrawn or ended with its process is never granted.
-pub(super) fn nothing_after_giving_up(index: &Index<'_>, recipe: Recipe) -> Result<(), Broken> {
-    for thing in things(&index.holding, recipe) {
-        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
+pub(super) fn no_grant_after_giving_up(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
+    for object in objects(index, recipe) {
+        for grant in index.grants_of(object) {
             let over = index.cluster.processes[grant.process].over;
             let gave_up = grant.call.and_then(|call| index.holding.calls[call].gave_up);
             let before = |mark: &Mark| mark.record < grant.granted.record;
             if let Some(end) = gave_up.filter(before).or_else(|| over.filter(before)) {
                 let message = format!(
                     "{} was granted {} with token {} after it had given up",
-                    index.who(grant.process),
-                    title(thing),
+                    index.process_name(grant.process),
+                    title(object),
                     grant.token,
                 );
-                return Err(Broken::new(message, [end, grant.granted]));
+                return Err(Finding::new(message, [end, grant.granted]));
             }
         }
     }
@@ -174,23 +177,23 @@ pub(super) fn nothing_after_giving_up(index: &Index<'_>, recipe: Recipe) -> Resu
 }
 
 /// Nothing of a process stays in the store for longer than its session lives on, once it neither holds nor waits.
-pub(super) fn nothing_left_behind(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> Result<(), Broken> {
+pub(super) fn no_orphans(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> Result<(), Finding> {
     left_over(index, recipe)?;
     for owned in &index.log.owned {
-        let Some(thing) = thing_of(index, recipe, &owned.key.collection) else { continue };
-        let Some((process, ..)) = index.log.sessions[owned.session].opened else { continue };
+        let Some(object) = object_of(index, recipe, &owned.key.collection) else { continue };
+        let Some(Opening { process, .. }) = index.log.sessions[owned.session].opened else { continue };
         let gone = owned.gone.map_or(index.end(), |(mark, _)| mark.at);
-        let Some((from, to)) = longest_idle(index, thing, process, owned.born.at, gone) else { continue };
+        let Some((from, to)) = longest_idle(index, object, process, owned.born.at, gone) else { continue };
         // Whoever is in trouble cannot clean up; its session ends a ttl after the trouble began, or it cleans up when it is over.
         let from = from.max(index.cluster.last_trouble(process, to));
         if to.saturating_sub(from) > bounds.expiry() {
             let message = format!(
                 "an entry of {} with revision {} stayed in {} until {to}, though it neither held nor waited from {from} on",
-                index.who(process),
+                index.process_name(process),
                 owned.created,
-                title(thing),
+                title(object),
             );
-            return Err(Broken::new(
+            return Err(Finding::new(
                 message,
                 [Some(owned.born), owned.gone.map(|(mark, _)| mark)].into_iter().flatten(),
             ));
@@ -200,46 +203,46 @@ pub(super) fn nothing_left_behind(index: &Index<'_>, bounds: &Bounds, recipe: Re
 }
 
 /// What is found in the store after everything was let go belongs to nobody who still wants it.
-fn left_over(index: &Index<'_>, recipe: Recipe) -> Result<(), Broken> {
-    for (mark, key, owner, owner_alive) in &index.log.leftovers {
-        let Some(thing) = thing_of(index, recipe, &key.collection) else { continue };
+fn left_over(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
+    for Leftover { mark, key, owner, owner_alive } in &index.log.leftovers {
+        let Some(object) = object_of(index, recipe, &key.collection) else { continue };
         // Persistent entries stay, and those of dead sessions are another invariant's.
         let Some(session) = owner.filter(|_| *owner_alive).map(|owner| &index.log.sessions[owner]) else {
             continue;
         };
-        let wanted = session.opened.is_some_and(|(process, ..)| {
-            calls_of(index, thing, process).any(|call| call.concerned_until > mark.at)
+        let wanted = session.opened.is_some_and(|Opening { process, .. }| {
+            calls_by(index, object, process).any(|call| call.concerned_until > mark.at)
         });
         if !wanted {
             let message = format!(
                 "{:?} of session {} is left in {} though nobody holds it or waits for it",
                 key.name,
                 session.name,
-                title(thing),
+                title(object),
             );
-            return Err(Broken::new(message, [*mark]));
+            return Err(Finding::new(message, [*mark]));
         }
     }
     Ok(())
 }
 
-fn thing_of<'i, 'a>(index: &'i Index<'a>, recipe: Recipe, collection: &str) -> Option<&'i Thing<'a>> {
-    let thing = &index.holding.things[index.holding.thing_of(collection)?];
-    (thing.recipe == recipe).then_some(thing)
+fn object_of<'i, 'a>(index: &'i Index<'a>, recipe: Recipe, collection: &str) -> Option<&'i Object<'a>> {
+    let object = &index.holding.objects[index.holding.object_of(collection)?];
+    (object.recipe == recipe).then_some(object)
 }
 
-fn calls_of<'i>(
+fn calls_by<'i>(
     index: &'i Index<'_>,
-    thing: &'i Thing<'_>,
+    object: &'i Object<'_>,
     process: usize,
 ) -> impl Iterator<Item = &'i Call> {
-    thing.calls.iter().map(|call| &index.holding.calls[*call]).filter(move |call| call.process == process)
+    index.calls_of(object).filter(move |call| call.process == process)
 }
 
 /// The longest span within `born..gone` in which the process neither held nor waited, if there is one.
 fn longest_idle(
     index: &Index<'_>,
-    thing: &Thing<'_>,
+    object: &Object<'_>,
     process: usize,
     born: u64,
     gone: u64,
@@ -251,7 +254,7 @@ fn longest_idle(
             longest = Some((from, to));
         }
     };
-    for call in calls_of(index, thing, process) {
+    for call in calls_by(index, object, process) {
         note(from, call.asked.at.min(gone));
         from = from.max(call.concerned_until);
     }
@@ -263,47 +266,51 @@ fn longest_idle(
 pub(super) struct Waiting<'w> {
     /// What, for messages.
     pub(super) what: &'w str,
-    pub(super) callers: &'w Thing<'w>,
+    pub(super) callers: &'w Object<'w>,
     /// What shows that it is there.
     pub(super) shown: Option<Mark>,
 }
 
 /// Once the run is calm, a thing that nobody holds is granted within the bound, if a healthy process waits for it.
-pub(super) fn somebody_is_served(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> Result<(), Broken> {
+pub(super) fn free_objects_are_granted(
+    index: &Index<'_>,
+    bounds: &Bounds,
+    recipe: Recipe,
+) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
-    for thing in things(&index.holding, recipe) {
-        let what = title(thing);
-        let waiting = Waiting { what: &what, callers: thing, shown: None };
+    for object in objects(index, recipe) {
+        let what = title(object);
+        let waiting = Waiting { what: &what, callers: object, shown: None };
         let mut free_from = calm;
-        for grant in thing.grants.iter().map(|number| &index.holding.grants[*number]) {
-            waited_in_vain(index, bounds, &waiting, free_from, grant.granted.at)?;
+        for grant in index.grants_of(object) {
+            no_long_wait(index, bounds, &waiting, free_from, grant.granted.at)?;
             free_from = free_from.max(grant.until);
         }
-        waited_in_vain(index, bounds, &waiting, free_from, index.end())?;
+        no_long_wait(index, bounds, &waiting, free_from, index.end())?;
     }
     Ok(())
 }
 
 /// Whether somebody waited longer than the bound within a span in which nobody held.
-pub(super) fn waited_in_vain(
+pub(super) fn no_long_wait(
     index: &Index<'_>,
     bounds: &Bounds,
     waiting: &Waiting<'_>,
     from: u64,
     to: u64,
-) -> Result<(), Broken> {
+) -> Result<(), Finding> {
     if to.saturating_sub(from) <= bounds.recovery {
         return Ok(());
     }
-    for call in waiting.callers.calls.iter().map(|number| &index.holding.calls[*number]) {
+    for call in index.calls_of(waiting.callers) {
         let (since, until) = (from.max(call.asked.at), to.min(call.until));
-        if until.saturating_sub(since) > bounds.recovery && index.cluster.is_well(call.process) {
+        if until.saturating_sub(since) > bounds.recovery && index.cluster.is_healthy(call.process) {
             let message = format!(
                 "{} waited for {} from {since} to {until}, and nobody held it",
-                index.who(call.process),
+                index.process_name(call.process),
                 waiting.what,
             );
-            return Err(Broken::new(message, waiting.shown.into_iter().chain([call.asked])));
+            return Err(Finding::new(message, waiting.shown.into_iter().chain([call.asked])));
         }
     }
     Ok(())
@@ -312,48 +319,48 @@ pub(super) fn waited_in_vain(
 /// The grants between two instants, without these.
 pub(super) fn granted_between<'i>(
     index: &Index<'_>,
-    thing: &'i Thing<'_>,
+    object: &'i Object<'_>,
     from: u64,
     to: u64,
 ) -> &'i [usize] {
     let granted = |number: &usize| index.holding.grants[*number].granted.at;
-    let first = thing.grants.partition_point(|number| granted(number) <= from);
-    let behind = thing.grants.partition_point(|number| granted(number) < to);
-    thing.grants.get(first..behind).unwrap_or_default()
+    let first = object.grants.partition_point(|number| granted(number) <= from);
+    let behind = object.grants.partition_point(|number| granted(number) < to);
+    object.grants.get(first..behind).unwrap_or_default()
 }
 
 /// From when on the process of `call` waited for nobody but this caller, in its present session.
-pub(super) fn queued_from(index: &Index<'_>, thing: &Thing<'_>, call: &Call) -> u64 {
-    let calls = thing.calls.iter().map(|number| &index.holding.calls[*number]);
-    let elder = calls
+pub(super) fn queued_from(index: &Index<'_>, object: &Object<'_>, call: &Call) -> u64 {
+    let calls = index.calls_of(object);
+    let earlier = calls
         .take_while(|other| other.asked.record < call.asked.record)
         .filter(|other| other.process == call.process)
         .map(|other| other.concerned_until.min(call.until))
         .max();
     let sessions = index.log.sessions.iter().filter_map(|session| session.opened);
     let opened = sessions
-        .filter(|(process, mark, _)| *process == call.process && mark.at < call.until)
-        .map(|(_, mark, _)| mark.at)
+        .filter(|opened| opened.process == call.process && opened.mark.at < call.until)
+        .map(|opened| opened.mark.at)
         .max();
-    call.asked.at.max(elder.unwrap_or(0)).max(opened.unwrap_or(0))
+    call.asked.at.max(earlier.unwrap_or(0)).max(opened.unwrap_or(0))
 }
 
 /// The locks, or the elections.
-pub(super) fn things<'i, 'a>(
-    holding: &'i Holding<'a>,
+pub(super) fn objects<'i, 'a>(
+    index: &'i Index<'a>,
     recipe: Recipe,
-) -> impl Iterator<Item = &'i Thing<'a>> + 'i {
-    holding.things.iter().filter(move |thing| thing.recipe == recipe)
+) -> impl Iterator<Item = &'i Object<'a>> + 'i {
+    index.holding.objects.iter().filter(move |object| object.recipe == recipe)
 }
 
 /// What a thing is called in messages.
-pub(super) fn title(thing: &Thing<'_>) -> String {
-    match thing.recipe {
-        Recipe::Mutex => format!("mutex {:?}", thing.name),
-        Recipe::Election => format!("election {:?}", thing.name),
-        Recipe::Shared => format!("shared lock {:?}", thing.name),
-        Recipe::Partition => format!("partition {:?}", thing.name),
-        Recipe::Claim => format!("item {:?}", thing.name),
-        Recipe::Slot => format!("slot {:?}", thing.name),
+pub(super) fn title(object: &Object<'_>) -> String {
+    match object.recipe {
+        Recipe::Mutex => format!("mutex {:?}", object.name),
+        Recipe::Election => format!("election {:?}", object.name),
+        Recipe::Shared => format!("shared lock {:?}", object.name),
+        Recipe::Partition => format!("partition {:?}", object.name),
+        Recipe::Claim => format!("item {:?}", object.name),
+        Recipe::Slot => format!("slot {:?}", object.name),
     }
 }

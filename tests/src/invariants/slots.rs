@@ -2,7 +2,7 @@
 
 use super::bounds::Bounds;
 use super::index::Index;
-use super::violation::Broken;
+use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::Recipe;
 
@@ -14,14 +14,14 @@ pub(super) const S1_ONE_HOLDER: Invariant = Invariant {
     judge: one_holder,
 };
 
-fn one_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn one_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     rules::tokens_grow(index, Recipe::Slot)?;
     if bounds.exclusive_in_time {
-        rules::nobody_overlaps(index, Recipe::Slot)?;
+        rules::grants_do_not_overlap(index, Recipe::Slot)?;
     }
-    rules::the_ended_stay_ended(index, Recipe::Slot)?;
-    rules::nobody_is_granted_twice(index, Recipe::Slot)?;
-    rules::nothing_after_giving_up(index, Recipe::Slot)?;
+    rules::ended_grants_stay_ended(index, Recipe::Slot)?;
+    rules::calls_are_granted_once(index, Recipe::Slot)?;
+    rules::no_grant_after_giving_up(index, Recipe::Slot)?;
     rules::losses_are_noticed(index, bounds, Recipe::Slot)
 }
 
@@ -33,18 +33,18 @@ pub(super) const S2_FREE_SLOTS_ARE_TAKEN: Invariant = Invariant {
     judge: free_slots_are_taken,
 };
 
-fn free_slots_are_taken(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn free_slots_are_taken(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
-    for slots in rules::things(&index.holding, Recipe::Slot).filter(|thing| !thing.calls.is_empty()) {
+    for slots in rules::objects(index, Recipe::Slot).filter(|object| !object.calls.is_empty()) {
         for slot in index.holding.parts(slots) {
             let what = rules::title(slot);
             let waiting = rules::Waiting { what: &what, callers: slots, shown: None };
             let mut free_from = calm;
-            for grant in slot.grants.iter().map(|number| &index.holding.grants[*number]) {
-                rules::waited_in_vain(index, bounds, &waiting, free_from, grant.granted.at)?;
+            for grant in index.grants_of(slot) {
+                rules::no_long_wait(index, bounds, &waiting, free_from, grant.granted.at)?;
                 free_from = free_from.max(grant.until);
             }
-            rules::waited_in_vain(index, bounds, &waiting, free_from, index.end())?;
+            rules::no_long_wait(index, bounds, &waiting, free_from, index.end())?;
         }
     }
     Ok(())

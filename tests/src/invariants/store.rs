@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::Invariant;
 use super::bounds::Bounds;
-use super::index::{Index, Mark, Request, Session};
+use super::index::{Index, Leftover, Mark, Opening, Request, Session};
 use super::linearizability::{EntryModel, EntryOperation, Timed, Verdict, check};
-use super::violation::Broken;
+use super::violation::Finding;
 use crate::history::{Action, Outcome, SessionEnd, Version};
 
 /// K1: each entry is linearizable: get, create, update by stamp, delete by stamp.
@@ -17,7 +17,7 @@ pub(super) const K1_LINEARIZABLE: Invariant = Invariant {
     judge: linearizable,
 };
 
-fn linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let mut keys: Vec<Vec<(Mark, Timed<EntryOperation>)>> = Vec::new();
     keys.resize_with(index.requests.keys, Vec::new);
     let mut names = vec![None; keys.len()];
@@ -36,10 +36,10 @@ fn linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
                     "no order of the requests on {name:?} explains {:?}",
                     operations[stuck_at].operation
                 );
-                return Err(Broken::new(message, [marks[stuck_at]]));
+                return Err(Finding::new(message, [marks[stuck_at]]));
             }
             Verdict::Undecided => {
-                return Err(Broken::undecided(format!(
+                return Err(Finding::undecided(format!(
                     "whether the requests on {name:?} can be put in order was not decided in {} steps",
                     bounds.search_steps
                 )));
@@ -72,7 +72,7 @@ pub(super) const K2_ONCE_PER_VERSION: Invariant = Invariant {
     judge: once_per_version,
 };
 
-fn once_per_version(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn once_per_version(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     let mut replaced: BTreeMap<(usize, u64, Option<u64>), &Request<'_>> = BTreeMap::new();
     let mut revisions: BTreeMap<u64, &Request<'_>> = BTreeMap::new();
     for request in &index.requests.list {
@@ -88,20 +88,20 @@ fn once_per_version(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
                 "request {} was applied in revision {revision}, which is not newer than what it replaced",
                 request.op
             );
-            return Err(Broken::new(message, [request.invoked].into_iter().chain(request.answered)));
+            return Err(Finding::new(message, [request.invoked].into_iter().chain(request.answered)));
         }
         // What begins at nothing can begin again after a deletion; the order is K1's.
         let is_creation = matches!(request.action, Action::Create { .. });
-        let twin =
+        let duplicate =
             if is_creation { None } else { replaced.insert((request.key, created, modified), request) };
-        let twin = twin.map(|other| (other, "replaced the same state of")).or_else(|| {
+        let duplicate = duplicate.map(|other| (other, "replaced the same state of")).or_else(|| {
             let other = revisions.insert(revision, request).filter(|other| other.key == request.key)?;
             Some((other, "were applied in one revision to"))
         });
-        if let Some((other, what)) = twin {
+        if let Some((other, what)) = duplicate {
             let message =
                 format!("requests {} and {} both {what} {:?}", other.op, request.op, request.key_name);
-            return Err(Broken::new(
+            return Err(Finding::new(
                 message,
                 [other.invoked, request.invoked].into_iter().chain(other.answered).chain(request.answered),
             ));
@@ -121,7 +121,7 @@ pub(super) const K3_EXPIRY: Invariant = Invariant {
     judge: expiry,
 };
 
-fn expiry(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn expiry(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let is_recorded = index.log.sessions.iter().any(|session| session.ended.is_some());
     for session in &index.log.sessions {
         not_too_early(index, bounds, session)?;
@@ -129,58 +129,62 @@ fn expiry(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
             not_too_late(index, bounds, session)?;
         }
     }
-    for (mark, key, owner, owner_alive) in &index.log.leftovers {
+    for Leftover { mark, key, owner, owner_alive } in &index.log.leftovers {
         if let Some(owner) = owner.filter(|_| !owner_alive) {
             let owner = index.log.sessions[owner].name;
             let message = format!(
                 "{:?} in {:?} is still there though session {owner} is over",
                 key.name, key.collection
             );
-            return Err(Broken::new(message, [*mark]));
+            return Err(Finding::new(message, [*mark]));
         }
     }
     entries_vanish(index)
 }
 
-fn not_too_early(index: &Index<'_>, bounds: &Bounds, session: &Session<'_>) -> Result<(), Broken> {
-    let Some((process, opened, ttl)) = session.opened else { return Ok(()) };
+fn not_too_early(index: &Index<'_>, bounds: &Bounds, session: &Session<'_>) -> Result<(), Finding> {
+    let Some(Opening { process, mark: opened, ttl }) = session.opened else { return Ok(()) };
     let Some((SessionEnd::Expired, ended)) = session.ended else { return Ok(()) };
     // When the opening was sent is not recorded: in a healthy system not long before its answer.
     let sent = opened.at.saturating_sub(bounds.commit_time);
     let healthy = index.cluster.last_trouble(process, opened.at) < sent;
-    let proof = session.proven.or_else(|| (healthy || sent == 0).then_some((sent, opened)));
+    let proof = session.last_acknowledged.or_else(|| (healthy || sent == 0).then_some((sent, opened)));
     match proof {
         Some((sent, mark)) if ended.at < sent.saturating_add(ttl) => {
             let message = format!(
                 "session {} expired at {}, before its ttl of {ttl} had passed since {sent}",
                 session.name, ended.at
             );
-            Err(Broken::new(message, [opened, mark, ended]))
+            Err(Finding::new(message, [opened, mark, ended]))
         }
         _ => Ok(()),
     }
 }
 
-fn not_too_late(index: &Index<'_>, bounds: &Bounds, session: &Session<'_>) -> Result<(), Broken> {
+fn not_too_late(index: &Index<'_>, bounds: &Bounds, session: &Session<'_>) -> Result<(), Finding> {
     // Without a recorded renewal nobody knows when the last one was.
-    let (Some((_, opened, ttl)), Some(hoped)) = (session.opened, session.hoped) else { return Ok(()) };
+    let (Some(Opening { mark: opened, ttl, .. }), Some(last_renewal)) =
+        (session.opened, session.last_renewal)
+    else {
+        return Ok(());
+    };
     let ended = session.ended.map_or(index.end(), |(_, mark)| mark.at);
-    let from = hoped.at.max(opened.at).max(index.cluster.last_store_trouble(ended));
+    let from = last_renewal.at.max(opened.at).max(index.cluster.last_store_trouble(ended));
     if ended > from.saturating_add(ttl).saturating_add(bounds.expiry_slack) {
         let message = format!(
             "session {} lived until {ended}, longer than its ttl of {ttl} and the slack after {from}",
             session.name
         );
-        return Err(Broken::new(
+        return Err(Finding::new(
             message,
-            [Some(hoped), session.ended.map(|(_, mark)| mark)].into_iter().flatten(),
+            [Some(last_renewal), session.ended.map(|(_, mark)| mark)].into_iter().flatten(),
         ));
     }
     Ok(())
 }
 
-fn entries_vanish(index: &Index<'_>) -> Result<(), Broken> {
-    if !index.log.discontinuities.is_empty() {
+fn entries_vanish(index: &Index<'_>) -> Result<(), Finding> {
+    if !index.log.rollbacks.is_empty() {
         return Ok(());
     }
     for owned in &index.log.owned {
@@ -198,7 +202,7 @@ fn entries_vanish(index: &Index<'_>) -> Result<(), Broken> {
             owned.key.name, owned.key.collection, session.name
         );
         let gone = owned.gone.map(|(mark, _)| mark);
-        return Err(Broken::new(message, [owned.born, ended].into_iter().chain(gone)));
+        return Err(Finding::new(message, [owned.born, ended].into_iter().chain(gone)));
     }
     Ok(())
 }
@@ -211,17 +215,17 @@ pub(super) const K4_LOSS_REPORTED: Invariant = Invariant {
     judge: loss_reported,
 };
 
-fn loss_reported(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn loss_reported(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     for session in &index.log.sessions {
         let Some((_, ended)) = session.ended else { continue };
         if let Some(late) = session.late_renewal {
             let message =
                 format!("a renewal of session {} succeeded that was sent after its end", session.name);
-            return Err(Broken::new(message, [ended, late]));
+            return Err(Finding::new(message, [ended, late]));
         }
     }
     // What a store forgot that went back, it may see end twice.
-    if !index.log.discontinuities.is_empty() {
+    if !index.log.rollbacks.is_empty() {
         return Ok(());
     }
     for commit in &index.log.commits {
@@ -230,7 +234,7 @@ fn loss_reported(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
         if let Some((_, ended)) = session.ended.filter(|(_, ended)| ended.at < commit.mark.at) {
             let message =
                 format!("session {} committed revision {} after its end", session.name, commit.revision);
-            return Err(Broken::new(message, [ended, commit.mark]));
+            return Err(Finding::new(message, [ended, commit.mark]));
         }
     }
     Ok(())
@@ -244,7 +248,7 @@ pub(super) const K5_UNKNOWN_SURFACES: Invariant = Invariant {
     judge: unknown_surfaces,
 };
 
-fn unknown_surfaces(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn unknown_surfaces(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     commits_match(index)?;
     // Each value is written once per key, so that it names its writer.
     let mut writers: BTreeMap<(usize, u64), Vec<&Request<'_>>> = BTreeMap::new();
@@ -264,14 +268,14 @@ fn unknown_surfaces(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
                 writer.op, writer.outcome, seen.value, request.op
             );
             let marks = [Some(writer.invoked), writer.answered, request.answered];
-            return Err(Broken::new(message, marks.into_iter().flatten()));
+            return Err(Finding::new(message, marks.into_iter().flatten()));
         }
     }
     Ok(())
 }
 
 /// What the store's log says of the requests that it names.
-fn commits_match(index: &Index<'_>) -> Result<(), Broken> {
+fn commits_match(index: &Index<'_>) -> Result<(), Finding> {
     let mut applied: BTreeMap<u64, u64> = BTreeMap::new();
     for commit in &index.log.commits {
         let Some(request) = commit.op.and_then(|op| index.requests.find(op)) else { continue };
@@ -286,7 +290,7 @@ fn commits_match(index: &Index<'_>) -> Result<(), Broken> {
                 "request {} was answered with {:?}, but was applied in revision {}",
                 request.op, request.outcome, commit.revision
             );
-            return Err(Broken::new(
+            return Err(Finding::new(
                 message,
                 [request.invoked, commit.mark].into_iter().chain(request.answered),
             ));
@@ -299,7 +303,7 @@ fn commits_match(index: &Index<'_>) -> Result<(), Broken> {
     for request in &index.requests.list {
         if matches!(request.outcome, Outcome::Applied { .. }) && !applied.contains_key(&request.op) {
             let message = format!("request {} was reported as applied, but never was", request.op);
-            return Err(Broken::new(message, [request.invoked].into_iter().chain(request.answered)));
+            return Err(Finding::new(message, [request.invoked].into_iter().chain(request.answered)));
         }
     }
     Ok(())
@@ -313,13 +317,13 @@ pub(super) const K6_APPLIED_ONCE: Invariant = Invariant {
     judge: applied_once,
 };
 
-fn applied_once(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn applied_once(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     let mut commits = BTreeMap::new();
     for commit in &index.log.commits {
         let Some(op) = commit.op else { continue };
         if let Some(first) = commits.insert(op, commit.mark) {
             let message = format!("request {op} was applied twice");
-            return Err(Broken::new(message, [first, commit.mark]));
+            return Err(Finding::new(message, [first, commit.mark]));
         }
     }
     // Each value is written by one request per key.
@@ -342,14 +346,14 @@ fn applied_once(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
                 version.value, request.key_name, first.0
             );
             let marks = [Some(first.1.invoked), first.1.answered, request.answered];
-            return Err(Broken::new(message, marks.into_iter().flatten()));
+            return Err(Finding::new(message, marks.into_iter().flatten()));
         }
     }
     Ok(())
 }
 
 /// The length of a value that every backend stores.
-const EVERYBODY_STORES: u64 = 64 * 1024;
+const GUARANTEED_VALUE_BYTES: u64 = 64 * 1024;
 
 /// K7: what is beyond a limit is refused before it is sent.
 ///
@@ -361,26 +365,25 @@ pub(super) const K7_LIMITS: Invariant = Invariant {
     judge: limits,
 };
 
-fn limits(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn limits(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     for request in &index.requests.list {
-        let refused = request.outcome == Outcome::Refused;
+        let is_refused = request.outcome == Outcome::Refused;
+        let effect = if is_refused { effect(index, request.op) } else { None };
         let what = match request.outcome {
-            Outcome::Refused if request.bytes <= EVERYBODY_STORES => {
-                "which every backend stores, was refused"
+            Outcome::Refused if request.bytes <= GUARANTEED_VALUE_BYTES => {
+                "was refused, though every backend must store that size"
             }
             Outcome::Applied { .. } | Outcome::Conflict if request.bytes > bounds.value_bytes => {
-                "which is beyond the limit, was sent"
+                "was sent, though it exceeds the limit"
             }
-            _ => "was refused and had an effect nevertheless",
+            _ if effect.is_some() => "was refused, but had an effect",
+            _ => continue,
         };
-        let effect = if refused { effect(index, request.op) } else { None };
-        if !what.starts_with("was") || effect.is_some() {
-            let message = format!("request {} with a value of {} bytes, {what}", request.op, request.bytes);
-            return Err(Broken::new(
-                message,
-                [request.invoked].into_iter().chain(request.answered).chain(effect),
-            ));
-        }
+        let message = format!("request {} with a value of {} bytes {what}", request.op, request.bytes);
+        return Err(Finding::new(
+            message,
+            [request.invoked].into_iter().chain(request.answered).chain(effect),
+        ));
     }
     Ok(())
 }

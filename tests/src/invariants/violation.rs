@@ -33,13 +33,13 @@ impl std::error::Error for Violation {}
 
 /// What a checker knows of a violation; the registry adds the rest.
 #[derive(Clone, Debug)]
-pub(crate) struct Broken {
+pub(crate) struct Finding {
     message: String,
     undecided: bool,
     records: Vec<usize>,
 }
 
-impl Broken {
+impl Finding {
     /// `message`, shown by these records.
     pub(crate) fn new(message: impl Into<String>, records: impl IntoIterator<Item = Mark>) -> Self {
         let mut records: Vec<usize> = records.into_iter().map(|mark| mark.record).collect();

@@ -3,7 +3,7 @@
 use super::Invariant;
 use super::bounds::Bounds;
 use super::index::{Index, KeyStates, Mark, Watch};
-use super::violation::Broken;
+use super::violation::Finding;
 use crate::history::{Change, Item};
 
 /// V1: a watch is complete.
@@ -17,7 +17,7 @@ pub(super) const V1_NOTHING_MISSED: Invariant = Invariant {
     judge: nothing_missed,
 };
 
-fn nothing_missed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn nothing_missed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     findings(index, bounds).missed.clone().map_or(Ok(()), Err)
 }
 
@@ -29,7 +29,7 @@ pub(super) const V3_NEVER_BACK: Invariant = Invariant {
     judge: never_back,
 };
 
-fn never_back(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn never_back(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     findings(index, bounds).went_back.clone().map_or(Ok(()), Err)
 }
 
@@ -37,9 +37,9 @@ fn never_back(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
     /// Something was missed, or made up.
-    missed: Option<Broken>,
+    missed: Option<Finding>,
     /// Something went back.
-    went_back: Option<Broken>,
+    went_back: Option<Finding>,
 }
 
 /// What is wrong with one item.
@@ -58,10 +58,10 @@ fn findings<'i>(index: &'i Index<'_>, bounds: &Bounds) -> &'i Findings {
                 watch.items.iter().find_map(|(mark, item)| Some((*mark, replay.item(*mark, item).err()?)));
             match wrong {
                 Some((mark, Wrong::Missed(what))) => {
-                    findings.missed.get_or_insert(Broken::new(what, [watch.opened, mark]));
+                    findings.missed.get_or_insert(Finding::new(what, [watch.opened, mark]));
                 }
                 Some((mark, Wrong::WentBack(what))) => {
-                    findings.went_back.get_or_insert(Broken::new(what, [watch.opened, mark]));
+                    findings.went_back.get_or_insert(Finding::new(what, [watch.opened, mark]));
                 }
                 None if findings.missed.is_none() => findings.missed = replay.behind_at_the_end(bounds),
                 None => {}
@@ -135,7 +135,11 @@ impl<'i, 'a> Replay<'i, 'a> {
 
     fn title(&self) -> String {
         let name = self.watch.name.map(|name| format!("/{name}")).unwrap_or_default();
-        format!("the watch of {}{name} at {}", self.watch.collection, self.index.who(self.watch.process))
+        format!(
+            "the watch of {}{name} at {}",
+            self.watch.collection,
+            self.index.process_name(self.watch.process)
+        )
     }
 
     /// The watch claims to be not older than `revision`.
@@ -150,8 +154,8 @@ impl<'i, 'a> Replay<'i, 'a> {
         self.revision = revision;
         if let Some(collection) = self.index.log.find_collection(self.watch.collection) {
             let newer = &collection.changes[self.counted..];
-            for (_, key, state) in newer.iter().take_while(|(changed, ..)| *changed <= revision) {
-                self.due[self.index.log.keys[*key].place] = *state;
+            for change in newer.iter().take_while(|change| change.revision <= revision) {
+                self.due[self.index.log.keys[change.key].position] = change.state;
                 self.counted += 1;
             }
         }
@@ -165,17 +169,17 @@ impl<'i, 'a> Replay<'i, 'a> {
     fn snapshot(&mut self, mark: Mark, entries: &[Change]) -> Result<(), Wrong> {
         let mut shown = vec![false; self.view.len()];
         for entry in entries {
-            let place = self.show(mark, entry)?;
-            shown[place] = true;
+            let position = self.show(mark, entry)?;
+            shown[position] = true;
         }
         let Some(collection) = self.index.log.find_collection(self.watch.collection) else { return Ok(()) };
-        for (place, key) in collection.keys.iter().enumerate() {
+        for (position, key) in collection.keys.iter().enumerate() {
             let states = &self.index.log.keys[*key];
             if !self.is_target(&states.key.name) {
                 continue;
             }
-            if !shown[place] {
-                let from = self.view[place].max(self.due[place]);
+            if !shown[position] {
+                let from = self.view[position].max(self.due[position]);
                 let absent = (from..states.states.len()).find(|state| {
                     let state = &states.states[*state];
                     state.present.is_none() && state.mark.at <= mark.at
@@ -188,7 +192,7 @@ impl<'i, 'a> Replay<'i, 'a> {
                         self.revision
                     )));
                 };
-                self.view[place] = absent;
+                self.view[position] = absent;
             }
             self.is_up_to_date(*key)?;
         }
@@ -201,7 +205,7 @@ impl<'i, 'a> Replay<'i, 'a> {
         }
         let Some(collection) = self.index.log.find_collection(self.watch.collection) else { return Ok(()) };
         let told = changes.iter().filter_map(|change| self.index.log.find_key(change.key()));
-        let newly_due = collection.changes[counted..self.counted].iter().map(|(_, key, _)| *key);
+        let newly_due = collection.changes[counted..self.counted].iter().map(|change| change.key);
         for key in newly_due.chain(told) {
             self.is_up_to_date(key)?;
         }
@@ -214,8 +218,8 @@ impl<'i, 'a> Replay<'i, 'a> {
         if !self.is_target(&states.key.name) {
             return Ok(());
         }
-        let due = self.due[states.place];
-        let view = &mut self.view[states.place];
+        let due = self.due[states.position];
+        let view = &mut self.view[states.position];
         if is_absent_twice(states, *view, due) {
             *view = due;
         }
@@ -247,7 +251,7 @@ impl<'i, 'a> Replay<'i, 'a> {
             };
             same && state.mark.at <= mark.at
         };
-        let (view, due) = (self.view[states.place], self.due[states.place]);
+        let (view, due) = (self.view[states.position], self.due[states.position]);
         // After a roll-back the same state can be there twice.
         let found = (view.max(due)..states.states.len())
             .find(is_it)
@@ -262,24 +266,24 @@ impl<'i, 'a> Replay<'i, 'a> {
                 )),
             });
         };
-        self.view[states.place] = found;
-        Ok(states.place)
+        self.view[states.position] = found;
+        Ok(states.position)
     }
 
     /// In a calm run, a watch that says that it is current knows within the bound what was committed.
-    fn behind_at_the_end(&self, bounds: &Bounds) -> Option<Broken> {
+    fn behind_at_the_end(&self, bounds: &Bounds) -> Option<Finding> {
         let index = self.index;
         let calm = index.cluster.calm()?;
         let is_over = self.watch.ended || index.cluster.processes[self.watch.process].over.is_some();
         let known_by = index.end().checked_sub(bounds.recovery)?;
-        if is_over || !self.is_current || known_by < calm || !index.cluster.is_well(self.watch.process) {
+        if is_over || !self.is_current || known_by < calm || !index.cluster.is_healthy(self.watch.process) {
             return None;
         }
         let collection = index.log.find_collection(self.watch.collection)?;
         let keys = collection.keys.iter().map(|key| &index.log.keys[*key]);
         keys.filter(|states| self.is_target(&states.key.name)).find_map(|states| {
             let newest = states.states.iter().rposition(|state| state.mark.at <= known_by)?;
-            let view = self.view[states.place];
+            let view = self.view[states.position];
             (view < newest && !is_absent_twice(states, view, newest)).then(|| {
                 let message = format!(
                     "{} was not told in the end what became of {:?} in revision {}",
@@ -287,7 +291,7 @@ impl<'i, 'a> Replay<'i, 'a> {
                     states.key.name,
                     states.states[newest].revision
                 );
-                Broken::new(message, [self.watch.opened, states.states[newest].mark])
+                Finding::new(message, [self.watch.opened, states.states[newest].mark])
             })
         })
     }

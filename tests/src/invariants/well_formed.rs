@@ -3,7 +3,7 @@
 use super::Invariant;
 use super::bounds::Bounds;
 use super::index::Index;
-use super::violation::Broken;
+use super::violation::Finding;
 
 /// H1: the history itself makes sense. Judged first: a checker that is fed nonsense may pass for the wrong reason.
 pub(super) const H1_WELL_FORMED: Invariant = Invariant {
@@ -13,9 +13,9 @@ pub(super) const H1_WELL_FORMED: Invariant = Invariant {
     judge: well_formed,
 };
 
-fn well_formed(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn well_formed(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     match index.flaws.first() {
-        Some((mark, flaw)) => Err(Broken::new(*flaw, [*mark])),
+        Some((mark, flaw)) => Err(Finding::new(*flaw, [*mark])),
         None => Ok(()),
     }
 }

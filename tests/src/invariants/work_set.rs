@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::bounds::Bounds;
-use super::index::{Filing, Index, Item, Mark, Settling, Thing};
-use super::violation::Broken;
+use super::index::{Attempt, Index, Item, ItemState, Mark, Object, Settling};
+use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::{Recipe, Settlement, Stage, Verdict};
 
@@ -16,12 +16,12 @@ pub(super) const W1_COMPLETED_ONCE: Invariant = Invariant {
     judge: completed_once,
 };
 
-fn completed_once(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
+fn completed_once(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     index.items.items.iter().try_for_each(done_under_its_claim)?;
     accepted_once(index)
 }
 
-fn done_under_its_claim(item: &Item<'_>) -> Result<(), Broken> {
+fn done_under_its_claim(item: &Item<'_>) -> Result<(), Finding> {
     for (before, after) in item.steps() {
         // What the store itself changes is an administrator's, or what it forgot.
         let Some(session) = after.session else { continue };
@@ -36,17 +36,17 @@ fn done_under_its_claim(item: &Item<'_>) -> Result<(), Broken> {
         };
         let message = format!("item {:?} was {what} session {session:?} when it was {was:?}", item.name);
         let last_claim = item
-            .filings
+            .states
             .iter()
-            .rfind(|filing| filing.stage == Stage::Claimed && filing.mark.record < after.mark.record);
-        let marks = [before, last_claim].into_iter().flatten().map(|filing| filing.mark);
-        return Err(Broken::new(message, marks.chain([after.mark])));
+            .rfind(|state| state.stage == Stage::Claimed && state.mark.record < after.mark.record);
+        let marks = [before, last_claim].into_iter().flatten().map(|state| state.mark);
+        return Err(Finding::new(message, marks.chain([after.mark])));
     }
     Ok(())
 }
 
 /// Where the store records nothing, what the workers were told has to do.
-fn accepted_once(index: &Index<'_>) -> Result<(), Broken> {
+fn accepted_once(index: &Index<'_>) -> Result<(), Finding> {
     let mut accepted: Vec<(&str, u64, Mark)> = Vec::new();
     for settling in &index.items.settlings {
         let Some((Settlement::Applied, at)) = settling.answer else { continue };
@@ -59,15 +59,15 @@ fn accepted_once(index: &Index<'_>) -> Result<(), Broken> {
     for pair in accepted.windows(2) {
         let [(name, first, one), (other, second, two)] = pair else { continue };
         let item = index.items.find(name);
-        if name != other || item.is_some_and(|item| !item.filings.is_empty()) {
+        if name != other || item.is_some_and(|item| !item.states.is_empty()) {
             continue;
         }
         let (from, to) = (one.record.min(two.record), one.record.max(two.record));
         let begun = item.into_iter().flat_map(|item| item.begun.iter().chain(&item.removals));
-        let mut forgotten = begun.chain(&index.log.discontinuities);
+        let mut forgotten = begun.chain(&index.log.rollbacks);
         if !forgotten.any(|mark| (from..to).contains(&mark.record)) {
             let message = format!("item {name:?} was completed with token {first} and with token {second}");
-            return Err(Broken::new(message, [*one, *two]));
+            return Err(Finding::new(message, [*one, *two]));
         }
     }
     Ok(())
@@ -81,8 +81,8 @@ pub(super) const W2_NOTHING_IS_LOST: Invariant = Invariant {
     judge: nothing_is_lost,
 };
 
-fn nothing_is_lost(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    for item in index.items.items.iter().filter(|item| !item.filings.is_empty()) {
+fn nothing_is_lost(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    for item in index.items.items.iter().filter(|item| !item.states.is_empty()) {
         begun_once(item)?;
         kept(index, item, bounds)?;
     }
@@ -90,8 +90,8 @@ fn nothing_is_lost(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
 }
 
 /// Whoever was told that an item is new has begun it, and nobody else was told so.
-fn begun_once(item: &Item<'_>) -> Result<(), Broken> {
-    let is_begun = |before: Option<&Filing<'_>>, after: &Filing<'_>| {
+fn begun_once(item: &Item<'_>) -> Result<(), Finding> {
+    let is_begun = |before: Option<&ItemState<'_>>, after: &ItemState<'_>| {
         let was = before.map_or(Stage::Gone, |before| before.stage);
         after.session.is_some()
             && matches!(after.stage, Stage::Ready { .. })
@@ -110,19 +110,19 @@ fn begun_once(item: &Item<'_>) -> Result<(), Broken> {
                 item.name,
                 told + 1
             );
-            return Err(Broken::new(message, begun.iter().copied().chain([*mark])));
+            return Err(Finding::new(message, begun.iter().copied().chain([*mark])));
         }
     }
     Ok(())
 }
 
-fn kept(index: &Index<'_>, item: &Item<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn kept(index: &Index<'_>, item: &Item<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let mut removed = 0;
-    let discontinuities = &index.log.discontinuities;
+    let rollbacks = &index.log.rollbacks;
     for (before, after) in item.steps() {
         let Some(before) = before else { continue };
         let between = before.mark.record..=after.mark.record;
-        if discontinuities.iter().any(|mark| between.contains(&mark.record)) {
+        if rollbacks.iter().any(|mark| between.contains(&mark.record)) {
             // Whoever had removed it cannot know whether it is, and does so again.
             removed = 0;
         }
@@ -149,16 +149,16 @@ fn kept(index: &Index<'_>, item: &Item<'_>, bounds: &Bounds) -> Result<(), Broke
             "item {:?} was {:?}, and then {:?}, though nobody asked to forget it",
             item.name, before.stage, after.stage
         );
-        return Err(Broken::new(message, [before.mark, after.mark]));
+        return Err(Finding::new(message, [before.mark, after.mark]));
     }
     Ok(())
 }
 
 /// From when on an item counts as completed: since its worker said so, by the clock of whom. The store may have heard of it later, and after it went back once more.
-fn done_at(index: &Index<'_>, item: &Item<'_>, done: &Filing<'_>) -> u64 {
-    let is_it = |filing: &Filing<'_>| filing.stage == Stage::Done && filing.revision == done.revision;
-    let first = item.steps().find(|(_, filing)| is_it(filing));
-    let stored = first.map_or(done.mark, |(_, filing)| filing.mark);
+fn done_at(index: &Index<'_>, item: &Item<'_>, done: &ItemState<'_>) -> u64 {
+    let is_it = |state: &ItemState<'_>| state.stage == Stage::Done && state.revision == done.revision;
+    let first = item.steps().find(|(_, state)| is_it(state));
+    let stored = first.map_or(done.mark, |(_, state)| state.mark);
     let token = first.and_then(|(before, _)| before).map(|before| before.revision);
     let of_it = |settling: &&Settling| {
         let grant = &index.holding.grants[settling.grant];
@@ -179,7 +179,7 @@ pub(super) const W3_ONE_CLAIMER: Invariant = Invariant {
     judge: one_claimer,
 };
 
-fn one_claimer(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn one_claimer(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     rules::tokens_grow(index, Recipe::Claim)?;
     attempts_grow(index)?;
     for item in &index.items.items {
@@ -188,43 +188,43 @@ fn one_claimer(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
     if !bounds.exclusive_in_time {
         return Ok(());
     }
-    rules::nobody_overlaps(index, Recipe::Claim)?;
-    index.items.items.iter().try_for_each(|item| taken_from_nobody(index, item))
+    rules::grants_do_not_overlap(index, Recipe::Claim)?;
+    index.items.items.iter().try_for_each(|item| not_taken_from_its_holder(index, item))
 }
 
 /// Unless an item is begun anew, or the store forgets, each claim is a later attempt.
-fn attempts_grow(index: &Index<'_>) -> Result<(), Broken> {
+fn attempts_grow(index: &Index<'_>) -> Result<(), Finding> {
     let mut latest: BTreeMap<&str, (u64, u64, Mark)> = BTreeMap::new();
     let mut attempts: Vec<_> = index.items.attempts.iter().collect();
-    attempts.sort_by_key(|(grant, ..)| index.holding.grants[*grant].token);
-    for (grant, attempt, mark) in attempts {
+    attempts.sort_by_key(|attempt| index.holding.grants[attempt.grant].token);
+    for Attempt { grant, attempt, mark } in attempts {
         let token = index.holding.grants[*grant].token;
         let Some(name) = index.holding.name_of(*grant) else { continue };
         let Some((before, older, then)) = latest.insert(name, (token, *attempt, *mark)) else { continue };
-        if older < *attempt || is_another_life(index, name, [before, token], [then, *mark]) {
+        if older < *attempt || was_added_again(index, name, [before, token], [then, *mark]) {
             continue;
         }
         let message = format!(
             "token {token} of item {name:?} is attempt {attempt}, after token {before} was attempt {older}"
         );
-        return Err(Broken::new(message, [then, *mark]));
+        return Err(Finding::new(message, [then, *mark]));
     }
     Ok(())
 }
 
 /// Whether an item was begun anew between two claims, or may have been.
-fn is_another_life(index: &Index<'_>, name: &str, tokens: [u64; 2], marks: [Mark; 2]) -> bool {
-    let Some(item) = index.items.find(name) else { return !index.log.discontinuities.is_empty() };
+fn was_added_again(index: &Index<'_>, name: &str, tokens: [u64; 2], marks: [Mark; 2]) -> bool {
+    let Some(item) = index.items.find(name) else { return !index.log.rollbacks.is_empty() };
     let between = |mark: &Mark| (marks[0].record..marks[1].record).contains(&mark.record);
     let told = item.begun.iter().chain(&item.removals).any(between);
-    let of_store = item.filings.iter().any(|filing| {
-        let anew = filing.session.is_none() || filing.stage == Stage::Gone || filing.stage == Stage::Done;
-        anew && (tokens[0]..tokens[1]).contains(&filing.revision)
+    let of_store = item.states.iter().any(|state| {
+        let anew = state.session.is_none() || state.stage == Stage::Gone || state.stage == Stage::Done;
+        anew && (tokens[0]..tokens[1]).contains(&state.revision)
     });
-    told || of_store || !index.log.discontinuities.is_empty()
+    told || of_store || !index.log.rollbacks.is_empty()
 }
 
-fn claimed_in_its_time(item: &Item<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn claimed_in_its_time(item: &Item<'_>, bounds: &Bounds) -> Result<(), Finding> {
     for (before, after) in item.steps().filter(|(_, after)| after.stage == Stage::Claimed) {
         let Some(session) = after.session else { continue };
         let what = match before.map_or(Stage::Gone, |before| before.stage) {
@@ -234,15 +234,14 @@ fn claimed_in_its_time(item: &Item<'_>, bounds: &Bounds) -> Result<(), Broken> {
         };
         let message = format!("item {:?} was claimed by session {session:?} {what}", item.name);
         let before = before.map(|before| before.mark);
-        return Err(Broken::new(message, before.into_iter().chain([after.mark])));
+        return Err(Finding::new(message, before.into_iter().chain([after.mark])));
     }
     Ok(())
 }
 
 /// What somebody has claimed and believes in is not made anything else by others.
-fn taken_from_nobody(index: &Index<'_>, item: &Item<'_>) -> Result<(), Broken> {
-    let Some(thing) = rules::things(&index.holding, Recipe::Claim).find(|thing| thing.name == item.name)
-    else {
+fn not_taken_from_its_holder(index: &Index<'_>, item: &Item<'_>) -> Result<(), Finding> {
+    let Some(object) = rules::objects(index, Recipe::Claim).find(|object| object.name == item.name) else {
         return Ok(());
     };
     for (before, after) in item.steps() {
@@ -252,7 +251,7 @@ fn taken_from_nobody(index: &Index<'_>, item: &Item<'_>) -> Result<(), Broken> {
         if !by_other || after.stage == Stage::Gone {
             continue;
         }
-        let claims = thing.grants.iter().map(|number| &index.holding.grants[*number]);
+        let claims = index.grants_of(object);
         let believed = claims
             .filter(|grant| grant.token == before.revision)
             .find(|grant| grant.granted.at <= after.mark.at && grant.until > after.mark.at);
@@ -260,11 +259,11 @@ fn taken_from_nobody(index: &Index<'_>, item: &Item<'_>) -> Result<(), Broken> {
             let message = format!(
                 "item {:?} was taken from {}, which believed in token {} until {}",
                 item.name,
-                index.who(grant.process),
+                index.process_name(grant.process),
                 grant.token,
                 grant.until
             );
-            return Err(Broken::new(message, grant.proof().chain([before.mark, after.mark])));
+            return Err(Finding::new(message, grant.proof().chain([before.mark, after.mark])));
         }
     }
     Ok(())
@@ -278,37 +277,37 @@ pub(super) const W4_ANSWERS_ARE_TRUE: Invariant = Invariant {
     judge: answers_are_true,
 };
 
-fn answers_are_true(index: &Index<'_>, _: &Bounds) -> Result<(), Broken> {
-    for thing in rules::things(&index.holding, Recipe::Claim) {
-        let Some(item) = index.items.find(thing.name).filter(|item| !item.filings.is_empty()) else {
+fn answers_are_true(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
+    for object in rules::objects(index, Recipe::Claim) {
+        let Some(item) = index.items.find(object.name).filter(|item| !item.states.is_empty()) else {
             continue;
         };
-        for &grant in &thing.grants {
+        for &grant in &object.grants {
             let held = &index.holding.grants[grant];
             if item.claimant(held.token).is_none() {
                 let message = format!("item {:?} has no claim with token {}", item.name, held.token);
-                return Err(Broken::new(message, [held.granted]));
+                return Err(Finding::new(message, [held.granted]));
             }
         }
     }
     for settling in &index.items.settlings {
         let item = index.holding.name_of(settling.grant).and_then(|name| index.items.find(name));
-        let Some(item) = item.filter(|item| !item.filings.is_empty()) else { continue };
-        if let Some(what) = lie(index, item, settling) {
+        let Some(item) = item.filter(|item| !item.states.is_empty()) else { continue };
+        if let Some(what) = wrong_answer(index, item, settling) {
             let token = index.holding.grants[settling.grant].token;
             let message = format!("{:?} of token {token} of item {:?} {what}", settling.verdict, item.name);
             let shown =
                 item.steps().filter(|(before, _)| before.is_some_and(|before| before.is_claim(token)));
             let shown: Vec<_> = shown.map(|(_, after)| after.mark).collect();
             let answer = settling.answer.map(|(_, mark)| mark);
-            return Err(Broken::new(message, [settling.asked].into_iter().chain(answer).chain(shown)));
+            return Err(Finding::new(message, [settling.asked].into_iter().chain(answer).chain(shown)));
         }
     }
     Ok(())
 }
 
 /// What is wrong with an answer, if anything is.
-fn lie(index: &Index<'_>, item: &Item<'_>, settling: &Settling) -> Option<&'static str> {
+fn wrong_answer(index: &Index<'_>, item: &Item<'_>, settling: &Settling) -> Option<&'static str> {
     let token = index.holding.grants[settling.grant].token;
     let (answer, mark) = settling.answer?;
     let steps_of = |token: u64| {
@@ -330,8 +329,8 @@ fn lie(index: &Index<'_>, item: &Item<'_>, settling: &Settling) -> Option<&'stat
             .then_some("was told of a result that no claim stored"),
         (Settlement::Stale | Settlement::Failed, Verdict::Complete) => {
             let went_back = |from: usize| {
-                let mut filings = item.filings.iter().filter(|filing| filing.session.is_none());
-                filings.any(|filing| (from..mark.record).contains(&filing.mark.record))
+                let mut states = item.states.iter().filter(|state| state.session.is_none());
+                states.any(|state| (from..mark.record).contains(&state.mark.record))
             };
             // What the store forgot before the answer was not there any more when it was looked for.
             let is_done = steps_of(token).any(|after| {
@@ -379,9 +378,9 @@ fn leads_to(verdict: Verdict, stage: Stage) -> bool {
 
 /// Whether the item was in the claim `token` at some instant of the span.
 fn stood(item: &Item<'_>, token: u64, from: u64, to: u64) -> bool {
-    item.filings.iter().enumerate().any(|(at, filing)| {
-        let until = item.filings.get(at + 1).map_or(u64::MAX, |next| next.mark.at);
-        filing.is_claim(token) && filing.mark.at <= to && until >= from
+    item.states.iter().enumerate().any(|(at, state)| {
+        let until = item.states.get(at + 1).map_or(u64::MAX, |next| next.mark.at);
+        state.is_claim(token) && state.mark.at <= to && until >= from
     })
 }
 
@@ -393,10 +392,10 @@ pub(super) const W5_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
     judge: given_up_for_good,
 };
 
-fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
-    rules::the_ended_stay_ended(index, Recipe::Claim)?;
-    rules::nobody_is_granted_twice(index, Recipe::Claim)?;
-    rules::nothing_after_giving_up(index, Recipe::Claim)?;
+fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
+    rules::ended_grants_stay_ended(index, Recipe::Claim)?;
+    rules::calls_are_granted_once(index, Recipe::Claim)?;
+    rules::no_grant_after_giving_up(index, Recipe::Claim)?;
     rules::losses_are_noticed(index, bounds, Recipe::Claim)
 }
 
@@ -408,19 +407,19 @@ pub(super) const W6_TAKEN_UP_AGAIN: Invariant = Invariant {
     judge: taken_up_again,
 };
 
-fn taken_up_again(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
+fn taken_up_again(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
-    for set in rules::things(&index.holding, Recipe::Claim).filter(|thing| !thing.calls.is_empty()) {
+    for set in rules::objects(index, Recipe::Claim).filter(|object| !object.calls.is_empty()) {
         let is_part =
             |item: &&Item<'_>| item.name.strip_prefix(set.name).is_some_and(|rest| rest.starts_with('/'));
         for item in index.items.items.iter().filter(is_part) {
-            let claims = index.holding.parts(set).find(|thing| thing.name == item.name);
-            for (at, filing) in item.filings.iter().enumerate() {
-                let to = item.filings.get(at + 1).map_or(index.end(), |next| next.mark.at);
-                let Some(from) = waits_from(index, bounds, claims, filing) else { continue };
+            let claims = index.holding.parts(set).find(|object| object.name == item.name);
+            for (at, state) in item.states.iter().enumerate() {
+                let to = item.states.get(at + 1).map_or(index.end(), |next| next.mark.at);
+                let Some(from) = waits_from(index, bounds, claims, state) else { continue };
                 let what = format!("an item of work-set {:?}", set.name);
-                let waiting = rules::Waiting { what: &what, callers: set, shown: Some(filing.mark) };
-                rules::waited_in_vain(index, bounds, &waiting, from.max(calm), to)?;
+                let waiting = rules::Waiting { what: &what, callers: set, shown: Some(state.mark) };
+                rules::no_long_wait(index, bounds, &waiting, from.max(calm), to)?;
             }
         }
     }
@@ -431,19 +430,19 @@ fn taken_up_again(index: &Index<'_>, bounds: &Bounds) -> Result<(), Broken> {
 fn waits_from(
     index: &Index<'_>,
     bounds: &Bounds,
-    claims: Option<&Thing<'_>>,
-    filing: &Filing<'_>,
+    claims: Option<&Object<'_>>,
+    state: &ItemState<'_>,
 ) -> Option<u64> {
-    match filing.stage {
-        Stage::Ready { from } => Some(filing.mark.at.max(from.saturating_add(bounds.wall_clocks))),
+    match state.stage {
+        Stage::Ready { from } => Some(state.mark.at.max(from.saturating_add(bounds.wall_clocks))),
         Stage::Claimed => {
             let grants = claims
                 .into_iter()
-                .flat_map(|thing| &thing.grants)
+                .flat_map(|object| &object.grants)
                 .map(|number| &index.holding.grants[*number]);
             let believed =
-                grants.filter(|grant| grant.token == filing.revision).map(|grant| grant.until).max();
-            Some(filing.mark.at.max(believed.unwrap_or(0)))
+                grants.filter(|grant| grant.token == state.revision).map(|grant| grant.until).max();
+            Some(state.mark.at.max(believed.unwrap_or(0)))
         }
         _ => None,
     }

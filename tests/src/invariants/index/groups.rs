@@ -5,7 +5,7 @@ use crate::history::{Event, Shown};
 
 /// The time from when a process wants to be a member until it does not.
 #[derive(Debug)]
-pub(crate) struct Stay {
+pub(crate) struct Membership {
     pub(crate) process: usize,
     pub(crate) from: Mark,
     /// Its incarnations, one after the other.
@@ -16,7 +16,7 @@ pub(crate) struct Stay {
     pub(crate) left: Option<Mark>,
 }
 
-impl Stay {
+impl Membership {
     /// What ended it, if anything did.
     pub(crate) fn ended(&self, cluster: &Cluster<'_>) -> Option<Mark> {
         let over = cluster.processes[self.process].over;
@@ -25,8 +25,8 @@ impl Stay {
 
     /// What ended this incarnation: the next one, or the stay. `None`: it is not of this stay; `Some(None)`: nothing has.
     pub(crate) fn end_of(&self, incarnation: u64, cluster: &Cluster<'_>) -> Option<Option<Mark>> {
-        let place = self.joined.iter().position(|(other, _)| *other == incarnation)?;
-        let next = self.joined.get(place + 1).map(|(_, mark)| *mark);
+        let position = self.joined.iter().position(|(other, _)| *other == incarnation)?;
+        let next = self.joined.get(position + 1).map(|(_, mark)| *mark);
         Some([next, self.ended(cluster)].into_iter().flatten().min_by_key(|mark| mark.at))
     }
 
@@ -76,7 +76,7 @@ impl<'a> Watcher<'a> {
 #[derive(Debug)]
 pub(crate) struct Group<'a> {
     pub(crate) name: &'a str,
-    pub(crate) stays: Vec<Stay>,
+    pub(crate) memberships: Vec<Membership>,
     pub(crate) watchers: Vec<Watcher<'a>>,
 }
 
@@ -88,7 +88,7 @@ pub(crate) struct Groups<'a> {
     /// By group, process and number.
     watchers: Numbers<(usize, usize, u64)>,
     /// The place of each among those of its group.
-    places: Vec<usize>,
+    positions: Vec<usize>,
 }
 
 impl<'a> Groups<'a> {
@@ -96,11 +96,11 @@ impl<'a> Groups<'a> {
         match event {
             Event::Joining { group } => {
                 let group = self.group(group);
-                let stays = &mut self.groups[group].stays;
-                if open(stays, process).is_ok() {
+                let memberships = &mut self.groups[group].memberships;
+                if open(memberships, process).is_ok() {
                     return Err("a member wants to join the group that it is in");
                 }
-                stays.push(Stay {
+                memberships.push(Membership {
                     process,
                     from: mark,
                     joined: Vec::new(),
@@ -110,28 +110,29 @@ impl<'a> Groups<'a> {
                 });
             }
             Event::Joined { group, incarnation } => {
-                self.stay(group, process)?.joined.push((*incarnation, mark));
+                self.membership(group, process)?.joined.push((*incarnation, mark));
             }
             Event::Updated { group, version } => {
-                self.stay(group, process)?.updates.push((*version, mark));
+                self.membership(group, process)?.updates.push((*version, mark));
             }
-            Event::Leaving { group } => self.stay(group, process)?.leaving = Some(mark),
+            Event::Leaving { group } => self.membership(group, process)?.leaving = Some(mark),
             Event::Left { group } => {
                 let group = self.group(group);
-                let mut stays = self.groups[group].stays.iter_mut().rev();
-                let stay = stays.find(|stay| stay.process == process && stay.leaving.is_some());
-                stay.ok_or("a process has left a group that it was not leaving")?.left = Some(mark);
+                let mut memberships = self.groups[group].memberships.iter_mut().rev();
+                let membership = memberships
+                    .find(|membership| membership.process == process && membership.leaving.is_some());
+                membership.ok_or("a process has left a group that it was not leaving")?.left = Some(mark);
             }
             Event::Viewed { watcher, group, number, whole, members } => {
                 let group = self.group(group);
-                let (place, new) = self.watchers.number((group, process, *watcher));
+                let (position, new) = self.watchers.number((group, process, *watcher));
                 let watchers = &mut self.groups[group].watchers;
                 if new {
-                    self.places.push(watchers.len());
+                    self.positions.push(watchers.len());
                     watchers.push(Watcher { process, views: Vec::new() });
                 }
                 let view = View { mark, number: *number, whole: *whole, members };
-                watchers[self.places[place]].views.push(view);
+                watchers[self.positions[position]].views.push(view);
             }
             _ => {}
         }
@@ -141,19 +142,19 @@ impl<'a> Groups<'a> {
     fn group(&mut self, name: &'a str) -> usize {
         let (number, new) = self.numbers.number(name);
         if new {
-            self.groups.push(Group { name, stays: Vec::new(), watchers: Vec::new() });
+            self.groups.push(Group { name, memberships: Vec::new(), watchers: Vec::new() });
         }
         number
     }
 
-    fn stay(&mut self, group: &'a str, process: usize) -> Result<&mut Stay, &'static str> {
+    fn membership(&mut self, group: &'a str, process: usize) -> Result<&mut Membership, &'static str> {
         let group = self.group(group);
-        open(&mut self.groups[group].stays, process)
+        open(&mut self.groups[group].memberships, process)
     }
 }
 
-fn open(stays: &mut [Stay], process: usize) -> Result<&mut Stay, &'static str> {
-    let last = stays.iter_mut().rev().find(|stay| stay.process == process);
-    last.filter(|stay| stay.leaving.is_none())
+fn open(memberships: &mut [Membership], process: usize) -> Result<&mut Membership, &'static str> {
+    let last = memberships.iter_mut().rev().find(|membership| membership.process == process);
+    last.filter(|membership| membership.leaving.is_none())
         .ok_or("a process does something in a group that it did not join")
 }

@@ -5,7 +5,7 @@ use crate::history::{EndReason, Event, Recipe};
 
 /// A lock or an election.
 #[derive(Debug)]
-pub(crate) struct Thing<'a> {
+pub(crate) struct Object<'a> {
     pub(crate) recipe: Recipe,
     pub(crate) name: &'a str,
     /// Its calls, in the order in which they were asked.
@@ -35,7 +35,7 @@ pub(crate) struct Call {
 #[derive(Debug)]
 pub(crate) struct Grant {
     pub(crate) process: usize,
-    pub(crate) thing: usize,
+    pub(crate) object: usize,
     pub(crate) call: Option<usize>,
     pub(crate) token: u64,
     /// What it takes, and what there is.
@@ -55,17 +55,17 @@ pub(crate) struct Grant {
 
 impl Grant {
     /// Whether nobody ever believed in it: it was delivered after its own deadline.
-    pub(crate) fn is_stillborn(&self) -> bool {
+    pub(crate) fn is_expired_on_delivery(&self) -> bool {
         self.until <= self.granted.at
     }
 
     /// Whether the two can be held at the same time.
-    pub(crate) fn goes_with(&self, other: &Self) -> bool {
+    pub(crate) fn is_compatible_with(&self, other: &Self) -> bool {
         self.weight.saturating_add(other.weight) <= self.permits.min(other.permits)
     }
 
     /// Whether it is what was `before`, which its holder has weakened.
-    pub(crate) fn goes_on_from(&self, before: &Self) -> bool {
+    pub(crate) fn is_downgrade_of(&self, before: &Self) -> bool {
         let is_same = (self.process, self.token) == (before.process, before.token);
         is_same && self.weight < before.weight && before.until <= self.granted.at
     }
@@ -81,10 +81,10 @@ impl Grant {
 /// All calls and grants.
 #[derive(Debug, Default)]
 pub(crate) struct Holding<'a> {
-    pub(crate) things: Vec<Thing<'a>>,
+    pub(crate) objects: Vec<Object<'a>>,
     pub(crate) calls: Vec<Call>,
     pub(crate) grants: Vec<Grant>,
-    thing_numbers: Numbers<(Recipe, &'a str)>,
+    object_numbers: Numbers<(Recipe, &'a str)>,
     call_numbers: Numbers<(usize, u64)>,
     grant_numbers: Numbers<(usize, u64)>,
 }
@@ -98,8 +98,8 @@ impl<'a> Holding<'a> {
         match event {
             Event::Asked { recipe, name, call } => self.asked(mark, process, *recipe, name, *call),
             Event::Granted { recipe, name, call, grant, token } => {
-                let thing = self.thing(*recipe, name);
-                self.granted(mark, process, thing, [*call, *grant, *token])
+                let object = self.object(*recipe, name);
+                self.granted(mark, process, object, [*call, *grant, *token])
             }
             Event::Shares { grant, weight, permits } => {
                 let grant = self.grant(process, *grant)?;
@@ -153,33 +153,33 @@ impl<'a> Holding<'a> {
 
     /// The name of what was granted.
     pub(crate) fn name_of(&self, grant: usize) -> Option<&'a str> {
-        self.grants.get(grant).map(|grant| self.things[grant.thing].name)
+        self.grants.get(grant).map(|grant| self.objects[grant.object].name)
     }
 
     /// The things of which `whole` is any: `jobs/7` of `jobs`.
-    pub(crate) fn parts<'i>(&'i self, whole: &'i Thing<'a>) -> impl Iterator<Item = &'i Thing<'a>> + 'i {
-        self.things.iter().filter(move |thing| {
-            let of = thing.name.strip_prefix(whole.name).and_then(|rest| rest.strip_prefix('/'));
-            thing.recipe == whole.recipe && of.is_some()
+    pub(crate) fn parts<'i>(&'i self, whole: &'i Object<'a>) -> impl Iterator<Item = &'i Object<'a>> + 'i {
+        self.objects.iter().filter(move |object| {
+            let of = object.name.strip_prefix(whole.name).and_then(|rest| rest.strip_prefix('/'));
+            object.recipe == whole.recipe && of.is_some()
         })
     }
 
-    fn thing(&mut self, recipe: Recipe, name: &'a str) -> usize {
-        let (thing, new) = self.thing_numbers.number((recipe, name));
+    fn object(&mut self, recipe: Recipe, name: &'a str) -> usize {
+        let (object, new) = self.object_numbers.number((recipe, name));
         if new {
-            self.things.push(Thing { recipe, name, calls: Vec::new(), grants: Vec::new() });
+            self.objects.push(Object { recipe, name, calls: Vec::new(), grants: Vec::new() });
         }
-        thing
+        object
     }
 
     /// The lock or election that a collection of the store belongs to.
-    pub(crate) fn thing_of(&self, collection: &str) -> Option<usize> {
+    pub(crate) fn object_of(&self, collection: &str) -> Option<usize> {
         if let Some(name) = collection.strip_prefix("lock/") {
-            let mutex = self.thing_numbers.find(&(Recipe::Mutex, name));
-            return mutex.or_else(|| self.thing_numbers.find(&(Recipe::Shared, name)));
+            let mutex = self.object_numbers.find(&(Recipe::Mutex, name));
+            return mutex.or_else(|| self.object_numbers.find(&(Recipe::Shared, name)));
         }
         let name = collection.strip_prefix("election/")?.rsplit_once('/')?.0;
-        self.thing_numbers.find(&(Recipe::Election, name))
+        self.object_numbers.find(&(Recipe::Election, name))
     }
 
     fn asked(
@@ -190,12 +190,12 @@ impl<'a> Holding<'a> {
         name: &'a str,
         number: u64,
     ) -> Result<(), &'static str> {
-        let thing = self.thing(recipe, name);
+        let object = self.object(recipe, name);
         let (call, new) = self.call_numbers.number((process, number));
         if !new {
             return Err("the number of a call is used twice");
         }
-        self.things[thing].calls.push(call);
+        self.objects[object].calls.push(call);
         self.calls.push(Call {
             process,
             asked: mark,
@@ -212,7 +212,7 @@ impl<'a> Holding<'a> {
         &mut self,
         mark: Mark,
         process: usize,
-        thing: usize,
+        object: usize,
         [call, number, token]: [u64; 3],
     ) -> Result<(), &'static str> {
         let (grant, new) = self.grant_numbers.number((process, number));
@@ -220,10 +220,10 @@ impl<'a> Holding<'a> {
             return Err("the number of a grant is used twice");
         }
         let call = self.call_numbers.find(&(process, call));
-        self.things[thing].grants.push(grant);
+        self.objects[object].grants.push(grant);
         self.grants.push(Grant {
             process,
-            thing,
+            object,
             call,
             token,
             weight: 1,

@@ -5,7 +5,7 @@ use crate::history::{Addition, Event, Settlement, Stage, Verdict};
 
 /// A state of an item, from `mark` on.
 #[derive(Debug)]
-pub(crate) struct Filing<'a> {
+pub(crate) struct ItemState<'a> {
     pub(crate) mark: Mark,
     /// Who committed it; `None`: the store itself.
     pub(crate) session: Option<&'a str>,
@@ -22,12 +22,20 @@ pub(crate) struct Settling {
     pub(crate) answer: Option<(Settlement, Mark)>,
 }
 
+/// Which attempt a claim is, as its holder recorded it.
+#[derive(Debug)]
+pub(crate) struct Attempt {
+    pub(crate) grant: usize,
+    pub(crate) attempt: u64,
+    pub(crate) mark: Mark,
+}
+
 /// An item.
 #[derive(Debug)]
 pub(crate) struct Item<'a> {
     pub(crate) name: &'a str,
     /// Its states, oldest first; before the first there was none. Empty if the store recorded none.
-    pub(crate) filings: Vec<Filing<'a>>,
+    pub(crate) states: Vec<ItemState<'a>>,
     /// When somebody was told that it is new.
     pub(crate) begun: Vec<Mark>,
     /// When somebody asked for it to be forgotten.
@@ -36,19 +44,19 @@ pub(crate) struct Item<'a> {
 
 impl<'a> Item<'a> {
     /// Each state with the one before it.
-    pub(crate) fn steps(&self) -> impl Iterator<Item = (Option<&Filing<'a>>, &Filing<'a>)> {
-        let before = [None].into_iter().chain(self.filings.iter().map(Some));
-        before.zip(&self.filings)
+    pub(crate) fn steps(&self) -> impl Iterator<Item = (Option<&ItemState<'a>>, &ItemState<'a>)> {
+        let before = [None].into_iter().chain(self.states.iter().map(Some));
+        before.zip(&self.states)
     }
 
     /// The session that made the claim with this token.
     pub(crate) fn claimant(&self, token: u64) -> Option<&'a str> {
-        let made = |filing: &&Filing<'_>| filing.is_claim(token) && filing.session.is_some();
-        self.filings.iter().find(made).and_then(|filing| filing.session)
+        let made = |state: &&ItemState<'_>| state.is_claim(token) && state.session.is_some();
+        self.states.iter().find(made).and_then(|state| state.session)
     }
 }
 
-impl Filing<'_> {
+impl ItemState<'_> {
     /// Whether it is the claim with this token.
     pub(crate) fn is_claim(&self, token: u64) -> bool {
         self.stage == Stage::Claimed && self.revision == token
@@ -60,8 +68,7 @@ impl Filing<'_> {
 pub(crate) struct Items<'a> {
     pub(crate) items: Vec<Item<'a>>,
     pub(crate) settlings: Vec<Settling>,
-    /// For each claim that says so: which attempt it is.
-    pub(crate) attempts: Vec<(usize, u64, Mark)>,
+    pub(crate) attempts: Vec<Attempt>,
     item_numbers: Numbers<&'a str>,
     settling_numbers: Numbers<(usize, u64)>,
 }
@@ -78,7 +85,8 @@ impl<'a> Items<'a> {
             Event::Added { item, answer: Addition::New } => self.item(item).begun.push(mark),
             Event::Removing { item } => self.item(item).removals.push(mark),
             Event::Attempt { grant, attempt } => {
-                self.attempts.push((holding.find_grant(process, *grant)?, *attempt, mark));
+                let grant = holding.find_grant(process, *grant)?;
+                self.attempts.push(Attempt { grant, attempt: *attempt, mark });
             }
             Event::Settling { grant, settlement, verdict } => {
                 let grant = holding.find_grant(process, *grant)?;
@@ -97,7 +105,7 @@ impl<'a> Items<'a> {
             }
             Event::Filed { item, session, stage, revision } => {
                 let (session, stage, revision) = (session.as_deref(), *stage, *revision);
-                self.item(item).filings.push(Filing { mark, session, stage, revision });
+                self.item(item).states.push(ItemState { mark, session, stage, revision });
             }
             _ => {}
         }
@@ -112,7 +120,7 @@ impl<'a> Items<'a> {
     fn item(&mut self, name: &'a str) -> &mut Item<'a> {
         let (number, new) = self.item_numbers.number(name);
         if new {
-            self.items.push(Item { name, filings: Vec::new(), begun: Vec::new(), removals: Vec::new() });
+            self.items.push(Item { name, states: Vec::new(), begun: Vec::new(), removals: Vec::new() });
         }
         &mut self.items[number]
     }

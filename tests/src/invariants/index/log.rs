@@ -7,15 +7,22 @@ use crate::history::{Change, Event, Key, SessionEnd};
 #[derive(Debug, Default)]
 pub(crate) struct Session<'a> {
     pub(crate) name: &'a str,
-    /// Its process, when it was opened and with what ttl, if it is known.
-    pub(crate) opened: Option<(usize, Mark, u64)>,
+    pub(crate) opened: Option<Opening>,
     /// The latest instant at which a renewal that was acknowledged was sent, and the record that says so.
-    pub(crate) proven: Option<(u64, Mark)>,
+    pub(crate) last_acknowledged: Option<(u64, Mark)>,
     /// The latest instant at which a renewal, acknowledged or not, can have counted.
-    pub(crate) hoped: Option<Mark>,
+    pub(crate) last_renewal: Option<Mark>,
     /// An acknowledged renewal that was sent after the end.
     pub(crate) late_renewal: Option<Mark>,
     pub(crate) ended: Option<(SessionEnd, Mark)>,
+}
+
+/// Which process opened a session, when, and with which ttl.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Opening {
+    pub(crate) process: usize,
+    pub(crate) mark: Mark,
+    pub(crate) ttl: u64,
 }
 
 /// A commit.
@@ -45,7 +52,7 @@ pub(crate) struct KeyStates<'a> {
     pub(crate) states: Vec<State>,
     /// Its collection, and its place among the keys of that.
     collection: usize,
-    pub(crate) place: usize,
+    pub(crate) position: usize,
     owned: Option<usize>,
 }
 
@@ -53,7 +60,15 @@ pub(crate) struct KeyStates<'a> {
 #[derive(Debug, Default)]
 pub(crate) struct Collection {
     pub(crate) keys: Vec<usize>,
-    pub(crate) changes: Vec<(u64, usize, usize)>,
+    pub(crate) changes: Vec<KeyChange>,
+}
+
+/// A change in a collection: at `revision`, `key` entered the state with the number `state`.
+#[derive(Debug)]
+pub(crate) struct KeyChange {
+    pub(crate) revision: u64,
+    pub(crate) key: usize,
+    pub(crate) state: usize,
 }
 
 /// One incarnation of an entry that vanishes with a session.
@@ -69,6 +84,15 @@ pub(crate) struct Owned<'a> {
     pub(crate) gone: Option<(Mark, Option<usize>)>,
 }
 
+/// An entry that was still in the store at the end of the run.
+#[derive(Debug)]
+pub(crate) struct Leftover<'a> {
+    pub(crate) mark: Mark,
+    pub(crate) key: &'a Key,
+    pub(crate) owner: Option<usize>,
+    pub(crate) owner_alive: bool,
+}
+
 /// The store's own records.
 #[derive(Debug, Default)]
 pub(crate) struct Log<'a> {
@@ -77,8 +101,8 @@ pub(crate) struct Log<'a> {
     pub(crate) keys: Vec<KeyStates<'a>>,
     pub(crate) collections: Vec<Collection>,
     pub(crate) owned: Vec<Owned<'a>>,
-    pub(crate) discontinuities: Vec<Mark>,
-    pub(crate) leftovers: Vec<(Mark, &'a Key, Option<usize>, bool)>,
+    pub(crate) rollbacks: Vec<Mark>,
+    pub(crate) leftovers: Vec<Leftover<'a>>,
     session_numbers: Numbers<&'a str>,
     key_numbers: Numbers<(&'a str, &'a str)>,
     collection_numbers: Numbers<&'a str>,
@@ -92,14 +116,18 @@ impl<'a> Log<'a> {
                 if self.sessions[session].opened.is_some() {
                     return Err("the id of a session is used twice");
                 }
-                self.sessions[session].opened = Some((process, mark, *ttl));
+                self.sessions[session].opened = Some(Opening { process, mark, ttl: *ttl });
             }
             Event::Renewed { session, sent, acknowledged } => {
                 let session = self.session(session);
                 let session = &mut self.sessions[session];
-                session.hoped = Some(mark);
-                if *acknowledged && session.proven.is_none_or(|(proven, _)| *sent > proven) {
-                    session.proven = Some((*sent, mark));
+                session.last_renewal = Some(mark);
+                if *acknowledged
+                    && session
+                        .last_acknowledged
+                        .is_none_or(|(last_acknowledged, _)| *sent > last_acknowledged)
+                {
+                    session.last_acknowledged = Some((*sent, mark));
                 }
                 if *acknowledged && session.ended.is_some_and(|(_, end)| *sent > end.at) {
                     session.late_renewal.get_or_insert(mark);
@@ -112,10 +140,10 @@ impl<'a> Log<'a> {
             Event::Committed { revision, session, op, changes } => {
                 return self.commit(mark, *revision, session.as_deref(), *op, changes);
             }
-            Event::Discontinuity { .. } => self.discontinuities.push(mark),
+            Event::Discontinuity { .. } => self.rollbacks.push(mark),
             Event::Leftover { key, owner, owner_alive } => {
                 let owner = owner.as_deref().map(|owner| self.session(owner));
-                self.leftovers.push((mark, key, owner, *owner_alive));
+                self.leftovers.push(Leftover { mark, key, owner, owner_alive: *owner_alive });
             }
             _ => {}
         }
@@ -125,6 +153,11 @@ impl<'a> Log<'a> {
     /// Whether the store recorded its commits at all.
     pub(crate) fn is_recorded(&self) -> bool {
         !self.commits.is_empty()
+    }
+
+    /// How many rollbacks happened up to the instant `at`.
+    pub(crate) fn rollbacks_until(&self, at: u64) -> usize {
+        self.rollbacks.iter().filter(|rollback| rollback.at <= at).count()
     }
 
     pub(crate) fn find_session(&self, name: &str) -> Option<usize> {
@@ -175,7 +208,7 @@ impl<'a> Log<'a> {
         let number = states.len();
         states.push(State { mark, revision, present, removed });
         let collection = self.keys[key].collection;
-        self.collections[collection].changes.push((revision, key, number));
+        self.collections[collection].changes.push(KeyChange { revision, key, state: number });
 
         let stays =
             before.filter(|owned| present.is_some() && self.owned[*owned].created == change.created());
@@ -215,9 +248,9 @@ impl<'a> Log<'a> {
             let nothing = State { mark: Mark { at: 0, record: 0 }, revision: 0, present: None, removed: 0 };
             let collection = self.collection(&key.collection);
             let keys = &mut self.collections[collection].keys;
-            let place = keys.len();
+            let position = keys.len();
             keys.push(number);
-            self.keys.push(KeyStates { key, states: vec![nothing], collection, place, owned: None });
+            self.keys.push(KeyStates { key, states: vec![nothing], collection, position, owned: None });
         }
         number
     }

@@ -5,22 +5,22 @@ mod holding;
 mod items;
 mod log;
 mod numbers;
+mod observations;
 mod processes;
 mod requests;
-mod sightings;
 
 use std::cell::OnceCell;
 
 use crate::history::{Event, History, Record};
 
-pub(crate) use groups::{Group, Groups, Stay, View, Watcher};
-pub(crate) use holding::{Call, Grant, Holding, Thing};
-pub(crate) use items::{Filing, Item, Items, Settling};
-pub(crate) use log::{KeyStates, Log, Owned, Session};
-pub(crate) use numbers::{Mixer, Numbers};
+pub(crate) use groups::{Group, Groups, Membership, View, Watcher};
+pub(crate) use holding::{Call, Grant, Holding, Object};
+pub(crate) use items::{Attempt, Item, ItemState, Items, Settling};
+pub(crate) use log::{KeyStates, Leftover, Log, Opening, Owned, Session};
+pub(crate) use numbers::{FastHasher, Numbers};
+pub(crate) use observations::{Observations, Observer, Step, Write};
 pub(crate) use processes::Cluster;
 pub(crate) use requests::{Request, Requests, Watch};
-pub(crate) use sightings::{Observer, Sightings, Step, Write};
 
 /// When something happened, and which record says so.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub(crate) struct Index<'a> {
     pub(crate) records: &'a [Record],
     pub(crate) cluster: Cluster<'a>,
     pub(crate) holding: Holding<'a>,
-    pub(crate) sightings: Sightings<'a>,
+    pub(crate) observations: Observations<'a>,
     pub(crate) groups: Groups<'a>,
     pub(crate) items: Items<'a>,
     pub(crate) log: Log<'a>,
@@ -55,7 +55,7 @@ impl<'a> Index<'a> {
             records: history.records(),
             cluster: Cluster::default(),
             holding: Holding::default(),
-            sightings: Sightings::default(),
+            observations: Observations::default(),
             groups: Groups::default(),
             items: Items::default(),
             log: Log::default(),
@@ -104,7 +104,7 @@ impl<'a> Index<'a> {
             | Event::Incremented { .. }
             | Event::Stepped { .. }
             | Event::Observed { .. }
-            | Event::ObserverEnded { .. } => self.sightings.add(mark, process, event),
+            | Event::ObserverEnded { .. } => self.observations.add(mark, process, event),
             Event::Joining { .. }
             | Event::Joined { .. }
             | Event::Updated { .. }
@@ -127,13 +127,23 @@ impl<'a> Index<'a> {
         }
     }
 
+    /// The grants of `thing`, oldest first.
+    pub(crate) fn grants_of<'i>(&'i self, object: &'i Object<'_>) -> impl Iterator<Item = &'i Grant> {
+        object.grants.iter().map(|number| &self.holding.grants[*number])
+    }
+
+    /// The calls for `thing`, oldest first.
+    pub(crate) fn calls_of<'i>(&'i self, object: &'i Object<'_>) -> impl Iterator<Item = &'i Call> {
+        object.calls.iter().map(|number| &self.holding.calls[*number])
+    }
+
     /// The instant of the last record.
     pub(crate) fn end(&self) -> u64 {
         self.records.last().map_or(0, |record| record.at)
     }
 
     /// A process, for messages: node and incarnation.
-    pub(crate) fn who(&self, process: usize) -> String {
+    pub(crate) fn process_name(&self, process: usize) -> String {
         let process = &self.cluster.processes[process];
         format!("{}/{}", process.node_name, process.incarnation)
     }

@@ -5,7 +5,7 @@ use std::hash::{BuildHasherDefault, Hash, Hasher};
 
 /// Numbers keys from 0 on, in the order in which they first appear.
 #[derive(Debug)]
-pub(crate) struct Numbers<K>(HashMap<K, usize, BuildHasherDefault<Mixer>>);
+pub(crate) struct Numbers<K>(HashMap<K, usize, BuildHasherDefault<FastHasher>>);
 
 impl<K> Default for Numbers<K> {
     fn default() -> Self {
@@ -29,9 +29,9 @@ impl<K: Eq + Hash> Numbers<K> {
 
 /// Hashes short keys in a few instructions. The histories are our own, so nobody chooses keys that collide.
 #[derive(Debug, Default)]
-pub(crate) struct Mixer(u64);
+pub(crate) struct FastHasher(u64);
 
-impl Hasher for Mixer {
+impl Hasher for FastHasher {
     fn finish(&self) -> u64 {
         self.0 ^ (self.0 >> 32)
     }

@@ -179,14 +179,14 @@ impl<'a> Cluster<'a> {
     }
 
     /// From when on nothing is disturbed any more, if the run has a liveness phase and the store works in it. Nodes may
-    /// stay broken for ever; see [`is_well`](Self::is_well).
+    /// stay broken for ever; see [`is_healthy`](Self::is_healthy).
     pub(crate) fn calm(&self) -> Option<u64> {
         let liveness = self.liveness?;
         (!is_open(&self.store_troubles)).then_some(liveness.max(self.disturbed))
     }
 
     /// Whether a process is healthy once the run is calm.
-    pub(crate) fn is_well(&self, process: usize) -> bool {
+    pub(crate) fn is_healthy(&self, process: usize) -> bool {
         let process = &self.processes[process];
         !is_open(&self.troubles[process.node]) && !is_open(&process.freezes)
     }

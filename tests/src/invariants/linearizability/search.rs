@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::hash::BuildHasherDefault;
 
-use super::super::index::Mixer;
+use super::super::index::FastHasher;
 use super::{Model, Timed, Verdict};
 
 /// A depth-first search through the orders of one history.
@@ -28,7 +28,7 @@ pub(super) struct Search<'h, M: Model> {
 }
 
 /// Configurations that led nowhere: which operations are placed, and the state they led to.
-type Tried<S> = HashSet<(Box<[u64]>, S), BuildHasherDefault<Mixer>>;
+type Tried<S> = HashSet<(Box<[u64]>, S), BuildHasherDefault<FastHasher>>;
 
 /// An operation that was placed: where it stands, and the state before it.
 struct Placed<S> {

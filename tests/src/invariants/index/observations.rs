@@ -41,7 +41,7 @@ pub(crate) struct Step<'a> {
 
 /// All resources and observers, and the steps of assignors.
 #[derive(Debug, Default)]
-pub(crate) struct Sightings<'a> {
+pub(crate) struct Observations<'a> {
     pub(crate) steps: Vec<Step<'a>>,
     pub(crate) resources: Vec<Resource<'a>>,
     pub(crate) observers: Vec<Observer<'a>>,
@@ -49,7 +49,7 @@ pub(crate) struct Sightings<'a> {
     observer_numbers: Numbers<(usize, u64)>,
 }
 
-impl<'a> Sightings<'a> {
+impl<'a> Observations<'a> {
     pub(super) fn add(&mut self, mark: Mark, process: usize, event: &'a Event) -> Result<(), &'static str> {
         match event {
             Event::Wrote { resource, token, answer } => {
