@@ -11,19 +11,22 @@ use ha_conformance::sim::{Counters, Defect, Settings, Subject, run};
 const HELP: &str = "\
 Runs the recipes in a simulated world, where a seed decides everything.
 
-  --recipe NAME             one recipe (mutex, election, shared, group, partitions, work, store, steering); without it, all
-  --seed N                  one seed, with its verdict and, with --history, everything that happened
-  --from N --count N        a batch of seeds (default: 0 and 1,000)
-  --for SECONDS             begin no further seed of a recipe after so long
-  --span SECONDS            how much virtual time a seed takes (default: 60); it takes another course with another one
-  --threads N               how many seeds at a time (default: 2)
-  --defect NAME             with this planted defect
-  --digest                  print the digest of the batch: equal for equal runs
-  --history                 with --seed: print the history, one JSON object a line
-  --commit ID               the commit that is tested, for the line that replays a failure
-  zoo                       show, for each planted defect, the seed that catches it (default: within 10,000)
+  defects              plant each defect in turn, and show a seed that catches it (default: within
+                       10,000 seeds); `zoo` is another name for this command
+  --recipe NAME        run one recipe: mutex, election, shared, group, partitions, work, store or
+                       steering (default: all)
+  --seed N             run one seed, and print its verdict
+  --history            with --seed: print the history, one JSON object a line
+  --from N --count N   run a batch of seeds (default: 0 and 1,000)
+  --for SECONDS        start no further seed of a recipe after this time
+  --span SECONDS       the virtual time of a run (default: 60); another span gives another run
+  --threads N          how many seeds run at a time (default: 2)
+  --defect NAME        plant this defect
+  --digest             print the digest of the batch, which is equal for equal runs
+  --commit ID          the commit under test, for the line that replays a failure
 
-A batch fails when a seed violates an invariant, and, from 1,000 seeds on, when a kind of fault never happened.";
+A batch fails if a seed violates an invariant. A batch of 1,000 seeds or more also fails if some
+kind of fault never happened.";
 
 /// A third of a run is the phase in which everything has to come to an end; a session lives for up to five seconds.
 const SHORTEST: Duration = Duration::from_secs(30);
@@ -36,7 +39,7 @@ struct Arguments {
     settings: Settings,
     history: bool,
     digest: bool,
-    zoo: bool,
+    defects: bool,
     commit: Option<String>,
 }
 
@@ -59,7 +62,7 @@ fn parse() -> Result<Option<Arguments>, String> {
                 let span = Duration::from_secs(number(value())?);
                 if span < SHORTEST {
                     return Err(format!(
-                        "--span {}: {} seconds at least, or sessions do not come to their ends",
+                        "--span {}: use at least {} seconds, so that all sessions can end",
                         span.as_secs(),
                         SHORTEST.as_secs()
                     ));
@@ -70,11 +73,12 @@ fn parse() -> Result<Option<Arguments>, String> {
             "--commit" => parsed.commit = Some(value()?),
             "--history" => parsed.history = true,
             "--digest" => parsed.digest = true,
-            "zoo" => parsed.zoo = true,
+            "defects" | "zoo" => parsed.defects = true,
             "--defect" => {
                 let name = value()?;
-                parsed.settings.defect =
-                    Some(Defect::named(&name).ok_or(format!("no defect {name:?}; see zoo"))?);
+                parsed.settings.defect = Some(
+                    Defect::named(&name).ok_or(format!("no defect {name:?}; `sim defects` lists them"))?,
+                );
             }
             "--recipe" => {
                 let name = value()?;
@@ -84,12 +88,12 @@ fn parse() -> Result<Option<Arguments>, String> {
             other => return Err(format!("unknown argument {other:?}; see --help")),
         }
     }
-    if parsed.zoo && parsed.settings.span != Settings::default().span {
+    if parsed.defects && parsed.settings.span != Settings::default().span {
         return Err(
-            "zoo with --span: the seeds that are known to catch something are of the default span".to_owned()
+            "defects with --span: the known seeds catch their defects only with the default span".to_owned()
         );
     }
-    parsed.batch.count = parsed.count.unwrap_or(if parsed.zoo { 10_000 } else { parsed.batch.count });
+    parsed.batch.count = parsed.count.unwrap_or(if parsed.defects { 10_000 } else { parsed.batch.count });
     Ok(Some(parsed))
 }
 
@@ -105,10 +109,12 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let fine = match (arguments.seed, arguments.zoo) {
-        (_, true) => zoo(&arguments),
-        (Some(seed), false) => one(&arguments, seed),
-        (None, false) => many(&arguments),
+    let fine = if arguments.defects {
+        defects(&arguments)
+    } else if let Some(seed) = arguments.seed {
+        one(&arguments, seed)
+    } else {
+        many(&arguments)
     };
     if fine { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
@@ -163,7 +169,7 @@ fn many(arguments: &Arguments) -> bool {
 }
 
 /// Shows which seed catches each planted defect.
-fn zoo(arguments: &Arguments) -> bool {
+fn defects(arguments: &Arguments) -> bool {
     let (mut caught, mut missed) = (0, 0);
     println!("| defect | caught by | at seed | invariants |\n|---|---|---|---|");
     let chosen = arguments.settings.defect;
