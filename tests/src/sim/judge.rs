@@ -1,7 +1,7 @@
 //! Judges the history of a run.
 
 use super::plan::Plan;
-use super::workloads::work::Manner;
+use super::workloads::work::Options;
 use super::world::cluster::nanos;
 use super::world::node::WALL_CLOCKS;
 use crate::history::History;
@@ -12,7 +12,7 @@ pub(super) fn judge(history: &History, plan: &Plan) -> Vec<String> {
     let mut bounds = Bounds::new(plan.ttl);
     // Several callers of several nodes take turns: a waiter may have to wait for all of them, and each may need a hold and a new session.
     bounds.recovery = bounds.recovery.saturating_mul(2);
-    bounds.retention = nanos(Manner::of(plan).remembered());
+    bounds.retention = nanos(Options::of(plan).remembered());
     bounds.wall_clocks = nanos(WALL_CLOCKS);
     // Few histories need more than a thousandth of it; an undecided one would be a failure that proves nothing.
     bounds.search_steps = 100_000_000;

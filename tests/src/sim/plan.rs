@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::recorder::steps::LastAct;
-use super::world::network::Weather;
+use super::recorder::steps::AssignorCrash;
+use super::world::network::Conditions;
 use crate::random::Random;
 
 /// The options of one run.
@@ -20,7 +20,7 @@ pub(super) struct Plan {
     /// How long everything then has to work without new faults.
     pub(super) liveness: Duration,
     /// The network while faults happen.
-    pub(super) weather: Weather,
+    pub(super) conditions: Conditions,
     /// Which faults happen, and how often, as weights.
     pub(super) faults: Vec<(FaultKind, u64)>,
     /// The mean pause between faults.
@@ -36,13 +36,13 @@ pub(super) struct Plan {
     /// Whether a node stays broken for ever in the second phase.
     pub(super) leave_one_broken: bool,
     /// After which step whoever assigns partitions crashes, in half of the runs.
-    pub(super) last_act: Option<LastAct>,
+    pub(super) assignor_crash: Option<AssignorCrash>,
     /// Whether a node goes on talking to the old primary after a failover.
-    pub(super) misled: bool,
+    pub(super) uses_old_primary: bool,
     /// Whether, after a failover, only the renewals of the leader reach the store.
-    pub(super) leader_blinded: bool,
+    pub(super) cuts_leader_data: bool,
     /// Whether nothing goes wrong, where the program wants to see that, too.
-    pub(super) fair: bool,
+    pub(super) fault_free: bool,
 }
 
 /// A kind of fault that the nemesis brings about.
@@ -105,8 +105,8 @@ impl Plan {
         let faults = choose(random, FaultKind::ALL);
         let bad = random.chance(700);
         let slow_max = Duration::from_millis(random.between(100, 10_000));
-        let weather = if bad {
-            Weather {
+        let conditions = if bad {
+            Conditions {
                 lose_request: random.below(80),
                 lose_reply: random.below(80),
                 duplicate: random.below(800),
@@ -115,7 +115,7 @@ impl Plan {
                 fast_max: Duration::from_millis(random.between(1, 20)),
             }
         } else {
-            Weather::calm()
+            Conditions::ideal()
         };
         let mut plan = Self {
             nodes,
@@ -123,7 +123,7 @@ impl Plan {
             ttl,
             safety: total * 2 / 3,
             liveness: total / 3,
-            weather,
+            conditions,
             faults,
             pause: Duration::from_millis(random.between(500, 4_000)),
             // In some runs grants are held for longer than a session lives without a renewal.
@@ -133,12 +133,12 @@ impl Plan {
             // Two clocks that run apart by 2 x 0.5 % stay within the margin of 2 %.
             clock_rate: i64::try_from(random.below(5_000)).unwrap_or(0),
             leave_one_broken: random.chance(400),
-            last_act: random
+            assignor_crash: random
                 .chance(500)
-                .then(|| LastAct { step: random.between(1, 16), times: random.between(1, 6) }),
-            fair: random.chance(100),
-            misled: random.chance(500),
-            leader_blinded: false,
+                .then(|| AssignorCrash { step: random.between(1, 16), times: random.between(1, 6) }),
+            fault_free: random.chance(100),
+            uses_old_primary: random.chance(500),
+            cuts_leader_data: false,
         };
         plan.faults.extend(choose(random, FaultKind::LATER));
         plan
@@ -160,11 +160,11 @@ impl Plan {
     }
 
     /// The same without anything that goes wrong, if it is a fair one.
-    pub(super) fn without_faults_if_fair(mut self) -> Self {
-        if self.fair {
+    pub(super) fn without_faults_if_chosen(mut self) -> Self {
+        if self.fault_free {
             self.faults.clear();
-            self.weather = Weather::calm();
-            self.last_act = None;
+            self.conditions = Conditions::ideal();
+            self.assignor_crash = None;
             self.leave_one_broken = false;
         }
         self

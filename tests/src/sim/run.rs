@@ -178,9 +178,9 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     plan.faults.retain(|(fault, _)| subject.copes_with(*fault));
     if subject == Subject::Partitions {
         // Those who come and go show how little moves only where nothing else happens.
-        plan = plan.without_faults_if_fair();
+        plan = plan.without_faults_if_chosen();
     }
-    plan.leader_blinded = subject == Subject::Election && !plan.misled && seed.is_multiple_of(2);
+    plan.cuts_leader_data = subject == Subject::Election && !plan.uses_old_primary && seed.is_multiple_of(2);
     let program = match subject {
         Subject::Mutex => mutex::program(),
         Subject::Election => election::program(),
@@ -226,7 +226,7 @@ fn find_leftovers(cluster: &Cluster, subject: Subject) {
             if subject == Subject::Store || collection.segments()[0].as_str() == "_ha" {
                 let what =
                     format!("leftover: {} of {owner} is there though nobody has it any more", entry.key());
-                cluster.recorder.mistake(what);
+                cluster.recorder.violation(what);
                 continue;
             }
             let key = Key::new(collection.to_string(), entry.key().name().to_string());

@@ -5,19 +5,21 @@ use std::sync::Arc;
 use ha_core::{Event, Events, Grant};
 
 use crate::sim::counters::Counter;
-use crate::sim::world::cluster::{Cluster, Life, nanos};
+use crate::sim::world::cluster::{Cluster, Process, nanos};
 
 /// Follows the events of a coordinator.
-pub(crate) fn follow(cluster: &Arc<Cluster>, life: &Life, mut events: Events) {
-    let (cluster_, life_) = (Arc::clone(cluster), life.clone());
-    cluster.spawn(life, async move {
+pub(crate) fn follow(cluster: &Arc<Cluster>, process: &Process, mut events: Events) {
+    let (cluster_, process_) = (Arc::clone(cluster), process.clone());
+    cluster.spawn(process, async move {
         while let Some(event) = events.next().await {
             match event {
                 Event::SessionOpened { session, ttl } => {
                     cluster_.counters.add(Counter::Reopened);
-                    cluster_.recorder.session(&life_, &session, nanos(ttl.unwrap_or_default()));
+                    cluster_.recorder.session(&process_, &session, nanos(ttl.unwrap_or_default()));
                 }
-                Event::Discontinuity { generation, .. } => cluster_.recorder.goes_on(&life_, generation),
+                Event::Discontinuity { generation, .. } => {
+                    cluster_.recorder.saw_rollback(&process_, generation)
+                }
                 _ => {}
             }
         }
@@ -25,10 +27,10 @@ pub(crate) fn follow(cluster: &Arc<Cluster>, life: &Life, mut events: Events) {
 }
 
 /// Records when the holder is told that the grant is lost.
-pub(crate) fn notice_loss(cluster: &Arc<Cluster>, life: &Life, number: u64, grant: Grant) {
-    let (cluster_, life_) = (Arc::clone(cluster), life.clone());
-    cluster.spawn(life, async move {
+pub(crate) fn notice_loss(cluster: &Arc<Cluster>, process: &Process, number: u64, grant: Grant) {
+    let (cluster_, process_) = (Arc::clone(cluster), process.clone());
+    cluster.spawn(process, async move {
         let reason = grant.lost().await;
-        cluster_.recorder.loss_noticed(&life_, number, reason);
+        cluster_.recorder.loss_noticed(&process_, number, reason);
     });
 }

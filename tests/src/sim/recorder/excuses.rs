@@ -7,49 +7,51 @@ use ha_core::spi::SessionId;
 
 use super::{Open, Recorder, State};
 use crate::history::{EndReason, Event, Recipe, Target};
-use crate::sim::world::cluster::{Life, nanos};
-use crate::sim::world::store::client::PATIENCE;
+use crate::sim::world::cluster::{Process, nanos};
+use crate::sim::world::store::client::REPLY_TIMEOUT;
 
 impl State {
     /// Whether an administrator took away what is granted, and the process may have decided before that. An answer that was held up
     /// by bad weather or by a fault may be of any age.
-    pub(super) fn is_excused(&self, life: &Life, name: &str, token: u64, now: u64) -> bool {
-        let process = (life.name.clone(), life.incarnation);
-        let recent = |at: &u64| self.is_held_up(life, *at) || now < at + nanos(2 * PATIENCE);
+    pub(super) fn is_excused(&self, process: &Process, name: &str, token: u64, now: u64) -> bool {
+        let id = (process.name.clone(), process.incarnation);
+        let recent = |at: &u64| self.is_held_up(process, *at) || now < at + nanos(2 * REPLY_TIMEOUT);
         let is_excused = |at: &u64| recent(at) || self.is_brought_back(*at);
-        let is_older = self.pardoned.get(&process).is_some_and(|newest| token <= *newest);
+        let is_older = self.restored.get(&id).is_some_and(|newest| token <= *newest);
         let deleted = self.deleted.get(&token).or_else(|| self.deleted_items.get(&(name.to_owned(), token)));
-        let is_let_in = self.deleted_places.contains_key(&token);
-        self.condemned.contains_key(&process) || is_older || is_let_in || deleted.is_some_and(is_excused)
+        let is_let_in = self.deleted_queue_entries.contains_key(&token);
+        self.expired.contains_key(&id) || is_older || is_let_in || deleted.is_some_and(is_excused)
     }
 
     /// Whether an answer to the process that was on its way at `since`, or later, may have been held up for any time.
-    fn is_held_up(&self, life: &Life, since: u64) -> bool {
-        let is_struck = self.faults.values().flatten().any(|node| *node == life.name);
-        !self.calm || is_struck || self.healed.get(&life.name).is_some_and(|healed| *healed > since)
+    fn is_held_up(&self, process: &Process, since: u64) -> bool {
+        let has_fault = self.faults.values().flatten().any(|node| *node == process.name);
+        !self.calm || has_fault || self.healed.get(&process.name).is_some_and(|healed| *healed > since)
     }
 
     /// Whether what was deleted at `deleted` may be there again: a store that forgets brings it back, and its holder, who has heard of neither, goes on from it.
     fn is_brought_back(&self, deleted: u64) -> bool {
-        self.forgot.is_some_and(|forgot| forgot >= deleted)
+        self.rolled_back.is_some_and(|rolled_back| rolled_back >= deleted)
     }
 
     /// Whether an administrator took away the partition of the step `token`, which the process may not have heard.
-    pub(super) fn is_robbed_of(&self, life: &Life, token: u64) -> bool {
-        self.robbed_of.get(&(life.name.clone(), life.incarnation)).is_some_and(|upto| token <= *upto)
+    pub(super) fn is_revoked(&self, process: &Process, token: u64) -> bool {
+        self.revoked_up_to
+            .get(&(process.name.clone(), process.incarnation))
+            .is_some_and(|upto| token <= *upto)
     }
 }
 
 impl Recorder {
     /// An administrator took away what `node` holds: from now on others may hold it, whatever the holder believes. Its fence, not its clock, protects
     /// the resource.
-    pub(crate) fn excuse(&self, life: &Life) {
-        let node = &life.name;
+    pub(crate) fn excuse(&self, process: &Process) {
+        let node = &process.name;
         // Also those of the node that run beside it.
-        let lives = (1..=life.incarnation).map(|incarnation| (node.clone(), incarnation));
+        let processes = (1..=process.incarnation).map(|incarnation| (node.clone(), incarnation));
         let mut state = self.state();
         let generation = state.generation;
-        state.condemned.extend(lives.map(|life| (life, generation)));
+        state.expired.extend(processes.map(|process| (process, generation)));
         drop(state);
         let theirs: Vec<u64> = {
             let state = self.state();
@@ -81,32 +83,32 @@ impl Recorder {
     pub(crate) fn excuse_waiter(&self, token: u64) {
         let mut state = self.state();
         let is_held = state.open.values().any(|open| open.recipe == Recipe::Mutex);
-        state.deleted_places.insert(token, is_held);
+        state.deleted_queue_entries.insert(token, is_held);
     }
 
     /// The process was granted this. If an administrator had deleted the place while it waited, the holder has to see that soon, and to stop.
-    pub(super) fn expect_to_stop(self: &Arc<Self>, life: &Life, grant: Grant) {
+    pub(super) fn expect_to_stop(self: &Arc<Self>, process: &Process, grant: Grant) {
         let token = grant.token().as_u64();
         let deleted = {
             let state = self.state();
-            let has_waited = state.deleted_places.get(&token) == Some(&true);
+            let has_waited = state.deleted_queue_entries.get(&token) == Some(&true);
             state.deleted.get(&token).copied().filter(|_| has_waited)
         };
         let Some(deleted) = deleted else { return };
-        let (recorder, life, granted) = (Arc::clone(self), life.clone(), self.world.now());
-        let look = async move {
-            recorder.world.sleep_until(granted + nanos(2 * PATIENCE)).await;
+        let (recorder, process, granted) = (Arc::clone(self), process.clone(), self.world.now());
+        let check = async move {
+            recorder.world.sleep_until(granted + nanos(2 * REPLY_TIMEOUT)).await;
             let state = recorder.state();
-            let is_excused = state.is_held_up(&life, granted) || state.is_brought_back(deleted);
+            let is_excused = state.is_held_up(&process, granted) || state.is_brought_back(deleted);
             drop(state);
             if !is_excused && grant.is_valid() {
-                recorder.mistake(format!(
+                recorder.violation(format!(
                     "unheard: {} still has a lock since {granted} though its place was deleted at {deleted}",
-                    life.name
+                    process.name
                 ));
             }
         };
-        self.world.spawn(self.witness, Box::pin(look));
+        self.world.spawn(self.own_node, Box::pin(check));
     }
 
     /// Somebody deleted an item that is claimed with this token: its holder hears of it when it settles the claim.
@@ -124,32 +126,32 @@ impl Recorder {
 
     /// An administrator took away what a process was granted in the steps up to `upto`: from now on others may have it. The process is told of it, soon after `late` at the latest;
     /// until then nobody can expect that somebody else is granted the same.
-    pub(crate) fn excuse_steps(self: &Arc<Self>, life: &Life, upto: u64, late: u64) {
+    pub(crate) fn excuse_up_to(self: &Arc<Self>, process: &Process, upto: u64, late: u64) {
         let theirs: Vec<(u64, Grant)> = {
             let mut state = self.state();
-            let before = state.robbed_of.entry((life.name.clone(), life.incarnation)).or_default();
+            let before = state.revoked_up_to.entry((process.name.clone(), process.incarnation)).or_default();
             *before = upto.max(*before);
             let is_theirs = |open: &Open| {
-                let is_one = open.node == life.name && open.incarnation == life.incarnation;
-                is_one && super::can_be_robbed(open.recipe) && open.grant.token().as_u64() <= upto
+                let is_one = open.node == process.name && open.incarnation == process.incarnation;
+                is_one && super::is_revoked_with_its_owner(open.recipe) && open.grant.token().as_u64() <= upto
             };
             let open = state.open.iter().filter(|(_, open)| is_theirs(open));
             open.map(|(number, open)| (*number, open.grant.clone())).collect()
         };
-        let (recorder, name, deleted) = (Arc::clone(self), life.name.clone(), self.world.now());
+        let (recorder, name, deleted) = (Arc::clone(self), process.name.clone(), self.world.now());
         let grants: Vec<Grant> = theirs.iter().map(|(_, grant)| grant.clone()).collect();
         self.world.spawn(
-            self.witness,
+            self.own_node,
             Box::pin(async move {
-                recorder.world.sleep_until(late.max(deleted) + nanos(PATIENCE)).await;
+                recorder.world.sleep_until(late.max(deleted) + nanos(REPLY_TIMEOUT)).await;
                 // Where the store forgot the deletion, it goes on by right; and nothing is expected of a node that stays broken.
-                let (is_struck, is_back) = {
+                let (has_fault, is_back) = {
                     let state = recorder.state();
-                    let is_struck = state.faults.values().flatten().any(|node| *node == name);
-                    (is_struck, state.forgot.is_some_and(|forgot| forgot >= deleted))
+                    let has_fault = state.faults.values().flatten().any(|node| *node == name);
+                    (has_fault, state.rolled_back.is_some_and(|rolled_back| rolled_back >= deleted))
                 };
-                if !is_struck && !is_back && grants.iter().any(Grant::is_valid) {
-                    recorder.mistake(format!(
+                if !has_fault && !is_back && grants.iter().any(Grant::is_valid) {
+                    recorder.violation(format!(
                         "unheard: {name} still has partitions that an administrator took away at {deleted}"
                     ));
                 }
@@ -157,42 +159,46 @@ impl Recorder {
         );
         for (number, grant) in theirs {
             self.end(number, EndReason::Released, false);
-            self.holds_unseen(grant);
+            self.record_hidden_grant(grant);
         }
     }
 
     /// An administrator deleted the place of this session in the queue of a lock. A waiter sees that its place is gone only when the one ahead of it goes, and is last from then on: its node is in
     /// trouble until it is granted something. Returns the trouble, which [`Recorder::recovered`] ends at the latest.
-    pub(crate) fn deleted_of(&self, session: &str) -> Option<u64> {
+    pub(crate) fn displace_waiter(&self, session: &str) -> Option<u64> {
         let node = self.state().sessions.get(session).cloned()?;
         let trouble = self.number();
         let mut state = self.state();
-        state.robbed.insert(trouble, node.clone());
+        state.displaced.insert(trouble, node.clone());
         let event = Event::Fault { fault: trouble, kind: "robbed".to_owned(), target: Target::Node(node) };
         self.push(&mut state, "nemesis", 1, event);
         Some(trouble)
     }
 
-    /// A trouble of [`Recorder::deleted_of`] is over.
+    /// A trouble of [`Recorder::displace_waiter`] is over.
     pub(crate) fn recovered(&self, trouble: u64) {
         let mut state = self.state();
-        if state.robbed.remove(&trouble).is_some() {
+        if state.displaced.remove(&trouble).is_some() {
             self.push(&mut state, "nemesis", 1, Event::Healed { fault: trouble });
         }
     }
 
     /// The node has been granted something: it has noticed.
     pub(super) fn noticed_by(&self, state: &mut State, node: &str) {
-        let over: Vec<u64> =
-            state.robbed.iter().filter(|(_, robbed)| *robbed == node).map(|(trouble, _)| *trouble).collect();
+        let over: Vec<u64> = state
+            .displaced
+            .iter()
+            .filter(|(_, displaced)| *displaced == node)
+            .map(|(trouble, _)| *trouble)
+            .collect();
         for trouble in over {
-            state.robbed.remove(&trouble);
+            state.displaced.remove(&trouble);
             self.push(state, "nemesis", 1, Event::Healed { fault: trouble });
         }
     }
 
     /// A grant of which the history says that it has ended is valid after all. As long as it is, nobody can expect that somebody else is granted the same.
-    pub(super) fn holds_unseen(self: &Arc<Self>, grant: Grant) {
+    pub(super) fn record_hidden_grant(self: &Arc<Self>, grant: Grant) {
         if !grant.is_valid() {
             return;
         }
@@ -205,41 +211,42 @@ impl Recorder {
             let event = Event::Healed { fault: trouble };
             recorder.push(&mut recorder.state(), "nemesis", 1, event);
         };
-        self.world.spawn(self.witness, Box::pin(over));
+        self.world.spawn(self.own_node, Box::pin(over));
     }
 
     /// The process has a session that nobody has ended yet.
-    pub(crate) fn opened(&self, life: &Life, session: &SessionId) {
+    pub(crate) fn opened(&self, process: &Process, session: &SessionId) {
         let mut state = self.state();
-        let process = (life.name.clone(), life.incarnation);
-        state.condemned.remove(&process);
-        state.pardoned.remove(&process);
-        state.sessions.insert(session.to_string(), life.name.clone());
-        state.latest.insert(process, session.clone());
+        let id = (process.name.clone(), process.incarnation);
+        state.expired.remove(&id);
+        state.restored.remove(&id);
+        state.sessions.insert(session.to_string(), process.name.clone());
+        state.latest.insert(id, session.clone());
     }
 
     /// The process is connected, while these sessions of its node live. Nobody follows its events before that, so it may have been told of later histories of the store unheard: if its
     /// session lives, a later history has brought it back. It was granted nothing yet.
-    pub(crate) fn connected(&self, life: &Life, living: &[SessionId]) {
-        let process = (life.name.clone(), life.incarnation);
+    pub(crate) fn connected(&self, process: &Process, living: &[SessionId]) {
+        let id = (process.name.clone(), process.incarnation);
         let mut state = self.state();
-        if state.latest.get(&process).is_some_and(|latest| living.contains(latest)) {
-            state.condemned.remove(&process);
+        if state.latest.get(&id).is_some_and(|latest| living.contains(latest)) {
+            state.expired.remove(&id);
         }
     }
 
     /// The process was told of a later history of the store, and its session is part of that.
-    pub(crate) fn goes_on(self: &Arc<Self>, life: &Life, generation: u64) {
-        let process = (life.name.clone(), life.incarnation);
+    pub(crate) fn saw_rollback(self: &Arc<Self>, process: &Process, generation: u64) {
+        let id = (process.name.clone(), process.incarnation);
         let mut state = self.state();
-        if state.condemned.get(&process).is_some_and(|condemned| *condemned < generation) {
-            state.condemned.remove(&process);
-            let newest = state.newest_forgotten;
-            state.pardoned.insert(process, newest);
-            let theirs = |open: &mut Open| open.node == life.name && open.incarnation == life.incarnation;
+        if state.expired.get(&id).is_some_and(|expired| *expired < generation) {
+            state.expired.remove(&id);
+            let newest = state.rolled_back_revision;
+            state.restored.insert(id, newest);
+            let theirs =
+                |open: &mut Open| open.node == process.name && open.incarnation == process.incarnation;
             let held: Vec<Open> = state.excused.extract_if(.., theirs).collect();
             drop(state);
-            held.into_iter().for_each(|open| self.holds_unseen(open.grant));
+            held.into_iter().for_each(|open| self.record_hidden_grant(open.grant));
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::history::Stage;
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, NAMESPACE, nanos};
 use crate::sim::world::node::EPOCH;
-use crate::sim::world::store::server::Witness;
+use crate::sim::world::store::server::CommitObserver;
 
 /// The work-set.
 pub(crate) const SET: &str = "jobs";
@@ -68,9 +68,9 @@ impl Items {
 
 /// Looks at commits for a cluster, which owns the server that tells of them.
 #[derive(Debug)]
-struct ItemWitness(Weak<Cluster>);
+struct ItemObserver(Weak<Cluster>);
 
-impl Witness for ItemWitness {
+impl CommitObserver for ItemObserver {
     fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision) {
         let Some(cluster) = self.0.upgrade() else { return };
         let of_items =
@@ -98,7 +98,7 @@ impl Witness for ItemWitness {
             match item_in(value) {
                 Some((stage, list)) => cluster.filed(id, Some(session), stage, list, revision),
                 None => {
-                    cluster.recorder.mistake(format!("item {id:?} has a value that is not of the layout"))
+                    cluster.recorder.violation(format!("item {id:?} has a value that is not of the layout"))
                 }
             }
         }
@@ -108,7 +108,7 @@ impl Witness for ItemWitness {
 impl Cluster {
     /// Looks at every commit from now on.
     pub(crate) fn watch_items(self: &Arc<Self>) {
-        self.server.watch_commits(ItemWitness(Arc::downgrade(self)));
+        self.server.watch_commits(ItemObserver(Arc::downgrade(self)));
     }
 
     fn filed(&self, id: &str, session: Option<&SessionId>, stage: Stage, list: String, since: Revision) {
@@ -146,7 +146,8 @@ impl Cluster {
         let mut overtaking = self.items.overtaking.lock().unwrap_or_else(PoisonError::into_inner);
         let (by_store, now) = (self.plan.takes(), self.world.now());
         if let Some(list) = overtaking.count(session.as_str(), by_store, now, taken, waiting.into_iter()) {
-            self.recorder.mistake(format!("starved: {session} keeps claiming items that come after {list}"));
+            self.recorder
+                .violation(format!("starved: {session} keeps claiming items that come after {list}"));
         }
     }
 
@@ -194,7 +195,7 @@ impl Cluster {
     }
 
     /// The store is not what it was: the items are written down anew.
-    pub(crate) fn file_anew(&self) {
+    pub(crate) fn record_items_again(&self) {
         let (there, known) = (self.items_there(), self.items.known().clone());
         for id in known.keys().filter_map(|name| name.split_once('/').map(|(_, id)| id)) {
             if !there.contains_key(id) {
@@ -217,13 +218,13 @@ impl Cluster {
             self.excuse_holder(entry.key().name().as_str());
         }
         faults.delete(NAMESPACE, entry.key());
-        self.file_anew();
+        self.record_items_again();
         let owner = entry.owner().filter(|_| Some(entry.key().collection()) == self.items.workers.as_ref());
-        let Some(life) = owner.and_then(|owner| self.steps.life_of(owner)) else { return };
+        let Some(process) = owner.and_then(|owner| self.steps.process_of(owner)) else { return };
         // Whoever sees that a worker is not there may take what was claimed under it. Whoever has not heard of it well after all is calm never will.
-        let late =
-            self.recorder.start() + nanos(self.plan.safety + self.plan.weather.slow_max + self.plan.ttl * 4);
-        self.recorder.excuse_steps(&life, upto, late);
+        let late = self.recorder.start()
+            + nanos(self.plan.safety + self.plan.conditions.slow_max + self.plan.ttl * 4);
+        self.recorder.excuse_up_to(&process, upto, late);
     }
 
     /// The numbers of the workers together are the numbers of the items, unless an administrator has deleted some, or the store lost some.
@@ -237,17 +238,17 @@ impl Cluster {
         }
         let mut there = [0; 4];
         for item in self.items_there().values() {
-            let place = match item.stage {
+            let position = match item.stage {
                 Stage::Ready { .. } => 0,
                 Stage::Claimed => 1,
                 Stage::Done => 2,
                 _ => 3,
             };
-            there[place] += 1;
+            there[position] += 1;
         }
         if sum != there {
             let what = "numbers: ready, claimed, done and dead items are";
-            self.recorder.mistake(format!("{what} {there:?}, and the workers say {sum:?}"));
+            self.recorder.violation(format!("{what} {there:?}, and the workers say {sum:?}"));
         }
     }
 }

@@ -14,7 +14,7 @@ use ha_core::spi::{Revision, SessionId};
 use ha_core::{Grant, LossReason, Standing, Token};
 
 use super::counters::{Counter, Counters};
-use super::world::cluster::Life;
+use super::world::cluster::Process;
 use super::world::executor::{NodeId, World};
 use crate::history::{
     Answer, Change, EndReason, Event, History, Key, Phase, Recipe, Record, Settlement, Sight, Stage, Target,
@@ -26,7 +26,7 @@ use crate::history::{
 pub(crate) struct Recorder {
     world: Arc<World>,
     /// Where the recorder's own tasks run: never frozen, never crashed.
-    witness: NodeId,
+    own_node: NodeId,
     start: u64,
     counters: Arc<Counters>,
     state: Mutex<State>,
@@ -43,29 +43,29 @@ struct State {
     accepted: BTreeMap<&'static str, u64>,
     last_holder: BTreeMap<&'static str, String>,
     faults: BTreeMap<u64, Option<String>>,
-    mistakes: Vec<String>,
+    violations: Vec<String>,
     /// The tokens of grants whose entries an administrator has deleted, and when.
     deleted: BTreeMap<u64, u64>,
     /// Those of a mutex whose holders may have been let in before they saw that their places are gone; and whether somebody else held the lock when that was done.
-    deleted_places: BTreeMap<u64, bool>,
+    deleted_queue_entries: BTreeMap<u64, bool>,
     /// The same of items, which several claims share a token of.
     deleted_items: BTreeMap<(String, u64), u64>,
     /// When the store forgot its latest commits for the last time.
-    forgot: Option<u64>,
+    rolled_back: Option<u64>,
     /// What processes hold, as the history does not say any more since an administrator ended their sessions.
     excused: Vec<Open>,
     /// Processes from which an administrator took their partitions: those of the steps up to this one.
-    robbed_of: BTreeMap<(String, u64), u64>,
+    revoked_up_to: BTreeMap<(String, u64), u64>,
     /// Processes whose ended session a store that forgets has brought back, and the largest token of what was stored until then: that was taken away.
-    pardoned: BTreeMap<(String, u64), u64>,
+    restored: BTreeMap<(String, u64), u64>,
     /// The largest token of what was stored when the store forgot for the last time.
-    newest_forgotten: u64,
+    rolled_back_revision: u64,
     /// The nodes of all sessions.
     sessions: BTreeMap<String, String>,
     /// The latest session of each process.
     latest: BTreeMap<(String, u64), SessionId>,
     /// Nodes of which an administrator has deleted an entry, by the number of the trouble.
-    robbed: BTreeMap<u64, String>,
+    displaced: BTreeMap<u64, String>,
     /// When the latest fault of each node was healed.
     healed: BTreeMap<String, u64>,
     /// Whether the network holds nothing up.
@@ -74,7 +74,7 @@ struct State {
     generation: u64,
     /// Processes whose session an administrator has ended, and in which history, until they have another session or are told of a later
     /// history, which brought theirs back.
-    condemned: BTreeMap<(String, u64), u64>,
+    expired: BTreeMap<(String, u64), u64>,
 }
 
 /// A grant that somebody believes in.
@@ -92,13 +92,13 @@ impl Recorder {
     #[must_use]
     pub(crate) fn new(
         world: &Arc<World>,
-        witness: NodeId,
+        own_node: NodeId,
         counters: &Arc<Counters>,
         calm: bool,
     ) -> Arc<Self> {
         Arc::new(Self {
             world: Arc::clone(world),
-            witness,
+            own_node,
             start: world.now(),
             counters: Arc::clone(counters),
             state: Mutex::new(State { calm, ..State::default() }),
@@ -120,8 +120,8 @@ impl Recorder {
         state.history.push(Record::new(at, node, incarnation, event));
     }
 
-    fn record(&self, life: &Life, event: Event) {
-        self.push(&mut self.state(), &life.name, life.incarnation, event);
+    fn record(&self, process: &Process, event: Event) {
+        self.push(&mut self.state(), &process.name, process.incarnation, event);
     }
 
     pub(crate) fn number(&self) -> u64 {
@@ -131,8 +131,8 @@ impl Recorder {
     }
 
     /// Records something that `life` did or saw.
-    pub(crate) fn event(&self, life: &Life, event: Event) {
-        self.record(life, event);
+    pub(crate) fn event(&self, process: &Process, event: Event) {
+        self.record(process, event);
     }
 
     /// Records what the store has committed.
@@ -148,27 +148,27 @@ impl Recorder {
 
     // Nodes and faults --------------------------------------------------------------------------------------------
 
-    pub(crate) fn started(&self, life: &Life) {
-        self.record(life, Event::Started);
+    pub(crate) fn started(&self, process: &Process) {
+        self.record(process, Event::Started);
     }
 
-    pub(crate) fn crashed(&self, life: &Life) {
-        self.record(life, Event::Crashed);
+    pub(crate) fn crashed(&self, process: &Process) {
+        self.record(process, Event::Crashed);
         let mut state = self.state();
-        state.open.retain(|_, open| open.node != life.name || open.incarnation != life.incarnation);
+        state.open.retain(|_, open| open.node != process.name || open.incarnation != process.incarnation);
     }
 
     /// The process ended in good order.
-    pub(crate) fn stopped(&self, life: &Life) {
-        self.record(life, Event::Stopped);
+    pub(crate) fn stopped(&self, process: &Process) {
+        self.record(process, Event::Stopped);
         let mut state = self.state();
-        state.open.retain(|_, open| open.node != life.name || open.incarnation != life.incarnation);
+        state.open.retain(|_, open| open.node != process.name || open.incarnation != process.incarnation);
     }
 
-    pub(crate) fn frozen(&self, life: &Life, frozen: bool) {
-        self.record(life, if frozen { Event::Frozen } else { Event::Thawed });
+    pub(crate) fn frozen(&self, process: &Process, frozen: bool) {
+        self.record(process, if frozen { Event::Frozen } else { Event::Thawed });
         if !frozen {
-            self.state().healed.insert(life.name.clone(), self.world.now());
+            self.state().healed.insert(process.name.clone(), self.world.now());
         }
     }
 
@@ -205,64 +205,64 @@ impl Recorder {
     }
 
     /// The store forgot its latest commits, the last of them at `revision`.
-    pub(crate) fn forgot(&self, generation: u64, revision: Revision) {
+    pub(crate) fn rolled_back(&self, generation: u64, revision: Revision) {
         let mut state = self.state();
-        state.forgot = Some(self.world.now());
+        state.rolled_back = Some(self.world.now());
         state.generation = generation;
-        state.newest_forgotten = revision.as_u64();
+        state.rolled_back_revision = revision.as_u64();
         self.push(&mut state, "store", 1, Event::Discontinuity { generation });
     }
 
     /// Something went wrong that cannot go wrong.
-    pub(crate) fn mistake(&self, what: String) {
-        self.state().mistakes.push(what);
+    pub(crate) fn violation(&self, what: String) {
+        self.state().violations.push(what);
     }
 
     // Grants ------------------------------------------------------------------------------------------------------
 
-    pub(crate) fn asked(&self, life: &Life, recipe: Recipe, name: &str) -> u64 {
+    pub(crate) fn asked(&self, process: &Process, recipe: Recipe, name: &str) -> u64 {
         let call = self.number();
-        self.record(life, Event::Asked { recipe, name: name.to_owned(), call });
+        self.record(process, Event::Asked { recipe, name: name.to_owned(), call });
         call
     }
 
-    pub(crate) fn gave_up(&self, life: &Life, call: u64, reason: &str) {
+    pub(crate) fn gave_up(&self, process: &Process, call: u64, reason: &str) {
         self.world.note(call);
-        self.record(life, Event::GaveUp { call, reason: reason.to_owned() });
+        self.record(process, Event::GaveUp { call, reason: reason.to_owned() });
     }
 
     /// Records a grant, and from then on until when it is believed in.
     pub(crate) fn granted(
         self: &Arc<Self>,
-        life: &Life,
+        process: &Process,
         call: u64,
         recipe: Recipe,
         name: &'static str,
         held: &Grant,
     ) -> u64 {
-        self.lapse();
+        self.end_invalid_grants();
         let number = self.number();
         let token = held.token().as_u64();
         self.world.note(token ^ number << 32);
         self.counters.add(Counter::Granted);
         let mut state = self.state();
-        let is_robbed = can_be_robbed(recipe) && state.is_robbed_of(life, token);
-        if is_robbed || state.is_excused(life, name, token, self.world.now()) {
+        let is_revoked = is_revoked_with_its_owner(recipe) && state.is_revoked(process, token);
+        if is_revoked || state.is_excused(process, name, token, self.world.now()) {
             drop(state);
-            self.gave_up(life, call, "an administrator took it away");
-            if is_robbed {
-                self.holds_unseen(held.clone());
+            self.gave_up(process, call, "an administrator took it away");
+            if is_revoked {
+                self.record_hidden_grant(held.clone());
             }
-            self.expect_to_stop(life, held.clone());
+            self.expect_to_stop(process, held.clone());
             return number;
         }
-        if state.last_holder.insert(name, life.name.clone()).is_some_and(|last| last != life.name) {
+        if state.last_holder.insert(name, process.name.clone()).is_some_and(|last| last != process.name) {
             self.counters.add(Counter::MovedNode);
         }
-        self.noticed_by(&mut state, &life.name);
+        self.noticed_by(&mut state, &process.name);
         let event = Event::Granted { recipe, name: name.to_owned(), call, grant: number, token };
-        self.push(&mut state, &life.name, life.incarnation, event);
-        let (node, incarnation) = (life.name.clone(), life.incarnation);
+        self.push(&mut state, &process.name, process.incarnation, event);
+        let (node, incarnation) = (process.name.clone(), process.incarnation);
         let open = Open { node, incarnation, recipe, name, grant: held.clone() };
         state.open.insert(number, open);
         state.known.insert(number);
@@ -272,9 +272,9 @@ impl Recorder {
     }
 
     /// How much a grant takes of what several can hold.
-    pub(crate) fn shares(&self, life: &Life, grant: u64, weight: u64, permits: u64) {
+    pub(crate) fn shares(&self, process: &Process, grant: u64, weight: u64, permits: u64) {
         if self.is_known(grant) {
-            self.record(life, Event::Shares { grant, weight, permits });
+            self.record(process, Event::Shares { grant, weight, permits });
         }
     }
 
@@ -293,11 +293,11 @@ impl Recorder {
                 recorder.end(number, EndReason::Expired, true);
             }
         };
-        self.world.spawn(self.witness, Box::pin(task));
+        self.world.spawn(self.own_node, Box::pin(task));
     }
 
     /// Ends, in the history, what nobody believes in any more.
-    fn lapse(&self) {
+    fn end_invalid_grants(&self) {
         let over: Vec<u64> = {
             let state = self.state();
             state.open.iter().filter(|(_, open)| !open.grant.is_valid()).map(|(number, _)| *number).collect()
@@ -324,7 +324,7 @@ impl Recorder {
         self.push(&mut state, &open.node, open.incarnation, Event::Ended { grant: number, reason });
     }
 
-    pub(crate) fn loss_noticed(&self, life: &Life, number: u64, reason: LossReason) {
+    pub(crate) fn loss_noticed(&self, process: &Process, number: u64, reason: LossReason) {
         let by_itself = matches!(
             reason,
             LossReason::Released
@@ -337,12 +337,12 @@ impl Recorder {
             return;
         }
         self.ended(number, if by_itself { EndReason::Released } else { EndReason::Lost });
-        self.record(life, Event::LossNoticed { grant: number });
+        self.record(process, Event::LossNoticed { grant: number });
     }
 
-    pub(crate) fn released(&self, life: &Life, number: u64) {
+    pub(crate) fn released(&self, process: &Process, number: u64) {
         if self.is_known(number) {
-            self.record(life, Event::Released { grant: number });
+            self.record(process, Event::Released { grant: number });
         }
     }
 
@@ -354,31 +354,31 @@ impl Recorder {
 
     /// The store has committed a change of an item.
     pub(crate) fn filed(&self, item: String, session: Option<String>, stage: Stage, revision: u64) {
-        self.lapse();
+        self.end_invalid_grants();
         let event = Event::Filed { item, session, stage, revision };
         self.push(&mut self.state(), "store", 1, event);
     }
 
     /// Which attempt a claim is.
-    pub(crate) fn attempt(&self, life: &Life, grant: u64, attempt: u64) {
+    pub(crate) fn attempt(&self, process: &Process, grant: u64, attempt: u64) {
         if self.is_known(grant) {
-            self.record(life, Event::Attempt { grant, attempt });
+            self.record(process, Event::Attempt { grant, attempt });
         }
     }
 
     /// The holder of a claim asks for an end of it, or for more time; the number is for [`settled`](Self::settled).
-    pub(crate) fn settling(&self, life: &Life, grant: u64, verdict: Verdict) -> Option<u64> {
+    pub(crate) fn settling(&self, process: &Process, grant: u64, verdict: Verdict) -> Option<u64> {
         let settlement = self.number();
         self.is_known(grant).then(|| {
-            self.record(life, Event::Settling { grant, settlement, verdict });
+            self.record(process, Event::Settling { grant, settlement, verdict });
             settlement
         })
     }
 
     /// The holder is answered.
-    pub(crate) fn settled(&self, life: &Life, settlement: Option<u64>, answer: Settlement) {
+    pub(crate) fn settled(&self, process: &Process, settlement: Option<u64>, answer: Settlement) {
         if let Some(settlement) = settlement {
-            self.record(life, Event::Settled { settlement, answer });
+            self.record(process, Event::Settled { settlement, answer });
         }
     }
 
@@ -399,8 +399,8 @@ impl Recorder {
 
     // Elections and sessions --------------------------------------------------------------------------------------
 
-    pub(crate) fn observed(&self, life: &Life, observer: u64, name: &str, sight: Sight) {
-        self.record(life, Event::Observed { observer, name: name.to_owned(), sight });
+    pub(crate) fn observed(&self, process: &Process, observer: u64, name: &str, sight: Sight) {
+        self.record(process, Event::Observed { observer, name: name.to_owned(), sight });
     }
 
     /// A number for an observer.
@@ -408,8 +408,8 @@ impl Recorder {
         self.number()
     }
 
-    pub(crate) fn session(&self, life: &Life, session: &str, ttl: u64) {
-        self.record(life, Event::SessionOpened { session: session.to_owned(), ttl });
+    pub(crate) fn session(&self, process: &Process, session: &str, ttl: u64) {
+        self.record(process, Event::SessionOpened { session: session.to_owned(), ttl });
     }
 
     // The end -----------------------------------------------------------------------------------------------------
@@ -425,11 +425,11 @@ impl Recorder {
     pub(crate) fn finish(&self) -> (History, Vec<String>) {
         let mut state = self.state();
         state.open.clear();
-        (std::mem::take(&mut state.history), std::mem::take(&mut state.mistakes))
+        (std::mem::take(&mut state.history), std::mem::take(&mut state.violations))
     }
 }
 
 /// Whether an administrator takes it away with what says whose it is, and not with an entry of its own.
-fn can_be_robbed(recipe: Recipe) -> bool {
+fn is_revoked_with_its_owner(recipe: Recipe) -> bool {
     matches!(recipe, Recipe::Partition | Recipe::Claim)
 }

@@ -8,7 +8,7 @@ use ha_core::spi::{Change, Collection, Entry, Outcome, Stamp, WatchEvent};
 use ha_core::{Effect, Error, ErrorKind};
 
 use crate::history::{self, Action, Event, Item, Key, Version};
-use crate::sim::world::cluster::{Cluster, Life};
+use crate::sim::world::cluster::{Cluster, Process};
 
 /// The longest value that every backend stores, in bytes.
 const LIMIT: usize = 64 * 1024;
@@ -24,18 +24,18 @@ pub(crate) fn too_large(value: u64) -> Bytes {
 #[derive(Clone)]
 pub(crate) struct Requests {
     cluster: Arc<Cluster>,
-    life: Life,
+    process: Process,
     /// The newest revision that this session has seen.
     seen: Arc<AtomicU64>,
 }
 
 impl Requests {
-    pub(crate) fn new(cluster: &Arc<Cluster>, life: &Life) -> Self {
-        Self { cluster: Arc::clone(cluster), life: life.clone(), seen: Arc::default() }
+    pub(crate) fn new(cluster: &Arc<Cluster>, process: &Process) -> Self {
+        Self { cluster: Arc::clone(cluster), process: process.clone(), seen: Arc::default() }
     }
 
     fn event(&self, event: Event) {
-        self.cluster.recorder.event(&self.life, event);
+        self.cluster.recorder.event(&self.process, event);
     }
 
     fn saw(&self, revision: u64) {
@@ -72,7 +72,9 @@ impl Requests {
                 value.unwrap_or(u64::MAX),
             )
         });
-        version.iter().for_each(|version| self.saw(version.modified));
+        if let Some(version) = version {
+            self.saw(version.modified);
+        }
         self.answered(op, history::Outcome::Seen(version));
     }
 
@@ -116,12 +118,12 @@ impl Watched {
         let item = match event {
             WatchEvent::Snapshot { entries, revision, .. } => {
                 let entries =
-                    entries.into_iter().map(Change::Put).filter_map(|change| told(&change)).collect();
+                    entries.into_iter().map(Change::Put).filter_map(|change| to_history(&change)).collect();
                 Item::Snapshot { revision: revision.as_u64(), entries }
             }
             WatchEvent::Changed { changes, revision, .. } => Item::Changed {
                 revision: revision.as_u64(),
-                changes: changes.iter().filter_map(told).collect(),
+                changes: changes.iter().filter_map(to_history).collect(),
             },
             WatchEvent::Interrupted => Item::Interrupted,
             _ => return,
@@ -136,14 +138,14 @@ impl Watched {
 impl Drop for Watched {
     fn drop(&mut self) {
         // A process that crashed says nothing any more.
-        if !self.requests.cluster.has_crashed(&self.requests.life) {
+        if !self.requests.cluster.has_crashed(&self.requests.process) {
             self.requests.event(Event::WatchEnded { watch: self.number });
         }
     }
 }
 
 /// A change, as a history writes it; `None` for a kind that it does not know.
-pub(crate) fn told(change: &Change) -> Option<history::Change> {
+pub(crate) fn to_history(change: &Change) -> Option<history::Change> {
     let key = |stamp: &Stamp| Key::new(stamp.key().collection().to_string(), stamp.key().name().to_string());
     match change {
         Change::Put(entry) => Some(history::Change::Put {

@@ -9,8 +9,8 @@ use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
 
 use crate::history::Event;
 use crate::sim::counters::Counter;
-use crate::sim::world::cluster::{Cluster, Life, NAMESPACE, nanos};
-use crate::sim::world::store::server::Witness;
+use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, nanos};
+use crate::sim::world::store::server::CommitObserver;
 
 /// The group whose partitions are assigned.
 pub(crate) const GROUP: &str = "sensors";
@@ -36,7 +36,7 @@ pub(crate) struct Steps {
 #[derive(Debug, Default)]
 struct State {
     /// Whose session is whose.
-    lives: BTreeMap<String, Life>,
+    processes: BTreeMap<String, Process>,
     /// How many steps each session has committed.
     committed: BTreeMap<String, u64>,
     /// How many authors have crashed right after a step.
@@ -45,7 +45,7 @@ struct State {
 
 /// When authors of steps crash: all of them right after their n-th step, so many times in a run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct LastAct {
+pub(crate) struct AssignorCrash {
     pub(crate) step: u64,
     pub(crate) times: u64,
 }
@@ -69,21 +69,21 @@ impl Steps {
     }
 
     /// `life` has this session.
-    pub(crate) fn opened(&self, life: &Life, session: &SessionId) {
-        self.state().lives.insert(session.to_string(), life.clone());
+    pub(crate) fn opened(&self, process: &Process, session: &SessionId) {
+        self.state().processes.insert(session.to_string(), process.clone());
     }
 
     /// Whose session it is.
-    pub(crate) fn life_of(&self, session: &SessionId) -> Option<Life> {
-        self.state().lives.get(session.as_str()).cloned()
+    pub(crate) fn process_of(&self, session: &SessionId) -> Option<Process> {
+        self.state().processes.get(session.as_str()).cloned()
     }
 }
 
 /// Looks at commits for a cluster, which owns the server that tells of them.
 #[derive(Debug)]
-struct StepWitness(Weak<Cluster>);
+struct StepObserver(Weak<Cluster>);
 
-impl Witness for StepWitness {
+impl CommitObserver for StepObserver {
     fn committed(&self, session: &SessionId, operations: &[Operation], _: Revision) {
         if let Some(cluster) = self.0.upgrade() {
             cluster.committed(session, operations);
@@ -94,7 +94,7 @@ impl Witness for StepWitness {
 impl Cluster {
     /// Looks at every commit from now on.
     pub(crate) fn watch_steps(self: &Arc<Self>) {
-        self.server.watch_commits(StepWitness(Arc::downgrade(self)));
+        self.server.watch_commits(StepObserver(Arc::downgrade(self)));
     }
 
     fn committed(self: &Arc<Self>, session: &SessionId, operations: &[Operation]) {
@@ -116,26 +116,27 @@ impl Cluster {
         let (name, session) = (GROUP.to_owned(), session.to_string());
         let event = Event::Stepped { name, session: session.clone(), leader, number };
         self.recorder.stepped(event);
-        self.perhaps_its_last_act(&session);
+        self.maybe_crash_assignor(&session);
     }
 
     /// Crashes the author of a step right after it, where the plan of the run says so. Nothing has answered it yet.
-    fn perhaps_its_last_act(self: &Arc<Self>, session: &str) {
+    fn maybe_crash_assignor(self: &Arc<Self>, session: &str) {
         let safe = self.world.now() < self.recorder.start() + nanos(self.plan.safety);
-        let Some(last_act) = self.plan.last_act.filter(|_| safe) else { return };
-        let life = {
+        let Some(assignor_crash) = self.plan.assignor_crash.filter(|_| safe) else { return };
+        let process = {
             let mut state = self.steps.state();
             let committed = state.committed.entry(session.to_owned()).or_default();
             *committed += 1;
-            let is_last = *committed == last_act.step && state.crashed < last_act.times;
-            let life = state.lives.get(session).filter(|life| is_last && !self.has_crashed(life)).cloned();
-            state.crashed += u64::from(life.is_some());
-            life
+            let is_last = *committed == assignor_crash.step && state.crashed < assignor_crash.times;
+            let process =
+                state.processes.get(session).filter(|process| is_last && !self.has_crashed(process)).cloned();
+            state.crashed += u64::from(process.is_some());
+            process
         };
-        let Some(life) = life else { return };
-        self.counters.add(if last_act.step == 1 { Counter::LastActFirst } else { Counter::LastAct });
+        let Some(process) = process else { return };
+        self.counters.add(if assignor_crash.step == 1 { Counter::LastActFirst } else { Counter::LastAct });
         let span = self.world.draw(|random| random.between(1_000_000, 2 * nanos(self.plan.ttl)));
-        self.crash(&life, Some(Duration::from_nanos(span)));
+        self.crash(&process, Some(Duration::from_nanos(span)));
     }
 
     fn stored(&self, part: &[&str]) -> Vec<Entry> {
@@ -145,13 +146,13 @@ impl Cluster {
 
     /// An administrator has deleted this entry of the group. What a member has is in its record; without that, and without both entries that its session
     /// owns, others may be given it, whatever it has heard. `upto` is the step that the plan was at.
-    pub(crate) fn rob_owner(self: &Arc<Self>, deleted: &Entry, upto: u64) {
+    pub(crate) fn excuse_owner_of(self: &Arc<Self>, deleted: &Entry, upto: u64) {
         let (collection, member) = (Some(deleted.key().collection()), deleted.key().name().as_str());
         let steps = &self.steps;
         let is_of_session = collection == steps.members.as_ref() || collection == steps.acks.as_ref();
         let is_there = |part| self.stored(part).iter().any(|entry| entry.key().name().as_str() == member);
-        let bared = is_of_session && !is_there(MEMBERS) && !is_there(ACKS);
-        if bared || collection == steps.assigned.as_ref() {
+        let has_no_entries = is_of_session && !is_there(MEMBERS) && !is_there(ACKS);
+        if has_no_entries || collection == steps.assigned.as_ref() {
             self.excuse_owner(member, upto);
         }
     }
@@ -163,11 +164,11 @@ impl Cluster {
 
     fn excuse_owner(self: &Arc<Self>, member: &str, upto: u64) {
         let session = member.rsplit_once('-').map_or(member, |(session, _)| session);
-        let Some(life) = self.steps.state().lives.get(session).cloned() else { return };
+        let Some(process) = self.steps.state().processes.get(session).cloned() else { return };
         // Whoever has not heard of it well after all is calm never will.
-        let late =
-            self.recorder.start() + nanos(self.plan.safety + self.plan.weather.slow_max + self.plan.ttl * 4);
-        self.recorder.excuse_steps(&life, upto, late);
+        let late = self.recorder.start()
+            + nanos(self.plan.safety + self.plan.conditions.slow_max + self.plan.ttl * 4);
+        self.recorder.excuse_up_to(&process, upto, late);
     }
 }
 

@@ -15,20 +15,20 @@ const POLLS: u64 = 6;
 
 /// What becomes of a future.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Fate {
+pub(crate) enum Cancel {
     /// It is polled until it ends.
-    Lives,
+    Never,
     /// It is dropped after so long, if it has not ended.
     After(Duration),
     /// It is dropped after so many polls, if it has not ended.
     AtPoll(u64),
 }
 
-impl Fate {
+impl Cancel {
     /// In `per_mille` of all cases the future is dropped: half of them within `longest`, half of them at one of the first polls.
     pub(crate) fn draw(random: &mut Random, per_mille: u64, longest: Duration) -> Self {
         if !random.chance(per_mille) {
-            return Self::Lives;
+            return Self::Never;
         }
         if random.chance(500) {
             return Self::AtPoll(random.between(1, POLLS));
@@ -39,14 +39,14 @@ impl Fate {
 }
 
 /// Runs `future` for as long as its fate allows. `None`: it was dropped.
-pub(crate) async fn suffer<T>(
+pub(crate) async fn run_or_drop<T>(
     cluster: &Arc<Cluster>,
-    fate: Fate,
+    cancel: Cancel,
     future: impl Future<Output = T>,
 ) -> Option<T> {
-    match fate {
-        Fate::Lives => Some(future.await),
-        Fate::After(span) => {
+    match cancel {
+        Cancel::Never => Some(future.await),
+        Cancel::After(span) => {
             tokio::select! {
                 biased;
                 value = future => Some(value),
@@ -56,7 +56,7 @@ pub(crate) async fn suffer<T>(
                 }
             }
         }
-        Fate::AtPoll(polls) => {
+        Cancel::AtPoll(polls) => {
             let mut future = pin!(future);
             let mut left = polls;
             let value = poll_fn(|cx| {

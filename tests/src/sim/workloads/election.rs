@@ -5,40 +5,40 @@ use std::time::Duration;
 
 use ha_core::election::{Election, Leadership, Observation, Predecessor};
 
-use super::cancel::{Fate, suffer};
+use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe, Sight};
 use crate::sim::counters::Counter;
 use crate::sim::recorder::events;
-use crate::sim::world::cluster::{Cluster, Life, Program};
+use crate::sim::world::cluster::{Cluster, Process, Program};
 
 const NAME: &str = "timers";
 
 /// The program of every node.
 #[must_use]
 pub(crate) fn program() -> Program {
-    Arc::new(|cluster, life| Box::pin(run(cluster, life)))
+    Arc::new(|cluster, process| Box::pin(run(cluster, process)))
 }
 
-async fn run(cluster: Arc<Cluster>, life: Life) {
+async fn run(cluster: Arc<Cluster>, process: Process) {
     let start = cluster.recorder.start();
-    let coordinator = cluster.connect(&life).await;
+    let coordinator = cluster.connect(&process).await;
     let election = match coordinator.election(NAME) {
         Ok(election) => election,
         Err(error) => {
-            cluster.recorder.mistake(error.to_string());
+            cluster.recorder.violation(error.to_string());
             return;
         }
     };
-    events::follow(&cluster, &life, coordinator.events());
-    observe(&cluster, &life, &election);
+    events::follow(&cluster, &process, coordinator.events());
+    observe(&cluster, &process, &election);
     let priority = i32::try_from(cluster.world.draw(|random| random.below(3))).unwrap_or(0);
     let election = election.priority(priority);
     let callers = cluster.plan.callers.min(2);
     for _ in 0..callers {
-        let (cluster_, life_, election) = (Arc::clone(&cluster), life.clone(), election.clone());
-        cluster.spawn(&life, async move {
+        let (cluster_, process_, election) = (Arc::clone(&cluster), process.clone(), election.clone());
+        cluster.spawn(&process, async move {
             while cluster_.goes_on(start) {
-                turn(&cluster_, &life_, &election).await;
+                turn(&cluster_, &process_, &election).await;
             }
         });
     }
@@ -56,11 +56,11 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
     drop(coordinator);
 }
 
-fn observe(cluster: &Arc<Cluster>, life: &Life, election: &Election) {
+fn observe(cluster: &Arc<Cluster>, process: &Process, election: &Election) {
     let mut observer = election.observe();
     let number = cluster.recorder.observer();
-    let (cluster_, life_) = (Arc::clone(cluster), life.clone());
-    cluster.spawn(life, async move {
+    let (cluster_, process_) = (Arc::clone(cluster), process.clone());
+    cluster.spawn(process, async move {
         while let Some(seen) = observer.next().await {
             let sight = match seen {
                 Observation::Leader(leader) => {
@@ -69,35 +69,35 @@ fn observe(cluster: &Arc<Cluster>, life: &Life, election: &Election) {
                 Observation::Vacant => Sight::Vacant,
                 _ => Sight::Unknown,
             };
-            cluster_.recorder.observed(&life_, number, NAME, sight);
+            cluster_.recorder.observed(&process_, number, NAME, sight);
         }
     });
 }
 
 /// One caller stands once, and leads for a while if it is elected.
-async fn turn(cluster: &Arc<Cluster>, life: &Life, election: &Election) {
-    let (think, fate) = cluster.world.draw(|random| {
-        let fate = Fate::draw(random, cluster.plan.drop_calls, Duration::from_secs(4));
-        (random.between(1, 800), fate)
+async fn turn(cluster: &Arc<Cluster>, process: &Process, election: &Election) {
+    let (think, cancel) = cluster.world.draw(|random| {
+        let cancel = Cancel::draw(random, cluster.plan.drop_calls, Duration::from_secs(4));
+        (random.between(1, 800), cancel)
     });
     cluster.world.sleep(Duration::from_millis(think)).await;
-    let call = cluster.recorder.asked(life, Recipe::Election, NAME);
-    let Some(elected) = suffer(cluster, fate, election.campaign()).await else {
-        cluster.recorder.gave_up(life, call, "dropped");
+    let call = cluster.recorder.asked(process, Recipe::Election, NAME);
+    let Some(elected) = run_or_drop(cluster, cancel, election.campaign()).await else {
+        cluster.recorder.gave_up(process, call, "dropped");
         return;
     };
     match elected {
-        Ok(leadership) => lead(cluster, life, call, leadership).await,
+        Ok(leadership) => lead(cluster, process, call, leadership).await,
         Err(error) => {
             cluster.counters.add(Counter::Failed);
-            cluster.recorder.gave_up(life, call, &format!("{:?}", error.kind()));
+            cluster.recorder.gave_up(process, call, &format!("{:?}", error.kind()));
         }
     }
 }
 
-async fn lead(cluster: &Arc<Cluster>, life: &Life, call: u64, leadership: Leadership) {
-    let grant = cluster.recorder.granted(life, call, Recipe::Election, NAME, &leadership);
-    events::notice_loss(cluster, life, grant, leadership.grant());
+async fn lead(cluster: &Arc<Cluster>, process: &Process, call: u64, leadership: Leadership) {
+    let grant = cluster.recorder.granted(process, call, Recipe::Election, NAME, &leadership);
+    events::notice_loss(cluster, process, grant, leadership.grant());
     if matches!(leadership.predecessor(), Predecessor::Vanished { .. }) {
         cluster.counters.add(Counter::Vanished);
     }
@@ -121,12 +121,12 @@ async fn lead(cluster: &Arc<Cluster>, life: &Life, call: u64, leadership: Leader
             cluster.counters.add(Counter::StaleWrite);
         }
     }
-    let (how, target, fate) = cluster.world.draw(|random| {
-        let fate = Fate::draw(random, 100 + cluster.plan.drop_calls, Duration::from_millis(50));
-        (random.below(10), random.below(cluster.plan.nodes as u64), fate)
+    let (how, target, cancel) = cluster.world.draw(|random| {
+        let cancel = Cancel::draw(random, 100 + cluster.plan.drop_calls, Duration::from_millis(50));
+        (random.below(10), random.below(cluster.plan.nodes as u64), cancel)
     });
     if how > 1 && how < 4 {
-        let transferred = suffer(cluster, fate, leadership.transfer_to(&format!("n{target}"))).await;
+        let transferred = run_or_drop(cluster, cancel, leadership.transfer_to(&format!("n{target}"))).await;
         if transferred.is_some_and(|transferred| transferred.is_ok()) {
             cluster.counters.add(Counter::Transferred);
         }
@@ -136,7 +136,7 @@ async fn lead(cluster: &Arc<Cluster>, life: &Life, call: u64, leadership: Leader
     cluster.recorder.ended(grant, EndReason::Released);
     if how < 2 {
         drop(leadership);
-    } else if suffer(cluster, fate, leadership.resign()).await.is_some() {
-        cluster.recorder.released(life, grant);
+    } else if run_or_drop(cluster, cancel, leadership.resign()).await.is_some() {
+        cluster.recorder.released(process, grant);
     }
 }

@@ -5,36 +5,36 @@ use std::time::Duration;
 
 use ha_core::lock::{Mutex, MutexGuard};
 
-use super::cancel::{Fate, suffer};
+use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe};
 use crate::sim::counters::Counter;
 use crate::sim::recorder::events;
-use crate::sim::world::cluster::{Cluster, Life, Program};
+use crate::sim::world::cluster::{Cluster, Process, Program};
 
 const NAME: &str = "deploy";
 
 /// The program of every node.
 #[must_use]
 pub(crate) fn program() -> Program {
-    Arc::new(|cluster, life| Box::pin(run(cluster, life)))
+    Arc::new(|cluster, process| Box::pin(run(cluster, process)))
 }
 
-async fn run(cluster: Arc<Cluster>, life: Life) {
+async fn run(cluster: Arc<Cluster>, process: Process) {
     let start = cluster.recorder.start();
-    let coordinator = cluster.connect(&life).await;
+    let coordinator = cluster.connect(&process).await;
     let mutex = match coordinator.mutex(NAME) {
         Ok(mutex) => mutex,
         Err(error) => {
-            cluster.recorder.mistake(error.to_string());
+            cluster.recorder.violation(error.to_string());
             return;
         }
     };
-    events::follow(&cluster, &life, coordinator.events());
+    events::follow(&cluster, &process, coordinator.events());
     for _ in 0..cluster.plan.callers {
-        let (cluster_, life_, mutex) = (Arc::clone(&cluster), life.clone(), mutex.clone());
-        cluster.spawn(&life, async move {
+        let (cluster_, process_, mutex) = (Arc::clone(&cluster), process.clone(), mutex.clone());
+        cluster.spawn(&process, async move {
             while cluster_.goes_on(start) {
-                turn(&cluster_, &life_, &mutex).await;
+                turn(&cluster_, &process_, &mutex).await;
             }
         });
     }
@@ -44,16 +44,16 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
 }
 
 /// One caller asks once, and does with the lock what it does.
-async fn turn(cluster: &Arc<Cluster>, life: &Life, mutex: &Mutex) {
-    let (think, how, wait, fate) = cluster.world.draw(|random| {
+async fn turn(cluster: &Arc<Cluster>, process: &Process, mutex: &Mutex) {
+    let (think, how, wait, cancel) = cluster.world.draw(|random| {
         let wait = Duration::from_millis(random.between(1, 3_000));
-        let fate = Fate::draw(random, cluster.plan.drop_calls, wait / 4);
+        let cancel = Cancel::draw(random, cluster.plan.drop_calls, wait / 4);
         // Some come back at once: they are expected, and find their next place in the queue.
         let think = if random.chance(500) { 0 } else { random.between(1, 400) };
-        (think, random.below(10), wait, fate)
+        (think, random.below(10), wait, cancel)
     });
     cluster.world.sleep(Duration::from_millis(think)).await;
-    let call = cluster.recorder.asked(life, Recipe::Mutex, NAME);
+    let call = cluster.recorder.asked(process, Recipe::Mutex, NAME);
     let acquired = async {
         match how {
             0 | 1 => mutex.try_acquire().await,
@@ -61,23 +61,23 @@ async fn turn(cluster: &Arc<Cluster>, life: &Life, mutex: &Mutex) {
             _ => mutex.acquire().await.map(Some),
         }
     };
-    let Some(guard) = suffer(cluster, fate, acquired).await else {
-        cluster.recorder.gave_up(life, call, "dropped");
+    let Some(guard) = run_or_drop(cluster, cancel, acquired).await else {
+        cluster.recorder.gave_up(process, call, "dropped");
         return;
     };
     match guard {
-        Ok(Some(guard)) => hold(cluster, life, call, guard).await,
-        Ok(None) => cluster.recorder.gave_up(life, call, "contended"),
+        Ok(Some(guard)) => hold(cluster, process, call, guard).await,
+        Ok(None) => cluster.recorder.gave_up(process, call, "contended"),
         Err(error) => {
             cluster.counters.add(Counter::Failed);
-            cluster.recorder.gave_up(life, call, &format!("{:?}", error.kind()));
+            cluster.recorder.gave_up(process, call, &format!("{:?}", error.kind()));
         }
     }
 }
 
-async fn hold(cluster: &Arc<Cluster>, life: &Life, call: u64, guard: MutexGuard) {
-    let grant = cluster.recorder.granted(life, call, Recipe::Mutex, NAME, &guard);
-    events::notice_loss(cluster, life, grant, guard.grant());
+async fn hold(cluster: &Arc<Cluster>, process: &Process, call: u64, guard: MutexGuard) {
+    let grant = cluster.recorder.granted(process, call, Recipe::Mutex, NAME, &guard);
+    events::notice_loss(cluster, process, grant, guard.grant());
     let acts = cluster.world.draw(|random| random.below(4));
     for _ in 0..acts {
         let pause = cluster.pause();
@@ -96,14 +96,14 @@ async fn hold(cluster: &Arc<Cluster>, life: &Life, call: u64, guard: MutexGuard)
             cluster.counters.add(Counter::StaleWrite);
         }
     }
-    let (how, fate) = cluster.world.draw(|random| {
-        (random.below(10), Fate::draw(random, 100 + cluster.plan.drop_calls, Duration::from_millis(50)))
+    let (how, cancel) = cluster.world.draw(|random| {
+        (random.below(10), Cancel::draw(random, 100 + cluster.plan.drop_calls, Duration::from_millis(50)))
     });
     cluster.recorder.ended(grant, EndReason::Released);
     if how < 2 {
         drop(guard);
-    } else if suffer(cluster, fate, guard.release()).await.is_some() {
+    } else if run_or_drop(cluster, cancel, guard.release()).await.is_some() {
         // A release whose future is dropped goes on all the same.
-        cluster.recorder.released(life, grant);
+        cluster.recorder.released(process, grant);
     }
 }

@@ -6,27 +6,27 @@ use std::time::Duration;
 use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership, Partitions};
 use ha_core::{Coordinator, Error};
 
-use super::cancel::{Fate, suffer};
+use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe};
 use crate::sim::counters::Counter;
 use crate::sim::recorder::events;
-use crate::sim::world::cluster::{Cluster, Life, Program, nanos};
+use crate::sim::world::cluster::{Cluster, Process, Program, nanos};
 
 const NAME: &str = "sensors";
 /// The partitions, as the history calls them. The last two are added while the others run.
-const THINGS: [&str; 7] =
+const NAMES: [&str; 7] =
     ["sensors/0", "sensors/1", "sensors/2", "sensors/3", "sensors/4", "sensors/5", "sensors/6"];
 const AT_FIRST: u32 = 5;
 
 /// How the nodes of a run assign: the same on all of them.
 #[derive(Clone, Copy, Debug)]
-struct Manner {
+struct Options {
     drain: Duration,
     overdue: DrainPolicy,
     keep: Duration,
 }
 
-impl Manner {
+impl Options {
     /// Drawn from the plan, which is the same for all nodes of a run.
     fn of(cluster: &Cluster) -> Self {
         let plan = &cluster.plan;
@@ -54,16 +54,16 @@ impl Manner {
 /// The program of every node.
 #[must_use]
 pub(crate) fn program() -> Program {
-    Arc::new(|cluster, life| Box::pin(run(cluster, life)))
+    Arc::new(|cluster, process| Box::pin(run(cluster, process)))
 }
 
-async fn run(cluster: Arc<Cluster>, life: Life) {
+async fn run(cluster: Arc<Cluster>, process: Process) {
     let start = cluster.recorder.start();
-    let coordinator = cluster.connect(&life).await;
-    events::follow(&cluster, &life, coordinator.events());
-    while cluster.goes_on(start) && !cluster.has_crashed(&life) {
+    let coordinator = cluster.connect(&process).await;
+    events::follow(&cluster, &process, coordinator.events());
+    while cluster.goes_on(start) && !cluster.has_crashed(&process) {
         let Some(ownership) = join(&cluster, &coordinator).await else { continue };
-        let member = Member::new(&cluster, &life);
+        let member = Member::new(&cluster, &process);
         member.own(ownership, start).await;
         // A member that left comes again.
         let pause = cluster.pause();
@@ -81,15 +81,15 @@ fn half_way(cluster: &Cluster) -> u64 {
 async fn join(cluster: &Arc<Cluster>, coordinator: &Coordinator) -> Option<Ownership> {
     let count = if cluster.world.now() < half_way(cluster) { AT_FIRST } else { AT_FIRST + 2 };
     let partitions = match coordinator.partitions(NAME, count) {
-        Ok(partitions) => Manner::of(cluster).apply(partitions),
+        Ok(partitions) => Options::of(cluster).apply(partitions),
         Err(error) => {
-            cluster.recorder.mistake(error.to_string());
+            cluster.recorder.violation(error.to_string());
             return None;
         }
     };
-    let fate =
-        cluster.world.draw(|random| Fate::draw(random, cluster.plan.drop_calls, Duration::from_millis(50)));
-    let joined: Option<Result<Ownership, Error>> = suffer(cluster, fate, partitions.join()).await;
+    let cancel =
+        cluster.world.draw(|random| Cancel::draw(random, cluster.plan.drop_calls, Duration::from_millis(50)));
+    let joined: Option<Result<Ownership, Error>> = run_or_drop(cluster, cancel, partitions.join()).await;
     match joined {
         Some(Ok(ownership)) => Some(ownership),
         // A second life of one name, a shutdown, or a partition more than there were when it looked.
@@ -105,16 +105,20 @@ async fn join(cluster: &Arc<Cluster>, coordinator: &Coordinator) -> Option<Owner
 /// A member, and which call of its own waits for each partition.
 struct Member {
     cluster: Arc<Cluster>,
-    life: Life,
+    process: Process,
     /// `None` once it has left.
     calls: Mutex<Option<Vec<u64>>>,
 }
 
 impl Member {
-    fn new(cluster: &Arc<Cluster>, life: &Life) -> Arc<Self> {
-        let ask = |name| cluster.recorder.asked(life, Recipe::Partition, name);
-        let calls = THINGS.map(ask).to_vec();
-        Arc::new(Self { cluster: Arc::clone(cluster), life: life.clone(), calls: Mutex::new(Some(calls)) })
+    fn new(cluster: &Arc<Cluster>, process: &Process) -> Arc<Self> {
+        let ask = |name| cluster.recorder.asked(process, Recipe::Partition, name);
+        let calls = NAMES.map(ask).to_vec();
+        Arc::new(Self {
+            cluster: Arc::clone(cluster),
+            process: process.clone(),
+            calls: Mutex::new(Some(calls)),
+        })
     }
 
     fn calls(&self) -> MutexGuard<'_, Option<Vec<u64>>> {
@@ -124,7 +128,8 @@ impl Member {
     /// What was lost or given up is wanted again.
     fn ask_again(&self, partition: usize) {
         if let Some(calls) = &mut *self.calls() {
-            calls[partition] = self.cluster.recorder.asked(&self.life, Recipe::Partition, THINGS[partition]);
+            calls[partition] =
+                self.cluster.recorder.asked(&self.process, Recipe::Partition, NAMES[partition]);
         }
     }
 
@@ -136,7 +141,7 @@ impl Member {
             let stay = random.between(1, 40_000);
             (random.chance(300), Duration::from_millis(stay))
         });
-        let until = if leaves && cluster.goes_on(start) && !self.is_healed() { stay } else { span };
+        let until = if leaves && cluster.goes_on(start) && !cluster.is_healed() { stay } else { span };
         let (leaving, growing) = (cluster.world.sleep(until), cluster.world.sleep_until(half_way(cluster)));
         tokio::pin!(leaving, growing);
         let (mut has_grown, mut stays) = (false, false);
@@ -144,7 +149,7 @@ impl Member {
             let next = tokio::select! {
                 biased;
                 () = &mut leaving, if !stays => {
-                    if !self.is_healed() && cluster.goes_on(start) {
+                    if !cluster.is_healed() && cluster.goes_on(start) {
                         break;
                     }
                     // Too late to leave: from now on it owns what it is given.
@@ -165,11 +170,11 @@ impl Member {
         if announced {
             // Whoever assigns may be away: nobody waits for the answer for long.
             let announcing = ownership.announce_restart(Duration::from_secs(2));
-            let (patience, counters) = (cluster.world.sleep(Duration::from_secs(1)), &cluster.counters);
+            let (timeout, counters) = (cluster.world.sleep(Duration::from_secs(1)), &cluster.counters);
             tokio::select! {
                 biased;
                 _ = announcing => counters.add(Counter::Announced),
-                () = patience => {}
+                () = timeout => {}
             }
         }
         self.give_up_calls();
@@ -181,37 +186,32 @@ impl Member {
         cluster.counters.add(Counter::MemberLeft);
     }
 
-    fn is_healed(&self) -> bool {
-        let safety = nanos(self.cluster.plan.safety);
-        self.cluster.world.now() >= self.cluster.recorder.start() + safety
-    }
-
     fn give_up_calls(&self) {
         let calls = self.calls().take().unwrap_or_default();
-        calls.into_iter().for_each(|call| self.cluster.recorder.gave_up(&self.life, call, "left"));
+        calls.into_iter().for_each(|call| self.cluster.recorder.gave_up(&self.process, call, "left"));
     }
 
     /// Writes down that the member owns a partition, and starts to act on it.
     fn record(self: &Arc<Self>, owned: OwnedPartition) {
-        let (cluster, life) = (&self.cluster, &self.life);
+        let (cluster, process) = (&self.cluster, &self.process);
         let partition = owned.id() as usize;
         let call = self.calls().as_ref().map(|calls| calls[partition]);
         let Some(call) = call.filter(|_| owned.is_valid()) else { return };
-        let (name, grant) = (THINGS[partition], owned.grant());
-        let number = cluster.recorder.granted(life, call, Recipe::Partition, name, &grant);
-        if Manner::of(cluster).overdue == DrainPolicy::Force {
+        let (name, grant) = (NAMES[partition], owned.grant());
+        let number = cluster.recorder.granted(process, call, Recipe::Partition, name, &grant);
+        if Options::of(cluster).overdue == DrainPolicy::Force {
             // It may be moved by force: its tokens alone protect it.
-            cluster.recorder.shares(life, number, 1, 1_000);
+            cluster.recorder.shares(process, number, 1, 1_000);
         }
-        events::notice_loss(cluster, life, number, grant);
+        events::notice_loss(cluster, process, number, grant);
         let member = Arc::clone(self);
-        cluster.spawn(life, async move { member.hold(owned, number).await });
+        cluster.spawn(process, async move { member.hold(owned, number).await });
     }
 
     async fn hold(self: Arc<Self>, owned: OwnedPartition, number: u64) {
         let cluster = &self.cluster;
         let partition = owned.id() as usize;
-        let (name, grant) = (THINGS[partition], owned.grant());
+        let (name, grant) = (NAMES[partition], owned.grant());
         loop {
             let pause = cluster.pause();
             let over = tokio::select! {
@@ -232,7 +232,7 @@ impl Member {
             self.finish(&owned, name).await;
         } else {
             cluster.counters.add(Counter::LostWhileHeld);
-            cluster.recorder.loss_noticed(&self.life, number, grant.lost().await);
+            cluster.recorder.loss_noticed(&self.process, number, grant.lost().await);
         }
         cluster.recorder.ended(number, EndReason::Released);
         self.ask_again(partition);
@@ -244,7 +244,7 @@ impl Member {
         let cluster = &self.cluster;
         let late = cluster.world.draw(|random| random.below(4));
         let longest =
-            if self.is_healed() { 50 } else { [1, 50, 300, 5_000][usize::try_from(late).unwrap_or(0)] };
+            if cluster.is_healed() { 50 } else { [1, 50, 300, 5_000][usize::try_from(late).unwrap_or(0)] };
         let pause = cluster.world.draw(|random| Duration::from_millis(random.between(0, longest)));
         tokio::select! {
             biased;

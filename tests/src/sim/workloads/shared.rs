@@ -6,11 +6,11 @@ use std::time::Duration;
 use ha_core::lock::{ReadGuard, RwLock, Semaphore, SemaphoreGuard, WriteGuard};
 use ha_core::{Error, Grant};
 
-use super::cancel::{Fate, suffer};
+use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe};
 use crate::sim::counters::Counter;
 use crate::sim::recorder::events;
-use crate::sim::world::cluster::{Cluster, Life, Program};
+use crate::sim::world::cluster::{Cluster, Process, Program};
 
 const LOCK: &str = "config";
 const PERMITS_OF: &str = "jobs";
@@ -21,29 +21,29 @@ const READERS: u64 = 1_000;
 /// The program of every node.
 #[must_use]
 pub(crate) fn program() -> Program {
-    Arc::new(|cluster, life| Box::pin(run(cluster, life)))
+    Arc::new(|cluster, process| Box::pin(run(cluster, process)))
 }
 
-async fn run(cluster: Arc<Cluster>, life: Life) {
+async fn run(cluster: Arc<Cluster>, process: Process) {
     let start = cluster.recorder.start();
-    let coordinator = cluster.connect(&life).await;
+    let coordinator = cluster.connect(&process).await;
     let (lock, semaphore) = match (coordinator.rw_lock(LOCK), coordinator.semaphore(PERMITS_OF, PERMITS)) {
         (Ok(lock), Ok(semaphore)) => (lock, semaphore),
         (lock, semaphore) => {
-            cluster.recorder.mistake(format!("{:?} {:?}", lock.err(), semaphore.err()));
+            cluster.recorder.violation(format!("{:?} {:?}", lock.err(), semaphore.err()));
             return;
         }
     };
-    events::follow(&cluster, &life, coordinator.events());
+    events::follow(&cluster, &process, coordinator.events());
     for caller in 0..cluster.plan.callers {
-        let (cluster_, life_) = (Arc::clone(&cluster), life.clone());
+        let (cluster_, process_) = (Arc::clone(&cluster), process.clone());
         let (lock, semaphore) = (lock.clone(), semaphore.clone());
-        cluster.spawn(&life, async move {
+        cluster.spawn(&process, async move {
             while cluster_.goes_on(start) {
-                if (caller + life_.index) % 2 == 0 {
-                    use_lock(&cluster_, &life_, &lock).await;
+                if (caller + process_.index) % 2 == 0 {
+                    use_lock(&cluster_, &process_, &lock).await;
                 } else {
-                    use_permits(&cluster_, &life_, &semaphore).await;
+                    use_permits(&cluster_, &process_, &semaphore).await;
                 }
             }
         });
@@ -96,21 +96,21 @@ struct Ask {
     call: u64,
     how: u64,
     wait: Duration,
-    fate: Fate,
+    cancel: Cancel,
 }
 
-async fn ask(cluster: &Arc<Cluster>, life: &Life, name: &'static str) -> Ask {
-    let (think, how, wait, fate) = cluster.world.draw(|random| {
+async fn ask(cluster: &Arc<Cluster>, process: &Process, name: &'static str) -> Ask {
+    let (think, how, wait, cancel) = cluster.world.draw(|random| {
         let wait = Duration::from_millis(random.between(1, 3_000));
-        let fate = Fate::draw(random, cluster.plan.drop_calls, wait / 4);
-        (random.between(1, 400), random.below(10), wait, fate)
+        let cancel = Cancel::draw(random, cluster.plan.drop_calls, wait / 4);
+        (random.between(1, 400), random.below(10), wait, cancel)
     });
     cluster.world.sleep(Duration::from_millis(think)).await;
-    Ask { call: cluster.recorder.asked(life, Recipe::Shared, name), how, wait, fate }
+    Ask { call: cluster.recorder.asked(process, Recipe::Shared, name), how, wait, cancel }
 }
 
-async fn use_lock(cluster: &Arc<Cluster>, life: &Life, lock: &RwLock) {
-    let Ask { call, how, wait, fate } = ask(cluster, life, LOCK).await;
+async fn use_lock(cluster: &Arc<Cluster>, process: &Process, lock: &RwLock) {
+    let Ask { call, how, wait, cancel } = ask(cluster, process, LOCK).await;
     let acquired = async {
         match how {
             0 => lock.try_read().await.map(|guard| guard.map(Share::Read)),
@@ -121,12 +121,12 @@ async fn use_lock(cluster: &Arc<Cluster>, life: &Life, lock: &RwLock) {
             _ => lock.read().await.map(Share::Read).map(Some),
         }
     };
-    let answer = suffer(cluster, fate, acquired).await;
-    answered(cluster, life, call, answer).await;
+    let answer = run_or_drop(cluster, cancel, acquired).await;
+    answered(cluster, process, call, answer).await;
 }
 
-async fn use_permits(cluster: &Arc<Cluster>, life: &Life, semaphore: &Semaphore) {
-    let Ask { call, how, wait, fate } = ask(cluster, life, PERMITS_OF).await;
+async fn use_permits(cluster: &Arc<Cluster>, process: &Process, semaphore: &Semaphore) {
+    let Ask { call, how, wait, cancel } = ask(cluster, process, PERMITS_OF).await;
     let weight = cluster.world.draw(|random| random.between(1, u64::from(PERMITS)));
     let weight = u32::try_from(weight).unwrap_or(1);
     let acquired = async {
@@ -136,49 +136,50 @@ async fn use_permits(cluster: &Arc<Cluster>, life: &Life, semaphore: &Semaphore)
             _ => semaphore.acquire_many(weight).await.map(Some),
         }
     };
-    let answer =
-        suffer(cluster, fate, acquired).await.map(|answer| answer.map(|guard| guard.map(Share::Permits)));
-    answered(cluster, life, call, answer).await;
+    let answer = run_or_drop(cluster, cancel, acquired)
+        .await
+        .map(|answer| answer.map(|guard| guard.map(Share::Permits)));
+    answered(cluster, process, call, answer).await;
 }
 
 async fn answered(
     cluster: &Arc<Cluster>,
-    life: &Life,
+    process: &Process,
     call: u64,
     answer: Option<Result<Option<Share>, Error>>,
 ) {
     match answer {
-        None => cluster.recorder.gave_up(life, call, "dropped"),
-        Some(Ok(Some(share))) => hold(cluster, life, call, share).await,
-        Some(Ok(None)) => cluster.recorder.gave_up(life, call, "contended"),
+        None => cluster.recorder.gave_up(process, call, "dropped"),
+        Some(Ok(Some(share))) => hold(cluster, process, call, share).await,
+        Some(Ok(None)) => cluster.recorder.gave_up(process, call, "contended"),
         Some(Err(error)) => {
             cluster.counters.add(Counter::Failed);
-            cluster.recorder.gave_up(life, call, &format!("{:?}", error.kind()));
+            cluster.recorder.gave_up(process, call, &format!("{:?}", error.kind()));
         }
     }
 }
 
-async fn hold(cluster: &Arc<Cluster>, life: &Life, call: u64, share: Share) {
-    let number = record(cluster, life, call, &share);
+async fn hold(cluster: &Arc<Cluster>, process: &Process, call: u64, share: Share) {
+    let number = record(cluster, process, call, &share);
     act(cluster, &share).await;
-    let (how, fate) = cluster.world.draw(|random| {
-        (random.below(10), Fate::draw(random, 100 + cluster.plan.drop_calls, Duration::from_millis(50)))
+    let (how, cancel) = cluster.world.draw(|random| {
+        (random.below(10), Cancel::draw(random, 100 + cluster.plan.drop_calls, Duration::from_millis(50)))
     });
     cluster.recorder.ended(number, EndReason::Released);
     let share = match share {
         Share::Write(guard) if how > 6 => {
-            let call = cluster.recorder.asked(life, Recipe::Shared, LOCK);
-            match suffer(cluster, fate, guard.downgrade()).await {
+            let call = cluster.recorder.asked(process, Recipe::Shared, LOCK);
+            match run_or_drop(cluster, cancel, guard.downgrade()).await {
                 Some(Ok(guard)) => {
                     let share = Share::Read(guard);
-                    let number = record(cluster, life, call, &share);
+                    let number = record(cluster, process, call, &share);
                     cluster.counters.add(Counter::Downgraded);
                     act(cluster, &share).await;
                     cluster.recorder.ended(number, EndReason::Released);
                     share
                 }
                 Some(Err(_)) | None => {
-                    cluster.recorder.gave_up(life, call, "not downgraded");
+                    cluster.recorder.gave_up(process, call, "not downgraded");
                     return;
                 }
             }
@@ -187,17 +188,17 @@ async fn hold(cluster: &Arc<Cluster>, life: &Life, call: u64, share: Share) {
     };
     if how < 2 {
         drop(share);
-    } else if suffer(cluster, fate, share.release()).await.is_some() {
+    } else if run_or_drop(cluster, cancel, share.release()).await.is_some() {
         // A release whose future is dropped goes on all the same.
-        cluster.recorder.released(life, number);
+        cluster.recorder.released(process, number);
     }
 }
 
-fn record(cluster: &Arc<Cluster>, life: &Life, call: u64, share: &Share) -> u64 {
+fn record(cluster: &Arc<Cluster>, process: &Process, call: u64, share: &Share) -> u64 {
     let (weight, permits) = share.weight();
-    let number = cluster.recorder.granted(life, call, Recipe::Shared, share.name(), &share.grant());
-    cluster.recorder.shares(life, number, weight, permits);
-    events::notice_loss(cluster, life, number, share.grant());
+    let number = cluster.recorder.granted(process, call, Recipe::Shared, share.name(), &share.grant());
+    cluster.recorder.shares(process, number, weight, permits);
+    events::notice_loss(cluster, process, number, share.grant());
     number
 }
 

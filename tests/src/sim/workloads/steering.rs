@@ -23,12 +23,12 @@ use ha_core::spi::{Collection, SessionId};
 use ha_core::steer::{Answer, Steering};
 use ha_core::{Coordinator, Error, Grant, LossReason, Timestamp, Token};
 
-use super::cancel::{Fate, suffer};
+use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe};
 use crate::sim::counters::Counter;
 use crate::sim::plan::FaultKind;
 use crate::sim::recorder::events;
-use crate::sim::world::cluster::{Cluster, Life, NAMESPACE, Program};
+use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, Program};
 
 const ELECTION: &str = "timers";
 const MUTEX: &str = "deploy";
@@ -46,7 +46,7 @@ pub(crate) const COLLECTIONS: &[&[&str]] = &[
 #[derive(Default)]
 struct Ledger {
     /// How many wishes to let go were made and not refused.
-    wishes: BTreeMap<Token, u32>,
+    commands: BTreeMap<Token, u32>,
     obeyed: BTreeSet<Token>,
     working: BTreeSet<Token>,
     drained: BTreeSet<String>,
@@ -57,9 +57,9 @@ struct Ledger {
 
 /// A process of the run: a node, or the operator.
 #[derive(Clone)]
-struct Process {
+struct Participant {
     cluster: Arc<Cluster>,
-    life: Life,
+    process: Process,
     node: Coordinator,
     ledger: Arc<Mutex<Ledger>>,
 }
@@ -68,28 +68,28 @@ struct Process {
 #[must_use]
 pub(crate) fn program() -> Program {
     let (ledger, first) = (Arc::<Mutex<Ledger>>::default(), Once::new());
-    Arc::new(move |cluster, life| {
+    Arc::new(move |cluster, process| {
         first.call_once(|| {
-            let life = cluster.birth(cluster.plan.nodes, 1);
-            cluster.recorder.started(&life);
-            let operator = Process::connect(Arc::clone(&cluster), life.clone(), Arc::clone(&ledger));
-            cluster.spawn(&life, async move { operator.await.operate().await });
+            let process = cluster.new_process(cluster.plan.nodes, 1);
+            cluster.recorder.started(&process);
+            let operator = Participant::connect(Arc::clone(&cluster), process.clone(), Arc::clone(&ledger));
+            cluster.spawn(&process, async move { operator.await.operate().await });
         });
-        let process = Process::connect(cluster, life, Arc::clone(&ledger));
+        let participant = Participant::connect(cluster, process, Arc::clone(&ledger));
         Box::pin(async move {
-            let process = process.await;
+            let participant = participant.await;
             for kind in [Kind::Election, Kind::Lock, Kind::Slots, Kind::WorkSet, Kind::Job] {
-                process.cluster.spawn(&process.life, process.clone().serve(kind));
+                participant.cluster.spawn(&participant.process, participant.clone().serve(kind));
             }
         })
     })
 }
 
-impl Process {
-    async fn connect(cluster: Arc<Cluster>, life: Life, ledger: Arc<Mutex<Ledger>>) -> Self {
-        let node = cluster.connect(&life).await;
-        events::follow(&cluster, &life, node.events());
-        Self { cluster, life, node, ledger }
+impl Participant {
+    async fn connect(cluster: Arc<Cluster>, process: Process, ledger: Arc<Mutex<Ledger>>) -> Self {
+        let node = cluster.connect(&process).await;
+        events::follow(&cluster, &process, node.events());
+        Self { cluster, process, node, ledger }
     }
 
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
@@ -99,7 +99,7 @@ impl Process {
     fn forbid(&self, has_happened: bool, what: std::fmt::Arguments<'_>) {
         let mut faults = self.cluster.plan.faults.iter();
         if has_happened && !faults.any(|(kind, _)| [FaultKind::Forget, FaultKind::Expire].contains(kind)) {
-            self.cluster.recorder.mistake(format!("{what}, at {}", self.cluster.world.now()));
+            self.cluster.recorder.violation(format!("{what}, at {}", self.cluster.world.now()));
         }
     }
 
@@ -107,7 +107,7 @@ impl Process {
         self.cluster.world.draw(|random| random.below(bound))
     }
 
-    async fn dawdle(&self, millis: u64) {
+    async fn sleep_up_to(&self, millis: u64) {
         self.cluster.world.sleep(Duration::from_millis(1 + self.below(millis))).await;
     }
 
@@ -122,7 +122,7 @@ impl Process {
             if self.turn(kind).await.is_err() {
                 self.cluster.counters.add(Counter::Failed);
             }
-            self.dawdle(4_000).await;
+            self.sleep_up_to(4_000).await;
         }
     }
 
@@ -164,14 +164,14 @@ impl Process {
         name: &'static str,
         wait: impl Future<Output = Result<G, Error>>,
     ) {
-        let Self { cluster, life, .. } = self;
-        let call = cluster.recorder.asked(life, recipe, name);
+        let Self { cluster, process, .. } = self;
+        let call = cluster.recorder.asked(process, recipe, name);
         let guard = match wait.await {
             Ok(guard) => guard,
-            Err(error) => return cluster.recorder.gave_up(life, call, &format!("{:?}", error.kind())),
+            Err(error) => return cluster.recorder.gave_up(process, call, &format!("{:?}", error.kind())),
         };
-        let number = cluster.recorder.granted(life, call, recipe, name, &guard);
-        events::notice_loss(cluster, life, number, guard.clone());
+        let number = cluster.recorder.granted(process, call, recipe, name, &guard);
+        events::notice_loss(cluster, process, number, guard.clone());
         self.work(&guard).await;
         cluster.recorder.ended(number, EndReason::Released);
     }
@@ -187,67 +187,73 @@ impl Process {
         };
         if lost == Some(LossReason::Requested) {
             self.ledger().obeyed.insert(token);
-            self.check_wishes(token);
+            self.check_commanded(token);
         }
         // Work takes its time to end.
-        self.dawdle(100).await;
+        self.sleep_up_to(100).await;
         self.ledger().working.remove(&token);
     }
 
     fn was_granted(&self, grant: &Grant) {
-        let is_barred = grant.name() != MUTEX && self.ledger().drained.contains(&self.life.name);
+        let is_barred = grant.name() != MUTEX && self.ledger().drained.contains(&self.process.name);
         self.forbid(
             is_barred && grant.is_valid(),
-            format_args!("O3: {} is drained, and got {grant:?}", self.life.name),
+            format_args!("O3: {} is drained, and got {grant:?}", self.process.name),
         );
     }
 
     fn has_claimed(&self, claim: &Grant) {
         let Some((workers, revision)) = self.ledger().paused.clone() else { return };
-        let has_confirmed = self.sessions_of(&self.life.name).iter().all(|session| workers.contains(session));
+        let has_confirmed =
+            self.sessions_of(&self.process.name).iter().all(|session| workers.contains(session));
         let is_new = claim.is_valid() && claim.token().as_u64() > revision;
         self.forbid(has_confirmed && is_new, format_args!("O4: {claim:?} was made in a pause"));
     }
 
-    fn check_wishes(&self, token: Token) {
+    fn check_commanded(&self, token: Token) {
         let ledger = self.ledger();
         let is_unasked =
-            ledger.obeyed.contains(&token) && ledger.wishes.get(&token).is_none_or(|count| *count == 0);
+            ledger.obeyed.contains(&token) && ledger.commands.get(&token).is_none_or(|count| *count == 0);
         self.forbid(is_unasked, format_args!("O1: the grant {token} ended by a wish that does not stand"));
     }
 
     // The operator ----------------------------------------------------------------------------------
 
     async fn operate(self) {
-        let meddling = self.cluster.recorder.fault("operator", None);
+        let fault = self.cluster.recorder.fault("operator", None);
         while !self.cluster.is_healed() {
             let timeout = Duration::from_millis(self.below([30, 3_000][usize::from(self.below(4) > 0)]));
-            let fate =
-                self.cluster.world.draw(|random| Fate::draw(random, self.cluster.plan.drop_calls, timeout));
-            match suffer(&self.cluster, fate, Box::pin(self.wish(self.node.steer().timeout(timeout)))).await {
-                Some(Ok((counter, Answer::Done))) => {
-                    counter.into_iter().for_each(|it| self.cluster.counters.add(it))
-                }
+            let cancel =
+                self.cluster.world.draw(|random| Cancel::draw(random, self.cluster.plan.drop_calls, timeout));
+            match run_or_drop(
+                &self.cluster,
+                cancel,
+                Box::pin(self.command(self.node.steer().timeout(timeout))),
+            )
+            .await
+            {
+                Some(Ok((Some(counter), Answer::Done))) => self.cluster.counters.add(counter),
+                Some(Ok((None, Answer::Done))) => {}
                 Some(Ok((_, Answer::Refused(_)))) => self.cluster.counters.add(Counter::WishRefused),
                 Some(Ok(_)) => self.cluster.counters.add(Counter::WishUnknown),
                 Some(Err(_)) | None => {}
             }
             // The commit of a call that was given up must not overtake the next call.
-            self.dawdle(800).await;
+            self.sleep_up_to(800).await;
             while !self.node.unreleased().is_empty() {
-                self.dawdle(100).await;
+                self.sleep_up_to(100).await;
             }
         }
         self.ledger().drained.clear();
         self.ledger().paused = None;
         while !self.undo_all().await.unwrap_or(false) {
-            self.dawdle(100).await;
+            self.sleep_up_to(100).await;
         }
-        self.cluster.recorder.healed(meddling);
+        self.cluster.recorder.healed(fault);
     }
 
     /// Makes one wish. Returns what to count if it is done.
-    async fn wish(&self, steering: Steering) -> Result<(Option<Counter>, Answer), Error> {
+    async fn command(&self, steering: Steering) -> Result<(Option<Counter>, Answer), Error> {
         let node = format!("n{}", self.below(self.cluster.plan.nodes as u64));
         Ok(match self.below(12) {
             0 => (Some(Counter::Transferred), steering.hand_over(ELECTION, None).await?),
@@ -284,17 +290,17 @@ impl Process {
             return Ok(Answer::Refused("it is free".into()));
         };
         let token = holder.token;
-        *self.ledger().wishes.entry(token).or_default() += 1;
+        *self.ledger().commands.entry(token).or_default() += 1;
         let answer = steering.let_go(Kind::Lock, MUTEX, token).await;
         match answer {
             Ok(Answer::Refused(_)) | Err(_) => {
-                *self.ledger().wishes.entry(token).or_default() -= 1;
-                self.check_wishes(token);
+                *self.ledger().commands.entry(token).or_default() -= 1;
+                self.check_commanded(token);
             }
             Ok(Answer::Done) => {
-                let lives = self.sessions_of(&holder.node).iter().any(|it| it.as_str() == holder.session);
+                let is_alive = self.sessions_of(&holder.node).iter().any(|it| it.as_str() == holder.session);
                 self.forbid(
-                    lives && self.ledger().working.contains(&token),
+                    is_alive && self.ledger().working.contains(&token),
                     format_args!("O2: {token} still works"),
                 );
             }
@@ -306,11 +312,11 @@ impl Process {
     /// Undoes all drains and pauses. True if there were none.
     async fn undo_all(&self) -> Result<bool, Error> {
         let mut standing = self.node.inspect().wishes().await?.found;
-        standing.retain(|wish| wish.of.is_none());
-        for wish in &standing {
-            match wish.kind {
-                Kind::Node => self.node.steer().undrain(&wish.name).await?,
-                _ => self.node.steer().resume(&wish.name).await?,
+        standing.retain(|command| command.of.is_none());
+        for command in &standing {
+            match command.kind {
+                Kind::Node => self.node.steer().undrain(&command.name).await?,
+                _ => self.node.steer().resume(&command.name).await?,
             };
         }
         Ok(standing.is_empty())

@@ -11,10 +11,10 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use tokio_util::sync::CancellationToken;
 
-use super::cancel::{Fate, suffer};
+use super::cancel::{Cancel, run_or_drop};
 use crate::history::Action;
 use crate::sim::recorder::requests::{Requests, too_large};
-use crate::sim::world::cluster::{Cluster, Life, NAMESPACE, Program, nanos};
+use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, Program, nanos};
 
 /// Entries that everybody writes, and entries of sessions.
 pub(crate) const SHARED: &[&str] = &["data"];
@@ -24,15 +24,15 @@ const NAMES: u64 = 3;
 /// The program of every node.
 #[must_use]
 pub(crate) fn program() -> Program {
-    Arc::new(|cluster, life| Box::pin(run(cluster, life)))
+    Arc::new(|cluster, process| Box::pin(run(cluster, process)))
 }
 
-async fn run(cluster: Arc<Cluster>, life: Life) {
+async fn run(cluster: Arc<Cluster>, process: Process) {
     let start = cluster.recorder.start();
     while cluster.goes_on(start) {
-        match open(&cluster, &life).await {
+        match open(&cluster, &process).await {
             Ok(session) => {
-                let user = User::new(&cluster, &life, session);
+                let user = User::new(&cluster, &process, session);
                 user.work().await;
             }
             Err(_unreachable) => cluster.world.sleep(Duration::from_millis(200)).await,
@@ -40,11 +40,12 @@ async fn run(cluster: Arc<Cluster>, life: Life) {
     }
 }
 
-async fn open(cluster: &Arc<Cluster>, life: &Life) -> Result<Arc<dyn Session>, Error> {
-    let (namespace, node) = (Name::parse(NAMESPACE)?, Name::parse(&life.name)?);
-    let request = SessionRequest::observer(namespace, node, life.runtime.clone()).with_ttl(cluster.plan.ttl);
-    let session = cluster.backend(life).open_session(request).await?;
-    cluster.recorder.session(life, session.id().as_str(), nanos(session.ttl().unwrap_or_default()));
+async fn open(cluster: &Arc<Cluster>, process: &Process) -> Result<Arc<dyn Session>, Error> {
+    let (namespace, node) = (Name::parse(NAMESPACE)?, Name::parse(&process.name)?);
+    let request =
+        SessionRequest::observer(namespace, node, process.runtime.clone()).with_ttl(cluster.plan.ttl);
+    let session = cluster.backend(process).open_session(request).await?;
+    cluster.recorder.session(process, session.id().as_str(), nanos(session.ttl().unwrap_or_default()));
     Ok(session)
 }
 
@@ -52,7 +53,7 @@ async fn open(cluster: &Arc<Cluster>, life: &Life) -> Result<Arc<dyn Session>, E
 #[derive(Clone)]
 struct User {
     cluster: Arc<Cluster>,
-    life: Life,
+    process: Process,
     session: Arc<dyn Session>,
     requests: Requests,
     lost: CancellationToken,
@@ -61,12 +62,12 @@ struct User {
 }
 
 impl User {
-    fn new(cluster: &Arc<Cluster>, life: &Life, session: Arc<dyn Session>) -> Self {
+    fn new(cluster: &Arc<Cluster>, process: &Process, session: Arc<dyn Session>) -> Self {
         Self {
             cluster: Arc::clone(cluster),
-            life: life.clone(),
+            process: process.clone(),
             session,
-            requests: Requests::new(cluster, life),
+            requests: Requests::new(cluster, process),
             lost: CancellationToken::new(),
             owned: Arc::default(),
         }
@@ -78,7 +79,7 @@ impl User {
 
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let lost = self.lost.clone();
-        self.cluster.spawn(&self.life, async move {
+        self.cluster.spawn(&self.process, async move {
             tokio::select! {
                 biased;
                 () = lost.cancelled() => {}
@@ -100,20 +101,20 @@ impl User {
         self.lost.cancelled().await;
     }
 
-    fn failed(&self, error: &Error) {
-        if error.kind() == ErrorKind::SessionLost {
+    fn stop_if_session_lost<T>(&self, result: &Result<T, Error>) {
+        if result.as_ref().is_err_and(|error| error.kind() == ErrorKind::SessionLost) {
             self.lost.cancel();
         }
     }
 
     async fn renew(&self) {
         loop {
-            let runtime = &self.life.runtime;
+            let runtime = &self.process.runtime;
             runtime.sleep_until(runtime.now() + self.cluster.plan.ttl / 4).await;
             let sent = self.cluster.world.now();
             let renewed = self.session.renew().await;
             self.requests.renewed(self.session.id().as_str(), sent, renewed.is_ok());
-            renewed.as_ref().err().into_iter().for_each(|error| self.failed(error));
+            self.stop_if_session_lost(&renewed);
         }
     }
 
@@ -152,10 +153,11 @@ impl User {
         let asked: Vec<u64> = (0..NAMES)
             .map(|name| self.requests.invoked(&collection, &format!("k{name}"), Action::Get, 0))
             .collect();
-        let fate = self.fate();
-        let listed = suffer(&self.cluster, fate, self.session.list(&collection, Page::by_name(100))).await;
+        let cancel = self.draw_cancel();
+        let listed =
+            run_or_drop(&self.cluster, cancel, self.session.list(&collection, Page::by_name(100))).await;
         let Some(listed) = listed else { return };
-        listed.as_ref().err().into_iter().for_each(|error| self.failed(error));
+        self.stop_if_session_lost(&listed);
         for (name, op) in (0..NAMES).zip(asked) {
             let name = format!("k{name}");
             let Ok(listing) = &listed else {
@@ -194,10 +196,11 @@ impl User {
         };
         let length = if matches!(action, Action::Delete { .. }) { 0 } else { length };
         let op = self.requests.invoked(&collection, name, action, length);
-        let Some(outcome) = suffer(&self.cluster, self.fate(), self.session.commit(txn)).await else {
+        let Some(outcome) = run_or_drop(&self.cluster, self.draw_cancel(), self.session.commit(txn)).await
+        else {
             return;
         };
-        outcome.as_ref().err().into_iter().for_each(|error| self.failed(error));
+        self.stop_if_session_lost(&outcome);
         if let Some(stamp) = self.requests.decided(op, outcome) {
             known.insert(name.to_owned(), stamp);
         }
@@ -209,10 +212,11 @@ impl User {
         let value = self.requests.next_value();
         let op = self.requests.invoked(key.collection(), name, Action::Create { value }, 1);
         let txn = Txn::new().create_owned(key, value.to_string(), Naming::Unique);
-        let Some(outcome) = suffer(&self.cluster, self.fate(), self.session.commit(txn)).await else {
+        let Some(outcome) = run_or_drop(&self.cluster, self.draw_cancel(), self.session.commit(txn)).await
+        else {
             return;
         };
-        outcome.as_ref().err().into_iter().for_each(|error| self.failed(error));
+        self.stop_if_session_lost(&outcome);
         let stamp = self.requests.decided(op, outcome);
         self.owned.lock().unwrap_or_else(PoisonError::into_inner).extend(stamp);
     }
@@ -223,13 +227,13 @@ impl User {
             let stamp = self.owned.lock().unwrap_or_else(PoisonError::into_inner).pop();
             let Some(stamp) = stamp else { return };
             let deleted = self.session.commit(Txn::new().delete(stamp)).await;
-            deleted.as_ref().err().into_iter().for_each(|error| self.failed(error));
+            self.stop_if_session_lost(&deleted);
         }
     }
 
-    fn fate(&self) -> Fate {
+    fn draw_cancel(&self) -> Cancel {
         let (cluster, longest) = (&self.cluster, Duration::from_millis(500));
-        cluster.world.draw(|random| Fate::draw(random, cluster.plan.drop_calls, longest))
+        cluster.world.draw(|random| Cancel::draw(random, cluster.plan.drop_calls, longest))
     }
 }
 

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use super::executor::{NodeId, World};
 use super::network::{Link, Network};
 use super::node::{Clock, SimRuntime};
-use super::processes::{Ended, Lives};
+use super::processes::{Ended, ProcessTable};
 use super::store::client::SimBackend;
 use super::store::server::Server;
 use crate::sim::counters::{Counter, Counters};
@@ -26,7 +26,7 @@ pub(crate) const NAMESPACE: &str = "sim";
 
 /// One life of a node: from its start to its crash.
 #[derive(Clone, Debug)]
-pub(crate) struct Life {
+pub(crate) struct Process {
     /// Its place among the nodes.
     pub(crate) index: usize,
     /// Its stable name.
@@ -42,7 +42,7 @@ pub(crate) struct Life {
 }
 
 /// What runs on a node: starts its tasks.
-pub(crate) type Program = Arc<dyn Fn(Arc<Cluster>, Life) -> BoxFuture<'static, ()> + Send + Sync>;
+pub(crate) type Program = Arc<dyn Fn(Arc<Cluster>, Process) -> BoxFuture<'static, ()> + Send + Sync>;
 
 /// Everything that takes part in a run.
 pub(crate) struct Cluster {
@@ -57,7 +57,7 @@ pub(crate) struct Cluster {
     /// What happened when.
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) network: Arc<Network>,
-    lives: Mutex<Vec<Life>>,
+    processes: Mutex<Vec<Process>>,
     program: Program,
     pub(crate) nemesis: NodeId,
     /// The node that stays broken, if one does.
@@ -93,9 +93,9 @@ impl Cluster {
         let world = World::new(seed);
         let server = Server::new(&world, defect.and_then(Defect::of_store));
         let counters = Arc::new(Counters::default());
-        let network = Network::new(&world, plan.weather, &counters);
+        let network = Network::new(&world, plan.conditions, &counters);
         let nemesis = world.add_node(Clock::default());
-        let recorder = Recorder::new(&world, nemesis, &counters, plan.weather.holds_nothing_up());
+        let recorder = Recorder::new(&world, nemesis, &counters, plan.conditions.delays_nothing());
         if plan.faults.iter().any(|(kind, _)| *kind == FaultKind::Forget) {
             server.memory().faults().record();
         }
@@ -106,7 +106,7 @@ impl Cluster {
             counters,
             recorder,
             network,
-            lives: Mutex::default(),
+            processes: Mutex::default(),
             program,
             nemesis,
             broken: Mutex::default(),
@@ -118,20 +118,20 @@ impl Cluster {
         })
     }
 
-    pub(crate) fn lives(&self) -> std::sync::MutexGuard<'_, Vec<Life>> {
-        self.lives.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn processes(&self) -> std::sync::MutexGuard<'_, Vec<Process>> {
+        self.processes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Starts all nodes.
     pub(crate) fn start(self: &Arc<Self>) {
         for index in 0..self.plan.nodes {
-            let life = self.birth(index, 1);
-            self.lives().push(life.clone());
-            self.boot(life);
+            let process = self.new_process(index, 1);
+            self.processes().push(process.clone());
+            self.boot(process);
         }
     }
 
-    pub(crate) fn birth(&self, index: usize, incarnation: u64) -> Life {
+    pub(crate) fn new_process(&self, index: usize, incarnation: u64) -> Process {
         let clock = self.world.draw(|random| Clock {
             offset: Duration::from_millis(
                 random.below(u64::try_from(self.plan.clock_offset.as_millis()).unwrap_or(0)),
@@ -141,7 +141,7 @@ impl Cluster {
         });
         let node = self.world.add_node(clock);
         let runtime = self.world.runtime(node);
-        Life {
+        Process {
             index,
             name: format!("n{index}"),
             incarnation,
@@ -152,50 +152,50 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn boot(self: &Arc<Self>, life: Life) {
-        self.recorder.started(&life);
-        let node = life.node;
-        self.world.spawn(node, (self.program)(Arc::clone(self), life));
+    pub(crate) fn boot(self: &Arc<Self>, process: Process) {
+        self.recorder.started(&process);
+        let node = process.node;
+        self.world.spawn(node, (self.program)(Arc::clone(self), process));
     }
 
     /// Whether the life is over.
-    pub(crate) fn has_crashed(&self, life: &Life) -> bool {
-        self.world.is_crashed(life.node)
+    pub(crate) fn has_crashed(&self, process: &Process) -> bool {
+        self.world.is_crashed(process.node)
     }
 
     /// Starts a task on the node of `life`.
-    pub(crate) fn spawn(&self, life: &Life, task: impl Future<Output = ()> + Send + 'static) {
-        self.world.spawn(life.node, Box::pin(task));
+    pub(crate) fn spawn(&self, process: &Process, task: impl Future<Output = ()> + Send + 'static) {
+        self.world.spawn(process.node, Box::pin(task));
     }
 
     /// The store as `life` reaches it.
-    pub(crate) fn backend(&self, life: &Life) -> Arc<SimBackend> {
-        let (recorder, steps, process) = (Arc::clone(&self.recorder), Arc::clone(&self.steps), life.clone());
+    pub(crate) fn backend(&self, process: &Process) -> Arc<SimBackend> {
+        let (recorder, steps, owner) = (Arc::clone(&self.recorder), Arc::clone(&self.steps), process.clone());
         let opened = Arc::new(move |session: &SessionId| {
-            recorder.opened(&process, session);
-            steps.opened(&process, session);
+            recorder.opened(&owner, session);
+            steps.opened(&owner, session);
         });
-        Arc::new(SimBackend::new(&self.server, &self.network, &life.link, &self.plan, opened))
+        Arc::new(SimBackend::new(&self.server, &self.network, &process.link, &self.plan, opened))
     }
 
     /// Connects a coordinator of `life`, as long as it takes.
-    pub(crate) async fn connect(self: &Arc<Self>, life: &Life) -> Coordinator {
-        let backend = self.backend(life);
+    pub(crate) async fn connect(self: &Arc<Self>, process: &Process) -> Coordinator {
+        let backend = self.backend(process);
         loop {
             let connected = Coordinator::builder(backend.clone())
                 .namespace(NAMESPACE)
-                .node(life.name.clone())
+                .node(process.name.clone())
                 .ttl(self.plan.ttl)
                 .connect_timeout(Duration::from_secs(5))
-                .runtime(life.runtime.clone())
-                .processes(Arc::new(Lives::new(life, &self.ended)))
+                .runtime(process.runtime.clone())
+                .processes(Arc::new(ProcessTable::new(process, &self.ended)))
                 .connect()
                 .await;
             match connected {
                 Ok(coordinator) => {
-                    let living = self.server.memory().faults().sessions(NAMESPACE, &life.name);
-                    self.recorder.connected(life, &living);
-                    self.stop_when_asked(life, coordinator.clone());
+                    let living = self.server.memory().faults().sessions(NAMESPACE, &process.name);
+                    self.recorder.connected(process, &living);
+                    self.stop_when_asked(process, coordinator.clone());
                     return coordinator;
                 }
                 Err(_unreachable) => self.world.sleep(Duration::from_millis(200)).await,
@@ -204,15 +204,15 @@ impl Cluster {
     }
 
     /// Shuts the node down in good order when that is asked for, and starts it again.
-    fn stop_when_asked(self: &Arc<Self>, life: &Life, coordinator: Coordinator) {
-        let (cluster, life_) = (Arc::clone(self), life.clone());
-        self.spawn(life, async move {
-            life_.stop.cancelled().await;
-            let patience = Duration::from_millis(cluster.world.draw(|random| random.between(0, 2_000)));
-            if coordinator.shutdown(patience).await.is_ok() {
+    fn stop_when_asked(self: &Arc<Self>, process: &Process, coordinator: Coordinator) {
+        let (cluster, process_) = (Arc::clone(self), process.clone());
+        self.spawn(process, async move {
+            process_.stop.cancelled().await;
+            let timeout = Duration::from_millis(cluster.world.draw(|random| random.between(0, 2_000)));
+            if coordinator.shutdown(timeout).await.is_ok() {
                 cluster.counters.add(Counter::ShutDown);
             }
-            cluster.restart(&life_);
+            cluster.restart(&process_);
         });
     }
 
@@ -226,7 +226,7 @@ impl Cluster {
     pub(crate) fn run(self: &Arc<Self>) {
         let start = self.world.now();
         self.start();
-        self.unleash();
+        self.start_nemesis();
         // A crash at the last moment, a hold, and the turns of all callers one after the other.
         let settle = self.plan.ttl * 4 + Duration::from_secs(10);
         self.world.run_until(start + nanos(self.plan.safety + self.plan.liveness + settle));

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use ha_core::spi::Entry;
 
-use super::cluster::{Cluster, Life, NAMESPACE, nanos};
-use super::network::Weather;
+use super::cluster::{Cluster, NAMESPACE, Process, nanos};
+use super::network::Conditions;
 use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
 use crate::sim::plan::FaultKind;
 
 impl Cluster {
     /// Lets faults happen until the end of the safety phase, then heals what is to be healed.
-    pub(crate) fn unleash(self: &Arc<Self>) {
+    pub(crate) fn start_nemesis(self: &Arc<Self>) {
         let cluster = Arc::clone(self);
         let end = self.world.now() + nanos(self.plan.safety);
         let nemesis = async move {
@@ -21,7 +21,7 @@ impl Cluster {
                 let pause = cluster.world.draw(|random| random.between(1, 2 * nanos(cluster.plan.pause)));
                 cluster.world.sleep_until((cluster.world.now() + pause).min(end)).await;
                 if cluster.world.now() < end {
-                    cluster.strike();
+                    cluster.inject_random_fault();
                 }
             }
             cluster.heal();
@@ -29,7 +29,7 @@ impl Cluster {
         self.world.spawn(self.nemesis, Box::pin(nemesis));
     }
 
-    fn strike(self: &Arc<Self>) {
+    fn inject_random_fault(self: &Arc<Self>) {
         let total: u64 = self.plan.faults.iter().map(|(_, weight)| weight).sum();
         if total == 0 {
             return;
@@ -41,39 +41,39 @@ impl Cluster {
         let index = usize::try_from(index).unwrap_or(0);
         for (kind, weight) in &self.plan.faults {
             if at < *weight {
-                self.inflict(*kind, index, Duration::from_nanos(span));
+                self.inject(*kind, index, Duration::from_nanos(span));
                 return;
             }
             at -= weight;
         }
     }
 
-    fn inflict(self: &Arc<Self>, kind: FaultKind, index: usize, span: Duration) {
-        let life = self.lives()[index].clone();
+    fn inject(self: &Arc<Self>, kind: FaultKind, index: usize, span: Duration) {
+        let process = self.processes()[index].clone();
         self.world.note(0xF000 + index as u64);
         match kind {
-            FaultKind::Cut => self.cut(&life, span),
-            FaultKind::Freeze => self.freeze(&life, span),
-            FaultKind::Crash => self.crash(&life, Some(span)),
-            FaultKind::Suspend => self.suspend(&life, span),
-            FaultKind::Restart => life.stop.cancel(),
-            FaultKind::Replace => self.replace(&life, span),
+            FaultKind::Cut => self.cut(&process, span),
+            FaultKind::Freeze => self.freeze(&process, span),
+            FaultKind::Crash => self.crash(&process, Some(span)),
+            FaultKind::Suspend => self.suspend(&process, span),
+            FaultKind::Restart => process.stop.cancel(),
+            FaultKind::Replace => self.replace(&process, span),
             FaultKind::Delete => self.delete(),
             FaultKind::Expire => {
                 self.counters.add(Counter::Expired);
-                let fault = self.recorder.fault("expire", Some(&life.name));
+                let fault = self.recorder.fault("expire", Some(&process.name));
                 self.recorder.healed(fault);
-                self.server.memory().faults().expire(&life.name);
-                self.recorder.excuse(&life);
+                self.server.memory().faults().expire(&process.name);
+                self.recorder.excuse(&process);
             }
             FaultKind::Lose => self.lose(),
             FaultKind::Shorten => {
                 self.counters.add(Counter::Shortened);
-                let fault = self.recorder.fault("shorter ttl", Some(&life.name));
+                let fault = self.recorder.fault("shorter ttl", Some(&process.name));
                 self.recorder.healed(fault);
                 let per_cent = self.world.draw(|random| random.between(30, 90));
                 let ttl = self.plan.ttl * u32::try_from(per_cent).unwrap_or(100) / 100;
-                self.server.memory().faults().shorten_ttl(&life.name, ttl);
+                self.server.memory().faults().shorten_ttl(&process.name, ttl);
             }
             FaultKind::Forget => {
                 let commits = self.world.draw(|random| random.between(1, 6));
@@ -82,15 +82,15 @@ impl Cluster {
                 let fault = self.recorder.fault("forget", None);
                 let faults = self.server.memory().faults();
                 let revision = faults.revision(NAMESPACE);
-                if self.plan.misled {
-                    self.mislead(&life, span);
+                if self.plan.uses_old_primary {
+                    self.route_to_old_primary(&process, span);
                 }
-                if self.plan.leader_blinded {
-                    self.blind_leader(span);
+                if self.plan.cuts_leader_data {
+                    self.cut_data_of_leader(span);
                 }
                 faults.forget(NAMESPACE, commits, self.plan.ttl);
-                self.recorder.forgot(faults.generation(NAMESPACE), revision);
-                self.file_anew();
+                self.recorder.rolled_back(faults.generation(NAMESPACE), revision);
+                self.record_items_again();
                 let hold = self.plan.ttl;
                 self.later(hold, move |cluster| cluster.recorder.healed(fault));
             }
@@ -121,13 +121,13 @@ impl Cluster {
             return;
         }
         faults.lose(NAMESPACE, self.plan.ttl, is_lost);
-        self.recorder.forgot(faults.generation(NAMESPACE), revision);
-        self.file_anew();
+        self.recorder.rolled_back(faults.generation(NAMESPACE), revision);
+        self.record_items_again();
         self.later(self.plan.ttl, move |cluster| cluster.recorder.healed(fault));
     }
 
     /// Leaves the leader only its renewals: it cannot look what the store forgot.
-    fn blind_leader(self: &Arc<Self>, span: Duration) {
+    fn cut_data_of_leader(self: &Arc<Self>, span: Duration) {
         let memory = self.server.memory();
         let mut entries =
             self.collections.iter().flat_map(|collection| memory.entries(NAMESPACE, collection));
@@ -135,25 +135,26 @@ impl Cluster {
         let Some(owner) = leader.and_then(|entry| entry.owner().cloned()) else {
             return;
         };
-        let lives = self.lives().clone();
-        if let Some(life) =
-            lives.iter().find(|life| memory.faults().sessions(NAMESPACE, &life.name).contains(&owner))
+        let processes = self.processes().clone();
+        if let Some(process) = processes
+            .iter()
+            .find(|process| memory.faults().sessions(NAMESPACE, &process.name).contains(&owner))
         {
             self.counters.add(Counter::CutData);
-            life.link.cut_data();
-            self.heal_cut_after(life, span);
+            process.link.cut_data();
+            self.heal_cut_after(process, span);
         }
     }
 
     /// Lets a node go on talking to the primary that a failover is about to replace.
-    fn mislead(self: &Arc<Self>, life: &Life, span: Duration) {
+    fn route_to_old_primary(self: &Arc<Self>, process: &Process, span: Duration) {
         self.counters.add(Counter::Misled);
-        life.link.mislead(self.server.memory().faults().copy(NAMESPACE));
-        let fault = self.recorder.fault("misled", Some(&life.name));
-        let life = life.clone();
+        process.link.route_to_old_primary(self.server.memory().faults().copy(NAMESPACE));
+        let fault = self.recorder.fault("misled", Some(&process.name));
+        let process = process.clone();
         self.later(span, move |cluster| {
-            if !cluster.is_broken(life.index) {
-                life.link.heal();
+            if !cluster.is_broken(process.index) {
+                process.link.heal();
                 cluster.recorder.healed(fault);
             }
         });
@@ -172,7 +173,7 @@ impl Cluster {
         self.world.spawn(self.nemesis, Box::pin(task));
     }
 
-    fn cut(self: &Arc<Self>, life: &Life, span: Duration) {
+    fn cut(self: &Arc<Self>, process: &Process, span: Duration) {
         let (counter, requests, replies) = match self.world.draw(|random| random.below(4)) {
             0 => (Counter::CutBoth, true, true),
             1 => (Counter::CutRequests, true, false),
@@ -180,52 +181,52 @@ impl Cluster {
             _ => (Counter::CutData, false, false),
         };
         self.counters.add(counter);
-        life.link.cut(requests, replies);
+        process.link.cut(requests, replies);
         if counter == Counter::CutData {
-            life.link.cut_data();
+            process.link.cut_data();
         }
-        self.heal_cut_after(life, span);
+        self.heal_cut_after(process, span);
     }
 
-    fn heal_cut_after(self: &Arc<Self>, life: &Life, span: Duration) {
-        let fault = self.recorder.fault("cut", Some(&life.name));
-        let life = life.clone();
+    fn heal_cut_after(self: &Arc<Self>, process: &Process, span: Duration) {
+        let fault = self.recorder.fault("cut", Some(&process.name));
+        let process = process.clone();
         self.later(span, move |cluster| {
-            if !cluster.is_broken(life.index) {
-                life.link.heal();
+            if !cluster.is_broken(process.index) {
+                process.link.heal();
                 cluster.recorder.healed(fault);
             }
         });
     }
 
-    fn freeze(self: &Arc<Self>, life: &Life, span: Duration) {
+    fn freeze(self: &Arc<Self>, process: &Process, span: Duration) {
         self.counters.add(Counter::Frozen);
         if span > self.plan.ttl {
             self.counters.add(Counter::FrozenLong);
         }
-        self.world.freeze(life.node);
-        self.recorder.frozen(life, true);
-        let life = life.clone();
+        self.world.freeze(process.node);
+        self.recorder.frozen(process, true);
+        let process = process.clone();
         self.later(span, move |cluster| {
-            if !cluster.is_broken(life.index) {
-                cluster.world.thaw(life.node);
-                cluster.recorder.frozen(&life, false);
+            if !cluster.is_broken(process.index) {
+                cluster.world.thaw(process.node);
+                cluster.recorder.frozen(&process, false);
             }
         });
     }
 
-    fn suspend(self: &Arc<Self>, life: &Life, span: Duration) {
+    fn suspend(self: &Arc<Self>, process: &Process, span: Duration) {
         self.counters.add(Counter::Suspended);
-        self.world.suspend(life.node, self.clock_stops);
-        life.link.cut(true, true);
-        self.recorder.frozen(life, true);
-        let fault = self.recorder.fault("suspend", Some(&life.name));
-        let life = life.clone();
+        self.world.suspend(process.node, self.clock_stops);
+        process.link.cut(true, true);
+        self.recorder.frozen(process, true);
+        let fault = self.recorder.fault("suspend", Some(&process.name));
+        let process = process.clone();
         self.later(span, move |cluster| {
-            if !cluster.is_broken(life.index) {
-                cluster.world.thaw(life.node);
-                life.link.heal();
-                cluster.recorder.frozen(&life, false);
+            if !cluster.is_broken(process.index) {
+                cluster.world.thaw(process.node);
+                process.link.heal();
+                cluster.recorder.frozen(&process, false);
                 cluster.recorder.healed(fault);
             }
         });
@@ -251,16 +252,16 @@ impl Cluster {
             // A token of partitions is no revision of an entry.
             let upto = self.step_reached();
             self.server.memory().faults().delete(NAMESPACE, entry.key());
-            return self.rob_owner(entry, upto);
+            return self.excuse_owner_of(entry, upto);
         }
         self.recorder.excuse_token(entry.created().as_u64());
         let tells = self.plan.watches_tell_values() || self.plan.watches_tell_touches();
         if key.starts_with("lock/deploy/") && tells {
             self.recorder.excuse_waiter(entry.created().as_u64());
         }
-        let is_place = key.starts_with("lock/");
-        let owner = entry.owner().filter(|_| is_place);
-        let trouble = owner.and_then(|owner| self.recorder.deleted_of(owner.as_str()));
+        let is_queue_entry = key.starts_with("lock/");
+        let owner = entry.owner().filter(|_| is_queue_entry);
+        let trouble = owner.and_then(|owner| self.recorder.displace_waiter(owner.as_str()));
         if let Some(trouble) = trouble {
             // Whoever has not noticed well after all is calm never will.
             let late = self.plan.safety + self.plan.ttl * 4;
@@ -270,27 +271,27 @@ impl Cluster {
     }
 
     /// Starts another process under the name of one that is alive. That one may be frozen; it goes on later, and ends in the end.
-    fn replace(self: &Arc<Self>, life: &Life, span: Duration) {
-        if self.world.is_crashed(life.node) {
+    fn replace(self: &Arc<Self>, process: &Process, span: Duration) {
+        if self.world.is_crashed(process.node) {
             return;
         }
         self.counters.add(Counter::Replaced);
-        let fault = self.recorder.fault("replaced", Some(&life.name));
+        let fault = self.recorder.fault("replaced", Some(&process.name));
         let frozen = self.world.draw(|random| random.chance(500));
         if frozen {
-            self.world.freeze(life.node);
-            self.recorder.frozen(life, true);
+            self.world.freeze(process.node);
+            self.recorder.frozen(process, true);
         }
-        self.come_back(life.index, life.incarnation + 1);
-        let life = life.clone();
+        self.come_back(process.index, process.incarnation + 1);
+        let process = process.clone();
         let span = span.min(self.plan.ttl * 3 / 2);
         self.later(span, move |cluster| {
-            if frozen && !cluster.world.is_crashed(life.node) {
-                cluster.world.thaw(life.node);
-                cluster.recorder.frozen(&life, false);
+            if frozen && !cluster.world.is_crashed(process.node) {
+                cluster.world.thaw(process.node);
+                cluster.recorder.frozen(&process, false);
             }
             cluster.later(span, move |cluster| {
-                cluster.crash(&life, None);
+                cluster.crash(&process, None);
                 // Its session may outlive it, and its name with it.
                 cluster.later(cluster.plan.ttl * 2, move |cluster| cluster.recorder.healed(fault));
             });
@@ -298,67 +299,67 @@ impl Cluster {
     }
 
     /// Starts the node of `life`, which has ended in good order, again.
-    pub(crate) fn restart(self: &Arc<Self>, life: &Life) {
-        life.link.cut(true, true);
-        self.recorder.stopped(life);
-        self.world.crash(life.node);
-        self.ended.add(life);
-        let (index, incarnation) = (life.index, life.incarnation + 1);
+    pub(crate) fn restart(self: &Arc<Self>, process: &Process) {
+        process.link.cut(true, true);
+        self.recorder.stopped(process);
+        self.world.crash(process.node);
+        self.ended.add(process);
+        let (index, incarnation) = (process.index, process.incarnation + 1);
         let pause = self.world.draw(|random| random.between(1_000_000, nanos(self.plan.ttl)));
         self.later(Duration::from_nanos(pause), move |cluster| cluster.come_back(index, incarnation));
     }
 
     fn come_back(self: &Arc<Self>, index: usize, incarnation: u64) {
-        if self.is_broken(index) || self.lives()[index].incarnation >= incarnation {
+        if self.is_broken(index) || self.processes()[index].incarnation >= incarnation {
             return;
         }
         self.counters.add(Counter::Restarted);
-        let life = self.birth(index, incarnation);
-        self.lives()[index] = life.clone();
-        self.boot(life);
+        let process = self.new_process(index, incarnation);
+        self.processes()[index] = process.clone();
+        self.boot(process);
     }
 
-    pub(crate) fn crash(self: &Arc<Self>, life: &Life, restart_after: Option<Duration>) {
-        if self.world.is_crashed(life.node) {
+    pub(crate) fn crash(self: &Arc<Self>, process: &Process, restart_after: Option<Duration>) {
+        if self.world.is_crashed(process.node) {
             return;
         }
         self.counters.add(Counter::Crashed);
         // Nothing that its destructors send may leave the machine.
-        life.link.cut(true, true);
-        self.recorder.crashed(life);
-        self.world.crash(life.node);
-        self.ended.add(life);
+        process.link.cut(true, true);
+        self.recorder.crashed(process);
+        self.world.crash(process.node);
+        self.ended.add(process);
         let Some(span) = restart_after else { return };
-        let (index, incarnation) = (life.index, life.incarnation + 1);
+        let (index, incarnation) = (process.index, process.incarnation + 1);
         self.later(span, move |cluster| cluster.come_back(index, incarnation));
     }
 
     /// Ends all faults, but may leave one node broken for ever.
     fn heal(self: &Arc<Self>) {
-        self.network.set_weather(Weather::calm());
-        let lives = self.lives().clone();
-        let broken = if self.plan.leave_one_broken { Some(lives.len() - 1) } else { None };
+        self.network.set_conditions(Conditions::ideal());
+        let processes = self.processes().clone();
+        let broken = if self.plan.leave_one_broken { Some(processes.len() - 1) } else { None };
         *self.broken.lock().unwrap_or_else(PoisonError::into_inner) = broken;
-        for life in &lives {
-            if Some(life.index) == broken {
-                self.recorder.fault("broken for ever", Some(&life.name));
+        for process in &processes {
+            if Some(process.index) == broken {
+                self.recorder.fault("broken for ever", Some(&process.name));
                 match self.world.draw(|random| random.below(3)) {
-                    0 => self.crash(life, None),
+                    0 => self.crash(process, None),
                     1 => {
-                        self.world.freeze(life.node);
-                        self.recorder.frozen(life, true);
+                        self.world.freeze(process.node);
+                        self.recorder.frozen(process, true);
                     }
-                    _ => life.link.cut(true, true),
+                    _ => process.link.cut(true, true),
                 }
             } else {
-                life.link.heal();
-                self.world.thaw(life.node);
-                self.recorder.frozen(life, false);
+                process.link.heal();
+                self.world.thaw(process.node);
+                self.recorder.frozen(process, false);
             }
         }
         // Messages that were sent in bad weather are still under way, and the store may still hold back grants.
-        let broken = broken.map(|index| lives[index].name.clone());
-        let late = self.plan.weather.slow_max.max(self.plan.ttl * 2);
+        let broken = broken.map(|index| processes[index].name.clone());
+        let late = self.plan.conditions.slow_max.max(self.plan.ttl * 2);
         self.later(late, move |cluster| cluster.recorder.liveness(broken.as_deref()));
     }
 }

@@ -12,7 +12,7 @@ use crate::sim::counters::{Counter, Counters};
 
 /// How badly the network of a run behaves; drawn per seed.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Weather {
+pub(crate) struct Conditions {
     /// Per mille of requests that never arrive.
     pub(crate) lose_request: u64,
     /// Per mille of replies that never arrive, though the request had its effect.
@@ -27,10 +27,10 @@ pub(crate) struct Weather {
     pub(crate) fast_max: Duration,
 }
 
-impl Weather {
+impl Conditions {
     /// Nothing is lost and everything is fast.
     #[must_use]
-    pub(crate) fn calm() -> Self {
+    pub(crate) fn ideal() -> Self {
         Self {
             lose_request: 0,
             lose_reply: 0,
@@ -43,7 +43,7 @@ impl Weather {
 
     /// Whether no message is lost or slow, on purpose.
     #[must_use]
-    pub(crate) fn holds_nothing_up(&self) -> bool {
+    pub(crate) fn delays_nothing(&self) -> bool {
         [self.lose_request, self.lose_reply, self.slow] == [0; 3]
     }
 }
@@ -52,28 +52,28 @@ impl Weather {
 #[derive(Debug)]
 pub(crate) struct Network {
     world: Arc<World>,
-    weather: Mutex<Weather>,
+    conditions: Mutex<Conditions>,
     counters: Arc<Counters>,
 }
 
 impl Network {
     /// A network with this weather.
     #[must_use]
-    pub(crate) fn new(world: &Arc<World>, weather: Weather, counters: &Arc<Counters>) -> Arc<Self> {
+    pub(crate) fn new(world: &Arc<World>, conditions: Conditions, counters: &Arc<Counters>) -> Arc<Self> {
         Arc::new(Self {
             world: Arc::clone(world),
-            weather: Mutex::new(weather),
+            conditions: Mutex::new(conditions),
             counters: Arc::clone(counters),
         })
     }
 
     /// Changes the weather.
-    pub(crate) fn set_weather(&self, weather: Weather) {
-        *self.weather.lock().unwrap_or_else(PoisonError::into_inner) = weather;
+    pub(crate) fn set_conditions(&self, conditions: Conditions) {
+        *self.conditions.lock().unwrap_or_else(PoisonError::into_inner) = conditions;
     }
 
-    pub(crate) fn weather(&self) -> Weather {
-        *self.weather.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn conditions(&self) -> Conditions {
+        *self.conditions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn counters(&self) -> &Arc<Counters> {
@@ -82,10 +82,10 @@ impl Network {
 
     /// How long the next message takes.
     pub(crate) fn delay(&self) -> Duration {
-        let weather = self.weather();
+        let conditions = self.conditions();
         let (nanos, slow) = self.world.draw(|random: &mut Random| {
-            let slow = random.chance(weather.slow);
-            let longest = if slow { weather.slow_max } else { weather.fast_max };
+            let slow = random.chance(conditions.slow);
+            let longest = if slow { conditions.slow_max } else { conditions.fast_max };
             (random.between(50_000, u64::try_from(longest.as_nanos()).unwrap_or(u64::MAX).max(50_000)), slow)
         });
         if slow {
@@ -105,7 +105,7 @@ impl Network {
 
 /// Renewals have a connection of their own: it may live while the other one is dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Road {
+pub(crate) enum Channel {
     /// Everything but renewals.
     Data,
     /// Renewals.
@@ -135,7 +135,7 @@ impl Link {
     }
 
     /// Leads the node to a primary that has been replaced.
-    pub(crate) fn mislead(&self, old_primary: Copy) {
+    pub(crate) fn route_to_old_primary(&self, old_primary: Copy) {
         *lock(&self.old_primary) = Some(Arc::new(old_primary));
     }
 
@@ -153,20 +153,20 @@ impl Link {
     }
 
     pub(crate) fn is_whole(&self) -> bool {
-        self.requests_pass(Road::Data) && self.replies_pass(Road::Data)
+        self.requests_pass(Channel::Data) && self.replies_pass(Channel::Data)
     }
 
-    pub(crate) fn requests_pass(&self, road: Road) -> bool {
-        !self.requests_cut.load(Ordering::Relaxed) && self.is_open(road)
+    pub(crate) fn requests_pass(&self, channel: Channel) -> bool {
+        !self.requests_cut.load(Ordering::Relaxed) && self.is_open(channel)
     }
 
-    pub(crate) fn replies_pass(&self, road: Road) -> bool {
-        !self.replies_cut.load(Ordering::Relaxed) && self.is_open(road)
+    pub(crate) fn replies_pass(&self, channel: Channel) -> bool {
+        !self.replies_cut.load(Ordering::Relaxed) && self.is_open(channel)
     }
 
-    fn is_open(&self, road: Road) -> bool {
-        let is_misled = lock(&self.old_primary).is_some();
-        !is_misled && (road == Road::Renewals || !self.data_cut.load(Ordering::Relaxed))
+    fn is_open(&self, channel: Channel) -> bool {
+        let uses_old_primary = lock(&self.old_primary).is_some();
+        !uses_old_primary && (channel == Channel::Renewals || !self.data_cut.load(Ordering::Relaxed))
     }
 }
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use ha_core::runtime::{Process, Processes};
+use ha_core::runtime::{self, Processes};
 
-use super::cluster::Life;
+use super::cluster::Process;
 
 /// Lives of one node have numbers of their own; so many are never reached.
-const LIVES: u64 = 1_000_000;
+const PIDS_PER_NODE: u64 = 1_000_000;
 
 /// The processes that have ended, by node and incarnation.
 #[derive(Clone, Debug, Default)]
@@ -16,8 +16,8 @@ pub(crate) struct Ended(Arc<Mutex<BTreeSet<(u64, u64)>>>);
 
 impl Ended {
     /// `life` is over.
-    pub(crate) fn add(&self, life: &Life) {
-        self.ended().insert((life.index as u64, life.incarnation));
+    pub(crate) fn add(&self, process: &Process) {
+        self.ended().insert((process.index as u64, process.incarnation));
     }
 
     fn ended(&self) -> std::sync::MutexGuard<'_, BTreeSet<(u64, u64)>> {
@@ -27,30 +27,30 @@ impl Ended {
 
 /// What one life of a node knows of the others. Every second one knows nothing, as in another container.
 #[derive(Debug)]
-pub(crate) struct Lives {
+pub(crate) struct ProcessTable {
     node: u64,
     incarnation: u64,
     ended: Ended,
 }
 
-impl Lives {
+impl ProcessTable {
     /// What `life` knows.
-    pub(crate) fn new(life: &Life, ended: &Ended) -> Self {
-        Self { node: life.index as u64, incarnation: life.incarnation, ended: ended.clone() }
+    pub(crate) fn new(process: &Process, ended: &Ended) -> Self {
+        Self { node: process.index as u64, incarnation: process.incarnation, ended: ended.clone() }
     }
 }
 
-impl Processes for Lives {
-    fn process(&self) -> Process {
+impl Processes for ProcessTable {
+    fn process(&self) -> runtime::Process {
         if self.incarnation.is_multiple_of(2) {
-            return Process::unknown();
+            return runtime::Process::unknown();
         }
-        let pid = u32::try_from(self.node * LIVES + self.incarnation).unwrap_or(u32::MAX);
-        Process::unknown().in_boot("boot", "pids").with_pid(pid, self.incarnation)
+        let pid = u32::try_from(self.node * PIDS_PER_NODE + self.incarnation).unwrap_or(u32::MAX);
+        runtime::Process::unknown().in_boot("boot", "pids").with_pid(pid, self.incarnation)
     }
 
-    fn is_gone(&self, process: &Process) -> bool {
-        let life = |pid: u32| (u64::from(pid) / LIVES, u64::from(pid) % LIVES);
-        process.pid.is_some_and(|pid| self.ended.ended().contains(&life(pid)))
+    fn is_gone(&self, process: &runtime::Process) -> bool {
+        let id = |pid: u32| (u64::from(pid) / PIDS_PER_NODE, u64::from(pid) % PIDS_PER_NODE);
+        process.pid.is_some_and(|pid| self.ended.ended().contains(&id(pid)))
     }
 }

@@ -25,12 +25,12 @@ use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
 use crate::sim::plan::Plan;
 use crate::sim::world::cluster::nanos;
-use crate::sim::world::network::{Link, Network, Road};
+use crate::sim::world::network::{Channel, Link, Network};
 
 /// How long a client waits for one reply.
-pub(crate) const PATIENCE: Duration = Duration::from_millis(400);
+pub(crate) const REPLY_TIMEOUT: Duration = Duration::from_millis(400);
 /// A renewal is given up on by the core, not by the client.
-const RENEWAL_PATIENCE: Duration = Duration::from_secs(60);
+const RENEWAL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The store as one node reaches it.
 #[derive(Clone)]
@@ -78,12 +78,12 @@ impl SimBackend {
     }
 }
 
-impl Road {
+impl Channel {
     /// How long a client waits for a reply.
-    fn patience(self) -> Duration {
+    fn timeout(self) -> Duration {
         match self {
-            Self::Data => PATIENCE,
-            Self::Renewals => RENEWAL_PATIENCE,
+            Self::Data => REPLY_TIMEOUT,
+            Self::Renewals => RENEWAL_TIMEOUT,
         }
     }
 }
@@ -96,36 +96,36 @@ impl Wire {
         T: Send + 'static,
         F: Future<Output = T> + Send + 'static,
     {
-        self.call_over(runtime, Road::Data, request).await
+        self.call_over(runtime, Channel::Data, request).await
     }
 
     /// The same over one of the two connections.
-    async fn call_over<T, F>(&self, runtime: &dyn Runtime, road: Road, request: F) -> Option<T>
+    async fn call_over<T, F>(&self, runtime: &dyn Runtime, channel: Channel, request: F) -> Option<T>
     where
         T: Send + 'static,
         F: Future<Output = T> + Send + 'static,
     {
         let (reply, answer) = oneshot::channel();
         let wire = self.clone();
-        let lost = self.network.happens(self.network.weather().lose_request, Counter::LostRequest);
-        if !lost && self.link.requests_pass(road) {
+        let lost = self.network.happens(self.network.conditions().lose_request, Counter::LostRequest);
+        if !lost && self.link.requests_pass(channel) {
             let there = self.network.delay();
             let carried = async move {
                 wire.server.world.sleep(there).await;
-                if !wire.link.requests_pass(road) {
+                if !wire.link.requests_pass(channel) {
                     return;
                 }
                 let result = request.await;
-                let lost = wire.network.happens(wire.network.weather().lose_reply, Counter::LostReply);
+                let lost = wire.network.happens(wire.network.conditions().lose_reply, Counter::LostReply);
                 wire.server.world.sleep(wire.network.delay()).await;
-                if !lost && wire.link.replies_pass(road) {
+                if !lost && wire.link.replies_pass(channel) {
                     // Nobody waits any more: the reply is late.
                     drop(reply.send(result));
                 }
             };
             self.server.world.spawn(self.server.node, Box::pin(carried));
         }
-        let mut late = runtime.sleep_until(runtime.now() + road.patience());
+        let mut late = runtime.sleep_until(runtime.now() + channel.timeout());
         tokio::select! {
             biased;
             Ok(answer) = answer => Some(answer),
@@ -196,7 +196,7 @@ impl Client {
     }
 
     /// An answer tells which ttl the server grants.
-    fn heard_of(&self, ttl: Option<Duration>) {
+    fn note_ttl(&self, ttl: Option<Duration>) {
         if let Some(ttl) = ttl {
             self.ttl.fetch_min(nanos(ttl), Ordering::Relaxed);
         }
@@ -216,7 +216,7 @@ impl Client {
             match self.wire.call(&*self.runtime, self.send(epoch, op, &txn)).await {
                 Some(Reply::Decided(outcome)) => return Ok(self.received(outcome)),
                 Some(Reply::Refused(error)) => return Err(self.received_error(error)),
-                Some(Reply::Killed) => {}
+                Some(Reply::Fenced) => {}
                 None => {
                     self.epoch.fetch_max(epoch + 1, Ordering::Relaxed);
                     self.late_copy(epoch, op, &txn);
@@ -227,7 +227,7 @@ impl Client {
                 Some(StoreBug::RepeatWithoutLook) => continue,
                 _ => {}
             }
-            if let Some(outcome) = self.look(op).await {
+            if let Some(outcome) = self.check(op).await {
                 self.wire.network.counters().add(Counter::ResolvedApplied);
                 return Ok(self.received(outcome));
             }
@@ -239,12 +239,12 @@ impl Client {
     }
 
     /// Kills the connections before the present one and looks for `op`, as long as it takes.
-    async fn look(&self, op: u64) -> Option<Outcome> {
+    async fn check(&self, op: u64) -> Option<Outcome> {
         loop {
             let (session, epoch) = (Arc::clone(&self.at_server), self.epoch.load(Ordering::Relaxed));
-            let kills = !matches!(self.bug(), Some(StoreBug::NoKill | StoreBug::ReadConcludes));
-            let look = async move { session.kill_and_look(if kills { epoch } else { 0 }, op) };
-            if let Some(found) = self.wire.call(&*self.runtime, look).await {
+            let fences = !matches!(self.bug(), Some(StoreBug::NoKill | StoreBug::ReadConcludes));
+            let check = async move { session.fence_and_check(if fences { epoch } else { 0 }, op) };
+            if let Some(found) = self.wire.call(&*self.runtime, check).await {
                 return found;
             }
         }
@@ -252,16 +252,16 @@ impl Client {
 
     /// Now and then the network keeps a copy of a request that timed out, and delivers it when nobody expects it any more.
     fn late_copy(&self, epoch: u64, op: u64, txn: &Txn) {
-        if !self.wire.network.happens(self.wire.network.weather().duplicate, Counter::Duplicate) {
+        if !self.wire.network.happens(self.wire.network.conditions().duplicate, Counter::Duplicate) {
             return;
         }
         let (wire, copy) = (self.wire.clone(), self.send(epoch, op, txn));
-        let late = wire.network.delay() + wire.network.delay() + PATIENCE;
+        let late = wire.network.delay() + wire.network.delay() + REPLY_TIMEOUT;
         let world = Arc::clone(&wire.server.world);
         let node = wire.server.node;
         let arrive = async move {
             wire.server.world.sleep(late).await;
-            if let Reply::Killed = copy.await {
+            if let Reply::Fenced = copy.await {
                 wire.network.counters().add(Counter::LateCopyKilled);
             }
         };
@@ -341,7 +341,8 @@ impl Session for SimSession {
 
     async fn renew(&self) -> Result<Renewal, Error> {
         let client = &self.0;
-        if client.bug() == Some(StoreBug::RenewalFromCache) && !client.wire.link.requests_pass(Road::Renewals)
+        if client.bug() == Some(StoreBug::RenewalFromCache)
+            && !client.wire.link.requests_pass(Channel::Renewals)
         {
             return Ok(Renewal::new(ha_core::spi::Lineage::new(0)));
         }
@@ -352,10 +353,10 @@ impl Session for SimSession {
         }
         let session = Arc::clone(&client.at_server);
         let renewal = async move { (session.inner.renew().await, session.inner.ttl()) };
-        let renewed = client.wire.call_over(&*client.runtime, Road::Renewals, renewal).await;
+        let renewed = client.wire.call_over(&*client.runtime, Channel::Renewals, renewal).await;
         let (renewal, ttl) = renewed.ok_or_else(|| unavailable("renew"))?;
         let renewal = renewal?;
-        client.heard_of(ttl);
+        client.note_ttl(ttl);
         Ok(Renewal::new(client.wire.server.lineage_for(renewal.lineage, &*client.runtime)))
     }
 

@@ -16,7 +16,7 @@ use super::client::Wire;
 use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
 use crate::sim::recorder::Recorder;
-use crate::sim::recorder::requests::told;
+use crate::sim::recorder::requests::to_history;
 use crate::sim::world::cluster::NAMESPACE;
 use crate::sim::world::executor::{NodeId, World};
 use crate::sim::world::node::{Clock, SimRuntime};
@@ -35,11 +35,11 @@ pub(crate) struct Server {
     /// Who writes down what is committed, if anybody does.
     pub(crate) log: OnceLock<Arc<Recorder>>,
     /// Who looks at each commit right after it, if anybody does.
-    witness: OnceLock<Box<dyn Witness>>,
+    observer: OnceLock<Box<dyn CommitObserver>>,
 }
 
 /// Who is told of each commit, and of whose it is, before anybody else is.
-pub(crate) trait Witness: fmt::Debug + Send + Sync {
+pub(crate) trait CommitObserver: fmt::Debug + Send + Sync {
     /// `session` has committed these `operations` with this revision, and nobody has heard of it yet.
     fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision);
 }
@@ -51,13 +51,13 @@ impl Server {
         let node = world.add_node(Clock::default());
         let memory = MemoryBackend::new();
         let runtime = world.runtime(node);
-        let (world, log, witness) = (Arc::clone(world), OnceLock::new(), OnceLock::new());
-        Arc::new(Self { world, node, memory, bug, runtime, log, witness })
+        let (world, log, observer) = (Arc::clone(world), OnceLock::new(), OnceLock::new());
+        Arc::new(Self { world, node, memory, bug, runtime, log, observer })
     }
 
     /// Tells `witness` of each commit from now on. The first one who asks is told.
-    pub(crate) fn watch_commits(&self, witness: impl Witness + 'static) {
-        self.witness.get_or_init(|| Box::new(witness));
+    pub(crate) fn watch_commits(&self, observer: impl CommitObserver + 'static) {
+        self.observer.get_or_init(|| Box::new(observer));
     }
 
     /// The backend itself, for faults and for a look inside.
@@ -84,7 +84,7 @@ impl Server {
         let Some(log) = self.log.get() else { return };
         let mut commits: BTreeMap<Revision, Vec<_>> = BTreeMap::new();
         for (revision, change) in self.memory.faults().changes(NAMESPACE) {
-            commits.entry(revision).or_default().extend(told(&change));
+            commits.entry(revision).or_default().extend(to_history(&change));
         }
         for (revision, changes) in commits {
             let session = by.filter(|(other, _)| *other == revision).map(|(_, session)| session.to_string());
@@ -131,7 +131,7 @@ pub(crate) enum Reply {
     Decided(Outcome),
     Refused(Error),
     /// It came over a connection that has been killed.
-    Killed,
+    Fenced,
 }
 
 impl ServerSession {
@@ -143,23 +143,23 @@ impl ServerSession {
     pub(crate) async fn commit(&self, server: &Server, epoch: u64, op: u64, txn: Txn) -> Reply {
         let unchecked = matches!(server.bug, Some(StoreBug::NoKill | StoreBug::ReadConcludes));
         if epoch < self.connection().epoch && !unchecked {
-            return Reply::Killed;
+            return Reply::Fenced;
         }
         if !self.connection().arrived.insert((epoch, op)) {
-            return Reply::Killed;
+            return Reply::Fenced;
         }
         let before = match server.bug {
             Some(StoreBug::ReadBackBefore) => Some(self.read(&txn).await),
             Some(StoreBug::CreateReplaces) => self.make_room(&txn).await,
             _ => None,
         };
-        let shown = server.witness.get().map(|witness| (witness, txn.operations().to_vec()));
+        let shown = server.observer.get().map(|observer| (observer, txn.operations().to_vec()));
         match self.inner.commit(txn).await.map(|outcome| with_reads(outcome, before)) {
             Ok(outcome) => {
                 if let Outcome::Committed(committed) = &outcome {
-                    if let Some((witness, mut operations)) = shown {
+                    if let Some((observer, mut operations)) = shown {
                         operations.extend_from_slice(&committed.taken);
-                        witness.committed(self.inner.id(), &operations, committed.revision);
+                        observer.committed(self.inner.id(), &operations, committed.revision);
                     }
                     server.write_log(Some((committed.revision, self.inner.id())));
                     self.connection().applied.insert(op, outcome.clone());
@@ -218,7 +218,7 @@ impl ServerSession {
     }
 
     /// Kills every connection before `epoch`, then looks whether `op` was applied.
-    pub(crate) fn kill_and_look(&self, epoch: u64, op: u64) -> Option<Outcome> {
+    pub(crate) fn fence_and_check(&self, epoch: u64, op: u64) -> Option<Outcome> {
         let mut connection = self.connection();
         connection.epoch = connection.epoch.max(epoch);
         connection.applied.get(&op).cloned()

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use super::client::{Client, Wire};
 use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
-use crate::sim::world::network::Road;
+use crate::sim::world::network::Channel;
 
 /// Per mille of watch items at which the connection breaks, in bad weather.
 const GAP: u64 = 20;
@@ -59,9 +59,9 @@ async fn forward_until_broken(wire: &Wire, watch: &mut WatchStream, items: &Item
         wire.server.write_log(None);
         wire.server.world.sleep(wire.network.delay()).await;
         let Some(mut item) = item else { return false };
-        let bad_weather = wire.network.weather().lose_reply > 0;
-        let broken = !wire.link.replies_pass(Road::Data)
-            || (bad_weather && wire.server.world.draw(|random| random.chance(GAP)));
+        let is_lossy = wire.network.conditions().lose_reply > 0;
+        let broken = !wire.link.replies_pass(Channel::Data)
+            || (is_lossy && wire.server.world.draw(|random| random.chance(GAP)));
         if broken {
             // The client notices once it is reconnected, or by its own timeout: both look like this to it.
             return items.send(WatchEvent::Interrupted).is_ok();
