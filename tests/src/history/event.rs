@@ -7,36 +7,36 @@ use super::store::{Action, Change, Item, Key, Outcome};
 use super::words::{Answer, EndReason, Phase, Recipe, SessionEnd, Sight, Target};
 use super::work::{Addition, Settlement, Stage, Verdict};
 
-/// What happened; who and when is in the [`Record`](super::Record).
+/// One event of a run. Its [`Record`](super::Record) names the process and the time.
 ///
-/// Instants and durations are nanoseconds; instants are on the clock of the records.
+/// Instants and durations are in nanoseconds. Instants are on the clock of the records.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Event {
     /// The process started. A restarted node starts with another incarnation.
     Started,
-    /// The process ended in good order, after it gave up everything.
+    /// The process shut down cleanly, after it released everything.
     Stopped,
-    /// The process was killed. All that it held, waited for or observed is over for it.
+    /// The process was killed. This ends all of its grants, calls and observers.
     Crashed,
-    /// The process stopped running, or its machine was suspended; it knows nothing of it.
+    /// The process was paused, or its machine was suspended. The process is not aware of that.
     Frozen,
     /// The process runs again.
     Thawed,
 
     /// A caller began to wait.
     Asked {
-        /// For what kind of grant.
+        /// The kind of grant that the caller wants.
         recipe: Recipe,
         /// The name of the lock or election.
         name: String,
         /// The number of the call.
         call: u64,
     },
-    /// The caller was given what it waited for, and believes from now on that it holds it.
+    /// The caller received its grant, and considers itself the holder from now on.
     Granted {
-        /// What kind of grant.
+        /// The kind of grant.
         recipe: Recipe,
         /// The name of the lock or election.
         name: String,
@@ -44,24 +44,28 @@ pub enum Event {
         call: u64,
         /// The number of the grant.
         grant: u64,
-        /// The fencing token; of an election, the term.
+        /// The fencing token, or the term in an election.
         token: u64,
     },
-    /// How much the grant takes of a lock that several can hold: recorded at the instant of its [`Event::Granted`]. A grant of which this is never said
-    /// takes all.
+    /// The grant is a share of a lock that several callers can hold at once.
+    ///
+    /// This has the same instant as its [`Event::Granted`]. A grant without this event takes the
+    /// whole lock.
     Shares {
         /// The grant.
         grant: u64,
-        /// What it takes: the permits of a semaphore; of a read-write lock 1 to read, and all to write.
+        /// The permits that the grant takes. In a read-write lock, a reader takes 1 and a writer
+        /// takes all.
         weight: u64,
-        /// What there is: the permits of a semaphore; of a read-write lock as many as there may be readers.
+        /// The total number of permits. In a read-write lock, this is the largest number of
+        /// readers.
         permits: u64,
     },
     /// The caller stopped waiting: it was cancelled, timed out or got an error.
     GaveUp {
         /// The call that ended.
         call: u64,
-        /// Why, in words.
+        /// The reason, as free text.
         reason: String,
     },
     /// A candidate withdrew, and the withdrawal was answered.
@@ -69,20 +73,24 @@ pub enum Event {
         /// The campaign that ended.
         call: u64,
     },
-    /// Until when the holder may believe in its grant if no further renewal succeeds: recorded when it changes, or at
-    /// least once before the grant ends.
+    /// The instant at which the grant expires unless another renewal succeeds.
+    ///
+    /// A recorder writes this whenever the deadline changes, or at least once before the grant
+    /// ends.
     ValidUntil {
         /// The grant.
         grant: u64,
         /// The local deadline.
         until: u64,
     },
-    /// From now on the holder no longer believes: it called release, saw the loss, or its local deadline passed,
-    /// whichever was first, also while it was frozen.
+    /// The holder no longer considers the grant valid.
+    ///
+    /// The holder called release, saw the loss, or passed its local deadline, whichever came first.
+    /// A deadline also passes while the process is frozen.
     Ended {
         /// The grant.
         grant: u64,
-        /// What was first.
+        /// The cause that came first.
         reason: EndReason,
     },
     /// `lost()` or the cancellation fired in the process.
@@ -90,18 +98,18 @@ pub enum Event {
         /// The grant.
         grant: u64,
     },
-    /// The release, or resignation, was answered: nothing of the grant is left in the store.
+    /// The release or resignation was answered. The store has no entry of the grant any more.
     Released {
         /// The grant.
         grant: u64,
     },
-    /// An observer of an election was told something.
+    /// An observer of an election received an observation.
     Observed {
         /// The number of the observer.
         observer: u64,
         /// The name of the election.
         name: String,
-        /// What it was told.
+        /// The observation.
         sight: Sight,
     },
     /// The observer was closed.
@@ -115,31 +123,34 @@ pub enum Event {
         /// The group.
         group: String,
     },
-    /// It is one: its join was answered, or a new session or a new entry carries it on.
+    /// The process is a member. Its join succeeded, or it rejoined with a new session or a new
+    /// entry.
     Joined {
         /// The group.
         group: String,
-        /// As which incarnation.
+        /// The incarnation that the group gave the member.
         incarnation: u64,
     },
-    /// What it wanted to say of itself is stored.
+    /// The member's profile update is stored.
     Updated {
         /// The group.
         group: String,
-        /// The number of what it says: each process counts from 0, what it joined with, in each group.
+        /// The version of the profile. A process counts in each group, from 0 for the profile that
+        /// it joined with.
         version: u64,
     },
-    /// It does not want to be one any more: it leaves, or gave the membership or the call for one up.
+    /// The process no longer wants to be a member. It called leave, or dropped the membership or
+    /// the call to join.
     Leaving {
         /// The group.
         group: String,
     },
-    /// It was told that it has left.
+    /// The member's call to leave was answered.
     Left {
         /// The group.
         group: String,
     },
-    /// A watcher of a group was told something, and this is its view from now on.
+    /// A watcher of a group received a new view.
     Viewed {
         /// The number of the watcher.
         watcher: u64,
@@ -147,81 +158,86 @@ pub enum Event {
         group: String,
         /// The number of the view.
         number: u64,
-        /// Whether it was told everything, and not one change.
+        /// Whether the watcher received the whole view, rather than one change.
         whole: bool,
         /// The members.
         members: Vec<Shown>,
     },
 
-    /// The store applied a commit that changes what the members of a partitioned group are assigned, or the number of its plan.
+    /// The store applied a step of an assignor: a commit that changes the assignments of a group,
+    /// or the number of its plan.
     Stepped {
         /// The group.
         name: String,
         /// The session that committed it.
         session: String,
-        /// The session that had been elected to assign when it was applied, if one had.
+        /// The session that was the elected assignor when the store applied the step, if any was.
         leader: Option<String>,
-        /// The number that it gave the plan; `None`: it left the plan alone.
+        /// The new number of the plan, or `None` if the step did not write the plan.
         number: Option<u64>,
     },
 
-    /// The process was told what became of an item that it added to a work-set.
+    /// The process added an item to a work-set, and received the answer.
     Added {
         /// The item, with its set: `jobs/7`.
         item: String,
-        /// What it was told.
+        /// Whether the item was new.
         answer: Addition,
     },
-    /// The process wants an item to be forgotten, in any state: from now on it may be gone.
+    /// The process asked to remove an item, in any state. The item may be gone from now on.
     Removing {
         /// The item.
         item: String,
     },
-    /// How often the item of a claim was claimed, as its holder sees it: recorded at the instant of its [`Event::Granted`].
+    /// The attempt number of a claim, as its holder sees it. This has the same instant as its
+    /// [`Event::Granted`].
     Attempt {
         /// The grant.
         grant: u64,
-        /// How often, this time included.
+        /// How often the item was claimed, including this claim.
         attempt: u64,
     },
-    /// The holder of a claim asked for an end of it, or for more time.
+    /// The holder of a claim asked to settle it or to extend it.
     Settling {
         /// The grant.
         grant: u64,
-        /// The number of the question: each process has its own.
+        /// The number of the request, unique within the process.
         settlement: u64,
-        /// What it asked for.
+        /// The action that the holder asked for.
         verdict: Verdict,
     },
-    /// It was answered.
+    /// The holder received the answer to an [`Event::Settling`].
     Settled {
-        /// The number of the question.
+        /// The number of the request.
         settlement: u64,
-        /// What it was told.
+        /// The answer.
         answer: Settlement,
     },
-    /// The store applied a commit that changes an item. A history with one of these has all of that item.
+    /// The store applied a commit that changes an item. A history has either all changes of an item
+    /// or none.
     Filed {
         /// The item, with its set.
         item: String,
-        /// The session that committed it; `None` if the store itself did: an administrator, or what it forgot.
+        /// The session that committed the change, or `None` if an administrator or a rollback
+        /// caused it.
         session: Option<String>,
-        /// What the item is from now on.
+        /// The new state of the item.
         stage: Stage,
-        /// The revision of the commit that made it so: of a claim, its token.
+        /// The revision of the commit. For a claim, this is its token.
         revision: u64,
     },
 
-    /// A fenced resource decided on a write.
+    /// A fenced resource accepted or refused a write.
     Wrote {
         /// The resource.
         resource: String,
         /// The token that came with the write.
         token: u64,
-        /// What it decided.
+        /// The decision of the resource.
         answer: Answer,
     },
-    /// A fenced counter decided on an increment that its holder computed: read, add one, write.
+    /// A fenced counter accepted or refused an increment. The holder reads the counter, adds one,
+    /// and writes the result.
     Incremented {
         /// The resource.
         resource: String,
@@ -229,64 +245,68 @@ pub enum Event {
         token: u64,
         /// The value to write: the one that was read, plus one. The first is 1.
         value: u64,
-        /// What it decided.
+        /// The decision of the counter.
         answer: Answer,
     },
 
-    /// The process has a session.
+    /// The process opened a session.
     SessionOpened {
-        /// Its id.
+        /// The id of the session.
         session: String,
         /// The ttl that was granted.
         ttl: u64,
     },
-    /// The process tried to prove life. `at` is the instant of the answer, or that of giving up.
+    /// The process tried to renew its session. `at` is the instant at which the answer came, or at
+    /// which the process gave up.
     Renewed {
         /// The session.
         session: String,
-        /// When it was sent.
+        /// When the process sent the renewal.
         sent: u64,
-        /// Whether the answer was success. Otherwise the renewal may have counted or not.
+        /// Whether the store acknowledged the renewal. If not, the renewal may still have counted.
         acknowledged: bool,
     },
-    /// The store ended a session; what it owned vanishes at this instant.
+    /// The store ended a session. The entries of the session vanish at this instant.
     SessionEnded {
         /// The session.
         session: String,
-        /// Why.
+        /// Why the session ended.
         reason: SessionEnd,
     },
 
-    /// A request of a test of the contract was sent.
+    /// A test of the contract sent a request.
     Invoked {
         /// The number of the request, unique in the history.
         op: u64,
-        /// What it is about.
+        /// The key that the request reads or writes.
         key: Key,
-        /// What it wants.
+        /// The operation.
         action: Action,
         /// The length of the value that it carries, in bytes.
         bytes: u64,
     },
-    /// The request was answered. One that never is has an unknown outcome.
+    /// The caller received the answer to a request. A request without an answer has an unknown
+    /// outcome.
     Answered {
         /// The number of the request.
         op: u64,
-        /// What the caller was told.
+        /// The answer.
         outcome: Outcome,
     },
-    /// The store's own log: a commit was applied. A history with one of these has all, from the empty store on.
+    /// The store applied a commit. A history has either all commits since the store was empty, or
+    /// none.
     Committed {
         /// The revision of the commit.
         revision: u64,
-        /// The session that committed; `None` if the store itself did (an expiry, an administrator).
+        /// The session that committed, or `None` for an expiry or an administrator.
         session: Option<String>,
-        /// The request, if it is one that was [`Event::Invoked`].
+        /// The number of the request, if an [`Event::Invoked`] recorded it.
         op: Option<u64>,
-        /// What changed, at most once per key.
+        /// The changes, at most one per key.
         changes: Vec<Change>,
     },
-    /// The store went back to an older state; a [`Event::Committed`] that says what this changed follows.
+    /// The store rolled back to an older state. An [`Event::Committed`] with the resulting changes
+    /// follows.
     Discontinuity {
         /// The generation that begins.
         generation: u64,
@@ -297,16 +317,16 @@ pub enum Event {
         watch: u64,
         /// The collection that is watched.
         collection: String,
-        /// The only entry of it that is watched; `None`: all.
+        /// The name of the one watched entry, or `None` for the whole collection.
         name: Option<String>,
-        /// The latest revision that its session had committed or was shown.
+        /// The latest revision that the session of the watch had committed or read.
         seen: u64,
     },
     /// A watch delivered an item.
     WatchDelivered {
         /// The number of the watch.
         watch: u64,
-        /// What it delivered.
+        /// The item.
         item: Item,
     },
     /// A watch ended or was dropped.
@@ -314,9 +334,9 @@ pub enum Event {
         /// The number of the watch.
         watch: u64,
     },
-    /// An entry was found in the store after everything had been released and the last ttl had passed.
+    /// An entry was still in the store after all grants were released and the last ttl had passed.
     Leftover {
-        /// Where.
+        /// The key of the entry.
         key: Key,
         /// The session that owns it.
         owner: Option<String>,
@@ -324,28 +344,28 @@ pub enum Event {
         owner_alive: bool,
     },
 
-    /// Something was broken on purpose, until it is healed.
+    /// The test injected a fault. The fault lasts until its [`Event::Healed`].
     Fault {
         /// The number of the fault, unique in the history.
         fault: u64,
-        /// What was done.
+        /// The kind of fault, such as `"cut"`.
         kind: String,
-        /// To whom.
+        /// The part that the fault affects.
         target: Target,
     },
-    /// A fault is over. What it broke works from now on.
+    /// A fault ended, and its target works again.
     Healed {
         /// The number of the fault.
         fault: u64,
     },
-    /// A phase of the run began. A run that never says so stays in the safety phase.
+    /// A phase of the run began. A run without this event stays in the safety phase.
     Phase {
-        /// Which one.
+        /// The new phase.
         phase: Phase,
     },
 }
 
 impl Event {
-    /// The kind of a [`Event::Fault`] in which the store answers no request, because it has no quorum.
+    /// The kind of an [`Event::Fault`] in which the store has no quorum, and answers no request.
     pub const OUTAGE: &'static str = "outage";
 }

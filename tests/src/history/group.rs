@@ -1,4 +1,4 @@
-//! What a view of a group shows.
+//! The members in a view of a group.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,18 +7,19 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Shown {
-    /// Its node.
+    /// The node of the member.
     pub node: String,
-    /// Which process of the node it says that it is: the incarnation of the records.
+    /// The process of the node, as the member's profile states it. This matches `incarnation` in
+    /// the records.
     pub process: u64,
-    /// Which incarnation the group says that it is.
+    /// The incarnation that the group gave the member.
     pub incarnation: u64,
-    /// The number of what it says of itself.
+    /// The version of the member's profile.
     pub version: u64,
 }
 
 impl Shown {
-    /// A member.
+    /// Creates a member of a view.
     #[must_use]
     pub fn new(node: impl Into<String>, process: u64, incarnation: u64, version: u64) -> Self {
         Self { node: node.into(), process, incarnation, version }

@@ -9,7 +9,7 @@ impl History {
     /// Writes the records, one per line.
     ///
     /// # Errors
-    /// Those of the writer.
+    /// Any error of the writer.
     pub fn write_json_lines(&self, mut writer: impl Write) -> io::Result<()> {
         for record in self.records() {
             serde_json::to_writer(&mut writer, record)?;
@@ -18,11 +18,11 @@ impl History {
         writer.flush()
     }
 
-    /// Reads records, one per line; empty lines are skipped. The order in the file does not matter.
+    /// Reads records, one per line and in any order. Skips empty lines.
     ///
     /// # Errors
-    /// [`Malformed`] with the number of the first line that is not a record of a kind that this version knows, or that
-    /// cannot be read.
+    /// [`Malformed`] for the first line that cannot be read, or is not a record that this version
+    /// knows.
     pub fn read_json_lines(reader: impl BufRead) -> Result<Self, Malformed> {
         let mut records = Vec::new();
         for (index, line) in reader.lines().enumerate() {
@@ -39,23 +39,23 @@ impl History {
     }
 }
 
-/// A file that is not a history.
+/// The error for a file that is not a history.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Malformed {
     /// The number of the line, from 1.
     pub line: usize,
-    /// What is wrong with it.
+    /// The problem with the line.
     pub kind: MalformedKind,
 }
 
-/// What is wrong with a line.
+/// The problem with a line.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum MalformedKind {
-    /// It could not be read.
+    /// Reading the line failed.
     Unreadable(io::Error),
-    /// It is not a record, or one of a kind or with a field that this version does not know.
+    /// The line is not a record, or it has an event or a field that this version does not know.
     NoRecord(serde_json::Error),
 }
 

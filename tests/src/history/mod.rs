@@ -1,16 +1,21 @@
-//! What happened in a run: one format for simulated and for real runs.
+//! The record of a run, in one format for simulated and for real runs.
 //!
-//! A [`History`] is a list of [`Record`]s in the order of one clock that all parties share: virtual time in the simulator, the boot-time
-//! clock of the one machine that a real run stays on. The checkers of [`invariants`](crate::invariants) judge it; nothing else is
-//! known about the run. As a file it is one JSON object per line, so that several processes write files of their own, which
-//! [`History::merge`] puts together.
+//! A [`History`] is a list of [`Record`]s, ordered by a clock that all parties share. The simulator
+//! uses virtual time. A real run stays on one machine and uses its boot-time clock. The
+//! [`invariants`](crate::invariants) judge a run by its history alone.
 //!
-//! A recorder keeps to these rules:
-//! * `at` is the instant at which the event took effect for the party that it is about, not the one at which it was written down.
-//! * A process is a node and an incarnation. `call`, `grant`, `observer`, `watcher` and `watch` are numbered per process and never reused by it; `op`
-//!   and `fault` are unique in the whole history.
-//! * What a resource or the store itself records ([`Event::Wrote`], [`Event::Incremented`], [`Event::Committed`], [`Event::SessionEnded`]) carries
-//!   the instant of its decision there, whenever the reply arrives. Its node is the resource's or the store's own name.
+//! As a file, a history has one JSON object per line. Each process can write a file of its own, and
+//! [`History::merge`] combines them.
+//!
+//! A recorder follows these rules:
+//! * `at` is the instant at which the event took effect for the party concerned, even if the
+//!   recorder writes it later.
+//! * A process is a node and an incarnation. Each process numbers its `call`, `grant`, `observer`,
+//!   `watcher` and `watch`, and never reuses a number. `op` and `fault` are unique in the whole
+//!   history.
+//! * A resource or the store records [`Event::Wrote`], [`Event::Incremented`], [`Event::Committed`]
+//!   and [`Event::SessionEnded`] under its own name. `at` is the instant of its decision, not of
+//!   the reply.
 
 mod event;
 mod group;
@@ -28,41 +33,41 @@ pub use work::{Addition, Settlement, Stage, Verdict};
 
 use serde::{Deserialize, Serialize};
 
-/// One thing that happened.
+/// An event, with its time and its process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Record {
-    /// When, in nanoseconds on the clock that all parties share.
+    /// The time, in nanoseconds on the clock that all parties share.
     pub at: u64,
-    /// The stable id of the node that it happened to; the store and resources have names of their own.
+    /// The stable id of the node. The store and each resource have a name of their own.
     pub node: String,
-    /// Which life of the node.
+    /// The process of the node. Each restart has a new number.
     pub incarnation: u64,
-    /// What happened.
+    /// The event.
     pub event: Event,
 }
 
 impl Record {
-    /// `event` happened to `node` at the instant `at`.
+    /// Records that `event` happened to `node` at the instant `at`.
     #[must_use]
     pub fn new(at: u64, node: impl Into<String>, incarnation: u64, event: Event) -> Self {
         Self { at, node: node.into(), incarnation, event }
     }
 }
 
-/// Records in the order of their instants; those of one instant in the order in which they were recorded.
+/// Records in the order of time. Records of the same instant stay in the order of recording.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History(Vec<Record>);
 
 impl History {
-    /// A history in which nothing happened yet.
+    /// Creates an empty history.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Adds a record. One that is older than the last is put where it belongs, so that a late witness may speak late.
+    /// Adds a record at the position that its time demands, so a recorder may report an event late.
     pub fn push(&mut self, record: Record) {
         let behind = self.0.last().is_none_or(|last| last.at <= record.at);
         let place = if behind { self.0.len() } else { self.0.partition_point(|other| other.at <= record.at) };
@@ -75,7 +80,7 @@ impl History {
         &self.0
     }
 
-    /// Puts together what several processes recorded on the same clock.
+    /// Combines the histories that several processes recorded on the same clock.
     #[must_use]
     pub fn merge(parts: impl IntoIterator<Item = Self>) -> Self {
         parts.into_iter().flat_map(|part| part.0).collect()
@@ -85,7 +90,7 @@ impl History {
 impl FromIterator<Record> for History {
     fn from_iter<I: IntoIterator<Item = Record>>(records: I) -> Self {
         let mut records: Vec<Record> = records.into_iter().collect();
-        // Stable: what happened at one instant stays in the order in which it was recorded.
+        // The sort is stable, so records of the same instant keep their order.
         records.sort_by_key(|record| record.at);
         Self(records)
     }

@@ -1,8 +1,8 @@
-//! What is recorded of a store: keys, requests and their outcomes, changes, items of a watch.
+//! The store in a history: keys, requests and their outcomes, changes, and the items of a watch.
 
 use serde::{Deserialize, Serialize};
 
-/// Where an entry lives.
+/// The key of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -23,7 +23,8 @@ impl Key {
 
 /// One state of one incarnation of an entry, with its value.
 ///
-/// Values are numbers here: a test of a store writes numbers, each once per key.
+/// Values are numbers, because a test of a store writes numbers. It writes each number once per
+/// key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -44,19 +45,19 @@ impl Version {
     }
 }
 
-/// What a request wants, of one key.
+/// The operation of a request on one key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Action {
-    /// To read the entry.
+    /// Reads the entry.
     Get,
-    /// To create it where there is none.
+    /// Creates the entry if it does not exist.
     Create {
         /// The value.
         value: u64,
     },
-    /// To replace it if it is in this very state.
+    /// Replaces the value if the entry is in exactly this state.
     Update {
         /// The incarnation that is expected.
         created: u64,
@@ -65,32 +66,32 @@ pub enum Action {
         /// The new value.
         value: u64,
     },
-    /// To delete it if it is this incarnation.
+    /// Deletes the entry if it is this incarnation.
     Delete {
         /// The incarnation that is expected.
         created: u64,
     },
 }
 
-/// What a caller was told of its request.
+/// The answer that a caller received for its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Outcome {
-    /// A read: the entry, if there is one.
+    /// The read returned this entry, or none.
     Seen(Option<Version>),
-    /// A write: applied, with this revision.
+    /// The store applied the write.
     Applied {
         /// The revision of the commit.
         revision: u64,
     },
-    /// A write: its condition did not hold, nothing was applied.
+    /// The condition of the write did not hold, so the store applied nothing.
     Conflict,
-    /// Refused before anything was sent, because it is beyond a limit.
+    /// The client refused the request without sending it, because it exceeds a limit.
     Refused,
-    /// An error: nothing was done, and nothing will be.
+    /// The request failed. It had no effect and never will.
     Failed,
-    /// It happened or not.
+    /// The request may or may not have taken effect.
     Unknown,
 }
 
@@ -99,20 +100,20 @@ pub enum Outcome {
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Change {
-    /// It now has this state.
+    /// The entry was created or updated.
     Put {
-        /// Where.
+        /// The key of the entry.
         key: Key,
         /// The revision that created the incarnation.
         created: u64,
         /// The revision that wrote the state.
         modified: u64,
-        /// The session that it vanishes with.
+        /// The session that owns the entry. The entry vanishes with that session.
         owner: Option<String>,
     },
-    /// This incarnation of it vanished.
+    /// This incarnation of the entry was removed.
     Removed {
-        /// Where.
+        /// The key of the entry.
         key: Key,
         /// The revision that created the incarnation.
         created: u64,
@@ -120,7 +121,7 @@ pub enum Change {
 }
 
 impl Change {
-    /// Where the change is.
+    /// The key of the changed entry.
     #[must_use]
     pub fn key(&self) -> &Key {
         match self {
@@ -137,25 +138,26 @@ impl Change {
     }
 }
 
-/// What a watch delivers.
+/// An item that a watch delivers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Item {
-    /// The whole target; replaces everything delivered before. Puts only.
+    /// All watched entries, as puts. A snapshot replaces everything that the watch delivered
+    /// before.
     Snapshot {
-        /// The revision that it is not older than.
+        /// The snapshot is at least as new as this revision.
         revision: u64,
         /// The entries that exist.
         entries: Vec<Change>,
     },
-    /// What changed since the item before.
+    /// The changes since the previous item.
     Changed {
-        /// The revision that the view is now not older than.
+        /// The view is now at least as new as this revision.
         revision: u64,
         /// The changes, at most one per entry.
         changes: Vec<Change>,
     },
-    /// The watch knows nothing until the next snapshot.
+    /// The watch is interrupted, and its view is stale until the next snapshot.
     Interrupted,
 }

@@ -1,8 +1,8 @@
-//! What the words of events can be.
+//! The small enums that events contain: kinds, reasons and answers.
 
 use serde::{Deserialize, Serialize};
 
-/// What kind of grant.
+/// The kind of a grant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -11,28 +11,32 @@ pub enum Recipe {
     Mutex,
     /// Leadership.
     Election,
-    /// A share of a read-write lock or semaphore. A writer that goes on as a reader is recorded as another call, with another grant of the same token.
+    /// A share of a read-write lock or semaphore. A downgrade from writer to reader is recorded as
+    /// a new call and a new grant with the same token.
     Shared,
-    /// A partition of a group. One that may be moved by force, because what it writes to refuses smaller tokens, is recorded as one share of several.
+    /// A partition of a group. A fenced partition may be moved by force, so it is recorded as one
+    /// share of several.
     Partition,
-    /// A claim of an item of a work-set. The call is for the set, `jobs`, the grant is of an item, `jobs/7`. A worker that asks for the completion does not believe in it any more.
+    /// A claim of an item of a work-set. The call names the set, `jobs`, and the grant names an
+    /// item, `jobs/7`. The grant ends when the worker asks to complete the item.
     Claim,
-    /// A slot. The call is for any of the slots, `desks`, the grant is of one, `desks/0`.
+    /// A slot. The call names all slots, `desks`, and the grant names one, `desks/0`.
     Slot,
 }
 
-/// Why a holder stopped to believe in its grant.
+/// Why a holder stopped considering its grant valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum EndReason {
-    /// It released or resigned, or dropped the guard.
+    /// The holder released or resigned, or dropped the guard.
     Released,
-    /// It was told that the grant is lost.
+    /// The holder learned that the grant is lost.
     Lost,
-    /// Its local deadline passed.
+    /// The local deadline passed.
     Expired,
-    /// Its own process gave it up on purpose: handed over, unhealthy, or shutting down.
+    /// The holder's process gave the grant up on purpose: it handed over, became unhealthy or shut
+    /// down.
     Yielded,
 }
 
@@ -49,12 +53,12 @@ pub enum SessionEnd {
     Ended,
 }
 
-/// What an observer of an election knows.
+/// The state of an election, as an observer sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Sight {
-    /// Nothing, for now.
+    /// The observer does not know the state at the moment.
     Unknown,
     /// No node leads.
     Vacant,
@@ -67,7 +71,7 @@ pub enum Sight {
     },
 }
 
-/// What a fenced resource decided.
+/// The decision of a fenced resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -76,18 +80,18 @@ pub enum Answer {
     Accepted,
     /// The write was refused: its token is stale.
     Refused,
-    /// Its writer was never told.
+    /// The writer received no answer.
     Unknown,
 }
 
-/// What a fault strikes.
+/// The part that a fault affects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Target {
-    /// The store, and so everybody.
+    /// The store, and with it every node.
     Store,
-    /// One node, or its way to the store.
+    /// One node, or its connection to the store.
     Node(String),
 }
 
@@ -96,8 +100,8 @@ pub enum Target {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Phase {
-    /// Faults strike; only what must never happen is judged.
+    /// Faults happen. Only the safety invariants apply.
     Safety,
-    /// A healthy core is left, the rest stays broken for ever; what must happen is judged too.
+    /// Enough nodes are healthy, and the others stay broken. The liveness invariants apply too.
     Liveness,
 }

@@ -1,59 +1,59 @@
-//! What becomes of the items of work-sets.
+//! The states of the items of a work-set, and the requests that change them.
 
 use serde::{Deserialize, Serialize};
 
-/// What an item is, as the store has it.
+/// The state of an item in the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Stage {
-    /// It can be claimed.
+    /// A worker can claim the item.
     Ready {
-        /// From this instant on, by the wall clocks; 0: at once.
+        /// The wall-clock time at which the item is due, or 0 if it is due at once.
         from: u64,
     },
-    /// A worker has claimed it.
+    /// A worker has claimed the item.
     Claimed,
-    /// It is done.
+    /// The item is completed.
     Done,
-    /// It is a dead letter.
+    /// The item is a dead letter.
     Dead,
-    /// There is none.
+    /// The item does not exist.
     Gone,
 }
 
-/// What the holder of a claim asks for.
+/// The action that the holder of a claim asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Verdict {
-    /// The item is done.
+    /// Completes the item.
     Complete,
-    /// It did not work this time.
+    /// Reports that this attempt failed.
     Fail,
-    /// It never will.
+    /// Makes the item a dead letter.
     Bury,
-    /// Another worker may have it.
+    /// Gives the item back, so that another worker can claim it.
     Release,
-    /// The claim is to have more time.
+    /// Extends the deadline of the claim.
     Extend,
 }
 
-/// What the holder of a claim is told.
+/// The answer that the holder of a claim receives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Settlement {
-    /// It was applied.
+    /// The store applied the action.
     Applied,
-    /// The item is not this claim's any more, and nothing was changed.
+    /// The claim no longer holds the item, and nothing changed.
     Stale,
-    /// Nor is it, and a worker completed it.
+    /// The claim no longer holds the item, because a worker has completed it.
     Done {
-        /// The token of the claim that did.
+        /// The token of the claim that completed the item.
         token: u64,
     },
-    /// Nothing was done.
+    /// The request failed without effect.
     Failed,
     /// The outcome is unknown.
     Unknown,
@@ -64,8 +64,8 @@ pub enum Settlement {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Addition {
-    /// It is new.
+    /// The item is new.
     New,
-    /// It was there before, in any state.
+    /// The item already existed, in any state.
     Known,
 }

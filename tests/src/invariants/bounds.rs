@@ -1,10 +1,10 @@
-//! What a run promises in numbers.
+//! The times and limits that the checkers allow.
 
 use std::time::Duration;
 
-/// The times and limits that a history is judged by, and what its backend promises at all.
+/// The times and limits that a history is judged by, and the promises of its backend.
 ///
-/// Times are nanoseconds, like those of the records.
+/// Times are in nanoseconds, like those of the records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Bounds {
@@ -12,32 +12,35 @@ pub struct Bounds {
     pub ttl: u64,
     /// How long after its deadline the store may take to end a session.
     pub expiry_slack: u64,
-    /// How late a loss may be noticed on a process that runs.
+    /// How long a running process may take to notice a loss.
     pub loss_notice: u64,
-    /// How long a healthy system may take to give what is free to a process that waits for it, and to show a change to those who watch:
-    /// a ttl, the election of a server, and 2 s.
+    /// How long a healthy system may take to grant a free lock to a waiter, or to show a change to
+    /// a watcher. This covers a ttl, the election of a server, and 2 s.
     pub recovery: u64,
-    /// How long a change of a group may take to be in the views of healthy watchers.
+    /// How long a change of a group may take to reach the views of healthy watchers.
     pub visible: u64,
     /// How long one commit of a healthy process takes at most.
     pub commit_time: u64,
-    /// Two calls of one process that were asked closer together than this have no order: their threads may overtake each other between
-    /// the record and the call.
+    /// Two calls of one process have no order if they are closer together than this. Their threads
+    /// may overtake each other between the record and the call.
     pub call_order: u64,
-    /// How far a token lies above the revision that it stands for: the base of the namespace.
+    /// The token base of the namespace: a token is its revision plus this number.
     pub token_base: u64,
-    /// Whether no two holders may believe at the same time (L3, E1): not where the clocks may run apart by more than the margin, or the
-    /// backend may forget what it acknowledged.
+    /// Whether two holders must never overlap in time (L3, E1). Turn this off if the clocks may
+    /// drift by more than the margin, or if the backend may lose acknowledged writes.
     pub exclusive_in_time: bool,
     /// Whether reads are linearizable (K1).
     pub linearizable_reads: bool,
-    /// The longest value that the backend takes, in bytes (K7). Values of up to 64 KiB are never refused.
+    /// The longest value that the backend takes, in bytes (K7). Values of up to 64 KiB are never
+    /// refused.
     pub value_bytes: u64,
-    /// How long it is remembered at least that an item is done; 0 where only so many are remembered.
+    /// The shortest time for which a completed item is retained. Use 0 if retention is limited by a
+    /// count.
     pub retention: u64,
     /// How far the wall clocks may differ.
     pub wall_clocks: u64,
-    /// How many steps the search for a linearization may take per key or lock. Beyond it the verdict is "undecided", which is not a pass.
+    /// How many steps the search for a linearization may take per key or lock. Beyond that,
+    /// the verdict is "undecided", which is not a pass.
     pub search_steps: u64,
 }
 
@@ -64,7 +67,7 @@ impl Bounds {
         }
     }
 
-    /// After which time at the latest the store has ended the session of a process that cannot reach it.
+    /// How long the store may take to end the session of a process that cannot reach it.
     pub(crate) fn expiry(&self) -> u64 {
         self.ttl.saturating_add(self.expiry_slack)
     }

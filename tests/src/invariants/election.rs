@@ -1,4 +1,7 @@
-//! The invariants of elections.
+//! The invariants of elections, E1 to E8.
+//!
+//! Leadership is a grant whose token is the term, so most checks are the shared [`rules`].
+//! Elections add observers, outages of the store, and the stability of the leader.
 
 use super::bounds::Bounds;
 use super::index::{Index, Mark, Object, Observer};
@@ -6,9 +9,7 @@ use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::{EndReason, Event, Recipe, Sight};
 
-/// E1: at most one leader, by its own deadline, at every instant.
-///
-/// Conditional on what L3 is conditional on.
+/// Like L3, this needs [`Bounds::exclusive_in_time`].
 pub(super) const E1_ONE_LEADER: Invariant = Invariant {
     id: "E1",
     sentence: "at every instant at most one node believes that it leads an election",
@@ -20,7 +21,6 @@ fn one_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     if bounds.exclusive_in_time { rules::grants_do_not_overlap(index, Recipe::Election) } else { Ok(()) }
 }
 
-/// E2: terms strictly increase, with one leader per term.
 pub(super) const E2_TERMS_GROW: Invariant = Invariant {
     id: "E2",
     sentence: "each leader of an election has a larger term than every earlier one",
@@ -32,10 +32,10 @@ fn terms_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     rules::tokens_grow(index, Recipe::Election)
 }
 
-/// E3: no leadership returns after it was resigned.
 pub(super) const E3_NO_RETURN: Invariant = Invariant {
     id: "E3",
-    sentence: "leadership that was resigned or lost does not return: its belief ends before the resignation is answered, no later renewal extends it, and no campaign is won twice",
+    sentence: "leadership that was resigned or lost does not return: its belief ends before the \
+               resignation is answered, no later renewal extends it, and no campaign is won twice",
     guarantees: "R4, R7",
     judge: no_return,
 };
@@ -45,10 +45,10 @@ fn no_return(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     rules::calls_are_granted_once(index, Recipe::Election)
 }
 
-/// E4: what an observer is told never goes back, and ends at the newest.
 pub(super) const E4_OBSERVERS_GO_FORWARD: Invariant = Invariant {
     id: "E4",
-    sentence: "an observer is told growing terms, each with the one node that has it, and in the end the newest",
+    sentence: "an observer is told growing terms, each with the one node that has it, and in the end \
+               the newest",
     guarantees: "R9, G31, G32, G34",
     judge: observers_go_forward,
 };
@@ -123,7 +123,7 @@ fn step_back(before: SeenLeader<'_>, seen: SeenLeader<'_>, was_vacant: bool) -> 
     }
 }
 
-/// The leader that an observer is told is the one that was granted the term, if anybody was told of the grant.
+/// An observer sees the node that was granted the term, if the history has that grant.
 fn names_the_leader(
     index: &Index<'_>,
     observer: &Observer<'_>,
@@ -132,13 +132,13 @@ fn names_the_leader(
     let grants = &index.holding.grants;
     for (mark, sight) in &observer.sights {
         let Sight::Leader { term, node } = sight else { continue };
-        // Terms grow (E2), so that the grant is found by bisection.
+        // Terms grow (E2), so a binary search finds the grant.
         let position = election.grants.partition_point(|grant| grants[*grant].token < *term);
         let Some(grant) = election.grants.get(position).map(|grant| &grants[*grant]) else { continue };
         let leader = index.cluster.processes[grant.process].node_name;
         if grant.token == *term && leader != node {
             let message = format!(
-                "an observer of {:?} was told that {node} leads in term {term}, which is {leader}'s",
+                "an observer of {:?} saw {node} as the leader of term {term}, which was granted to {leader}",
                 observer.name
             );
             return Err(Finding::new(message, [grant.granted, *mark]));
@@ -147,7 +147,7 @@ fn names_the_leader(
     Ok(())
 }
 
-/// In a calm run a healthy observer knows, within the bound, who leads, and that nobody does.
+/// In a calm run, a healthy observer sees the latest leader, or its resignation, within the bound.
 fn ends_at_the_newest(
     index: &Index<'_>,
     bounds: &Bounds,
@@ -166,7 +166,7 @@ fn ends_at_the_newest(
     let shown = matches!(sight, Sight::Leader { term, node } if *term == last.token && node == leader);
     if last.until > index.end() && settled(last.granted) && !shown {
         let message = format!(
-            "an observer of {:?} at {} was not told in the end that {leader} leads in term {}",
+            "an observer of {:?} at {} had not seen by the end of the run that {leader} leads in term {}",
             observer.name,
             index.process_name(observer.process),
             last.token,
@@ -176,7 +176,7 @@ fn ends_at_the_newest(
     let resigned = last.released.filter(|_| matches!(last.ended, Some((EndReason::Released, _))));
     if let Some(resigned) = resigned.filter(|resigned| shown && settled(*resigned)) {
         let message = format!(
-            "an observer of {:?} at {} was not told in the end that term {} is over",
+            "an observer of {:?} at {} had not seen by the end of the run that term {} is over",
             observer.name,
             index.process_name(observer.process),
             last.token,
@@ -186,10 +186,11 @@ fn ends_at_the_newest(
     Ok(())
 }
 
-/// E5: a leader that is cut off from the backend steps down by its deadline, and its work is told.
+/// A leader that is cut off from the backend steps down by its deadline, and its work is cancelled.
 pub(super) const E5_LEADER_STEPS_DOWN: Invariant = Invariant {
     id: "E5",
-    sentence: "the loss of leadership is noticed within the bound after the instant up to which it was valid, or after the thaw of its process",
+    sentence: "the loss of leadership is noticed within the bound after the instant up to which it was \
+               valid, or after the thaw of its process",
     guarantees: "R1, R2",
     judge: leader_steps_down,
 };
@@ -198,10 +199,10 @@ fn leader_steps_down(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
     rules::losses_are_noticed(index, bounds, Recipe::Election)
 }
 
-/// E6: after the last disturbance somebody leads; without a quorum nobody is elected.
 pub(super) const E6_SOMEBODY_LEADS: Invariant = Invariant {
     id: "E6",
-    sentence: "after the last disturbance a healthy candidate leads within the bound if no node does, and while the store answers no node, no campaign that began meanwhile is won",
+    sentence: "after the last disturbance a healthy candidate leads within the bound if no node does, \
+               and while the store answers no node, no campaign that began meanwhile is won",
     guarantees: "R7, R9, R10",
     judge: somebody_leads,
 };
@@ -217,7 +218,7 @@ fn somebody_leads(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
                 let within = |at: u64| outage.from.at < at && at < healed;
                 if let Some(asked) = asked.filter(|asked| within(asked.at) && within(grant.granted.at)) {
                     let message = format!(
-                        "{} was elected in {} while the store answered nobody",
+                        "{} was elected in {} during an outage of the store",
                         index.process_name(grant.process),
                         rules::title(object),
                     );
@@ -229,10 +230,10 @@ fn somebody_leads(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// E7: a candidate that withdrew or crashed is not elected later than its session can live on.
 pub(super) const E7_NO_GHOST_LEADER: Invariant = Invariant {
     id: "E7",
-    sentence: "a campaign that was given up is not won, and no candidate or leader entry of a node that does not stand stays for longer than its session can live on",
+    sentence: "a campaign that was given up is not won, and no candidate or leader entry of a node \
+               that does not stand stays for longer than its session can live on",
     guarantees: "R4, R5, G22, G27",
     judge: no_ghost_leader,
 };
@@ -242,10 +243,10 @@ fn no_ghost_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     rules::no_orphans(index, bounds, Recipe::Election)
 }
 
-/// E8: no flapping: nobody loses leadership for nothing.
 pub(super) const E8_NO_FLAPPING: Invariant = Invariant {
     id: "E8",
-    sentence: "once the run is calm and the bound has passed, no healthy leader loses leadership unless it gives it up itself",
+    sentence: "once the run is calm and the bound has passed, no healthy leader loses leadership \
+               unless it gives it up itself",
     guarantees: "R1, R6, G25",
     judge: no_flapping,
 };
@@ -260,7 +261,7 @@ fn no_flapping(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
             let by_itself = over.is_some_and(|over| over.at <= ended.at);
             if grant.until > settled && !by_itself && index.cluster.is_healthy(grant.process) {
                 let message = format!(
-                    "{} lost {} in term {}, though nothing had been disturbed since {calm}",
+                    "{} lost {} in term {}, though the run was calm since {calm}",
                     index.process_name(grant.process),
                     rules::title(object),
                     grant.token,

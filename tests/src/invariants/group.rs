@@ -1,4 +1,7 @@
-//! The invariants of groups.
+//! The invariants of groups, M1 to M7.
+//!
+//! The checkers compare the views that watchers received with the memberships that processes
+//! recorded.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +11,10 @@ use super::index::{Group, Index, Mark, Membership, View, Watcher};
 use super::violation::Finding;
 use crate::history::Shown;
 
-/// M1: the views of a watcher are numbered without a gap, or it is told everything anew.
 pub(super) const M1_VIEWS_NUMBERED: Invariant = Invariant {
     id: "M1",
-    sentence: "the numbers of the views of a watcher grow, by one for each change, which is about one member; what is told first, and after a gap, is the whole view",
+    sentence: "the numbers of the views of a watcher grow, by one for each change, which is about one \
+               member; what is told first, and after a gap, is the whole view",
     guarantees: "G126",
     judge: views_numbered,
 };
@@ -23,7 +26,7 @@ fn views_numbered(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
             for view in &watcher.views {
                 if let Some(what) = wrong_view(last, view) {
                     let (name, who) = (title(group), index.process_name(watcher.process));
-                    let message = format!("of {name} {who} was told view {}, which {what}", view.number);
+                    let message = format!("{who} received view {} of {name}, which {what}", view.number);
                     let marks = last.into_iter().chain([view]).map(|view| view.mark);
                     return Err(Finding::new(message, marks));
                 }
@@ -41,16 +44,16 @@ fn wrong_view(last: Option<&View<'_>>, view: &View<'_>) -> Option<&'static str> 
         return Some("shows a node twice");
     }
     let Some(last) = last else {
-        return (!view.whole).then_some("is told as a change of nothing");
+        return (!view.whole).then_some("is a change without an earlier view");
     };
     if view.number <= last.number {
-        return Some("is not newer than the one before");
+        return Some("is not newer than the previous view");
     }
     if view.whole {
         return None;
     }
     if view.number != last.number + 1 {
-        return Some("leaves out a change");
+        return Some("skips a change");
     }
     let come = view.members.iter().filter(|shown| last.get(&shown.node) != Some(shown));
     let gone = last.members.iter().filter(|shown| view.get(&shown.node).is_none());
@@ -61,10 +64,10 @@ fn wrong_view(last: Option<&View<'_>>, view: &View<'_>) -> Option<&'static str> 
     }
 }
 
-/// M2: whoever is no member any more is in nobody's view.
 pub(super) const M2_DEAD_ARE_GONE: Invariant = Invariant {
     id: "M2",
-    sentence: "a member that died, left, or never joined is out of every healthy watcher's view within a ttl and the slack",
+    sentence: "a member that died, left, or never joined is out of every healthy watcher's view within \
+               a ttl and the slack",
     guarantees: "G27, G120, G122, G138",
     judge: dead_are_gone,
 };
@@ -84,7 +87,7 @@ fn dead_are_gone(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// Whether what a view shows up to an instant was a member up to then, or shortly before.
+/// A view that lasts until `until` may show a member only if it was one at most an expiry earlier.
 fn is_member(
     index: &Index<'_>,
     bounds: &Bounds,
@@ -99,7 +102,8 @@ fn is_member(
         return Ok(());
     }
     let message = format!(
-        "{} shows {}/{} as incarnation {} to {} later than {due}, though it was no member after {entitled}",
+        "{} still showed {}/{} as incarnation {} to {} after {due}, though it was not a member after \
+         {entitled}",
         title(group),
         shown.node,
         shown.process,
@@ -109,7 +113,8 @@ fn is_member(
     Err(Finding::new(message, proof.into_iter().chain([view.mark])))
 }
 
-/// The last instant up to `until` at which the member was one, or wanted to be, and what ended that.
+/// The last instant up to `until` at which `shown` was a member or wanted to be one, and the record
+/// that ended that.
 fn entitled(index: &Index<'_>, group: &Group<'_>, shown: &Shown, until: u64) -> (u64, Option<Mark>) {
     let Some(process) = index.cluster.find(&shown.node, shown.process) else { return (0, None) };
     let its = |membership: &&Membership| membership.process == process && membership.from.at <= until;
@@ -120,7 +125,7 @@ fn entitled(index: &Index<'_>, group: &Group<'_>, shown: &Shown, until: u64) -> 
         .find_map(|membership| membership.end_of(shown.incarnation, &index.cluster));
     let ends = match known {
         Some(end) => vec![end],
-        // Its process was not told of it: any time at which it wanted to be a member explains it.
+        // The process never learned of this incarnation, so any of its memberships can explain it.
         None => {
             group.memberships.iter().filter(its).map(|membership| membership.ended(&index.cluster)).collect()
         }
@@ -129,10 +134,10 @@ fn entitled(index: &Index<'_>, group: &Group<'_>, shown: &Shown, until: u64) -> 
     spans.max_by_key(|(at, _)| *at).unwrap_or((0, None))
 }
 
-/// M3: nobody who is there is said to be gone.
 pub(super) const M3_NOBODY_REMOVED: Invariant = Invariant {
     id: "M3",
-    sentence: "once the run is calm and the bound has passed, no healthy member that does not leave disappears from a view or changes its incarnation",
+    sentence: "once the run is calm and the bound has passed, no healthy member that does not leave \
+               disappears from a view or changes its incarnation",
     guarantees: "G25, G122",
     judge: nobody_removed,
 };
@@ -173,7 +178,8 @@ fn members_stay_in_view(
             });
             if is_member && !is_shown {
                 let message = format!(
-                    "{} told {} that {} is gone as incarnation {}, though nothing had been disturbed since it joined and it did not leave",
+                    "in {}, the view of {} dropped {} with incarnation {}, though the run was calm and \
+                     that member did not leave",
                     title(group),
                     index.process_name(watcher.process),
                     shown.node,
@@ -186,10 +192,10 @@ fn members_stay_in_view(
     Ok(())
 }
 
-/// M4: in the end all see the same.
 pub(super) const M4_VIEWS_AGREE: Invariant = Invariant {
     id: "M4",
-    sentence: "once the run is calm and the bound has passed, all healthy watchers have the same view, unless something has just changed",
+    sentence: "once the run is calm and the bound has passed, all healthy watchers have the same view, \
+               unless something has just changed",
     guarantees: "G120, G126",
     judge: views_agree,
 };
@@ -211,7 +217,7 @@ fn views_agree(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
             let [(one, view), (other, its_view)] = pair else { continue };
             if sorted(view) != sorted(its_view) {
                 let message = format!(
-                    "{} looks different to {} and to {} in the end",
+                    "in {}, the views of {} and {} differ at the end of the run",
                     title(group),
                     index.process_name(one.process),
                     index.process_name(other.process),
@@ -223,7 +229,8 @@ fn views_agree(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// When a member did something, or ended, for the last time. What a dead one leaves is gone later: see M2.
+/// The last instant at which a member joined, updated, left or ended. The entry of a dead member
+/// vanishes later, which M2 checks.
 fn changed(index: &Index<'_>, group: &Group<'_>) -> u64 {
     let marks = group.memberships.iter().flat_map(|membership| {
         let told = membership.joined.iter().chain(&membership.updates).map(|(_, mark)| *mark);
@@ -238,10 +245,10 @@ fn sorted<'a>(view: &View<'a>) -> Vec<&'a Shown> {
     members
 }
 
-/// M5: the incarnations of a node grow, and an earlier one does not come back.
 pub(super) const M5_INCARNATIONS_GROW: Invariant = Invariant {
     id: "M5",
-    sentence: "each life of a node is a larger incarnation than all before it, one incarnation is one life, and no watcher is shown an earlier one after a later one",
+    sentence: "each life of a node is a larger incarnation than all before it, one incarnation is one \
+               life, and no watcher is shown an earlier one after a later one",
     guarantees: "R3, G6, G121",
     judge: incarnations_grow,
 };
@@ -256,7 +263,7 @@ fn incarnations_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// What members were told themselves.
+/// Checks the incarnations that the members themselves received.
 fn joins_grow(index: &Index<'_>, group: &Group<'_>) -> Result<(), Finding> {
     let mut newest: BTreeMap<usize, Vec<(u64, usize, Mark)>> = BTreeMap::new();
     let mut owners: BTreeMap<u64, (usize, Mark)> = BTreeMap::new();
@@ -276,22 +283,22 @@ fn joins_grow(index: &Index<'_>, group: &Group<'_>) -> Result<(), Finding> {
         if let Some((other, its)) = owners.insert(incarnation, (node, mark))
             && other != node
         {
-            return broken("which another node is".into(), its);
+            return broken("which belongs to another node".into(), its);
         }
-        // A process that was frozen may be told of its own life after a later one has begun.
+        // A frozen process may learn its incarnation after a later process of its node has joined.
         let before = newest.entry(node).or_default();
         let mut earlier = before
             .iter()
             .filter(|(_, process, its)| *process == membership.process || its.at <= membership.from.at);
         if let Some((other, _, its)) = earlier.find(|(other, ..)| incarnation <= *other) {
-            return broken(format!("which is not larger than {other} before"), *its);
+            return broken(format!("which is not larger than its earlier incarnation {other}"), *its);
         }
         before.push((incarnation, membership.process, mark));
     }
     Ok(())
 }
 
-/// What a watcher is shown. A store that forgot its newest commits shows older ones, once per discontinuity.
+/// Checks the incarnations that a watcher sees. Each rollback excuses one step back for each node.
 fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Result<(), Finding> {
     let mut newest: BTreeMap<&str, (u64, u64, Mark)> = BTreeMap::new();
     let mut excused = BTreeMap::<&str, usize>::new();
@@ -299,7 +306,8 @@ fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> 
         for shown in view.members {
             let seen = (shown.incarnation, shown.process, view.mark);
             let Some((incarnation, process, mark)) = newest.insert(&shown.node, seen) else { continue };
-            // Of two processes of one node either may be the later one, but one incarnation is one of them.
+            // Either of two processes of a node may join later, but they never share an
+            // incarnation.
             let is_back = shown.incarnation < incarnation;
             let is_split = shown.incarnation == incarnation && shown.process != process;
             if !is_back && !is_split {
@@ -309,7 +317,8 @@ fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> 
             let excused = excused.entry(&shown.node).or_default();
             if *excused >= rollbacks {
                 let message = format!(
-                    "{} showed {} incarnation {} of {}/{} after incarnation {incarnation} of its life {process}",
+                    "{} showed {} incarnation {} of {}/{} after incarnation {incarnation} of its \
+                     process {process}",
                     title(group),
                     index.process_name(watcher.process),
                     shown.incarnation,
@@ -324,10 +333,11 @@ fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> 
     Ok(())
 }
 
-/// M6: whoever is a member is in everybody's view.
 pub(super) const M6_JOINS_ARE_SEEN: Invariant = Invariant {
     id: "M6",
-    sentence: "once the run is calm, every healthy watcher sees a healthy member within a second of its joining, and as long as it stays; a healthy process that wants to join has joined within the bound",
+    sentence: "once the run is calm, every healthy watcher sees a healthy member within a second of \
+               its joining, and as long as it stays; a healthy process that wants to join has joined \
+               within the bound",
     guarantees: "R9, G120, G123",
     judge: joins_are_seen,
 };
@@ -339,7 +349,7 @@ fn joins_are_seen(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
         for membership in healthy_memberships(index, group) {
             let until = membership.until(&index.cluster).min(index.end());
             let Some((incarnation, joined)) = membership.joined.last().copied() else {
-                // It may have to wait for the end of its node's last life.
+                // The process may have to wait until the session of its predecessor ends.
                 let due = settled.max(membership.from.at.saturating_add(bounds.recovery));
                 if until > due {
                     let message = format!(
@@ -374,10 +384,10 @@ fn joins_are_seen(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// M7: what a member says of itself is neither lost nor reverted.
 pub(super) const M7_UPDATES_LAST: Invariant = Invariant {
     id: "M7",
-    sentence: "no watcher is shown an older state of a member after a newer one, and once the run is calm every healthy watcher sees within a second what a member was told is stored",
+    sentence: "no watcher is shown an older state of a member after a newer one, and once the run is \
+               calm every healthy watcher sees within a second what a member was told is stored",
     guarantees: "R9, G120, G124",
     judge: updates_last,
 };
@@ -394,7 +404,7 @@ fn updates_last(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// A store that forgot its newest commits shows older ones, once per discontinuity.
+/// The versions that a watcher sees never fall. Each rollback excuses one step back for each node.
 fn never_back(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> Result<(), Finding> {
     let mut newest: BTreeMap<(&str, u64), (u64, Mark)> = BTreeMap::new();
     let mut excused = BTreeMap::<&str, usize>::new();
@@ -439,7 +449,8 @@ fn all_is_seen(index: &Index<'_>, bounds: &Bounds, settled: u64, group: &Group<'
                     shown.filter(|shown| shown.process == process.incarnation && shown.version < *version);
                 if let Some(older) = older {
                     let message = format!(
-                        "{} still showed version {} of {} to {} at {due}, though it was told that {version} is stored",
+                        "{} still showed version {} of {} to {} at {due}, though the store had \
+                         acknowledged version {version}",
                         title(group),
                         older.version,
                         index.process_name(membership.process),
@@ -453,17 +464,17 @@ fn all_is_seen(index: &Index<'_>, bounds: &Bounds, settled: u64, group: &Group<'
     Ok(())
 }
 
-/// A group, for messages.
+/// The name of a group in messages.
 fn title(group: &Group<'_>) -> String {
     format!("group {:?}", group.name)
 }
 
-/// From when on everybody who is well knows the group as it is, but for what has just happened.
+/// The instant from which every healthy watcher must know the group, except for its latest changes.
 fn settled_from(index: &Index<'_>, bounds: &Bounds) -> Option<u64> {
     index.cluster.calm().map(|calm| calm.saturating_add(bounds.recovery))
 }
 
-/// The watchers on processes that are well once the run is calm, each with the instant up to which it watches.
+/// The watchers on healthy processes, each with the instant at which it stops watching.
 fn healthy_watchers<'i, 'a>(
     index: &'i Index<'a>,
     group: &'i Group<'a>,
@@ -475,7 +486,7 @@ fn healthy_watchers<'i, 'a>(
     })
 }
 
-/// The stays of processes that are well once the run is calm.
+/// The memberships of healthy processes.
 fn healthy_memberships<'i>(
     index: &'i Index<'_>,
     group: &'i Group<'_>,
@@ -483,7 +494,8 @@ fn healthy_memberships<'i>(
     group.memberships.iter().filter(|membership| index.cluster.is_healthy(membership.process))
 }
 
-/// When a watcher that was told something for the first time at `first` has to know what happened at `happened`.
+/// The instant by which a watcher must see a change made at `happened`. The watcher received its
+/// first view at `first`.
 fn visible_by(bounds: &Bounds, settled: u64, first: u64, happened: u64) -> u64 {
     settled.max(happened.saturating_add(bounds.visible)).max(first.saturating_add(bounds.recovery))
 }

@@ -1,4 +1,8 @@
-//! The invariants of locks.
+//! The invariants of locks, L1 to L11.
+//!
+//! L1, L3 and L8 concern mutexes, and L9 to L11 concern read-write locks and semaphores. L2 judges
+//! the writes to any fenced resource. The checks that locks share with other recipes are in
+//! [`rules`].
 
 use super::bounds::Bounds;
 use super::index::{Call, Grant, Index, Mark, Object, Owned, Write};
@@ -7,7 +11,7 @@ use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::{Answer, Recipe};
 
-/// L1: tokens of a lock strictly increase and are never granted twice, through failover, restart and crashes.
+/// This holds through failovers, restarts and crashes.
 pub(super) const L1_TOKENS_GROW: Invariant = Invariant {
     id: "L1",
     sentence: "each grant of a lock carries a larger token than every earlier one",
@@ -19,10 +23,11 @@ fn tokens_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     rules::tokens_grow(index, Recipe::Mutex)
 }
 
-/// L2: fenced exclusion, unconditional: whatever clocks, pauses and the network do.
+/// This holds unconditionally: no clock drift, pause or network fault may break it.
 pub(super) const L2_FENCED_EXCLUSION: Invariant = Invariant {
     id: "L2",
-    sentence: "a fenced resource accepts no write with a smaller token than one that it has accepted, and a counter under the lock loses no increment",
+    sentence: "a fenced resource accepts no write with a smaller token than one that it has accepted, \
+               and a counter under the lock loses no increment",
     guarantees: "R3",
     judge: fenced_exclusion,
 };
@@ -58,12 +63,13 @@ fn fenced_exclusion(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 #[derive(Default)]
 struct Counter {
     last: Option<(u64, Mark)>,
-    /// Increments since the last accepted one whose fate nobody knows: each may have counted.
+    /// How many increments since the last accepted one have an unknown outcome. Each may have
+    /// counted.
     unknown: u64,
 }
 
 impl Counter {
-    /// Counts one increment, and says what is wrong with it.
+    /// Counts one increment, and returns the problem with it, if there is one.
     fn count(&mut self, write: &Write) -> Option<String> {
         let value = write.value?;
         let before = self.last.map_or(0, |(value, _)| value);
@@ -88,9 +94,7 @@ impl Counter {
     }
 }
 
-/// L3: lease exclusion: two holders never believe at the same time.
-///
-/// Conditional on clocks that run apart by less than the margin, and on a backend that forgets nothing; see
+/// This needs clocks that drift by less than the margin, and a backend that loses no writes; see
 /// [`Bounds::exclusive_in_time`].
 pub(super) const L3_LEASE_EXCLUSION: Invariant = Invariant {
     id: "L3",
@@ -103,10 +107,11 @@ fn lease_exclusion(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     if bounds.exclusive_in_time { rules::grants_do_not_overlap(index, Recipe::Mutex) } else { Ok(()) }
 }
 
-/// L4: whoever loses a lock is told in time, without any contact to the backend.
+/// The holder must notice the loss without any contact to the backend.
 pub(super) const L4_LOSS_NOTICED: Invariant = Invariant {
     id: "L4",
-    sentence: "the loss of a lock is noticed within the bound after the instant up to which it was valid, or after the thaw of its process",
+    sentence: "the loss of a lock is noticed within the bound after the instant up to which it was \
+               valid, or after the thaw of its process",
     guarantees: "R1, R2",
     judge: loss_noticed,
 };
@@ -116,17 +121,17 @@ fn loss_noticed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     rules::losses_are_noticed(index, bounds, Recipe::Shared)
 }
 
-/// How many places of one process can be in front of another's without being granted yet.
+/// How many ungranted queue entries of one process can be ahead of the entry of another process.
 const ENTRIES_AHEAD: usize = 2;
 
-/// L5: waiters get the lock, in order.
-///
-/// Order between processes is that of their places in the queue, which the history does not show. Two things follow from it that it does:
-/// the callers of one process are served in the order in which they asked, and of the places that another process can have in front of
-/// a place (one that waits, and one that a hand-over is making) each serves one grant.
+/// Processes are served in the order of their queue entries, which the history does not show. It
+/// does show two consequences. The callers of one process are served in the order in which they
+/// asked. And another process has at most two entries ahead, one that waits and one that a
+/// hand-over is creating. Each of those serves one grant.
 pub(super) const L5_WAITERS_SERVED: Invariant = Invariant {
     id: "L5",
-    sentence: "after the last disturbance a healthy waiter gets a free lock within the bound; callers of one process are served in order, and no caller is overtaken again and again",
+    sentence: "after the last disturbance a healthy waiter gets a free lock within the bound; callers \
+               of one process are served in order, and no caller is overtaken again and again",
     guarantees: "R5, R9, R10",
     judge: waiters_served,
 };
@@ -141,7 +146,7 @@ fn waiters_served(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// No caller is granted before another of its process that asked earlier and still waits.
+/// No caller is served while an earlier caller of its process still waits.
 fn callers_in_order(index: &Index<'_>, bounds: &Bounds, object: &Object<'_>) -> Result<(), Finding> {
     let calls = &index.holding.calls;
     // Calls before this one no longer wait.
@@ -170,13 +175,14 @@ fn callers_in_order(index: &Index<'_>, bounds: &Bounds, object: &Object<'_>) -> 
     Ok(())
 }
 
-/// While the oldest caller of a process waits, no other process is granted more than the places that it had in front.
+/// While the oldest caller of a process waits, no other process receives more grants than it can
+/// have queue entries ahead.
 fn overtaking_is_bounded(index: &Index<'_>, bounds: &Bounds, object: &Object<'_>) -> Result<(), Finding> {
     let Some(calm) = index.cluster.calm() else { return Ok(()) };
     let calls = &index.holding.calls;
     for call in object.calls.iter().map(|number| &calls[*number]) {
         let during = rules::granted_between(index, object, call.asked.at.max(calm), call.until);
-        // Most calls are short, and nothing more has to be computed for them.
+        // Most calls are short, and need no further computation.
         if during.len() <= ENTRIES_AHEAD || !index.cluster.is_healthy(call.process) {
             continue;
         }
@@ -201,10 +207,11 @@ fn overtaking_is_bounded(index: &Index<'_>, bounds: &Bounds, object: &Object<'_>
     Ok(())
 }
 
-/// L6: no ghost holder: what was cancelled, dropped or ended in doubt holds nothing for longer than its session lives on.
+/// This covers calls that were cancelled, were dropped, or ended with an unknown outcome.
 pub(super) const L6_NO_GHOST_HOLDER: Invariant = Invariant {
     id: "L6",
-    sentence: "a caller that gave up is granted nothing, no caller is granted twice, and nothing of either stays in the queue for longer than its session can live on",
+    sentence: "a caller that gave up is granted nothing, no caller is granted twice, and nothing of \
+               either stays in the queue for longer than its session can live on",
     guarantees: "R4, R5, G22",
     judge: no_ghost_holder,
 };
@@ -218,13 +225,15 @@ fn no_ghost_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// L7: a release or renewal with a stale token changes nothing, and releasing twice is as good as once.
+/// Releasing twice is the same as releasing once.
 ///
-/// With the store's own log both recipes are judged: an entry of one node is never touched by another, and a holder's own entry not before
-/// the holder has let go.
+/// If the history has the log of the store, this also checks the entries of locks and elections. No
+/// node changes the entry of another node, and a holder's entry is not deleted while it holds.
 pub(super) const L7_STALE_CHANGES_NOTHING: Invariant = Invariant {
     id: "L7",
-    sentence: "a release or renewal with a stale token changes nothing: no ended grant becomes valid again, no entry of another node is touched, no holder's entry is deleted before it let go",
+    sentence: "a release or renewal with a stale token changes nothing: no ended grant becomes valid \
+               again, no entry of another node is touched, no holder's entry is deleted before it let \
+               go",
     guarantees: "R3, G5, G23, G27",
     judge: stale_changes_nothing,
 };
@@ -246,7 +255,7 @@ fn touched_by_its_owner_only(index: &Index<'_>, owned: &Owned<'_>) -> Result<(),
         |session: usize| sessions[session].opened.map(|opened| index.cluster.processes[opened.process].node);
     let deleted = owned.gone.and_then(|(mark, by)| Some((mark, by?)));
     for (mark, by) in owned.touched.into_iter().chain(deleted) {
-        // A node may clean up behind a session of its own that is over.
+        // A node may delete the entries of its own earlier sessions.
         let is_foreign =
             by != owned.session && node(by).is_none_or(|other| node(owned.session) != Some(other));
         if is_foreign {
@@ -261,7 +270,7 @@ fn touched_by_its_owner_only(index: &Index<'_>, owned: &Owned<'_>) -> Result<(),
 }
 
 fn not_deleted_while_held(index: &Index<'_>, bounds: &Bounds, owned: &Owned<'_>) -> Result<(), Finding> {
-    // An expiry, and an administrator, are not a release.
+    // A removal by an expiry or by an administrator is not a release.
     let Some((gone, Some(_))) = owned.gone else { return Ok(()) };
     let Some(object) = index.holding.object_of(&owned.key.collection) else { return Ok(()) };
     let object = &index.holding.objects[object];
@@ -283,13 +292,12 @@ fn not_deleted_while_held(index: &Index<'_>, bounds: &Bounds, owned: &Owned<'_>)
     Ok(())
 }
 
-/// L8: the history of a lock is one that a fenced mutex can have.
-///
-/// The exact checks L1 and L3 say the same of believed spans; this one comes to it by another road, so that a mistake in
-/// either is seen. Conditional on what L3 is conditional on. The models of other locks come with their recipes.
+/// L1 and L3 check the same property directly. This checker uses another method, so that a mistake
+/// in either one shows. Like L3, it needs [`Bounds::exclusive_in_time`].
 pub(super) const L8_LOCK_LINEARIZABLE: Invariant = Invariant {
     id: "L8",
-    sentence: "the grants and releases of a lock could have happened one after the other on a mutex with growing tokens",
+    sentence: "the grants and releases of a lock could have happened one after the other on a mutex \
+               with growing tokens",
     guarantees: "R1, R3, G1",
     judge: lock_linearizable,
 };
@@ -312,7 +320,8 @@ fn lock_linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
             }
             Verdict::Undecided => {
                 return Err(Finding::undecided(format!(
-                    "whether the history of {} can be put in order was not decided in {} steps",
+                    "the search for an order of the grants of {} gave up after {} steps; raise \
+                     `search_steps` or shorten the run",
                     rules::title(object),
                     bounds.search_steps
                 )));
@@ -322,8 +331,10 @@ fn lock_linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
     Ok(())
 }
 
-/// Acquired between the question and the grant; given up between the end of the belief and the answer to the release, which never comes
-/// after an expiry or a crash.
+/// The operations on a mutex, each with the record that shows it.
+///
+/// An acquire takes effect between the call and the grant. A release takes effect between the end
+/// of the grant and the answer to the release. After an expiry or a crash, that answer never comes.
 fn operations(index: &Index<'_>, object: &Object<'_>) -> (Vec<Timed<MutexOperation>>, Vec<Mark>) {
     let mut operations = Vec::with_capacity(2 * object.grants.len());
     let mut marks = Vec::with_capacity(2 * object.grants.len());
@@ -345,13 +356,11 @@ fn operations(index: &Index<'_>, object: &Object<'_>) -> (Vec<Timed<MutexOperati
     (operations, marks)
 }
 
-/// L9: a writer overlaps nobody, and permits are never exceeded.
-///
-/// Conditional, like L3, on clocks that run apart by less than the margin and on a backend that forgets nothing; see
-/// [`Bounds::exclusive_in_time`].
+/// Like L3, this needs [`Bounds::exclusive_in_time`].
 pub(super) const L9_SHARES_FIT: Invariant = Invariant {
     id: "L9",
-    sentence: "the shares of a read-write lock or semaphore that are believed in at one instant are together not more than there is: a writer is alone",
+    sentence: "the shares of a read-write lock or semaphore that are believed in at one instant are \
+               together not more than there is: a writer is alone",
     guarantees: "R1, R2, G140, G146",
     judge: shares_fit,
 };
@@ -366,15 +375,16 @@ fn shares_fit(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
             if grant.is_expired_on_delivery() {
                 continue;
             }
-            // They may touch.
+            // A grant may begin at the instant at which another one ends.
             held.retain(|other| other.until > grant.granted.at);
             held.push(grant);
             let used = held.iter().fold(0_u64, |used, grant| used.saturating_add(grant.weight));
-            // All agree on what there is, or the least counts.
+            // If the holders disagree on the number of permits, the smallest number counts.
             let permits = held.iter().map(|grant| grant.permits).min().unwrap_or(u64::MAX);
             if used > permits {
                 let message = format!(
-                    "of {} {used} were held where there are {permits}, from {} on, when {} was granted {} with token {}",
+                    "{} had {used} of {permits} permits held from {} on, when {} was granted {} with \
+                     token {}",
                     rules::title(object),
                     grant.granted.at,
                     index.process_name(grant.process),
@@ -389,13 +399,14 @@ fn shares_fit(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// L10: the tokens of shared locks: holders that exclude each other are ordered, the others are told apart.
-///
-/// A place serves whoever of its process waits longest when it is granted, so a grant can be older than its call, and its token smaller than that of a grant that ended
-/// before, if the two could have been held together.
+/// A granted queue entry serves the caller of its process that has waited longest, so an entry can
+/// be older than its call. Its token can then be smaller than that of a grant that has ended,
+/// provided that the two are compatible.
 pub(super) const L10_SHARED_TOKENS: Invariant = Invariant {
     id: "L10",
-    sentence: "each grant of a read-write lock or semaphore has a token of its own, larger than those of earlier grants that cannot be held beside it; a writer that goes on as a reader keeps its token",
+    sentence: "each grant of a read-write lock or semaphore has a token of its own, larger than those \
+               of earlier grants that cannot be held beside it; a writer that goes on as a reader keeps \
+               its token",
     guarantees: "R3, G140, G143, G146",
     judge: shared_tokens,
 };
@@ -408,7 +419,7 @@ fn shared_tokens(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
             for other in before {
                 if let Some(how) = wrong_token(other, grant) {
                     let message = format!(
-                        "{} was granted to {} with token {}, which {how} that of {}, {}",
+                        "{} was granted to {} with token {}, which {how} the token of {}, {}",
                         rules::title(object),
                         index.process_name(grant.process),
                         grant.token,
@@ -423,25 +434,27 @@ fn shared_tokens(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// What is wrong with the token of `grant` after `other` was granted.
+/// How the token of `grant` conflicts with the token of the earlier grant `other`, if it does.
 fn wrong_token(other: &Grant, grant: &Grant) -> Option<&'static str> {
     if grant.token == other.token {
-        return (!grant.is_downgrade_of(other)).then_some("is");
+        return (!grant.is_downgrade_of(other)).then_some("equals");
     }
-    // One that was told of its grant too late never believed in it, so its token may be an older one.
+    // A grant that expired before its delivery was never used, so its token may be older.
     if grant.token > other.token || grant.is_expired_on_delivery() {
         return None;
     }
     (!grant.is_compatible_with(other)).then_some("is not larger than")
 }
 
-/// L11: nobody is let past somebody who waits, so that neither writers nor those who want many permits starve.
+/// Later callers must not pass a waiter, or writers and callers that want many permits would
+/// starve.
 ///
-/// The history does not show the places in the queue. A process has at most as many in front of a caller as it had callers of its own when that one queued, and
-/// each of them serves one grant.
+/// The history does not show the queue entries. But a process has at most as many entries ahead of
+/// a waiter as it had callers when that waiter queued. Each of those entries serves one grant.
 pub(super) const L11_NOBODY_STARVES: Invariant = Invariant {
     id: "L11",
-    sentence: "once the run is calm, no process is granted a share more often while a healthy caller of another one waits than it had callers waiting when that one queued",
+    sentence: "once the run is calm, no process is granted a share more often while a healthy caller \
+               of another one waits than it had callers waiting when that one queued",
     guarantees: "R10, G141, G147",
     judge: nobody_starves,
 };
@@ -497,21 +510,23 @@ fn no_later_call_passes(
     Ok(())
 }
 
-/// Whether the caller stopped waiting so soon after `grant` that one release may have admitted both, and the news of it took its time.
+/// Whether one release may have admitted both `grant` and the caller, who only learned of it a
+/// little later.
 fn may_share_a_release(index: &Index<'_>, call: &Call, grant: &Grant, bounds: &Bounds) -> bool {
     let excludes = call.grant.is_some_and(|own| !index.holding.grants[own].is_compatible_with(grant));
     !excludes && call.until <= grant.granted.at.saturating_add(bounds.commit_time)
 }
 
-/// Whether it is what its holder had before, as a writer that goes on as a reader: nobody was let past anybody.
+/// Whether the grant is a downgrade from writer to reader, which passes no waiter.
 fn is_downgrade(index: &Index<'_>, object: &Object<'_>, number: usize) -> bool {
     let grants = &index.holding.grants;
     let mut before = object.grants.iter().take_while(|other| **other != number);
     before.any(|other| grants[number].is_downgrade_of(&grants[*other]))
 }
 
-/// How many callers of a process can have had a place when another one queued between two instants. A place that was made for a caller who gave up serves
-/// the next one, for as long as it takes to leave it.
+/// How many callers of `process` can have had a queue entry between `from` and `to`.
+///
+/// If a caller gives up, its entry can serve the next caller until the deletion is committed.
 fn waiting_callers(
     index: &Index<'_>,
     object: &Object<'_>,

@@ -1,7 +1,26 @@
-//! What must hold in every run, judged from its [`History`] alone.
+//! The properties that must hold in every run, judged from its [`History`] alone.
 //!
-//! One file per recipe; the ids are those of the test programme. [`check_all`] judges a history by all of them, [`ALL`] lists them, and
-//! this table says where each comes from: G numbers are guarantees of the guide of `ha-core`, R numbers the safety rules of the design.
+//! [`check_all`] judges a history by all invariants, and [`ALL`] lists them. Each recipe has one
+//! file with its checkers. They read the history through a shared `index`, and the recipes with
+//! grants share most of their checks in `rules`.
+//!
+//! # Terms
+//!
+//! * A process *holds* a grant while it considers the grant valid, by its own clock.
+//! * A *disturbance* is a fault, a crash, a freeze or a start, or the end of a fault or a freeze.
+//! * A run is *calm* in [`Phase::Liveness`], after its last disturbance.
+//! * A process is *healthy* if no fault is left on its node once the run is calm.
+//! * *The bound* is [`Bounds::loss_notice`] for noticing a loss, and otherwise
+//!   [`Bounds::recovery`].
+//!
+//! Liveness (such as L5, E6, E8, P2, P4, P6, W6, S2, and the last part of E4 and V1) is judged only
+//! once the run is calm, and only for healthy processes. A run without a liveness phase is judged
+//! by its safety alone.
+//!
+//! # The invariants
+//!
+//! G numbers are guarantees in the guide of `ha-core`. R numbers are the safety rules of its
+//! architecture.
 //!
 //! | id | what must hold | from |
 //! |---|---|---|
@@ -57,11 +76,10 @@
 //! | K6 | no request is applied twice: not in the store's log, and no value is read with two different revisions | G1 |
 //! | K7 | a value beyond the limit is refused, one within the contract's is not, and what was refused has no effect | G10, G11 |
 //!
-//! Not judged: how late a watch is without faults (V6), whether an item of it is atomic (V2) and truthful about where it is (V4), and how much a slow
-//! consumer costs (V5), because the cases of the suite see them directly. Of E6 "no quorum" is judged for faults of the kind [`Event::OUTAGE`].
-//!
-//! Liveness (L5, E4's end, E6, E8, P2, P4, P6, W6, S2, V1's end) is judged once the run is calm: in [`Phase::Liveness`], after the last record of a fault, a
-//! crash, a freeze or a start, on nodes on which no fault is left. A run without that phase is judged by its safety alone.
+//! Four properties of watches have no checker, because the cases of the suite test them directly:
+//! that an item is atomic (V2) and states its position correctly (V4), the cost of a slow consumer
+//! (V5), and the delay without faults (V6). E6 takes a fault of the kind [`Event::OUTAGE`] to mean
+//! that the store has no quorum.
 //!
 //! [`Event::OUTAGE`]: crate::history::Event::OUTAGE
 //! [`Phase::Liveness`]: crate::history::Phase::Liveness
@@ -90,14 +108,14 @@ use crate::history::History;
 use index::Index;
 use violation::Finding;
 
-/// Something that must hold in every run.
+/// A property that must hold in every run.
 #[non_exhaustive]
 pub struct Invariant {
     /// Its id, such as `"L3"`.
     pub id: &'static str,
-    /// What must hold, in one sentence.
+    /// The property, in one sentence.
     pub sentence: &'static str,
-    /// Which guarantees of the guide and rules of the design it comes from.
+    /// The guarantees of the guide and the safety rules that the property comes from.
     pub guarantees: &'static str,
     judge: fn(&Index<'_>, &Bounds) -> Result<(), Finding>,
 }
@@ -106,7 +124,7 @@ impl Invariant {
     /// Judges a history by this invariant alone.
     ///
     /// # Errors
-    /// The first violation that it finds, or that it could not decide.
+    /// The first violation found. A search that ends undecided also counts as one.
     pub fn check(&self, history: &History, bounds: &Bounds) -> Result<(), Violation> {
         self.judge(&Index::new(history), bounds)
     }
@@ -122,7 +140,7 @@ impl fmt::Debug for Invariant {
     }
 }
 
-/// All invariants. A history that is not well formed fails by the first.
+/// All invariants. The first one rejects a history that is not well formed.
 pub const ALL: &[Invariant] = &[
     well_formed::H1_WELL_FORMED,
     lock::L1_TOKENS_GROW,
@@ -180,7 +198,7 @@ pub const ALL: &[Invariant] = &[
 /// Judges a history by all invariants.
 ///
 /// # Errors
-/// What is violated or undecided, at most one finding per invariant, in the order of [`ALL`].
+/// The invariants that are violated or undecided, each at most once, in the order of [`ALL`].
 pub fn check_all(history: &History, bounds: &Bounds) -> Result<(), Vec<Violation>> {
     let index = Index::new(history);
     let found: Vec<_> = ALL.iter().filter_map(|invariant| invariant.judge(&index, bounds).err()).collect();

@@ -1,4 +1,8 @@
-//! The invariants of partitions.
+//! The invariants of partitions, P1 to P7.
+//!
+//! In a history, each member has a call open for every partition of its group, and owning a
+//! partition is a grant. P1 to P3 check these grants, P4 to P6 check the balance, and P7 checks the
+//! assignor.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +12,13 @@ use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::{EndReason, Recipe};
 
-/// P1: at most one owner of a partition, by its own deadline, at every instant, with ever larger tokens.
-///
-/// The first half is conditional on what L3 is conditional on. A partition that may be moved by force, because its resource refuses smaller tokens, is recorded as a share of several: then its
-/// tokens alone protect it.
+/// Like L3, the exclusion in time needs [`Bounds::exclusive_in_time`]. A fenced partition may be
+/// moved by force, so it is recorded as one share of several. Only its tokens protect it.
 pub(super) const P1_ONE_OWNER: Invariant = Invariant {
     id: "P1",
-    sentence: "at every instant at most one member believes that it owns a partition that is not moved by force, with a larger token than every earlier one; and no two members get the same token",
+    sentence: "at every instant at most one member believes that it owns a partition that is not moved \
+               by force, with a larger token than every earlier one; and no two members get the same \
+               token",
     guarantees: "R1, R2, R3, G170",
     judge: one_owner,
 };
@@ -30,7 +34,7 @@ fn one_owner(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
             if grant.is_expired_on_delivery() {
                 continue;
             }
-            // They may touch.
+            // A grant may begin at the instant at which another one ends.
             believed.retain(|other| other.until > grant.granted.at);
             if let Some(other) = believed.iter().find(|other| !other.is_compatible_with(grant)) {
                 let message = format!(
@@ -50,10 +54,10 @@ fn one_owner(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// P2: once the run is calm, a partition that nobody owns is given to a healthy member within the bound.
 pub(super) const P2_EVERY_PARTITION_IS_OWNED: Invariant = Invariant {
     id: "P2",
-    sentence: "after the last disturbance every partition has an owner within the bound, if a healthy member would own it",
+    sentence: "after the last disturbance every partition has an owner within the bound, if a healthy \
+               member would own it",
     guarantees: "R7, R9, G170, G173, G174",
     judge: every_partition_is_owned,
 };
@@ -62,10 +66,10 @@ fn every_partition_is_owned(index: &Index<'_>, bounds: &Bounds) -> Result<(), Fi
     rules::free_objects_are_granted(index, bounds, Recipe::Partition)
 }
 
-/// P3: what a member has given up, or lost, it does not believe in again, and it is told of what it loses.
 pub(super) const P3_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
     id: "P3",
-    sentence: "a grant of a partition that was given up or lost is not believed in again, none is given after its member had gone, and a loss is noticed within the bound",
+    sentence: "a grant of a partition that was given up or lost is not believed in again, none is \
+               given after its member had gone, and a loss is noticed within the bound",
     guarantees: "R1, R2, R4, G172, G182",
     judge: given_up_for_good,
 };
@@ -77,12 +81,11 @@ fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
     rules::losses_are_noticed(index, bounds, Recipe::Partition)
 }
 
-/// P4: in the end the healthy members own as many partitions each, or one more.
-///
-/// Judged of members that all would own each partition of a group, which is called `<group>/<number>`.
+/// This assumes that every member is willing to own every partition of its group.
 pub(super) const P4_BALANCED: Invariant = Invariant {
     id: "P4",
-    sentence: "when nothing has been disturbed for twice the bound, the numbers of partitions that two healthy members of a group own differ by at most one",
+    sentence: "when nothing has been disturbed for twice the bound, the numbers of partitions that two \
+               healthy members of a group own differ by at most one",
     guarantees: "G171",
     judge: balanced,
 };
@@ -101,7 +104,8 @@ fn balanced(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
             && many.len() > few.len() + 1
         {
             let message = format!(
-                "of the partitions of {group:?}, {} owns {} and {} owns {}, though nothing had been disturbed since {calm}",
+                "of the partitions of {group:?}, {} owns {} and {} owns {}, though the run was calm \
+                 since {calm}",
                 index.process_name(*most_loaded),
                 many.len(),
                 index.process_name(*least_loaded),
@@ -125,12 +129,12 @@ fn by_group<'i, 'a>(index: &'i Index<'a>) -> BTreeMap<&'a str, Vec<&'i Object<'a
     groups
 }
 
-/// What each healthy member owns at the end that was one for long enough before.
+/// The partitions that each healthy member owns at the end of the run.
 fn owned_by(index: &Index<'_>, partitions: &[&Object<'_>], end: u64) -> BTreeMap<usize, Vec<Mark>> {
     let mut owned: BTreeMap<usize, Vec<Mark>> = BTreeMap::new();
     for object in partitions {
         for call in index.calls_of(object) {
-            // Whoever still wants the partition, or owns it, is a member.
+            // A process is a member if it still owns the partition or waits for it.
             if index.cluster.is_healthy(call.process) && call.concerned_until > end {
                 owned.entry(call.process).or_default();
             }
@@ -146,13 +150,12 @@ fn owned_by(index: &Index<'_>, partitions: &[&Object<'_>], end: u64) -> BTreeMap
     owned
 }
 
-/// P5: a member that comes or goes moves as few partitions as can be.
-///
-/// Judged where nothing is disturbed from before the change until all partitions have an owner again and are shared evenly, and where nothing else changes meanwhile. Members all would own
-/// each partition of a group, which is called `<group>/<number>`.
+/// A join or a leave is judged only if nothing else happens from before it until all partitions are
+/// owned and balanced again. This assumes that every member is willing to own every partition.
 pub(super) const P5_MOVES_ARE_FEW: Invariant = Invariant {
     id: "P5",
-    sentence: "one member that comes or goes moves at most one partition more than its share, and none between two others",
+    sentence: "one member that comes or goes moves at most one partition more than its share, and none \
+               between two others",
     guarantees: "G171, G175",
     judge: moves_are_few,
 };
@@ -161,7 +164,7 @@ fn moves_are_few(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     by_group(index).into_values().try_for_each(|objects| Group::new(index, objects).judge(bounds))
 }
 
-/// One process begins or ceases to be a member.
+/// A process joins or leaves the group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Change {
     at: u64,
@@ -169,7 +172,7 @@ struct Change {
     comes: bool,
 }
 
-/// The partitions of one group, and who was a member of it when.
+/// The partitions of one group, and the spans in which each process was a member.
 struct Group<'i, 'a> {
     index: &'i Index<'a>,
     objects: Vec<&'i Object<'a>>,
@@ -177,7 +180,7 @@ struct Group<'i, 'a> {
     stays: BTreeMap<usize, Vec<(u64, u64)>>,
 }
 
-/// Who owns what at an instant: by partition, where there is one owner and no more.
+/// The process that owns each partition at one instant.
 type Owners = BTreeMap<usize, usize>;
 
 impl<'i, 'a> Group<'i, 'a> {
@@ -217,7 +220,7 @@ impl<'i, 'a> Group<'i, 'a> {
             .map(|(process, _)| *process)
     }
 
-    /// The owners at an instant at which every partition that was ever granted has one, and they have as many each, or one more; `None` at any other.
+    /// The owners at `at`, if they are balanced and every partition granted so far has exactly one.
     fn settled(&self, at: u64) -> Option<Owners> {
         let mut counts: BTreeMap<usize, usize> = self.members(at).map(|member| (member, 0)).collect();
         let mut owners = Owners::new();
@@ -303,18 +306,18 @@ impl<'i, 'a> Group<'i, 'a> {
             is_within && owners.get(position).is_some_and(|owner| *owner != grant.process)
         };
         let moves: Vec<(usize, &Grant)> = self.grants().filter(is_move).collect();
-        // One that is new is not moved.
+        // The partitions are shared among the members, including the one that joins or leaves.
         let members = self.members(if change.comes { ended } else { change.at - 1 }).count().max(1);
         let most = owners.len().div_ceil(members) + 1;
         let what = format!(
             "{} {} a group of {members} with {} partitions",
             self.index.process_name(change.process),
-            if change.comes { "came to" } else { "left" },
+            if change.comes { "joined" } else { "left" },
             owners.len(),
         );
         let proof = moves.iter().map(|(_, grant)| grant.granted);
         if moves.len() > most {
-            let message = format!("{what}, and {} were moved, from {} on", moves.len(), change.at);
+            let message = format!("{what}, and {} partitions moved, from {} on", moves.len(), change.at);
             return Err(Finding::new(message, proof));
         }
         let needless = moves.iter().find(|(position, grant)| {
@@ -325,7 +328,7 @@ impl<'i, 'a> Group<'i, 'a> {
         });
         if let Some((position, grant)) = needless {
             let message = format!(
-                "{what}, and {} went from one of the others to another",
+                "{what}, and {} moved between two other members",
                 rules::title(self.objects[*position])
             );
             return Err(Finding::new(message, [grant.granted]));
@@ -334,10 +337,10 @@ impl<'i, 'a> Group<'i, 'a> {
     }
 }
 
-/// P6: stable members keep what they own.
 pub(super) const P6_NOTHING_MOVES_FOR_NOTHING: Invariant = Invariant {
     id: "P6",
-    sentence: "when nothing has been disturbed for twice the bound, no healthy member loses a partition or is given one that another healthy member had",
+    sentence: "when nothing has been disturbed for twice the bound, no healthy member loses a \
+               partition or is given one that another healthy member had",
     guarantees: "G171, G175",
     judge: nothing_moves_for_nothing,
 };
@@ -349,14 +352,14 @@ fn nothing_moves_for_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), F
         for grant in index.grants_of(object) {
             let Some((reason, ended)) = grant.ended.filter(|(_, ended)| ended.at > settled) else { continue };
             let process = &index.cluster.processes[grant.process];
-            // Who stops wanting it gives it up; so does a process that ends.
+            // A member gives its partition up by itself if it leaves or if its process ends.
             let call = grant.call.and_then(|call| index.holding.calls[call].gave_up);
             let by_itself = reason == EndReason::Yielded
                 || process.over.is_some_and(|over| over.at <= ended.at)
                 || call.is_some_and(|gave_up| gave_up.at <= ended.at);
             if !by_itself && index.cluster.is_healthy(grant.process) {
                 let message = format!(
-                    "{} lost {} with token {}, though nothing had been disturbed since {calm}",
+                    "{} lost {} with token {}, though the run was calm since {calm}",
                     index.process_name(grant.process),
                     rules::title(object),
                     grant.token,
@@ -368,10 +371,11 @@ fn nothing_moves_for_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), F
     Ok(())
 }
 
-/// P7: what a deposed assignor has planned is never adopted.
+/// The plan of a deposed assignor must never take effect.
 pub(super) const P7_ONLY_THE_ELECTED_ASSIGNS: Invariant = Invariant {
     id: "P7",
-    sentence: "each change of the assignments is committed by the member that is elected to assign at that instant, and a number that it gives the plan is larger than every one before it",
+    sentence: "each change of the assignments is committed by the member that is elected to assign at \
+               that instant, and a number that it gives the plan is larger than every one before it",
     guarantees: "R11, G174",
     judge: only_the_elected_assigns,
 };
@@ -382,10 +386,14 @@ fn only_the_elected_assigns(index: &Index<'_>, _: &Bounds) -> Result<(), Finding
         let what =
             |what: &str| format!("a step of session {:?} in group {:?} {what}", step.session, step.group);
         if step.leader != Some(step.session) {
-            let who = step.leader.map_or("nobody".to_owned(), |leader| format!("session {leader:?}"));
-            return Err(Finding::new(what(&format!("was applied while {who} was elected")), [step.mark]));
+            let who = step.leader.map_or("no session".to_owned(), |leader| format!("session {leader:?}"));
+            return Err(Finding::new(
+                what(&format!("was applied while {who} was the elected assignor")),
+                [step.mark],
+            ));
         }
-        // That every step writes the plan is a matter of form, which a test of the recipe sees.
+        // A step that does not write the plan is accepted here. A test of the recipe checks that
+        // every step writes it.
         let Some(number) = step.number else { continue };
         if let Some((before, older)) = newest.insert(step.group, (number, step))
             && before >= number

@@ -1,14 +1,17 @@
-//! Rules that hold for the grants of several recipes.
+//! The checks that the recipes with grants share.
+//!
+//! Locks, elections, partitions, claims and slots are all recorded as calls and grants. Each check
+//! here takes the recipe to judge, and the invariants of that recipe call it.
 
 use super::bounds::Bounds;
 use super::index::{Call, Grant, Index, Leftover, Mark, Object, Opening};
 use super::violation::Finding;
 use crate::history::{EndReason, Recipe};
 
-/// Every grant of a thing carries a larger token than all grants before it.
+/// Every grant of an object carries a larger token than all grants before it.
 ///
-/// A process that was frozen between the commit and the delivery can be told of its grant after somebody else had his. It never believed in
-/// it, so such a grant only has to have a token of its own.
+/// A process that freezes between the commit and the delivery can receive its grant after a later
+/// one. That grant has expired and was never used, so its token only has to be unique.
 pub(super) fn tokens_grow(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
     let grants = &index.holding.grants;
     for object in objects(index, recipe) {
@@ -20,7 +23,8 @@ pub(super) fn tokens_grow(index: &Index<'_>, recipe: Recipe) -> Result<(), Findi
                 continue;
             };
             let duplicate = |other: &&usize| grants[**other].token == grant.token;
-            // Whoever may lose it by force may hear of that late, and of what it was granted before that later still.
+            // If a grant may be moved by force, its holder may receive it after the next holder
+            // received a later one.
             let other = if grant.is_expired_on_delivery() || grant.permits > 1 {
                 object.grants[..position].iter().find(duplicate).copied()
             } else {
@@ -42,7 +46,8 @@ pub(super) fn tokens_grow(index: &Index<'_>, recipe: Recipe) -> Result<(), Findi
     Ok(())
 }
 
-/// The spans in which holders of one thing believe in their grants do not overlap. They may touch.
+/// The grants of one object do not overlap in time. One may begin at the instant at which another
+/// ends.
 pub(super) fn grants_do_not_overlap(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
     let grants = &index.holding.grants;
     for object in objects(index, recipe) {
@@ -74,14 +79,14 @@ pub(super) fn grants_do_not_overlap(index: &Index<'_>, recipe: Recipe) -> Result
     Ok(())
 }
 
-/// A grant that was released is no longer believed in, and none that ended becomes valid again.
+/// A grant ends before its release is answered, and an ended grant never becomes valid again.
 pub(super) fn ended_grants_stay_ended(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
     for object in objects(index, recipe) {
         for grant in index.grants_of(object) {
             let what = match (grant.revived, grant.released) {
                 (Some(revived), _) => Some(("became valid again after it had ended", revived)),
                 (_, Some(released)) if released.at < grant.until => {
-                    Some(("was believed in after its release was answered", released))
+                    Some(("was still valid after its release was answered", released))
                 }
                 _ => None,
             };
@@ -116,7 +121,7 @@ pub(super) fn calls_are_granted_once(index: &Index<'_>, recipe: Recipe) -> Resul
     Ok(())
 }
 
-/// The loss of a grant is noticed soon after the instant from which its holder must not believe in it any more.
+/// A holder notices the loss of its grant soon after the grant stops being valid.
 pub(super) fn losses_are_noticed(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> Result<(), Finding> {
     for object in objects(index, recipe) {
         for grant in index.grants_of(object) {
@@ -125,8 +130,8 @@ pub(super) fn losses_are_noticed(index: &Index<'_>, bounds: &Bounds, recipe: Rec
                 continue;
             }
             let when = match grant.noticed {
-                Some(noticed) => format!("was told {} ns after it", noticed.at.saturating_sub(grant.until)),
-                None => "was never told".into(),
+                Some(noticed) => format!("noticed it {} ns later", noticed.at.saturating_sub(grant.until)),
+                None => "never noticed it".into(),
             };
             let message = format!(
                 "{} lost {} with token {} at {} and {when}",
@@ -141,13 +146,14 @@ pub(super) fn losses_are_noticed(index: &Index<'_>, bounds: &Bounds, recipe: Rec
     Ok(())
 }
 
-/// Until when the loss has to be noticed; `None` if there is nothing to notice, or the history ends before.
+/// The instant by which the holder must notice the loss. `None` if there is no loss to notice, or
+/// if the history ends earlier.
 fn due(index: &Index<'_>, bounds: &Bounds, grant: &Grant) -> Option<u64> {
     if grant.until == u64::MAX {
         return None;
     }
     let process = &index.cluster.processes[grant.process];
-    // A grant that was dead when it was delivered is lost at its delivery.
+    // A grant that expired before its delivery is lost at its delivery.
     let lost = grant.until.max(grant.granted.at);
     let due = process.has_run(lost, bounds.loss_notice);
     let let_go = matches!(grant.ended, Some((EndReason::Released, mark)) if mark.at <= due);
@@ -176,7 +182,8 @@ pub(super) fn no_grant_after_giving_up(index: &Index<'_>, recipe: Recipe) -> Res
     Ok(())
 }
 
-/// Nothing of a process stays in the store for longer than its session lives on, once it neither holds nor waits.
+/// Once a process neither holds nor waits, its entries vanish within the time that a session takes
+/// to expire.
 pub(super) fn no_orphans(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> Result<(), Finding> {
     left_over(index, recipe)?;
     for owned in &index.log.owned {
@@ -184,11 +191,13 @@ pub(super) fn no_orphans(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> 
         let Some(Opening { process, .. }) = index.log.sessions[owned.session].opened else { continue };
         let gone = owned.gone.map_or(index.end(), |(mark, _)| mark.at);
         let Some((from, to)) = longest_idle(index, object, process, owned.born.at, gone) else { continue };
-        // Whoever is in trouble cannot clean up; its session ends a ttl after the trouble began, or it cleans up when it is over.
+        // A process with a fault cannot clean up. Either its session expires, or it cleans up when
+        // the fault ends.
         let from = from.max(index.cluster.last_trouble(process, to));
         if to.saturating_sub(from) > bounds.expiry() {
             let message = format!(
-                "an entry of {} with revision {} stayed in {} until {to}, though it neither held nor waited from {from} on",
+                "an entry of {} with revision {} stayed in {} until {to}, though it neither held nor \
+                 waited from {from} on",
                 index.process_name(process),
                 owned.created,
                 title(object),
@@ -202,11 +211,11 @@ pub(super) fn no_orphans(index: &Index<'_>, bounds: &Bounds, recipe: Recipe) -> 
     Ok(())
 }
 
-/// What is found in the store after everything was let go belongs to nobody who still wants it.
+/// An entry that is left at the end of the run belongs to a process that still holds or waits.
 fn left_over(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
     for Leftover { mark, key, owner, owner_alive } in &index.log.leftovers {
         let Some(object) = object_of(index, recipe, &key.collection) else { continue };
-        // Persistent entries stay, and those of dead sessions are another invariant's.
+        // Persistent entries may stay, and K3 checks the entries of dead sessions.
         let Some(session) = owner.filter(|_| *owner_alive).map(|owner| &index.log.sessions[owner]) else {
             continue;
         };
@@ -215,7 +224,7 @@ fn left_over(index: &Index<'_>, recipe: Recipe) -> Result<(), Finding> {
         });
         if !wanted {
             let message = format!(
-                "{:?} of session {} is left in {} though nobody holds it or waits for it",
+                "{:?} of session {} is left in {} though its process neither holds nor waits",
                 key.name,
                 session.name,
                 title(object),
@@ -239,7 +248,7 @@ fn calls_by<'i>(
     index.calls_of(object).filter(move |call| call.process == process)
 }
 
-/// The longest span within `born..gone` in which the process neither held nor waited, if there is one.
+/// The longest span within `born..gone` in which the process neither held nor waited.
 fn longest_idle(
     index: &Index<'_>,
     object: &Object<'_>,
@@ -262,16 +271,17 @@ fn longest_idle(
     longest
 }
 
-/// Who waits for what.
+/// The callers that wait for an object.
 pub(super) struct Waiting<'w> {
-    /// What, for messages.
+    /// The name of the object in messages.
     pub(super) what: &'w str,
     pub(super) callers: &'w Object<'w>,
-    /// What shows that it is there.
+    /// A record that shows that the object exists.
     pub(super) shown: Option<Mark>,
 }
 
-/// Once the run is calm, a thing that nobody holds is granted within the bound, if a healthy process waits for it.
+/// Once the run is calm, a free object is granted within the bound if a healthy process waits for
+/// it.
 pub(super) fn free_objects_are_granted(
     index: &Index<'_>,
     bounds: &Bounds,
@@ -291,7 +301,7 @@ pub(super) fn free_objects_are_granted(
     Ok(())
 }
 
-/// Whether somebody waited longer than the bound within a span in which nobody held.
+/// No healthy caller waits longer than the bound between `from` and `to`, while the object is free.
 pub(super) fn no_long_wait(
     index: &Index<'_>,
     bounds: &Bounds,
@@ -306,7 +316,7 @@ pub(super) fn no_long_wait(
         let (since, until) = (from.max(call.asked.at), to.min(call.until));
         if until.saturating_sub(since) > bounds.recovery && index.cluster.is_healthy(call.process) {
             let message = format!(
-                "{} waited for {} from {since} to {until}, and nobody held it",
+                "{} waited for {} from {since} to {until}, while it was free",
                 index.process_name(call.process),
                 waiting.what,
             );
@@ -316,7 +326,7 @@ pub(super) fn no_long_wait(
     Ok(())
 }
 
-/// The grants between two instants, without these.
+/// The grants strictly between two instants.
 pub(super) fn granted_between<'i>(
     index: &Index<'_>,
     object: &'i Object<'_>,
@@ -329,7 +339,8 @@ pub(super) fn granted_between<'i>(
     object.grants.get(first..behind).unwrap_or_default()
 }
 
-/// From when on the process of `call` waited for nobody but this caller, in its present session.
+/// The instant from which `call` was the oldest call of its process, in the session that the
+/// process had last.
 pub(super) fn queued_from(index: &Index<'_>, object: &Object<'_>, call: &Call) -> u64 {
     let calls = index.calls_of(object);
     let earlier = calls
@@ -345,7 +356,7 @@ pub(super) fn queued_from(index: &Index<'_>, object: &Object<'_>, call: &Call) -
     call.asked.at.max(earlier.unwrap_or(0)).max(opened.unwrap_or(0))
 }
 
-/// The locks, or the elections.
+/// The objects of one recipe.
 pub(super) fn objects<'i, 'a>(
     index: &'i Index<'a>,
     recipe: Recipe,
@@ -353,7 +364,7 @@ pub(super) fn objects<'i, 'a>(
     index.holding.objects.iter().filter(move |object| object.recipe == recipe)
 }
 
-/// What a thing is called in messages.
+/// The name of an object in messages.
 pub(super) fn title(object: &Object<'_>) -> String {
     match object.recipe {
         Recipe::Mutex => format!("mutex {:?}", object.name),

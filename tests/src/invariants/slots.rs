@@ -1,4 +1,6 @@
-//! The invariants of slots.
+//! The invariants of slots, S1 and S2.
+//!
+//! A call names all slots and a grant names one, so a caller waits for every slot at once.
 
 use super::bounds::Bounds;
 use super::index::Index;
@@ -6,10 +8,11 @@ use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::Recipe;
 
-/// S1: at most one holder of a slot, by its own deadline, at every instant, with ever larger tokens; what is over stays over.
 pub(super) const S1_ONE_HOLDER: Invariant = Invariant {
     id: "S1",
-    sentence: "at every instant at most one process believes that it holds a slot, with a larger token than every earlier one; what was given up or lost is not believed in again, and a loss is noticed within the bound",
+    sentence: "at every instant at most one process believes that it holds a slot, with a larger token \
+               than every earlier one; what was given up or lost is not believed in again, and a loss \
+               is noticed within the bound",
     guarantees: "R1, R2, R3, R4, G210, G212",
     judge: one_holder,
 };
@@ -25,10 +28,10 @@ fn one_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     rules::losses_are_noticed(index, bounds, Recipe::Slot)
 }
 
-/// S2: once the run is calm, a slot that nobody holds is given to a healthy process that wants one.
 pub(super) const S2_FREE_SLOTS_ARE_TAKEN: Invariant = Invariant {
     id: "S2",
-    sentence: "after the last disturbance a free slot is given within the bound to a healthy process that wants one, if it was ever held",
+    sentence: "after the last disturbance a free slot is given within the bound to a healthy process \
+               that wants one, if it was ever held",
     guarantees: "R7, R9, R10, G210, G212",
     judge: free_slots_are_taken,
 };

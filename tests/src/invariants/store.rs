@@ -1,4 +1,7 @@
-//! The invariants of the store.
+//! The invariants of the store, K1 to K7: the contract of a backend, without any recipe.
+//!
+//! K1, K2 and K5 to K7 judge requests by their answers, and by the log of the store if the history
+//! has it. K3 and K4 judge sessions.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +12,11 @@ use super::linearizability::{EntryModel, EntryOperation, Timed, Verdict, check};
 use super::violation::Finding;
 use crate::history::{Action, Outcome, SessionEnd, Version};
 
-/// K1: each entry is linearizable: get, create, update by stamp, delete by stamp.
+/// The requests are get, create, update by stamp and delete by stamp.
 pub(super) const K1_LINEARIZABLE: Invariant = Invariant {
     id: "K1",
-    sentence: "the requests on each entry could have happened one after the other, each between its call and its answer",
+    sentence: "the requests on each entry could have happened one after the other, each between its \
+               call and its answer",
     guarantees: "G1, G2, G3, G14",
     judge: linearizable,
 };
@@ -40,7 +44,8 @@ fn linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
             }
             Verdict::Undecided => {
                 return Err(Finding::undecided(format!(
-                    "whether the requests on {name:?} can be put in order was not decided in {} steps",
+                    "the search for an order of the requests on {name:?} gave up after {} steps; raise \
+                     `search_steps` or shorten the run",
                     bounds.search_steps
                 )));
             }
@@ -49,7 +54,7 @@ fn linearizable(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// The request as the search wants it; `None` if it had no effect and told nothing.
+/// The request as an operation of the search, or `None` if it had no effect and revealed nothing.
 fn timed(request: &Request<'_>, bounds: &Bounds) -> Option<Timed<EntryOperation>> {
     let is_read = request.action == Action::Get;
     let operation = EntryOperation::new(request.action, request.outcome);
@@ -64,10 +69,10 @@ fn timed(request: &Request<'_>, bounds: &Bounds) -> Option<Timed<EntryOperation>
     }
 }
 
-/// K2: a condition on a version is satisfied once.
 pub(super) const K2_ONCE_PER_VERSION: Invariant = Invariant {
     id: "K2",
-    sentence: "no two updates of one state and no two deletions of one incarnation succeed, and each write has a revision of its own, larger than what it replaced",
+    sentence: "no two updates of one state and no two deletions of one incarnation succeed, and each \
+               write has a revision of its own, larger than what it replaced",
     guarantees: "G1, G5, G6",
     judge: once_per_version,
 };
@@ -85,12 +90,13 @@ fn once_per_version(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
         };
         if revision <= created.max(modified.unwrap_or(0)) {
             let message = format!(
-                "request {} was applied in revision {revision}, which is not newer than what it replaced",
+                "request {} was applied in revision {revision}, which is not newer than the state that \
+                 it replaced",
                 request.op
             );
             return Err(Finding::new(message, [request.invoked].into_iter().chain(request.answered)));
         }
-        // What begins at nothing can begin again after a deletion; the order is K1's.
+        // A key can be created again after a deletion. K1 checks the order of creations.
         let is_creation = matches!(request.action, Action::Create { .. });
         let duplicate =
             if is_creation { None } else { replaced.insert((request.key, created, modified), request) };
@@ -110,13 +116,13 @@ fn once_per_version(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// K3: a session ends between its ttl and its ttl plus the slack, and what it owned is never seen again.
-///
-/// Needs the renewals and the ends of sessions, for the second part the store's own log. Resurrection by a store that forgot its newest
-/// commits is visible as a discontinuity, and not judged here.
+/// This needs the renewals and the ends of sessions. The check of their entries also needs the log
+/// of the store. It is skipped after a rollback, which can bring entries back.
 pub(super) const K3_EXPIRY: Invariant = Invariant {
     id: "K3",
-    sentence: "a session expires neither before a ttl since its last successful renewal was sent nor later than a ttl and the slack after the last one that can have counted, and what it owned vanishes with it for good",
+    sentence: "a session expires neither before a ttl since its last successful renewal was sent nor \
+               later than a ttl and the slack after the last one that can have counted, and what it \
+               owned vanishes with it for good",
     guarantees: "G21, G22, G25, G26, G27",
     judge: expiry,
 };
@@ -145,7 +151,8 @@ fn expiry(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 fn not_too_early(index: &Index<'_>, bounds: &Bounds, session: &Session<'_>) -> Result<(), Finding> {
     let Some(Opening { process, mark: opened, ttl }) = session.opened else { return Ok(()) };
     let Some((SessionEnd::Expired, ended)) = session.ended else { return Ok(()) };
-    // When the opening was sent is not recorded: in a healthy system not long before its answer.
+    // The history does not record when the opening was sent. In a healthy system, that is shortly
+    // before its answer.
     let sent = opened.at.saturating_sub(bounds.commit_time);
     let healthy = index.cluster.last_trouble(process, opened.at) < sent;
     let proof = session.last_acknowledged.or_else(|| (healthy || sent == 0).then_some((sent, opened)));
@@ -162,7 +169,7 @@ fn not_too_early(index: &Index<'_>, bounds: &Bounds, session: &Session<'_>) -> R
 }
 
 fn not_too_late(index: &Index<'_>, bounds: &Bounds, session: &Session<'_>) -> Result<(), Finding> {
-    // Without a recorded renewal nobody knows when the last one was.
+    // Without a recorded renewal, the time of the last one is unknown.
     let (Some(Opening { mark: opened, ttl, .. }), Some(last_renewal)) =
         (session.opened, session.last_renewal)
     else {
@@ -207,10 +214,10 @@ fn entries_vanish(index: &Index<'_>) -> Result<(), Finding> {
     Ok(())
 }
 
-/// K4: a proof of life after the end of the session is answered with its loss.
 pub(super) const K4_LOSS_REPORTED: Invariant = Invariant {
     id: "K4",
-    sentence: "no renewal that was sent after the end of its session succeeds, and no commit of the session is applied any more",
+    sentence: "no renewal that was sent after the end of its session succeeds, and no commit of the \
+               session is applied any more",
     guarantees: "G23, G24, G27",
     judge: loss_reported,
 };
@@ -219,12 +226,14 @@ fn loss_reported(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     for session in &index.log.sessions {
         let Some((_, ended)) = session.ended else { continue };
         if let Some(late) = session.late_renewal {
-            let message =
-                format!("a renewal of session {} succeeded that was sent after its end", session.name);
+            let message = format!(
+                "a renewal of session {} succeeded, though it was sent after the session had ended",
+                session.name
+            );
             return Err(Finding::new(message, [ended, late]));
         }
     }
-    // What a store forgot that went back, it may see end twice.
+    // After a rollback, a session that had ended may be alive again.
     if !index.log.rollbacks.is_empty() {
         return Ok(());
     }
@@ -240,17 +249,18 @@ fn loss_reported(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// K5: what is unknown is called unknown.
+/// A backend that does not know the outcome of a request must report it as unknown.
 pub(super) const K5_UNKNOWN_SURFACES: Invariant = Invariant {
     id: "K5",
-    sentence: "a request that was reported as not applied has no effect, not even later, and one that was reported as applied has its effect in the reported revision",
+    sentence: "a request that was reported as not applied has no effect, not even later, and one that \
+               was reported as applied has its effect in the reported revision",
     guarantees: "G1",
     judge: unknown_surfaces,
 };
 
 fn unknown_surfaces(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     commits_match(index)?;
-    // Each value is written once per key, so that it names its writer.
+    // Each value is written once per key, so a value identifies its writer.
     let mut writers: BTreeMap<(usize, u64), Vec<&Request<'_>>> = BTreeMap::new();
     for request in &index.requests.list {
         if let Action::Create { value } | Action::Update { value, .. } = request.action {
@@ -274,7 +284,7 @@ fn unknown_surfaces(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// What the store's log says of the requests that it names.
+/// The answers to requests agree with the commits in the log of the store.
 fn commits_match(index: &Index<'_>) -> Result<(), Finding> {
     let mut applied: BTreeMap<u64, u64> = BTreeMap::new();
     for commit in &index.log.commits {
@@ -296,23 +306,25 @@ fn commits_match(index: &Index<'_>) -> Result<(), Finding> {
             ));
         }
     }
-    // A log that names no request at all cannot tell.
+    // A log that names no request cannot show that one is missing.
     if applied.is_empty() {
         return Ok(());
     }
     for request in &index.requests.list {
         if matches!(request.outcome, Outcome::Applied { .. }) && !applied.contains_key(&request.op) {
-            let message = format!("request {} was reported as applied, but never was", request.op);
+            let message =
+                format!("request {} was reported as applied, but is not in the log of the store", request.op);
             return Err(Finding::new(message, [request.invoked].into_iter().chain(request.answered)));
         }
     }
     Ok(())
 }
 
-/// K6: a request is applied at most once, however often it is sent.
+/// This holds however often the request is sent.
 pub(super) const K6_APPLIED_ONCE: Invariant = Invariant {
     id: "K6",
-    sentence: "no request is applied twice: not in the store's log, and no value is read with two different revisions",
+    sentence: "no request is applied twice: not in the store's log, and no value is read with two \
+               different revisions",
     guarantees: "G1",
     judge: applied_once,
 };
@@ -355,12 +367,12 @@ fn applied_once(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 /// The length of a value that every backend stores.
 const GUARANTEED_VALUE_BYTES: u64 = 64 * 1024;
 
-/// K7: what is beyond a limit is refused before it is sent.
-///
-/// A history tells of the length of values only; the limits of names and of operations per transaction are cases of the suite.
+/// A history records only the length of values. Cases of the suite check the limits on names and on
+/// operations per transaction.
 pub(super) const K7_LIMITS: Invariant = Invariant {
     id: "K7",
-    sentence: "a value beyond the limit is refused, one within the contract's is not, and what was refused has no effect",
+    sentence: "a value beyond the limit is refused, one within the contract's is not, and what was \
+               refused has no effect",
     guarantees: "G10, G11",
     judge: limits,
 };
@@ -388,7 +400,7 @@ fn limits(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// Where a refused request shows nevertheless: in the log, or by its value.
+/// A record that shows an effect of a refused request: a commit in the log, or a read of its value.
 fn effect(index: &Index<'_>, op: u64) -> Option<Mark> {
     let refused = index.requests.find(op)?;
     let commit = index.log.commits.iter().find(|commit| commit.op == Some(op)).map(|commit| commit.mark);

@@ -1,21 +1,22 @@
-//! What a checker found.
+//! The findings of the checkers.
 
 use std::fmt;
 
 use super::index::Mark;
 use crate::history::Record;
 
-/// An invariant does not hold, or could not be decided, which counts as much.
+/// An invariant does not hold, or could not be decided. Both count as a failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Violation {
     /// The id of the invariant, such as `"L3"`.
     pub id: &'static str,
-    /// What is wrong, in one sentence.
+    /// The problem, in one sentence.
     pub message: String,
-    /// The search for a proof of innocence ran out of steps. The history is too long, or too concurrent, to be judged.
+    /// The search for a linearization ran out of steps. The history is too long or too concurrent
+    /// to be judged.
     pub undecided: bool,
-    /// The records that show it, with their positions in the history.
+    /// The records that show the problem, with their positions in the history.
     pub records: Vec<(usize, Record)>,
 }
 
@@ -31,7 +32,7 @@ impl fmt::Display for Violation {
 
 impl std::error::Error for Violation {}
 
-/// What a checker knows of a violation; the registry adds the rest.
+/// A violation as a checker reports it. The registry adds the id and copies the records.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
     message: String,
@@ -40,7 +41,7 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
-    /// `message`, shown by these records.
+    /// A violation that these records show.
     pub(crate) fn new(message: impl Into<String>, records: impl IntoIterator<Item = Mark>) -> Self {
         let mut records: Vec<usize> = records.into_iter().map(|mark| mark.record).collect();
         records.sort_unstable();
@@ -48,7 +49,7 @@ impl Finding {
         Self { message: message.into(), undecided: false, records }
     }
 
-    /// Whether it holds could not be decided.
+    /// The checker could not decide whether the invariant holds.
     pub(crate) fn undecided(message: impl Into<String>) -> Self {
         Self { message: message.into(), undecided: true, records: Vec::new() }
     }

@@ -1,4 +1,6 @@
-//! The invariants of watches.
+//! The invariants of watches, V1 and V3.
+//!
+//! Both share one replay, which compares the items of each watch with the log of the store.
 
 use super::Invariant;
 use super::bounds::Bounds;
@@ -6,13 +8,14 @@ use super::index::{Index, KeyStates, Mark, Watch};
 use super::violation::Finding;
 use crate::history::{Change, Item};
 
-/// V1: a watch is complete.
-///
-/// Every committed state is delivered, or covered by a later state of the same entry or by a snapshot; what is shown was committed, with its
-/// `created`, so that a re-creation is never hidden. Needs the store's own log, but for the rule that changes follow a snapshot.
+/// A watch delivers every committed state, or covers it by a later state of the entry or by a
+/// snapshot. Each delivered state must match a commit, including its `created`, so a watch cannot
+/// hide that an entry was created again. Without the log of the store, this only checks that
+/// changes follow a snapshot.
 pub(super) const V1_NOTHING_MISSED: Invariant = Invariant {
     id: "V1",
-    sentence: "a watch shows committed states only and misses none silently: what its revision covers was told, or a later state was, and a gap ends with a snapshot",
+    sentence: "a watch shows committed states only and misses none silently: what its revision covers \
+               was told, or a later state was, and a gap ends with a snapshot",
     guarantees: "G30, G31, G32, G33",
     judge: nothing_missed,
 };
@@ -21,10 +24,11 @@ fn nothing_missed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     findings(index, bounds).missed.clone().map_or(Ok(()), Err)
 }
 
-/// V3: a watch is resumed without going back, whatever gap there was.
+/// This also holds when a watch resumes after a gap.
 pub(super) const V3_NEVER_BACK: Invariant = Invariant {
     id: "V3",
-    sentence: "a watch never goes back, neither in its revision nor in the state of an entry, and does not begin before what its session had seen",
+    sentence: "a watch never goes back, neither in its revision nor in the state of an entry, and does \
+               not begin before what its session had seen",
     guarantees: "G33, G34",
     judge: never_back,
 };
@@ -36,19 +40,19 @@ fn never_back(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 /// The first finding of each kind.
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
-    /// Something was missed, or made up.
+    /// A watch missed a state, or showed one that was never committed.
     missed: Option<Finding>,
-    /// Something went back.
+    /// A watch went back to an older revision or state.
     went_back: Option<Finding>,
 }
 
-/// What is wrong with one item.
+/// The problem with one item of a watch.
 enum Wrong {
     Missed(String),
     WentBack(String),
 }
 
-/// The findings of all watches of a history, made once.
+/// Replays all watches of a history, once, and returns the findings.
 fn findings<'i>(index: &'i Index<'_>, bounds: &Bounds) -> &'i Findings {
     index.replay.get_or_init(|| {
         let mut findings = Findings::default();
@@ -75,9 +79,9 @@ fn findings<'i>(index: &'i Index<'_>, bounds: &Bounds) -> &'i Findings {
 struct Replay<'i, 'a> {
     index: &'i Index<'a>,
     watch: &'i Watch<'a>,
-    /// Per key of the collection: which of its states the watch shows.
+    /// For each key of the collection, the state that the watch shows.
     view: Vec<usize>,
-    /// Per key of the collection: the oldest of its states that the watch may show.
+    /// For each key of the collection, the oldest state that the watch may show.
     due: Vec<usize>,
     /// How many changes of the collection `due` contains.
     counted: usize,
@@ -111,7 +115,8 @@ impl<'i, 'a> Replay<'i, 'a> {
                 if !self.has_begun && *revision < self.watch.seen {
                     let seen = self.watch.seen;
                     return Err(Wrong::WentBack(format!(
-                        "{} begins at revision {revision}, before revision {seen}, which its session had seen",
+                        "{} begins at revision {revision}, before revision {seen}, which its session \
+                         had seen",
                         self.title()
                     )));
                 }
@@ -142,7 +147,7 @@ impl<'i, 'a> Replay<'i, 'a> {
         )
     }
 
-    /// The watch claims to be not older than `revision`.
+    /// Notes that the watch claims to be at least as new as `revision`.
     fn advance(&mut self, revision: u64) -> Result<(), Wrong> {
         if revision < self.revision {
             return Err(Wrong::WentBack(format!(
@@ -227,7 +232,7 @@ impl<'i, 'a> Replay<'i, 'a> {
             return Ok(());
         }
         Err(Wrong::Missed(format!(
-            "{} is at revision {} and never told what became of {:?} in revision {}",
+            "{} is at revision {} and has not delivered the change of {:?} in revision {}",
             self.title(),
             self.revision,
             states.key.name,
@@ -235,13 +240,16 @@ impl<'i, 'a> Replay<'i, 'a> {
         )))
     }
 
-    /// Takes a delivered state into the view; its place among the keys of the collection.
+    /// Adds a delivered state to the view. Returns the position of its key in the collection.
     fn show(&mut self, mark: Mark, change: &Change) -> Result<usize, Wrong> {
         let key = change.key();
         let known = self.index.log.find_key(key).filter(|_| key.collection == self.watch.collection);
         let Some(states) = known.filter(|_| self.is_target(&key.name)).map(|key| &self.index.log.keys[key])
         else {
-            return Err(Wrong::Missed(format!("{} showed {key:?}, which was never there", self.title())));
+            return Err(Wrong::Missed(format!(
+                "{} showed {key:?}, which never existed among the watched entries",
+                self.title()
+            )));
         };
         let is_it = |number: &usize| {
             let state = &states.states[*number];
@@ -252,7 +260,7 @@ impl<'i, 'a> Replay<'i, 'a> {
             same && state.mark.at <= mark.at
         };
         let (view, due) = (self.view[states.position], self.due[states.position]);
-        // After a roll-back the same state can be there twice.
+        // After a rollback, a key can have the same state twice.
         let found = (view.max(due)..states.states.len())
             .find(is_it)
             .or_else(|| (view..states.states.len()).find(is_it));
@@ -270,7 +278,7 @@ impl<'i, 'a> Replay<'i, 'a> {
         Ok(states.position)
     }
 
-    /// In a calm run, a watch that says that it is current knows within the bound what was committed.
+    /// In a calm run, a watch that is not interrupted delivers each commit within the bound.
     fn behind_at_the_end(&self, bounds: &Bounds) -> Option<Finding> {
         let index = self.index;
         let calm = index.cluster.calm()?;
@@ -286,7 +294,7 @@ impl<'i, 'a> Replay<'i, 'a> {
             let view = self.view[states.position];
             (view < newest && !is_absent_twice(states, view, newest)).then(|| {
                 let message = format!(
-                    "{} was not told in the end what became of {:?} in revision {}",
+                    "{} had not delivered the change of {:?} in revision {} by the end of the run",
                     self.title(),
                     states.key.name,
                     states.states[newest].revision
@@ -297,7 +305,8 @@ impl<'i, 'a> Replay<'i, 'a> {
     }
 }
 
-/// Whether the entry came and went between two states: nothing has to be told of it.
+/// Whether the entry is absent in both states. A watch need not report an entry that came and went
+/// in between.
 fn is_absent_twice(states: &KeyStates<'_>, view: usize, due: usize) -> bool {
     view < due && states.states[view].present.is_none() && states.states[due].present.is_none()
 }

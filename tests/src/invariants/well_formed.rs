@@ -5,10 +5,11 @@ use super::bounds::Bounds;
 use super::index::Index;
 use super::violation::Finding;
 
-/// H1: the history itself makes sense. Judged first: a checker that is fed nonsense may pass for the wrong reason.
+/// This comes first, because a checker may pass a malformed history for the wrong reason.
 pub(super) const H1_WELL_FORMED: Invariant = Invariant {
     id: "H1",
-    sentence: "every record names calls, grants, watches, requests and faults that the history knows, and no number is used twice",
+    sentence: "every record names calls, grants, watches, requests and faults that the history knows, \
+               and no number is used twice",
     guarantees: "the recorder's",
     judge: well_formed,
 };

@@ -1,4 +1,7 @@
-//! The invariants of work-sets.
+//! The invariants of work-sets, W1 to W6.
+//!
+//! A claim is a grant, so the shared [`rules`] apply to it. The other checks compare the states of
+//! each item in the store with the answers that callers received.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +11,10 @@ use super::violation::Finding;
 use super::{Invariant, rules};
 use crate::history::{Recipe, Settlement, Stage, Verdict};
 
-/// W1: an item is completed once, by whoever has claimed it last.
 pub(super) const W1_COMPLETED_ONCE: Invariant = Invariant {
     id: "W1",
-    sentence: "an item is completed only under the claim that it is in, what is done is not claimed, changed or completed again until it is forgotten, and of its completions one is accepted",
+    sentence: "an item is completed only under the claim that it is in, what is done is not claimed, \
+               changed or completed again until it is forgotten, and of its completions one is accepted",
     guarantees: "G190, G194, G202",
     judge: completed_once,
 };
@@ -23,7 +26,7 @@ fn completed_once(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 
 fn done_under_its_claim(item: &Item<'_>) -> Result<(), Finding> {
     for (before, after) in item.steps() {
-        // What the store itself changes is an administrator's, or what it forgot.
+        // A change without a session comes from an administrator or a rollback.
         let Some(session) = after.session else { continue };
         let was = before.map_or(Stage::Gone, |before| before.stage);
         let claimed_by_it = before.is_some_and(|before| {
@@ -31,7 +34,7 @@ fn done_under_its_claim(item: &Item<'_>) -> Result<(), Finding> {
         });
         let what = match (was, after.stage) {
             (_, Stage::Done) if !claimed_by_it => "completed by",
-            (Stage::Done, Stage::Claimed | Stage::Dead) => "taken up again by",
+            (Stage::Done, Stage::Claimed | Stage::Dead) => "claimed or buried by",
             _ => continue,
         };
         let message = format!("item {:?} was {what} session {session:?} when it was {was:?}", item.name);
@@ -45,7 +48,7 @@ fn done_under_its_claim(item: &Item<'_>) -> Result<(), Finding> {
     Ok(())
 }
 
-/// Where the store records nothing, what the workers were told has to do.
+/// If the store recorded no states of an item, this checks the answers that its workers received.
 fn accepted_once(index: &Index<'_>) -> Result<(), Finding> {
     let mut accepted: Vec<(&str, u64, Mark)> = Vec::new();
     for settling in &index.items.settlings {
@@ -73,10 +76,11 @@ fn accepted_once(index: &Index<'_>) -> Result<(), Finding> {
     Ok(())
 }
 
-/// W2: what is added stays until it has been done for as long as that is remembered, or somebody wants it to be forgotten.
 pub(super) const W2_NOTHING_IS_LOST: Invariant = Invariant {
     id: "W2",
-    sentence: "an item that is new to the process that added it was begun once for it, and it is there, done within the retention or not done, until it has been done for that long or a caller asked to forget it",
+    sentence: "an item that is new to the process that added it was begun once for it, and it is \
+               there, done within the retention or not done, until it has been done for that long or a \
+               caller asked to forget it",
     guarantees: "G191, G202",
     judge: nothing_is_lost,
 };
@@ -89,7 +93,7 @@ fn nothing_is_lost(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// Whoever was told that an item is new has begun it, and nobody else was told so.
+/// Each answer that reports an item as new has a commit of its own that added the item.
 fn begun_once(item: &Item<'_>) -> Result<(), Finding> {
     let is_begun = |before: Option<&ItemState<'_>>, after: &ItemState<'_>| {
         let was = before.map_or(Stage::Gone, |before| before.stage);
@@ -106,7 +110,7 @@ fn begun_once(item: &Item<'_>) -> Result<(), Finding> {
         let before = begun.iter().filter(|begun| begun.record < mark.record).count();
         if before <= told {
             let message = format!(
-                "item {:?} was new for the {}. time, but it was begun {before} times until then",
+                "item {:?} was reported as new {} times, but had been added only {before} times",
                 item.name,
                 told + 1
             );
@@ -123,7 +127,8 @@ fn kept(index: &Index<'_>, item: &Item<'_>, bounds: &Bounds) -> Result<(), Findi
         let Some(before) = before else { continue };
         let between = before.mark.record..=after.mark.record;
         if rollbacks.iter().any(|mark| between.contains(&mark.record)) {
-            // Whoever had removed it cannot know whether it is, and does so again.
+            // After a rollback, the caller cannot know whether its removal survived, so it repeats
+            // it.
             removed = 0;
         }
         if after.session.is_none() {
@@ -146,7 +151,7 @@ fn kept(index: &Index<'_>, item: &Item<'_>, bounds: &Bounds) -> Result<(), Findi
             continue;
         }
         let message = format!(
-            "item {:?} was {:?}, and then {:?}, though nobody asked to forget it",
+            "item {:?} was {:?}, and then {:?}, though no caller removed it and no retention had ended",
             item.name, before.stage, after.stage
         );
         return Err(Finding::new(message, [before.mark, after.mark]));
@@ -154,7 +159,10 @@ fn kept(index: &Index<'_>, item: &Item<'_>, bounds: &Bounds) -> Result<(), Findi
     Ok(())
 }
 
-/// From when on an item counts as completed: since its worker said so, by the clock of whom. The store may have heard of it later, and after it went back once more.
+/// The instant from which an item counts as completed.
+///
+/// Retention counts on the worker's clock, from its request to complete the item. The store may
+/// apply that request later, and once more after a rollback.
 fn done_at(index: &Index<'_>, item: &Item<'_>, done: &ItemState<'_>) -> u64 {
     let is_it = |state: &ItemState<'_>| state.stage == Stage::Done && state.revision == done.revision;
     let first = item.steps().find(|(_, state)| is_it(state));
@@ -171,10 +179,11 @@ fn done_at(index: &Index<'_>, item: &Item<'_>, done: &ItemState<'_>) -> u64 {
     said.map_or(stored.at, |settling| settling.asked.at)
 }
 
-/// W3: at most one claim of an item, by its own deadline, at every instant, with ever larger tokens.
 pub(super) const W3_ONE_CLAIMER: Invariant = Invariant {
     id: "W3",
-    sentence: "at every instant at most one worker believes in its claim of an item, with a larger token and a later attempt than every earlier one; an item is claimed only when it is ready and its time has come, and no worker takes it back while its holder believes in it",
+    sentence: "at every instant at most one worker believes in its claim of an item, with a larger \
+               token and a later attempt than every earlier one; an item is claimed only when it is \
+               ready and its time has come, and no worker takes it back while its holder believes in it",
     guarantees: "R1, R2, R3, G192, G193, G196",
     judge: one_claimer,
 };
@@ -192,7 +201,7 @@ fn one_claimer(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     index.items.items.iter().try_for_each(|item| not_taken_from_its_holder(index, item))
 }
 
-/// Unless an item is begun anew, or the store forgets, each claim is a later attempt.
+/// Each claim is a later attempt, unless the item was added again or the store rolled back.
 fn attempts_grow(index: &Index<'_>) -> Result<(), Finding> {
     let mut latest: BTreeMap<&str, (u64, u64, Mark)> = BTreeMap::new();
     let mut attempts: Vec<_> = index.items.attempts.iter().collect();
@@ -212,7 +221,7 @@ fn attempts_grow(index: &Index<'_>) -> Result<(), Finding> {
     Ok(())
 }
 
-/// Whether an item was begun anew between two claims, or may have been.
+/// Whether the item may have been added again between two claims.
 fn was_added_again(index: &Index<'_>, name: &str, tokens: [u64; 2], marks: [Mark; 2]) -> bool {
     let Some(item) = index.items.find(name) else { return !index.log.rollbacks.is_empty() };
     let between = |mark: &Mark| (marks[0].record..marks[1].record).contains(&mark.record);
@@ -229,7 +238,7 @@ fn claimed_in_its_time(item: &Item<'_>, bounds: &Bounds) -> Result<(), Finding> 
         let Some(session) = after.session else { continue };
         let what = match before.map_or(Stage::Gone, |before| before.stage) {
             Stage::Ready { from } if from <= after.mark.at.saturating_add(bounds.wall_clocks) => continue,
-            Stage::Ready { from } => format!("before its time, which is {from}"),
+            Stage::Ready { from } => format!("before it was due at {from}"),
             stage => format!("when it was {stage:?}"),
         };
         let message = format!("item {:?} was claimed by session {session:?} {what}", item.name);
@@ -239,14 +248,14 @@ fn claimed_in_its_time(item: &Item<'_>, bounds: &Bounds) -> Result<(), Finding> 
     Ok(())
 }
 
-/// What somebody has claimed and believes in is not made anything else by others.
+/// No other session changes an item while its claim is valid.
 fn not_taken_from_its_holder(index: &Index<'_>, item: &Item<'_>) -> Result<(), Finding> {
     let Some(object) = rules::objects(index, Recipe::Claim).find(|object| object.name == item.name) else {
         return Ok(());
     };
     for (before, after) in item.steps() {
         let Some(before) = before.filter(|before| before.stage == Stage::Claimed) else { continue };
-        // Whoever wants it forgotten tells its holder no sooner than when it asks.
+        // A removal is allowed, because the holder only learns of it when it settles the claim.
         let by_other = after.session.is_some() && after.session != item.claimant(before.revision);
         if !by_other || after.stage == Stage::Gone {
             continue;
@@ -257,7 +266,7 @@ fn not_taken_from_its_holder(index: &Index<'_>, item: &Item<'_>) -> Result<(), F
             .find(|grant| grant.granted.at <= after.mark.at && grant.until > after.mark.at);
         if let Some(grant) = believed {
             let message = format!(
-                "item {:?} was taken from {}, which believed in token {} until {}",
+                "item {:?} was taken from {}, whose claim with token {} was valid until {}",
                 item.name,
                 index.process_name(grant.process),
                 grant.token,
@@ -269,10 +278,11 @@ fn not_taken_from_its_holder(index: &Index<'_>, item: &Item<'_>) -> Result<(), F
     Ok(())
 }
 
-/// W4: what the holder of a claim is told is what the store has.
 pub(super) const W4_ANSWERS_ARE_TRUE: Invariant = Invariant {
     id: "W4",
-    sentence: "a settlement that was applied changed the item from the very claim to what it says, one that is stale or failed did not complete it, and a result that another worker stored is that of the claim it names",
+    sentence: "a settlement that was applied changed the item from the very claim to what it says, one \
+               that is stale or failed did not complete it, and a result that another worker stored is \
+               that of the claim it names",
     guarantees: "G190, G193, G194",
     judge: answers_are_true,
 };
@@ -306,7 +316,7 @@ fn answers_are_true(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// What is wrong with an answer, if anything is.
+/// How the answer to a settlement contradicts the store, if it does.
 fn wrong_answer(index: &Index<'_>, item: &Item<'_>, settling: &Settling) -> Option<&'static str> {
     let token = index.holding.grants[settling.grant].token;
     let (answer, mark) = settling.answer?;
@@ -324,27 +334,28 @@ fn wrong_answer(index: &Index<'_>, item: &Item<'_>, settling: &Settling) -> Opti
             (!stood(item, token, settling.asked.at, mark.at)).then_some("was applied when the claim was over")
         }
         (Settlement::Applied, verdict) => (!became(token, &|stage| leads_to(verdict, stage)))
-            .then_some("was applied, but the item did not change so"),
+            .then_some("was reported as applied, but the item did not change accordingly"),
         (Settlement::Done { token }, _) => (!became(token, &|stage| stage == Stage::Done))
-            .then_some("was told of a result that no claim stored"),
+            .then_some("was answered with a result that the named claim did not store"),
         (Settlement::Stale | Settlement::Failed, Verdict::Complete) => {
             let went_back = |from: usize| {
                 let mut states = item.states.iter().filter(|state| state.session.is_none());
                 states.any(|state| (from..mark.record).contains(&state.mark.record))
             };
-            // What the store forgot before the answer was not there any more when it was looked for.
+            // If a rollback undid the completion before the answer, the refusal is correct.
             let is_done = steps_of(token).any(|after| {
                 let record = after.mark.record;
                 after.stage == Stage::Done && !went_back(record) && !is_asked_again(index, settling, record)
             });
             (is_done && !went_back(settling.asked.record) && always_refused(index, settling.grant))
-                .then_some("was refused, but it was applied")
+                .then_some("was reported as refused, but the store applied it")
         }
         _ => None,
     }
 }
 
-/// Whether the same completion was asked for again after its answer, and that was under way at `record`: what was done then is judged by the answer to that.
+/// Whether a later request to complete the same claim was under way at `record`. A completion at
+/// that point is judged by the answer to the later request.
 fn is_asked_again(index: &Index<'_>, settling: &Settling, record: usize) -> bool {
     let answered = settling.answer.map_or(usize::MAX, |(_, mark)| mark.record);
     index.items.settlings.iter().any(|other| {
@@ -376,7 +387,7 @@ fn leads_to(verdict: Verdict, stage: Stage) -> bool {
     }
 }
 
-/// Whether the item was in the claim `token` at some instant of the span.
+/// Whether the claim with `token` held the item at some instant from `from` to `to`.
 fn stood(item: &Item<'_>, token: u64, from: u64, to: u64) -> bool {
     item.states.iter().enumerate().any(|(at, state)| {
         let until = item.states.get(at + 1).map_or(u64::MAX, |next| next.mark.at);
@@ -384,10 +395,10 @@ fn stood(item: &Item<'_>, token: u64, from: u64, to: u64) -> bool {
     })
 }
 
-/// W5: what a worker has given up, or lost, it does not believe in again, and it is told of what it loses.
 pub(super) const W5_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
     id: "W5",
-    sentence: "a claim that was settled or lost is not believed in again, none is given to a caller that had gone or twice to one, and a loss is noticed within the bound",
+    sentence: "a claim that was settled or lost is not believed in again, none is given to a caller \
+               that had gone or twice to one, and a loss is noticed within the bound",
     guarantees: "R1, R2, R4, G199",
     judge: given_up_for_good,
 };
@@ -399,10 +410,10 @@ fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
     rules::losses_are_noticed(index, bounds, Recipe::Claim)
 }
 
-/// W6: nothing that could be worked on stays where it is while a healthy worker wants something to do.
 pub(super) const W6_TAKEN_UP_AGAIN: Invariant = Invariant {
     id: "W6",
-    sentence: "after the last disturbance an item whose time has come, or whose claim no worker believes in any more, is taken up within the bound, if a healthy worker wants items",
+    sentence: "after the last disturbance an item whose time has come, or whose claim no worker \
+               believes in any more, is taken up within the bound, if a healthy worker wants items",
     guarantees: "R7, R9, G192, G195, G196, G200",
     judge: taken_up_again,
 };
@@ -426,7 +437,8 @@ fn taken_up_again(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-/// From when on an item in this state is there for others; `None`: not at all.
+/// The instant from which an item in this state is available to other workers, or `None` if it
+/// never is.
 fn waits_from(
     index: &Index<'_>,
     bounds: &Bounds,

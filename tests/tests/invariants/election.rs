@@ -22,7 +22,8 @@ const E1: Table = Table {
         ("a crash ends the term", "10 a stand 1; 10 a won 1 5; 20 a crash; 20 b lead 1 6 30"),
         (
             "the next is elected at the deadline of a cut leader",
-            "10 a stand 1; 10 a won 1 5; 15 n fault 1 cut a; 10 a until 1 90; 90 a end 1 expired; 90 a told 1; 90 b lead 1 6 99",
+            "10 a stand 1; 10 a won 1 5; 15 n fault 1 cut a; 10 a until 1 90; 90 a end 1 expired; \
+             90 a told 1; 90 b lead 1 6 99",
         ),
         ("two elections", "10 a stand 1 x; 11 a won 1 5 1 x; 11 b stand 1 y; 12 b won 1 6 1 y"),
         ("a leader and a holder", "10 a lead 1 5 50; 20 b hold 1 6 40"),
@@ -100,7 +101,8 @@ const E2: Table = Table {
         ("much later", "10 a lead 1 5 20; 90000 b lead 1 5 90001"),
         (
             "in the second election only",
-            "10 a stand 1 x; 11 a won 1 5 1 x; 11 b stand 1 y; 12 b won 1 6 1 y; 13 b end 1 released; 14 c stand 1 y; 15 c won 1 6 1 y",
+            "10 a stand 1 x; 11 a won 1 5 1 x; 11 b stand 1 y; 12 b won 1 6 1 y; 13 b end 1 released; \
+             14 c stand 1 y; 15 c won 1 6 1 y",
         ),
         (
             "told too late of a term that another has",
@@ -125,7 +127,8 @@ const E3: Table = Table {
         ("stands again, and leads again", "10 a lead 1 5 20; 20 a lead 2 6 40"),
         (
             "stands again while the resignation is under way",
-            "10 a stand 1; 10 a won 1 5; 20 a end 1 released; 21 a stand 2; 30 a released 1; 31 a won 2 6; 40 a end 2 released",
+            "10 a stand 1; 10 a won 1 5; 20 a end 1 released; 21 a stand 2; 30 a released 1; \
+             31 a won 2 6; 40 a end 2 released",
         ),
         ("told of the loss after the resignation", "10 a lead 1 5 20; 21 a told 1"),
         (
@@ -173,7 +176,8 @@ const E3: Table = Table {
         ),
         (
             "won twice with one term",
-            "10 a stand 1; 10 a won 1 5; 20 a end 1 released; 20 a released 1; 30 a won 1 5 2; 40 a end 2 released",
+            "10 a stand 1; 10 a won 1 5; 20 a end 1 released; 20 a released 1; 30 a won 1 5 2; \
+             40 a end 2 released",
         ),
         (
             "renewed long after the resignation, which was never answered",
@@ -263,7 +267,8 @@ const E5: Table = Table {
         ("resigned", "10 a lead 1 5 20; 900 n idle"),
         (
             "cut off, told at the deadline",
-            "10 a stand 1; 10 a won 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; 100 a told 1; 900 n idle",
+            "10 a stand 1; 10 a won 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; \
+             100 a told 1; 900 n idle",
         ),
         (
             "told just in time",
@@ -275,7 +280,8 @@ const E5: Table = Table {
         ),
         (
             "frozen over the deadline",
-            "10 a stand 1; 10 a won 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; 700 a thaw; 740 a told 1; 900 n idle",
+            "10 a stand 1; 10 a won 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; \
+             700 a thaw; 740 a told 1; 900 n idle",
         ),
         ("crashed", "10 a stand 1; 10 a won 1 5; 10 a until 1 100; 90 a crash; 900 n idle"),
         (
@@ -295,7 +301,8 @@ const E5: Table = Table {
     bad: &[
         (
             "cut off, and never told",
-            "10 a stand 1; 10 a won 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; 900 n idle",
+            "10 a stand 1; 10 a won 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; \
+             900 n idle",
         ),
         (
             "told too late",
@@ -312,7 +319,8 @@ const E5: Table = Table {
         ),
         (
             "thawed, and not told",
-            "10 a stand 1; 10 a won 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; 700 a thaw; 760 a told 1; 900 n idle",
+            "10 a stand 1; 10 a won 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; \
+             700 a thaw; 760 a told 1; 900 n idle",
         ),
         (
             "resigned much too late",
@@ -379,7 +387,8 @@ const E6: Table = Table {
         ("elected in an outage that does not end", "30 n fault 1 outage store; 35 a stand 1; 9000 a won 1 5"),
         (
             "in the second outage",
-            "10 n fault 1 outage store; 20 n heal 1; 30 n fault 2 outage store; 35 a stand 1; 36 a won 1 5; 40 n heal 2",
+            "10 n fault 1 outage store; 20 n heal 1; 30 n fault 2 outage store; 35 a stand 1; \
+             36 a won 1 5; 40 n heal 2",
         ),
     ],
 };
@@ -406,19 +415,27 @@ const E7: Table = Table {
         ("the restarted node is elected", "10 a stand 1; 20 a crash; 30 a/2 start; 2100 a/2 lead 1 5 2200"),
         (
             "candidate and record go when it resigns",
-            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/candidates/x:5:5:s; 12 s commit 6 s - +election/e/record/leader:6:6:s; 13 a won 1 6; 20 a end 1 released; 25 s commit 7 s - -election/e/candidates/x:5 -election/e/record/leader:6; 26 a released 1; 9000 n idle",
+            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/candidates/x:5:5:s; \
+             12 s commit 6 s - +election/e/record/leader:6:6:s; 13 a won 1 6; 20 a end 1 released; \
+             25 s commit 7 s - -election/e/candidates/x:5 -election/e/record/leader:6; 26 a released 1; \
+             9000 n idle",
         ),
         (
             "a leader entry that nobody was told of is deleted",
-            "1 a open s 1000; 10 a stand 1; 20 a quit 1; 300 s commit 5 s - +election/e/record/leader:5:5:s; 700 s commit 6 s - -election/e/record/leader:5; 9000 n idle",
+            "1 a open s 1000; 10 a stand 1; 20 a quit 1; \
+             300 s commit 5 s - +election/e/record/leader:5:5:s; \
+             700 s commit 6 s - -election/e/record/leader:5; 9000 n idle",
         ),
         (
             "a crashed leader's entries go with its session",
-            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/record/leader:5:5:s; 12 a won 1 5; 20 a crash; 1950 s over s expired; 1950 s commit 6 - - -election/e/record/leader:5; 9000 n idle",
+            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/record/leader:5:5:s; \
+             12 a won 1 5; 20 a crash; 1950 s over s expired; \
+             1950 s commit 6 - - -election/e/record/leader:5; 9000 n idle",
         ),
         (
             "the tenure is persistent",
-            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/record/tenure:5:5; 12 a quit 1; 9000 s left election/e/record/tenure - dead",
+            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/record/tenure:5:5; \
+             12 a quit 1; 9000 s left election/e/record/tenure - dead",
         ),
         (
             "a standing candidate is left",
@@ -448,19 +465,23 @@ const E7: Table = Table {
         ),
         (
             "a candidate stays",
-            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/candidates/x:5:5:s; 20 a withdraw 1; 9000 n idle",
+            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/candidates/x:5:5:s; \
+             20 a withdraw 1; 9000 n idle",
         ),
         (
             "a ghost leads: the grant lands after the campaign was dropped",
-            "1 a open s 1000; 10 a stand 1; 20 a quit 1; 30 s commit 5 s - +election/e/record/leader:5:5:s; 9000 n idle",
+            "1 a open s 1000; 10 a stand 1; 20 a quit 1; \
+             30 s commit 5 s - +election/e/record/leader:5:5:s; 9000 n idle",
         ),
         (
             "a record stays after the resignation",
-            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/record/leader:5:5:s; 12 a won 1 5; 20 a end 1 released; 9000 n idle",
+            "1 a open s 1000; 10 a stand 1; 11 s commit 5 s - +election/e/record/leader:5:5:s; \
+             12 a won 1 5; 20 a end 1 released; 9000 n idle",
         ),
         (
             "a crashed node is elected by a late request",
-            "1 a open s 1000; 10 a stand 1; 20 a crash; 30 a/2 start; 3000 s commit 5 s - +election/e/record/leader:5:5:s; 9000 n idle",
+            "1 a open s 1000; 10 a stand 1; 20 a crash; 30 a/2 start; \
+             3000 s commit 5 s - +election/e/record/leader:5:5:s; 9000 n idle",
         ),
     ],
 };
@@ -477,12 +498,14 @@ const E8: Table = Table {
         ("it resigns", "1 n calm; 10 a lead 1 5 20000; 20001 b lead 1 6 40000"),
         (
             "it hands over",
-            "1 n calm; 10 a stand 1; 20 a won 1 5; 20000 a end 1 yielded; 20000 a told 1; 20001 b lead 1 6 40000",
+            "1 n calm; 10 a stand 1; 20 a won 1 5; 20000 a end 1 yielded; 20000 a told 1; \
+             20001 b lead 1 6 40000",
         ),
         ("lost in the safety phase", "10 a stand 1; 20 a won 1 5; 9000 a end 1 lost; 9000 a told 1"),
         (
             "lost before the bound has passed",
-            "10 a stand 1; 20 a won 1 5; 30 n calm; 4000 a end 1 expired; 4000 a told 1; 4001 b lead 1 6 40000",
+            "10 a stand 1; 20 a won 1 5; 30 n calm; 4000 a end 1 expired; 4000 a told 1; \
+             4001 b lead 1 6 40000",
         ),
         (
             "lost to a cut",
@@ -490,7 +513,8 @@ const E8: Table = Table {
         ),
         (
             "lost while frozen",
-            "1 n calm; 10 a stand 1; 20 a won 1 5; 9000 a freeze; 9900 a end 1 expired; 9950 a thaw; 9950 a told 1",
+            "1 n calm; 10 a stand 1; 20 a won 1 5; 9000 a freeze; 9900 a end 1 expired; 9950 a thaw; \
+             9950 a told 1",
         ),
         (
             "lost by a node that is broken for ever",
@@ -511,7 +535,8 @@ const E8: Table = Table {
         ("it is lost for nothing", "1 n calm; 10 a stand 1; 20 a won 1 5; 9000 a end 1 lost; 9000 a told 1"),
         (
             "after a fault that was healed long ago",
-            "1 n fault 1 cut a; 2 n heal 1; 3 n calm; 10 a stand 1; 20 a won 1 5; 9000 a end 1 expired; 9000 a told 1",
+            "1 n fault 1 cut a; 2 n heal 1; 3 n calm; 10 a stand 1; 20 a won 1 5; \
+             9000 a end 1 expired; 9000 a told 1",
         ),
         (
             "another node is broken",
@@ -519,11 +544,13 @@ const E8: Table = Table {
         ),
         (
             "again and again",
-            "1 n calm; 9000 a stand 1; 9000 a won 1 5; 9100 a end 1 lost; 9100 a told 1; 9200 b stand 1; 9200 b won 1 6; 9300 b end 1 lost; 9300 b told 1",
+            "1 n calm; 9000 a stand 1; 9000 a won 1 5; 9100 a end 1 lost; 9100 a told 1; \
+             9200 b stand 1; 9200 b won 1 6; 9300 b end 1 lost; 9300 b told 1",
         ),
         (
             "to a newcomer that takes over",
-            "1 n calm; 10 a stand 1; 20 a won 1 5; 9000 b stand 1; 9001 a end 1 lost; 9001 a told 1; 9002 b won 1 6",
+            "1 n calm; 10 a stand 1; 20 a won 1 5; 9000 b stand 1; 9001 a end 1 lost; 9001 a told 1; \
+             9002 b won 1 6",
         ),
         (
             "after ten quiet minutes",
@@ -531,7 +558,8 @@ const E8: Table = Table {
         ),
         (
             "when a candidate withdraws",
-            "1 n calm; 10 a stand 1; 20 a won 1 5; 30 b stand 1; 9000 b withdraw 1; 9001 a end 1 lost; 9001 a told 1",
+            "1 n calm; 10 a stand 1; 20 a won 1 5; 30 b stand 1; 9000 b withdraw 1; 9001 a end 1 lost; \
+             9001 a told 1",
         ),
         (
             "the second leader",

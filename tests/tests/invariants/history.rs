@@ -1,4 +1,4 @@
-//! H1 and the files that histories are kept in.
+//! Tests of H1, of the order of records, and of histories as files.
 
 use ha_conformance::history::{Event, History, MalformedKind, Record};
 
@@ -61,7 +61,7 @@ const H1: Table = Table {
     ],
 };
 
-/// Every history of these tests.
+/// The histories that are written to a file and read back.
 fn everything() -> Vec<History> {
     let tables = [TABLES, lock::TABLES, election::TABLES, watch::TABLES, store::TABLES];
     let cases =

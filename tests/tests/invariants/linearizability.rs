@@ -1,4 +1,5 @@
-//! The search for a linearization: agreement with trying every order, the models, and the budget.
+//! Tests of the search for a linearization: it agrees with brute force, follows the models, and
+//! keeps its budget.
 
 use ha_conformance::history::{Action, Outcome, Version};
 use ha_conformance::invariants::linearizability::{
@@ -15,7 +16,7 @@ fn release(token: u64) -> MutexOperation {
     MutexOperation::Release { token }
 }
 
-/// A small generator of repeatable numbers: what matters is only that they vary.
+/// A small generator of repeatable numbers, which only need to vary.
 struct Numbers(u64);
 
 impl Numbers {
@@ -25,7 +26,7 @@ impl Numbers {
     }
 }
 
-/// Tries every order of every choice of the unknown operations.
+/// Tries every order, with every subset of the unknown operations.
 fn by_force<M: Model>(
     model: &M,
     state: &M::State,
@@ -61,7 +62,7 @@ fn agrees<M: Model>(model: &M, history: &[Timed<M::Operation>]) -> bool {
     possible
 }
 
-/// A span of time for an operation, and whether its outcome is known.
+/// Gives an operation a random span, or an unknown outcome.
 fn timed<O>(numbers: &mut Numbers, operation: O) -> Timed<O> {
     let invoked = numbers.below(12);
     match numbers.below(5) {
@@ -130,7 +131,8 @@ fn the_search_agrees_with_trying_every_order_of_requests() {
 
 #[test]
 fn a_search_that_is_too_long_is_undecided_and_says_so() {
-    // Twelve creations at once of which none can be the one that is read: every order is as good as any other.
+    // Twelve creations run at once, and none wrote the value that is read. The search has to try
+    // every order.
     let mut history: Vec<_> = (0..24)
         .map(|value| {
             let operation = if value % 2 == 0 {
@@ -185,7 +187,8 @@ fn a_plain_mutex_asks_nothing_of_tokens() {
 
 #[test]
 fn a_crowd_of_waiters_costs_few_steps() {
-    // Twenty callers wait from the beginning on and are served one after the other: what makes naive searches explode.
+    // Twenty callers wait from the start and are served in turn. A naive search explodes on this
+    // history.
     let history: Vec<_> = (0..20)
         .flat_map(|turn| {
             let (granted, token) = (100 + turn * 10, turn + 1);

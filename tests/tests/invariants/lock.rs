@@ -28,12 +28,13 @@ const L1: Table = Table {
         ),
         (
             "a frozen waiter is told of a grant that is over, after a later one",
-            "10 a ask 1; 20 a freeze; 1500 b hold 1 9 1600; 1700 a thaw
-             1700 a got 1 5; 1700 a until 1 1020; 1700 a end 1 expired; 1710 a told 1",
+            "10 a ask 1; 20 a freeze; 1500 b hold 1 9 1600; 1700 a thaw; 1700 a got 1 5; \
+             1700 a until 1 1020; 1700 a end 1 expired; 1710 a told 1",
         ),
         (
             "grants in the order of neither question nor call number",
-            "1 a ask 2; 2 b ask 1; 3 c ask 3; 10 c got 3 5; 20 c end 3 released; 21 b got 1 6; 30 b end 1 released; 31 a got 2 7; 40 a end 2 released",
+            "1 a ask 2; 2 b ask 1; 3 c ask 3; 10 c got 3 5; 20 c end 3 released; 21 b got 1 6; \
+             30 b end 1 released; 31 a got 2 7; 40 a end 2 released",
         ),
         (
             "a store that fails over and goes on above",
@@ -61,7 +62,8 @@ const L1: Table = Table {
         ("a long time later", "10 a hold 1 5 20; 30 b hold 1 6 40; 900000 c hold 1 6 900010"),
         (
             "a grant that nobody believed in, with a token that another had",
-            "10 a ask 1; 20 a freeze; 1500 b hold 1 9 1600; 1700 a thaw; 1700 a got 1 9; 1700 a until 1 1020; 1700 a end 1 expired",
+            "10 a ask 1; 20 a freeze; 1500 b hold 1 9 1600; 1700 a thaw; 1700 a got 1 9; \
+             1700 a until 1 1020; 1700 a end 1 expired",
         ),
         (
             "a later grant has the token of one that nobody believed in",
@@ -126,19 +128,23 @@ const L3: Table = Table {
         ("a span of no length", "10 a hold 1 5 10; 10 b hold 1 6 40"),
         (
             "the next holder begins at the deadline",
-            "10 a ask 1; 10 a got 1 5; 90 a until 1 100; 100 a end 1 expired; 100 a told 1; 100 b hold 1 6 110",
+            "10 a ask 1; 10 a got 1 5; 90 a until 1 100; 100 a end 1 expired; 100 a told 1; \
+             100 b hold 1 6 110",
         ),
         (
             "a deadline is moved",
-            "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 50 a until 1 200; 200 a end 1 expired; 201 a told 1; 200 b hold 1 6 210",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 50 a until 1 200; 200 a end 1 expired; \
+             201 a told 1; 200 b hold 1 6 210",
         ),
         (
             "the end is written late, the deadline counts",
-            "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 100 a freeze; 150 b hold 1 6 160; 500 a thaw; 500 a end 1 expired; 510 a told 1",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 100 a freeze; 150 b hold 1 6 160; 500 a thaw; \
+             500 a end 1 expired; 510 a told 1",
         ),
         (
             "a frozen holder, and another after its deadline",
-            "10 a ask 1; 10 a got 1 5; 20 a freeze; 80 a until 1 80; 80 a end 1 expired; 90 b hold 1 6 95; 200 a thaw; 210 a told 1",
+            "10 a ask 1; 10 a got 1 5; 20 a freeze; 80 a until 1 80; 80 a end 1 expired; \
+             90 b hold 1 6 95; 200 a thaw; 210 a told 1",
         ),
         ("a crash ends the belief", "10 a ask 1; 10 a got 1 5; 20 a crash; 20 b hold 1 6 30"),
         (
@@ -179,7 +185,8 @@ const L3: Table = Table {
         ("another overlaps before the crash", "10 a ask 1; 10 a got 1 5; 19 b hold 1 6 40; 20 a crash"),
         (
             "the restarted node does not wait for the other",
-            "10 a hold 1 5 20; 30 b ask 1; 30 b got 1 6; 35 a crash; 40 a/2 start; 41 a/2 hold 1 7 50; 60 b end 1 released",
+            "10 a hold 1 5 20; 30 b ask 1; 30 b got 1 6; 35 a crash; 40 a/2 start; 41 a/2 hold 1 7 50; \
+             60 b end 1 released",
         ),
         ("with the same token", "10 a hold 1 5 20; 15 b hold 1 5 40"),
         ("at the same instant", "10 a hold 1 5 20; 10 b hold 1 6 20"),
@@ -217,11 +224,13 @@ const L4: Table = Table {
         ("the history ends before", "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 140 n idle"),
         (
             "frozen over the deadline",
-            "10 a ask 1; 10 a got 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; 700 a thaw; 750 a told 1; 900 n idle",
+            "10 a ask 1; 10 a got 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; \
+             700 a thaw; 750 a told 1; 900 n idle",
         ),
         (
             "frozen just after the deadline, and again",
-            "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 120 a freeze; 500 a thaw; 520 a freeze; 800 a thaw; 850 a told 1; 900 n idle",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 120 a freeze; 500 a thaw; 520 a freeze; \
+             800 a thaw; 850 a told 1; 900 n idle",
         ),
         (
             "still frozen at the end",
@@ -233,11 +242,13 @@ const L4: Table = Table {
         ),
         (
             "the deadline was moved",
-            "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 90 a until 1 800; 900 a told 1; 800 a end 1 expired; 840 a told 1",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 100; 90 a until 1 800; 900 a told 1; \
+             800 a end 1 expired; 840 a told 1",
         ),
         (
             "cut off is no excuse, and it was told",
-            "10 a ask 1; 10 a got 1 5; 20 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; 149 a told 1; 900 n idle",
+            "10 a ask 1; 10 a got 1 5; 20 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; \
+             149 a told 1; 900 n idle",
         ),
         ("told after the release as well", "10 a hold 1 5 20; 700 a told 1; 900 n idle"),
     ],
@@ -263,7 +274,8 @@ const L4: Table = Table {
         ),
         (
             "frozen, thawed, and not told",
-            "10 a ask 1; 10 a got 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; 700 a thaw; 751 a told 1; 900 n idle",
+            "10 a ask 1; 10 a got 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; \
+             700 a thaw; 751 a told 1; 900 n idle",
         ),
         (
             "frozen before, thawed in time",
@@ -296,11 +308,13 @@ const L5: Table = Table {
     good: &[
         (
             "overtaken by two places after all",
-            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 a got 1 7; 650 a end 1 released; 660 b hold 3 8 670",
+            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 a got 1 7; \
+             650 a end 1 released; 660 b hold 3 8 670",
         ),
         (
             "overtaken because it is broken for ever",
-            "0 n fault 1 slow a; 0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 b hold 3 7 650; 660 b hold 4 8 670",
+            "0 n fault 1 slow a; 0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 b hold 2 6 630; \
+             640 b hold 3 7 650; 660 b hold 4 8 670",
         ),
         (
             "served within the bound",
@@ -323,7 +337,8 @@ const L5: Table = Table {
         ("a node starts late", "0 n calm; 10 a ask 1; 6000 b start; 10900 a got 1 5"),
         (
             "nodes in any order, callers of a node in theirs",
-            "0 n calm; 10 a ask 1; 15 a ask 2; 20 b ask 1; 30 b got 1 5; 40 b end 1 released; 41 a got 1 6; 50 a end 1 released; 51 a got 2 7; 60 a end 2 released",
+            "0 n calm; 10 a ask 1; 15 a ask 2; 20 b ask 1; 30 b got 1 5; 40 b end 1 released; \
+             41 a got 1 6; 50 a end 1 released; 51 a got 2 7; 60 a end 2 released",
         ),
         (
             "a later caller is served, for the earlier gave up",
@@ -335,19 +350,23 @@ const L5: Table = Table {
         ),
         (
             "overtaken by the places that were in front",
-            "0 n calm; 1 a ask 1; 2 b ask 1; 3 b ask 2; 10 b got 1 5; 600 b end 1 released; 601 b got 2 6; 700 b end 2 released; 701 a got 1 7; 800 a end 1 released",
+            "0 n calm; 1 a ask 1; 2 b ask 1; 3 b ask 2; 10 b got 1 5; 600 b end 1 released; \
+             601 b got 2 6; 700 b end 2 released; 701 a got 1 7; 800 a end 1 released",
         ),
         (
             "overtaken by many nodes, once each",
-            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 c hold 1 6 630; 640 d hold 1 7 650; 660 e hold 1 8 670; 680 a got 1 9; 690 a end 1 released",
+            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 c hold 1 6 630; 640 d hold 1 7 650; \
+             660 e hold 1 8 670; 680 a got 1 9; 690 a end 1 released",
         ),
         (
             "overtaken while its session was a new one",
-            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 a open s 1000; 650 b hold 3 7 660; 680 a got 1 9; 690 a end 1 released",
+            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 a open s 1000; \
+             650 b hold 3 7 660; 680 a got 1 9; 690 a end 1 released",
         ),
         (
             "behind its own process' other callers",
-            "0 n calm; 1 a ask 1; 2 a ask 2; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 a got 1 7; 650 a end 1 released; 660 b hold 3 8 670; 680 a got 2 9; 690 a end 2 released",
+            "0 n calm; 1 a ask 1; 2 a ask 2; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 a got 1 7; \
+             650 a end 1 released; 660 b hold 3 8 670; 680 a got 2 9; 690 a end 2 released",
         ),
     ],
     bad: &[
@@ -367,7 +386,8 @@ const L5: Table = Table {
         ("another node stays broken", "5 n fault 1 cut b; 6 n calm; 10 a ask 1; 6000 n idle"),
         (
             "after the deadline of a frozen holder",
-            "10 b ask 1; 10 b got 1 5; 20 b freeze; 30 n calm; 30 a ask 1; 500 b until 1 500; 500 b end 1 expired; 6000 n idle",
+            "10 b ask 1; 10 b got 1 5; 20 b freeze; 30 n calm; 30 a ask 1; 500 b until 1 500; \
+             500 b end 1 expired; 6000 n idle",
         ),
         (
             "callers of one process out of order",
@@ -375,7 +395,8 @@ const L5: Table = Table {
         ),
         (
             "the youngest of three first",
-            "10 a ask 1; 20 a ask 2; 30 a ask 3; 40 a got 1 5; 50 a end 1 released; 51 a got 3 6; 60 a end 3 released; 61 a got 2 7",
+            "10 a ask 1; 20 a ask 2; 30 a ask 3; 40 a got 1 5; 50 a end 1 released; 51 a got 3 6; \
+             60 a end 3 released; 61 a got 2 7",
         ),
         (
             "out of order while others wait as well",
@@ -383,11 +404,13 @@ const L5: Table = Table {
         ),
         (
             "overtaken again and again",
-            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 b hold 3 7 650; 680 a got 1 9; 690 a end 1 released",
+            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 b hold 2 6 630; 640 b hold 3 7 650; \
+             680 a got 1 9; 690 a end 1 released",
         ),
         (
             "overtaken for ever, by two nodes in turn",
-            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 c hold 1 6 630; 640 b hold 2 7 650; 660 c hold 2 8 670; 680 b hold 3 9 690; 700 c hold 3 10 710",
+            "0 n calm; 1 a ask 1; 600 b hold 1 5 610; 620 c hold 1 6 630; 640 b hold 2 7 650; \
+             660 c hold 2 8 670; 680 b hold 3 9 690; 700 c hold 3 10 710",
         ),
     ],
 };
@@ -402,11 +425,13 @@ const L6: Table = Table {
     good: &[
         (
             "the release is under way for long",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 12 a got 1 5; 20 a end 1 released; 5000 s commit 6 s - -lock/m/x:5; 5001 a released 1",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 12 a got 1 5; \
+             20 a end 1 released; 5000 s commit 6 s - -lock/m/x:5; 5001 a released 1",
         ),
         (
             "the entry is deleted at the last instant",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; 2020 s commit 6 s - -lock/m/x:5; 9000 n idle",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; \
+             2020 s commit 6 s - -lock/m/x:5; 9000 n idle",
         ),
         ("gave up, and nothing came", "10 a ask 1; 20 a quit 1; 9000 n idle"),
         ("gave up after it was granted", "10 a ask 1; 20 a got 1 5; 20 a quit 1; 30 a end 1 released"),
@@ -417,27 +442,33 @@ const L6: Table = Table {
         ("gave up twice", "10 a ask 1; 20 a quit 1; 21 a quit 1"),
         (
             "the entry is deleted soon",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; 1900 s commit 6 s - -lock/m/x:5; 9000 n idle",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; \
+             1900 s commit 6 s - -lock/m/x:5; 9000 n idle",
         ),
         (
             "the late entry of a call that was given up",
-            "1 a open s 1000; 10 a ask 1; 20 a quit 1; 500 s commit 5 s - +lock/m/x:5:5:s; 600 s commit 6 s - -lock/m/x:5; 9000 n idle",
+            "1 a open s 1000; 10 a ask 1; 20 a quit 1; 500 s commit 5 s - +lock/m/x:5:5:s; \
+             600 s commit 6 s - -lock/m/x:5; 9000 n idle",
         ),
         (
             "an entry serves the next caller",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; 1500 a ask 2; 9000 a got 2 5; 9010 a end 2 released; 9011 s commit 6 s - -lock/m/x:5",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; \
+             1500 a ask 2; 9000 a got 2 5; 9010 a end 2 released; 9011 s commit 6 s - -lock/m/x:5",
         ),
         (
             "an entry waits as long as its caller",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 90000 a quit 1; 90001 s commit 6 s - -lock/m/x:5",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 90000 a quit 1; \
+             90001 s commit 6 s - -lock/m/x:5",
         ),
         (
             "a crash, and the session expires",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a crash; 1900 s over s expired; 1900 s commit 6 - - -lock/m/x:5; 9000 n idle",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a crash; \
+             1900 s over s expired; 1900 s commit 6 - - -lock/m/x:5; 9000 n idle",
         ),
         (
             "a cut node cannot clean up at once",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; 19 n fault 1 cut a; 5000 n heal 1; 5100 s commit 6 s - -lock/m/x:5",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; \
+             19 n fault 1 cut a; 5000 n heal 1; 5100 s commit 6 s - -lock/m/x:5",
         ),
         ("a persistent entry is left", "10 a hold 1 5 20; 9000 s left lock/m/x - dead"),
         (
@@ -478,7 +509,8 @@ const L6: Table = Table {
         ("an entry of an unknown session is left", "10 a hold 1 5 20; 9000 s left lock/m/x q alive"),
         (
             "an entry stays after it was given up",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; 2100 s commit 6 s - -lock/m/x:5",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; \
+             2100 s commit 6 s - -lock/m/x:5",
         ),
         (
             "an entry stays for ever",
@@ -490,15 +522,18 @@ const L6: Table = Table {
         ),
         (
             "an entry stays between two callers",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; 5000 a ask 2; 5010 a got 2 5; 5020 a end 2 released; 5021 s commit 6 s - -lock/m/x:5",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 20 a quit 1; \
+             5000 a ask 2; 5010 a got 2 5; 5020 a end 2 released; 5021 s commit 6 s - -lock/m/x:5",
         ),
         (
             "a late entry of a crashed node stays",
-            "1 a open s 1000; 10 a ask 1; 20 a crash; 25 a/2 start; 5000 s commit 5 s - +lock/m/x:5:5:s; 9000 n idle",
+            "1 a open s 1000; 10 a ask 1; 20 a crash; 25 a/2 start; \
+             5000 s commit 5 s - +lock/m/x:5:5:s; 9000 n idle",
         ),
         (
             "a released entry stays",
-            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 12 a got 1 5; 20 a end 1 released; 21 a released 1; 9000 n idle",
+            "1 a open s 1000; 10 a ask 1; 11 s commit 5 s - +lock/m/x:5:5:s; 12 a got 1 5; \
+             20 a end 1 released; 21 a released 1; 9000 n idle",
         ),
     ],
 };
@@ -511,39 +546,123 @@ fn l7_stale_releases_change_nothing() {
 const L7: Table = Table {
     id: "L7",
     good: &[
-        ("a leader updates its record", "1 a open s 1000; 10 a stand 1; 10 s commit 5 s - +election/e/record/leader:5:5:s; 11 a won 1 5; 15 s commit 6 s - +election/e/record/leader:5:6:s; 20 a end 1 released; 21 s commit 7 s - -election/e/record/leader:5; 22 a released 1"),
-        ("deleted at the instant of letting go", "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 20 a end 1 released; 20 s commit 6 s - -lock/m/x:5; 22 a released 1"),
+        (
+            "a leader updates its record",
+            "1 a open s 1000; 10 a stand 1; 10 s commit 5 s - +election/e/record/leader:5:5:s; \
+             11 a won 1 5; 15 s commit 6 s - +election/e/record/leader:5:6:s; 20 a end 1 released; \
+             21 s commit 7 s - -election/e/record/leader:5; 22 a released 1",
+        ),
+        (
+            "deleted at the instant of letting go",
+            "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; \
+             20 a end 1 released; 20 s commit 6 s - -lock/m/x:5; 22 a released 1",
+        ),
         ("released once", "10 a hold 1 5 20"),
         ("released twice", "10 a hold 1 5 20; 25 a released 1; 26 a released 1"),
-        ("released after the loss", "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a end 1 expired; 50 a told 1; 60 b hold 1 6 70; 80 a released 1"),
-        ("the deadline is recorded with the end", "10 a ask 1; 10 a got 1 5; 20 a end 1 released; 20 a until 1 900; 30 a released 1"),
-        ("an old deadline is repeated", "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a end 1 expired; 51 a told 1; 60 a until 1 50"),
-        ("created and deleted by its owner", "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 20 a end 1 released; 21 s commit 6 s - -lock/m/x:5; 22 a released 1"),
-        ("the store removes it", "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 11 a until 1 900; 900 a told 1; 1900 s over s expired; 1900 s commit 6 - - -lock/m/x:5"),
-        ("an administrator removes it", "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 30 s commit 6 - - -lock/m/x:5; 40 a end 1 released; 41 a released 1"),
+        (
+            "released after the loss",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a end 1 expired; 50 a told 1; \
+             60 b hold 1 6 70; 80 a released 1",
+        ),
+        (
+            "the deadline is recorded with the end",
+            "10 a ask 1; 10 a got 1 5; 20 a end 1 released; 20 a until 1 900; 30 a released 1",
+        ),
+        (
+            "an old deadline is repeated",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a end 1 expired; 51 a told 1; 60 a until 1 50",
+        ),
+        (
+            "created and deleted by its owner",
+            "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; \
+             20 a end 1 released; 21 s commit 6 s - -lock/m/x:5; 22 a released 1",
+        ),
+        (
+            "the store removes it",
+            "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; \
+             11 a until 1 900; 900 a told 1; 1900 s over s expired; 1900 s commit 6 - - -lock/m/x:5",
+        ),
+        (
+            "an administrator removes it",
+            "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; \
+             30 s commit 6 - - -lock/m/x:5; 40 a end 1 released; 41 a released 1",
+        ),
         (
             "the next session of the same node cleans up",
-            "1 a open s 1000; 10 s commit 5 s - +election/e/record/leader:5:5:s; 9 a stand 1; 11 a won 1 5; 20 a crash
-             30 a/2 start; 31 a/2 open t 1000; 40 s commit 6 t - -election/e/record/leader:5",
+            "1 a open s 1000; 10 s commit 5 s - +election/e/record/leader:5:5:s; 9 a stand 1; \
+             11 a won 1 5; 20 a crash; 30 a/2 start; 31 a/2 open t 1000; \
+             40 s commit 6 t - -election/e/record/leader:5",
         ),
-        ("somebody else's entry elsewhere", "1 a open s 1000; 1 b open t 1000; 10 s commit 5 s - +c/k:5:5:s; 20 s commit 6 t - -c/k:5"),
-        ("a candidate resigns as one, and goes on waiting as another", "1 a open s 1000; 5 a stand 1; 10 s commit 5 s - +election/e/candidates/x:5:5:s; 20 s commit 6 s - -election/e/candidates/x:5 +election/e/candidates/y:6:6:s; 30 a quit 1; 40 s commit 7 s - -election/e/candidates/y:6"),
-        ("a hand-over: the place goes after the belief", "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 12 a ask 2; 20 a end 1 released; 21 s commit 6 s - -lock/m/x:5 +lock/m/y:6:6:s; 22 a released 1; 23 a got 2 6; 30 a end 2 released; 31 s commit 7 s - -lock/m/y:6"),
+        (
+            "somebody else's entry elsewhere",
+            "1 a open s 1000; 1 b open t 1000; 10 s commit 5 s - +c/k:5:5:s; 20 s commit 6 t - -c/k:5",
+        ),
+        (
+            "a candidate resigns as one, and goes on waiting as another",
+            "1 a open s 1000; 5 a stand 1; 10 s commit 5 s - +election/e/candidates/x:5:5:s; \
+             20 s commit 6 s - -election/e/candidates/x:5 +election/e/candidates/y:6:6:s; 30 a quit 1; \
+             40 s commit 7 s - -election/e/candidates/y:6",
+        ),
+        (
+            "a hand-over: the place goes after the belief",
+            "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 12 a ask 2; \
+             20 a end 1 released; 21 s commit 6 s - -lock/m/x:5 +lock/m/y:6:6:s; 22 a released 1; \
+             23 a got 2 6; 30 a end 2 released; 31 s commit 7 s - -lock/m/y:6",
+        ),
     ],
     bad: &[
-        ("a renewal extends what was lost", "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a end 1 expired; 50 a told 1; 60 a until 1 90"),
+        (
+            "a renewal extends what was lost",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a end 1 expired; 50 a told 1; 60 a until 1 90",
+        ),
         ("a renewal extends what was released", "10 a hold 1 5 20; 30 a until 1 90"),
-        ("extended after the release was answered", "10 a ask 1; 10 a got 1 5; 20 a released 1; 30 a until 1 90"),
+        (
+            "extended after the release was answered",
+            "10 a ask 1; 10 a got 1 5; 20 a released 1; 30 a until 1 90",
+        ),
         ("believed in after the release", "10 a ask 1; 10 a got 1 5; 20 a released 1; 30 a end 1 released"),
         ("believed in for ever after the release", "10 a ask 1; 10 a got 1 5; 20 a released 1; 90 n idle"),
-        ("another node deletes the entry", "1 a open s 1000; 1 b open t 1000; 9 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 30 s commit 6 t - -lock/m/x:5"),
-        ("another node updates the entry", "1 a open s 1000; 1 b open t 1000; 9 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 30 s commit 6 t - +lock/m/x:5:6:s"),
-        ("a stale resignation deletes the record of the next leader", "1 a open s 1000; 1 b open t 1000; 9 b stand 1; 10 s commit 5 t - +election/e/record/leader:5:5:t; 11 b won 1 5; 30 s commit 6 s - -election/e/record/leader:5"),
-        ("another node replaces the record", "1 a open s 1000; 1 b open t 1000; 9 b stand 1; 10 s commit 5 t - +election/e/record/leader:5:5:t; 30 s commit 6 s - +election/e/record/leader:6:6:s"),
-        ("a session that nobody knows deletes it", "1 a open s 1000; 9 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 30 s commit 6 q - -lock/m/x:5"),
-        ("its own process deletes it while it is held", "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 20 s commit 6 s - -lock/m/x:5; 30 a end 1 released"),
-        ("a new place is made before the old one is let go", "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 12 a ask 2; 20 s commit 6 s - -lock/m/x:5 +lock/m/y:6:6:s; 25 a end 1 released"),
-        ("a leader's record is deleted while it leads", "1 a open s 1000; 9 a stand 1; 10 s commit 5 s - +election/e/record/leader:5:5:s; 11 a won 1 5; 20 s commit 6 s - -election/e/record/leader:5; 30 a end 1 released"),
+        (
+            "another node deletes the entry",
+            "1 a open s 1000; 1 b open t 1000; 9 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; \
+             30 s commit 6 t - -lock/m/x:5",
+        ),
+        (
+            "another node updates the entry",
+            "1 a open s 1000; 1 b open t 1000; 9 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; \
+             30 s commit 6 t - +lock/m/x:5:6:s",
+        ),
+        (
+            "a stale resignation deletes the record of the next leader",
+            "1 a open s 1000; 1 b open t 1000; 9 b stand 1; \
+             10 s commit 5 t - +election/e/record/leader:5:5:t; 11 b won 1 5; \
+             30 s commit 6 s - -election/e/record/leader:5",
+        ),
+        (
+            "another node replaces the record",
+            "1 a open s 1000; 1 b open t 1000; 9 b stand 1; \
+             10 s commit 5 t - +election/e/record/leader:5:5:t; \
+             30 s commit 6 s - +election/e/record/leader:6:6:s",
+        ),
+        (
+            "a session that nobody knows deletes it",
+            "1 a open s 1000; 9 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 30 s commit 6 q - -lock/m/x:5",
+        ),
+        (
+            "its own process deletes it while it is held",
+            "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; \
+             20 s commit 6 s - -lock/m/x:5; 30 a end 1 released",
+        ),
+        (
+            "a new place is made before the old one is let go",
+            "1 a open s 1000; 10 a ask 1; 10 s commit 5 s - +lock/m/x:5:5:s; 11 a got 1 5; 12 a ask 2; \
+             20 s commit 6 s - -lock/m/x:5 +lock/m/y:6:6:s; 25 a end 1 released",
+        ),
+        (
+            "a leader's record is deleted while it leads",
+            "1 a open s 1000; 9 a stand 1; 10 s commit 5 s - +election/e/record/leader:5:5:s; \
+             11 a won 1 5; 20 s commit 6 s - -election/e/record/leader:5; 30 a end 1 released",
+        ),
     ],
 };
 
@@ -558,7 +677,8 @@ const L8: Table = Table {
         ("one after the other", "10 a hold 1 5 20; 30 b hold 1 6 40"),
         (
             "everybody asks at once",
-            "1 a ask 1; 1 b ask 1; 1 c ask 1; 5 c got 1 5; 6 c end 1 released; 6 c released 1; 7 a got 1 6; 8 a end 1 released; 8 b got 1 7",
+            "1 a ask 1; 1 b ask 1; 1 c ask 1; 5 c got 1 5; 6 c end 1 released; 6 c released 1; \
+             7 a got 1 6; 8 a end 1 released; 8 b got 1 7",
         ),
         (
             "the release is answered after the next grant",
@@ -571,7 +691,8 @@ const L8: Table = Table {
         ("an expiry", "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a told 1; 51 b hold 1 6 60"),
         (
             "a release of what has expired",
-            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a told 1; 55 b ask 1; 60 b got 1 6; 70 a end 1 released; 75 a released 1; 90 b end 1 released",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a told 1; 55 b ask 1; 60 b got 1 6; \
+             70 a end 1 released; 75 a released 1; 90 b end 1 released",
         ),
         ("a crash", "10 a ask 1; 10 a got 1 5; 20 a crash; 30 b hold 1 6 40; 50 c hold 1 7 60"),
         ("callers that gave up", "10 a hold 1 5 20; 12 b ask 1; 15 b quit 1; 30 c hold 1 6 40"),
@@ -582,7 +703,8 @@ const L8: Table = Table {
         ("several locks", "10 a ask 1 x; 11 a got 1 5 1 x; 11 b ask 1 y; 12 b got 1 3 1 y; 20 n idle"),
         (
             "two expiries, of which nobody tells",
-            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a told 1; 60 b ask 1; 60 b got 1 6; 60 b until 1 90; 90 b told 1; 91 c hold 1 7 95",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 50 a told 1; 60 b ask 1; 60 b got 1 6; \
+             60 b until 1 90; 90 b told 1; 91 c hold 1 7 95",
         ),
         ("held at the end", "10 a hold 1 5 20; 30 b ask 1; 30 b got 1 6; 50 c ask 1"),
     ],
@@ -599,11 +721,13 @@ const L8: Table = Table {
         ),
         (
             "in a crowd",
-            "1 a ask 1; 1 b ask 1; 1 c ask 1; 5 c got 1 5; 6 a got 1 6; 7 c end 1 released; 7 c released 1; 8 a end 1 released; 8 b got 1 7",
+            "1 a ask 1; 1 b ask 1; 1 c ask 1; 5 c got 1 5; 6 a got 1 6; 7 c end 1 released; \
+             7 c released 1; 8 a end 1 released; 8 b got 1 7",
         ),
         (
             "a stale release frees the lock",
-            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 51 b ask 1; 51 b got 1 6; 60 a end 1 released; 61 a released 1; 70 c hold 1 7 80",
+            "10 a ask 1; 10 a got 1 5; 10 a until 1 50; 51 b ask 1; 51 b got 1 6; 60 a end 1 released; \
+             61 a released 1; 70 c hold 1 7 80",
         ),
         (
             "a caller that asked late has an early token",
@@ -611,7 +735,8 @@ const L8: Table = Table {
         ),
         (
             "the second lock only",
-            "10 a ask 1 x; 11 a got 1 5 1 x; 12 a end 1 released; 11 b ask 1 y; 12 b got 1 3 1 y; 20 c ask 1 y; 21 c got 1 4 1 y",
+            "10 a ask 1 x; 11 a got 1 5 1 x; 12 a end 1 released; 11 b ask 1 y; 12 b got 1 3 1 y; \
+             20 c ask 1 y; 21 c got 1 4 1 y",
         ),
         ("a token of 0", "10 a hold 1 0 20"),
     ],
@@ -637,11 +762,13 @@ const L9: Table = Table {
         ("one takes all", "10 a use 1 5 20 3/3; 20 b use 1 6 30 3/3"),
         (
             "a writer that goes on as a reader, and another reader",
-            "10 a want 1; 10 a has 1 5 9/9; 20 a end 1 yielded; 20 a told 1; 20 a want 2; 25 a has 2 5 1/9; 25 b use 1 6 90 1/9; 80 a end 2 released",
+            "10 a want 1; 10 a has 1 5 9/9; 20 a end 1 yielded; 20 a told 1; 20 a want 2; \
+             25 a has 2 5 1/9; 25 b use 1 6 90 1/9; 80 a end 2 released",
         ),
         (
             "a frozen reader, and a writer after its deadline",
-            "10 a want 1; 10 a has 1 5 1/9; 20 a freeze; 80 a until 1 80; 80 a end 1 expired; 90 b use 1 6 95 9/9; 200 a thaw; 210 a told 1",
+            "10 a want 1; 10 a has 1 5 1/9; 20 a freeze; 80 a until 1 80; 80 a end 1 expired; \
+             90 b use 1 6 95 9/9; 200 a thaw; 210 a told 1",
         ),
         ("the permit of a crashed one", "10 a want 1; 10 a has 1 5 2/2; 20 a crash; 20 b use 1 6 30 2/2"),
         (
@@ -672,7 +799,8 @@ const L9: Table = Table {
         ),
         (
             "a writer while another goes on as a reader",
-            "10 a want 1; 10 a has 1 5 9/9; 20 a end 1 yielded; 20 a want 2; 25 a has 2 5 1/9; 30 b use 1 6 40 9/9; 80 a end 2 released",
+            "10 a want 1; 10 a has 1 5 9/9; 20 a end 1 yielded; 20 a want 2; 25 a has 2 5 1/9; \
+             30 b use 1 6 40 9/9; 80 a end 2 released",
         ),
         ("before the crash", "10 a want 1; 10 a has 1 5 2/2; 15 b use 1 6 18 1/2; 20 a crash"),
         ("they disagree on what there is", "10 a use 1 5 90 1/3; 20 b use 1 6 90 3/4"),
@@ -690,13 +818,15 @@ const L10: Table = Table {
         ("nothing happens", ""),
         (
             "readers in any order",
-            "10 a want 1; 10 b want 1; 20 a has 1 6 1/9; 21 b has 1 5 1/9; 30 a end 1 released; 30 b end 1 released",
+            "10 a want 1; 10 b want 1; 20 a has 1 6 1/9; 21 b has 1 5 1/9; 30 a end 1 released; \
+             30 b end 1 released",
         ),
         ("writers grow", "10 a use 1 5 20 9/9; 20 b use 1 6 40 9/9"),
         ("a writer after readers", "10 a use 1 6 20 1/9; 10 b use 1 5 20 1/9; 30 c use 1 7 40 9/9"),
         (
             "permits in any order",
-            "10 a want 1; 10 b want 1; 20 a has 1 6 1/3; 21 b has 1 5 2/3; 30 a end 1 released; 30 b end 1 released",
+            "10 a want 1; 10 b want 1; 20 a has 1 6 1/3; 21 b has 1 5 2/3; 30 a end 1 released; \
+             30 b end 1 released",
         ),
         (
             "asked before the other ended, at the same time",
@@ -704,7 +834,8 @@ const L10: Table = Table {
         ),
         (
             "a writer that goes on as a reader",
-            "10 a want 1; 10 a has 1 5 9/9; 20 a end 1 yielded; 20 a told 1; 20 a want 2; 25 a has 2 5 1/9; 30 b use 1 6 40 1/9; 80 a end 2 released; 90 c use 1 7 95 9/9",
+            "10 a want 1; 10 a has 1 5 9/9; 20 a end 1 yielded; 20 a told 1; 20 a want 2; \
+             25 a has 2 5 1/9; 30 b use 1 6 40 1/9; 80 a end 2 released; 90 c use 1 7 95 9/9",
         ),
         ("a place that was made for an earlier caller", "10 a use 1 6 20 1/3; 30 b use 1 5 40 1/3"),
         ("two locks share a token", "10 a use 1 5 20 1/3; 10 b hold 1 5 20"),
@@ -737,15 +868,18 @@ const L10: Table = Table {
         ),
         (
             "a reader goes on as a writer",
-            "10 a want 1; 10 a has 1 5 1/9; 20 a end 1 yielded; 20 a want 2; 25 a has 2 5 9/9; 80 a end 2 released",
+            "10 a want 1; 10 a has 1 5 1/9; 20 a end 1 yielded; 20 a want 2; 25 a has 2 5 9/9; \
+             80 a end 2 released",
         ),
         (
             "a writer goes on as a reader before it ends",
-            "10 a want 1; 10 a has 1 5 9/9; 20 a want 2; 25 a has 2 5 1/9; 30 a end 1 yielded; 80 a end 2 released",
+            "10 a want 1; 10 a has 1 5 9/9; 20 a want 2; 25 a has 2 5 1/9; 30 a end 1 yielded; \
+             80 a end 2 released",
         ),
         (
             "another process goes on as a reader",
-            "10 a want 1; 10 a has 1 5 9/9; 20 a end 1 yielded; 20 b want 1; 25 b has 1 5 1/9; 80 b end 1 released",
+            "10 a want 1; 10 a has 1 5 9/9; 20 a end 1 yielded; 20 b want 1; 25 b has 1 5 1/9; \
+             80 b end 1 released",
         ),
         (
             "it goes back after a failover",
@@ -769,23 +903,28 @@ const L11: Table = Table {
         ("nothing happens", "0 n calm; 9 n idle"),
         (
             "not judged before it is calm",
-            "1 a want 1; 600 b use 1 5 610 1/9; 620 b use 2 6 630 1/9; 640 a has 1 7 9/9; 650 a end 1 released",
+            "1 a want 1; 600 b use 1 5 610 1/9; 620 b use 2 6 630 1/9; 640 a has 1 7 9/9; \
+             650 a end 1 released",
         ),
         (
             "two readers are let in by one release, the later caller hears of it first",
-            "0 n calm; 1 a want 1; 550 b want 1; 600 b has 1 6 1/9; 601 a has 1 5 1/9; 610 b end 1 released; 610 a end 1 released",
+            "0 n calm; 1 a want 1; 550 b want 1; 600 b has 1 6 1/9; 601 a has 1 5 1/9; \
+             610 b end 1 released; 610 a end 1 released",
         ),
         (
             "those who waited before are served before",
-            "0 n calm; 1 b want 1; 1 b want 2; 2 a want 1; 600 b has 1 5 1/9; 610 b has 2 6 1/9; 620 b end 1 released; 620 b end 2 released; 630 a has 1 7 9/9; 640 a end 1 released",
+            "0 n calm; 1 b want 1; 1 b want 2; 2 a want 1; 600 b has 1 5 1/9; 610 b has 2 6 1/9; \
+             620 b end 1 released; 620 b end 2 released; 630 a has 1 7 9/9; 640 a end 1 released",
         ),
         (
             "a place that was made for another caller serves one who came later",
-            "0 n calm; 1 b want 1; 2 a want 1; 100 b quit 1; 550 b want 2; 600 b has 2 5 1/9; 610 b end 2 released; 630 a has 1 7 9/9; 640 a end 1 released",
+            "0 n calm; 1 b want 1; 2 a want 1; 100 b quit 1; 550 b want 2; 600 b has 2 5 1/9; \
+             610 b end 2 released; 630 a has 1 7 9/9; 640 a end 1 released",
         ),
         (
             "callers that came within the time of a commit",
-            "0 n calm; 1 a want 1; 300 b want 1; 400 b want 2; 600 b has 1 5 1/9; 601 b has 2 6 1/9; 610 b end 1 released; 610 b end 2 released; 640 a has 1 7 9/9; 650 a end 1 released",
+            "0 n calm; 1 a want 1; 300 b want 1; 400 b want 2; 600 b has 1 5 1/9; 601 b has 2 6 1/9; \
+             610 b end 1 released; 610 b end 2 released; 640 a has 1 7 9/9; 650 a end 1 released",
         ),
         (
             "the waiter is cut off for ever",
@@ -802,15 +941,19 @@ const L11: Table = Table {
         ),
         (
             "behind its own process' other callers",
-            "0 n calm; 1 a want 1; 2 a want 2; 40 a has 1 7 9/9; 650 a end 1 released; 660 b use 2 8 670 1/9; 680 a has 2 9 9/9; 690 a end 2 released",
+            "0 n calm; 1 a want 1; 2 a want 2; 40 a has 1 7 9/9; 650 a end 1 released; \
+             660 b use 2 8 670 1/9; 680 a has 2 9 9/9; 690 a end 2 released",
         ),
         (
             "its session was a new one",
-            "0 n calm; 1 a want 1; 600 a open s 1000; 650 b use 1 7 660 1/9; 680 a has 1 9 9/9; 690 a end 1 released",
+            "0 n calm; 1 a want 1; 600 a open s 1000; 650 b use 1 7 660 1/9; 680 a has 1 9 9/9; \
+             690 a end 1 released",
         ),
         (
             "a writer goes on as a reader while another one waits",
-            "0 n calm; 1 b want 1; 1 b has 1 5 9/9; 2 a want 1; 600 b end 1 yielded; 600 b told 1; 600 b want 2; 610 b has 2 5 1/9; 640 b end 2 released; 650 a has 1 7 9/9; 660 a end 1 released",
+            "0 n calm; 1 b want 1; 1 b has 1 5 9/9; 2 a want 1; 600 b end 1 yielded; 600 b told 1; \
+             600 b want 2; 610 b has 2 5 1/9; 640 b end 2 released; 650 a has 1 7 9/9; \
+             660 a end 1 released",
         ),
         ("another lock", "0 n calm; 1 a want 1 x; 600 b use 1 5 610 1/9; 620 b use 2 6 630 1/9"),
     ],
@@ -830,19 +973,23 @@ const L11: Table = Table {
         ("it is never served", "0 n calm; 1 a want 1; 600 b use 1 5 610 1/9; 900 n idle"),
         (
             "one too many of those who waited before",
-            "0 n calm; 1 b want 1; 2 a want 1; 600 b has 1 5 1/9; 610 b end 1 released; 620 b use 2 6 630 1/9; 640 a has 1 7 9/9; 650 a end 1 released",
+            "0 n calm; 1 b want 1; 2 a want 1; 600 b has 1 5 1/9; 610 b end 1 released; \
+             620 b use 2 6 630 1/9; 640 a has 1 7 9/9; 650 a end 1 released",
         ),
         (
             "another one than those who waited before",
-            "0 n calm; 1 b want 1; 2 a want 1; 600 b has 1 5 1/9; 610 b end 1 released; 620 c use 1 6 630 1/9; 640 a has 1 7 9/9; 650 a end 1 released",
+            "0 n calm; 1 b want 1; 2 a want 1; 600 b has 1 5 1/9; 610 b end 1 released; \
+             620 c use 1 6 630 1/9; 640 a has 1 7 9/9; 650 a end 1 released",
         ),
         (
             "a reader is let through by those who read already",
-            "0 n calm; 1 b want 1; 1 b has 1 4 1/9; 600 a want 1; 1200 b use 2 5 1210 1/9; 1220 b end 1 released; 1240 a has 1 7 9/9; 1250 a end 1 released",
+            "0 n calm; 1 b want 1; 1 b has 1 4 1/9; 600 a want 1; 1200 b use 2 5 1210 1/9; \
+             1220 b end 1 released; 1240 a has 1 7 9/9; 1250 a end 1 released",
         ),
         (
             "one who waited gave up long before",
-            "0 n calm; 1 b want 1; 2 b quit 1; 600 a want 1; 1200 b use 2 5 1210 1/9; 1240 a has 1 7 9/9; 1250 a end 1 released",
+            "0 n calm; 1 b want 1; 2 b quit 1; 600 a want 1; 1200 b use 2 5 1210 1/9; \
+             1240 a has 1 7 9/9; 1250 a end 1 released",
         ),
         (
             "after the calm began",
@@ -850,12 +997,15 @@ const L11: Table = Table {
         ),
         (
             "two in turn",
-            "0 n calm; 1 b want 1; 1 c want 1; 2 a want 1; 600 b has 1 5 1/9; 605 c has 1 6 1/9; 610 b end 1 released; 610 c end 1 released; 620 c use 2 7 630 1/9; 640 a has 1 8 9/9; 650 a end 1 released",
+            "0 n calm; 1 b want 1; 1 c want 1; 2 a want 1; 600 b has 1 5 1/9; 605 c has 1 6 1/9; \
+             610 b end 1 released; 610 c end 1 released; 620 c use 2 7 630 1/9; 640 a has 1 8 9/9; \
+             650 a end 1 released",
         ),
         ("it gives up long after", "0 n calm; 1 a want 1; 600 b use 1 5 610 1/9; 1300 a quit 1"),
         (
             "another node stays broken",
-            "0 n fault 1 cut c; 0 n calm; 1 a want 1; 600 b use 1 5 610 1/9; 640 a has 1 7 9/9; 650 a end 1 released",
+            "0 n fault 1 cut c; 0 n calm; 1 a want 1; 600 b use 1 5 610 1/9; 640 a has 1 7 9/9; \
+             650 a end 1 released",
         ),
     ],
 };

@@ -4,7 +4,7 @@ use crate::{Table, judge};
 
 pub(crate) const TABLES: &[&Table] = &[&P1, &P2, &P3, &P4, &P5, &P6, &P7];
 
-/// Two members with two of four partitions each, until `rest` goes on.
+/// Two members own two of four partitions each, and then `rest` happens.
 macro_rules! two {
     ($rest:literal) => {
         concat!(
@@ -16,14 +16,14 @@ macro_rules! two {
     };
 }
 
-/// The same, and at 5 s a third member wants all.
+/// Like `two`, and a third member joins at 5 s.
 macro_rules! third {
     ($rest:literal) => {
         concat!(two!("5000 c seek 1 x/0; 5000 c seek 2 x/1; 5000 c seek 3 x/2; 5000 c seek 4 x/3; "), $rest)
     };
 }
 
-/// The same, settled, and at 9 s the third one goes.
+/// Like `third`, and the third member receives a partition and leaves at 9 s.
 macro_rules! gone {
     ($rest:literal) => {
         concat!(
@@ -52,7 +52,8 @@ const P1: Table = Table {
         ("a crash ends the token", "10 a seek 1; 10 a gets 1 5; 20 a crash; 20 b own 1 6 30"),
         (
             "the next is assigned at the deadline of a cut owner",
-            "10 a seek 1; 10 a gets 1 5; 15 n fault 1 cut a; 10 a until 1 90; 90 a end 1 expired; 90 a told 1; 90 b own 1 6 99",
+            "10 a seek 1; 10 a gets 1 5; 15 n fault 1 cut a; 10 a until 1 90; 90 a end 1 expired; \
+             90 a told 1; 90 b own 1 6 99",
         ),
         ("two partitions", "10 a seek 1 x; 11 a gets 1 5 1 x; 11 b seek 1 y; 12 b gets 1 6 1 y"),
         ("an owner and a holder", "10 a own 1 5 50; 20 b hold 1 6 40"),
@@ -82,7 +83,8 @@ const P1: Table = Table {
         ("the first token is large", "10 a own 1 1000000 20; 30 b own 1 1000001 40"),
         (
             "moved by force: the owner before has not heard of it",
-            "10 a seek 1; 11 a gets 1 5; 11 a takes 1 1/9; 20 b seek 1; 21 b gets 1 6; 21 b takes 1 1/9; 90 a end 1 lost; 90 a told 1",
+            "10 a seek 1; 11 a gets 1 5; 11 a takes 1 1/9; 20 b seek 1; 21 b gets 1 6; \
+             21 b takes 1 1/9; 90 a end 1 lost; 90 a told 1",
         ),
         (
             "moved by force: the owner before hears late of the older one",
@@ -136,7 +138,8 @@ const P1: Table = Table {
         ("much later", "10 a own 1 5 20; 90000 b own 1 5 90001"),
         (
             "in the second partition only",
-            "10 a seek 1 x; 11 a gets 1 5 1 x; 11 b seek 1 y; 12 b gets 1 6 1 y; 13 b end 1 released; 14 c seek 1 y; 15 c gets 1 6 1 y",
+            "10 a seek 1 x; 11 a gets 1 5 1 x; 11 b seek 1 y; 12 b gets 1 6 1 y; 13 b end 1 released; \
+             14 c seek 1 y; 15 c gets 1 6 1 y",
         ),
         (
             "told too late of a token that another has",
@@ -220,7 +223,8 @@ const P3: Table = Table {
         ("wants it again, and owns it again", "10 a own 1 5 20; 20 a own 2 6 40"),
         (
             "wants it again while the end is under way",
-            "10 a seek 1; 10 a gets 1 5; 20 a end 1 released; 21 a seek 2; 30 a released 1; 31 a gets 2 6; 40 a end 2 released",
+            "10 a seek 1; 10 a gets 1 5; 20 a end 1 released; 21 a seek 2; 30 a released 1; \
+             31 a gets 2 6; 40 a end 2 released",
         ),
         ("told of the loss after the end", "10 a own 1 5 20; 21 a told 1"),
         (
@@ -238,7 +242,8 @@ const P3: Table = Table {
         ("given up", "10 a own 1 5 20; 900 n idle"),
         (
             "cut off, told at the deadline",
-            "10 a seek 1; 10 a gets 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; 100 a told 1; 900 n idle",
+            "10 a seek 1; 10 a gets 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; \
+             100 a told 1; 900 n idle",
         ),
         (
             "told just in time",
@@ -250,7 +255,8 @@ const P3: Table = Table {
         ),
         (
             "frozen over the deadline",
-            "10 a seek 1; 10 a gets 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; 700 a thaw; 740 a told 1; 900 n idle",
+            "10 a seek 1; 10 a gets 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; \
+             700 a thaw; 740 a told 1; 900 n idle",
         ),
         ("crashed", "10 a seek 1; 10 a gets 1 5; 10 a until 1 100; 90 a crash; 900 n idle"),
         (
@@ -293,7 +299,8 @@ const P3: Table = Table {
         ),
         (
             "granted twice with one token",
-            "10 a seek 1; 10 a gets 1 5; 20 a end 1 released; 20 a released 1; 30 a gets 1 5 2; 40 a end 2 released",
+            "10 a seek 1; 10 a gets 1 5; 20 a end 1 released; 20 a released 1; 30 a gets 1 5 2; \
+             40 a end 2 released",
         ),
         (
             "renewed long after the end, which was never answered",
@@ -301,7 +308,8 @@ const P3: Table = Table {
         ),
         (
             "cut off, and never told",
-            "10 a seek 1; 10 a gets 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; 900 n idle",
+            "10 a seek 1; 10 a gets 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; \
+             900 n idle",
         ),
         (
             "told too late",
@@ -318,7 +326,8 @@ const P3: Table = Table {
         ),
         (
             "thawed, and not told",
-            "10 a seek 1; 10 a gets 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; 700 a thaw; 760 a told 1; 900 n idle",
+            "10 a seek 1; 10 a gets 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; \
+             700 a thaw; 760 a told 1; 900 n idle",
         ),
         (
             "given up much too late",
@@ -346,85 +355,111 @@ const P4: Table = Table {
     good: &[
         (
             "one each",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; 10 a seek 2 x/1; 10 b seek 2 x/0; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; \
+             10 a seek 2 x/1; 10 b seek 2 x/0; 30000 n idle",
         ),
         (
             "one more",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; 10 a seek 2 x/1; 10 b seek 2 x/0; 10 a seek 3 x/2; 11 a gets 3 7 3 x/2; 10 b seek 3 x/2; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; \
+             10 a seek 2 x/1; 10 b seek 2 x/0; 10 a seek 3 x/2; 11 a gets 3 7 3 x/2; 10 b seek 3 x/2; \
+             30000 n idle",
         ),
         (
             "alone",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             30000 n idle",
         ),
         (
             "too soon to tell",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 9000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 b seek 1 x/0; 10 b seek 2 x/1; 9000 n idle",
         ),
         (
             "no liveness phase",
-            "10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 30000 n idle",
+            "10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 b seek 1 x/0; 10 b seek 2 x/1; 30000 n idle",
         ),
         (
             "the poor one is broken",
-            "1 n fault 1 cut b; 2 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 30000 n idle",
+            "1 n fault 1 cut b; 2 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; \
+             11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 30000 n idle",
         ),
         (
             "the poor one has left",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 20 b quit 1; 20 b quit 2; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 b seek 1 x/0; 10 b seek 2 x/1; 20 b quit 1; 20 b quit 2; 30000 n idle",
         ),
         (
             "the poor one has crashed",
-            "10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 20 b crash; 30 n calm; 30000 n idle",
+            "10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 b seek 1 x/0; 10 b seek 2 x/1; 20 b crash; 30 n calm; 30000 n idle",
         ),
         (
             "two groups",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 y/0; 11 b gets 1 5 1 y/0; 10 b seek 2 y/1; 11 b gets 2 6 2 y/1; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 b seek 1 y/0; 11 b gets 1 5 1 y/0; 10 b seek 2 y/1; 11 b gets 2 6 2 y/1; 30000 n idle",
         ),
         (
             "even in the end",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 9000 a end 2 released; 9000 a released 2; 9010 b gets 2 9 2 x/1; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 b seek 1 x/0; 10 b seek 2 x/1; 9000 a end 2 released; 9000 a released 2; \
+             9010 b gets 2 9 2 x/1; 30000 n idle",
         ),
     ],
     bad: &[
         (
             "all and nothing",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 b seek 1 x/0; 10 b seek 2 x/1; 30000 n idle",
         ),
         (
             "three and one",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 a seek 3 x/2; 11 a gets 3 7 3 x/2; 10 b seek 1 x/3; 11 b gets 1 8 1 x/3; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 a seek 3 x/2; 11 a gets 3 7 3 x/2; 10 b seek 1 x/3; 11 b gets 1 8 1 x/3; 30000 n idle",
         ),
         (
             "the third has nothing",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; 10 a seek 2 x/1; 10 b seek 2 x/0; 10 a seek 3 x/2; 11 a gets 3 7 3 x/2; 10 b seek 3 x/3; 11 b gets 3 8 3 x/3; 10 c seek 1 x/0; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; \
+             10 a seek 2 x/1; 10 b seek 2 x/0; 10 a seek 3 x/2; 11 a gets 3 7 3 x/2; 10 b seek 3 x/3; \
+             11 b gets 3 8 3 x/3; 10 c seek 1 x/0; 30000 n idle",
         ),
         (
             "a broken one does not excuse it",
-            "1 n fault 1 cut c; 2 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 10 c seek 1 x/0; 30000 n idle",
+            "1 n fault 1 cut c; 2 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; \
+             11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 10 c seek 1 x/0; 30000 n idle",
         ),
         (
             "healed, and still uneven",
-            "1 n fault 1 cut b; 2 n heal 1; 3 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 30000 n idle",
+            "1 n fault 1 cut b; 2 n heal 1; 3 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; \
+             10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 30000 n idle",
         ),
         (
             "uneven after a crash",
-            "10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; 10 a seek 2 x/1; 10 b seek 2 x/0; 10 a seek 3 x/2; 11 a gets 3 7 3 x/2; 10 c seek 1 x/0; 10 c seek 2 x/2; 20 b crash; 30 n calm; 30000 n idle",
+            "10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; \
+             10 a seek 2 x/1; 10 b seek 2 x/0; 10 a seek 3 x/2; 11 a gets 3 7 3 x/2; 10 c seek 1 x/0; \
+             10 c seek 2 x/2; 20 b crash; 30 n calm; 30000 n idle",
         ),
         (
             "one of two groups",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; 10 a seek 2 y/0; 11 a gets 2 5 2 y/0; 10 a seek 3 y/1; 11 a gets 3 6 3 y/1; 10 b seek 2 y/0; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; \
+             10 a seek 2 y/0; 11 a gets 2 5 2 y/0; 10 a seek 3 y/1; 11 a gets 3 6 3 y/1; \
+             10 b seek 2 y/0; 30000 n idle",
         ),
         (
             "uneven in the end",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; 10 a seek 2 x/1; 10 b seek 2 x/0; 9000 b end 1 released; 9000 b released 1; 9001 b seek 3 x/1; 9010 a gets 2 9 2 x/1; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 b seek 1 x/1; 11 b gets 1 6 1 x/1; \
+             10 a seek 2 x/1; 10 b seek 2 x/0; 9000 b end 1 released; 9000 b released 1; \
+             9001 b seek 3 x/1; 9010 a gets 2 9 2 x/1; 30000 n idle",
         ),
         (
             "as soon as it can be told",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 10 b seek 1 x/0; 10 b seek 2 x/1; 10012 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             10 b seek 1 x/0; 10 b seek 2 x/1; 10012 n idle",
         ),
         (
             "the second life has nothing",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; 12 b crash; 13 b/2 start; 14 b/2 seek 1 x/0; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 6 2 x/1; \
+             12 b crash; 13 b/2 start; 14 b/2 seek 1 x/0; 30000 n idle",
         ),
     ],
 };
@@ -445,7 +480,8 @@ const P5: Table = Table {
         (
             "two move, which is one more than its share",
             third!(
-                "5010 a end 2 released; 5010 a seek 5 x/1; 5020 c gets 2 9 2 x/1; 5030 b end 4 released; 5030 b seek 5 x/3; 5040 c gets 4 10 4 x/3; 9000 n idle"
+                "5010 a end 2 released; 5010 a seek 5 x/1; 5020 c gets 2 9 2 x/1; \
+                 5030 b end 4 released; 5030 b seek 5 x/3; 5040 c gets 4 10 4 x/3; 9000 n idle"
             ),
         ),
         ("one moves when one goes", gone!("9010 c end 2 released; 9020 a gets 5 12 5 x/1; 15000 n idle")),
@@ -453,35 +489,46 @@ const P5: Table = Table {
         (
             "the owner is granted anew what it has",
             third!(
-                "5005 a end 1 released; 5005 a seek 6 x/0; 5006 a gets 6 8 6 x/0; 5010 a end 2 released; 5010 a seek 5 x/1; 5020 c gets 2 9 2 x/1; 9000 n idle"
+                "5005 a end 1 released; 5005 a seek 6 x/0; 5006 a gets 6 8 6 x/0; \
+                 5010 a end 2 released; 5010 a seek 5 x/1; 5020 c gets 2 9 2 x/1; 9000 n idle"
             ),
         ),
         (
             "everything moves, but a node is cut off",
             third!(
-                "4000 n fault 1 cut b; 5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5010 a end 1 released; 5010 a seek 6 x/0; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 9000 n idle"
+                "4000 n fault 1 cut b; 5010 a end 2 released; 5010 a seek 5 x/1; \
+                 5010 b end 3 released; 5010 b seek 5 x/2; 5010 a end 1 released; 5010 a seek 6 x/0; \
+                 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 9000 n idle"
             ),
         ),
         (
             "everything moves, but another one goes meanwhile",
             third!(
-                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5010 a end 1 released; 5010 a seek 6 x/0; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 5500 b quit 1; 5500 b quit 2; 5500 b quit 4; 5500 b quit 5; 9000 n idle"
+                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; \
+                 5010 a end 1 released; 5010 a seek 6 x/0; 5020 c gets 2 9 2 x/1; \
+                 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 5500 b quit 1; 5500 b quit 2; \
+                 5500 b quit 4; 5500 b quit 5; 9000 n idle"
             ),
         ),
         (
             "everything moves, but one crashed a moment before",
             third!(
-                "5005 d start; 5006 d crash; 5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5010 a end 1 released; 5010 a seek 6 x/0; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 9000 n idle"
+                "5005 d start; 5006 d crash; 5010 a end 2 released; 5010 a seek 5 x/1; \
+                 5010 b end 3 released; 5010 b seek 5 x/2; 5010 a end 1 released; 5010 a seek 6 x/0; \
+                 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 9000 n idle"
             ),
         ),
         (
             "a partition moved before, when the group had not settled",
-            "10 a seek 1 x/0; 10 b seek 1 x/0; 20 a gets 1 5 1 x/0; 30 a end 1 released; 30 a seek 2 x/0; 40 b gets 1 6 1 x/0; 9000 n idle",
+            "10 a seek 1 x/0; 10 b seek 1 x/0; 20 a gets 1 5 1 x/0; 30 a end 1 released; \
+             30 a seek 2 x/0; 40 b gets 1 6 1 x/0; 9000 n idle",
         ),
         (
             "a member loses its session: what it had moves as well",
             third!(
-                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 lost; 5010 b told 3; 5010 b seek 5 x/2; 5010 a end 1 released; 5010 a seek 6 x/0; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 9000 n idle"
+                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 lost; 5010 b told 3; \
+                 5010 b seek 5 x/2; 5010 a end 1 released; 5010 a seek 6 x/0; 5020 c gets 2 9 2 x/1; \
+                 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 9000 n idle"
             ),
         ),
         (
@@ -493,41 +540,60 @@ const P5: Table = Table {
         (
             "two of the others swap",
             third!(
-                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5010 a end 1 released; 5010 a seek 6 x/0; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 9000 n idle"
+                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; \
+                 5010 a end 1 released; 5010 a seek 6 x/0; 5020 c gets 2 9 2 x/1; \
+                 5020 a gets 3 9 3 x/2; 5020 b gets 1 9 1 x/0; 9000 n idle"
             ),
         ),
         (
             "one goes from one of the others to another",
             third!(
-                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 n idle"
+                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; \
+                 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 n idle"
             ),
         ),
         (
             "all go to the one who comes, and two go back",
             third!(
-                "5010 a end 1 released; 5010 a end 2 released; 5010 b end 3 released; 5010 b end 4 released; 5010 a seek 5 x/0; 5010 b seek 5 x/2; 5010 b seek 6 x/3; 5010 a seek 6 x/1; 5020 c gets 1 9 1 x/0; 5020 c gets 2 9 2 x/1; 5020 c gets 3 9 3 x/2; 5020 c gets 4 9 4 x/3; 5030 c end 1 released; 5030 c end 3 released; 5030 c end 4 released; 5030 c seek 5 x/0; 5030 c seek 6 x/2; 5030 c seek 7 x/3; 5040 a gets 5 11 5 x/0; 5040 b gets 5 11 6 x/2; 5040 b gets 6 11 7 x/3; 9000 n idle"
+                "5010 a end 1 released; 5010 a end 2 released; 5010 b end 3 released; \
+                 5010 b end 4 released; 5010 a seek 5 x/0; 5010 b seek 5 x/2; 5010 b seek 6 x/3; \
+                 5010 a seek 6 x/1; 5020 c gets 1 9 1 x/0; 5020 c gets 2 9 2 x/1; \
+                 5020 c gets 3 9 3 x/2; 5020 c gets 4 9 4 x/3; 5030 c end 1 released; \
+                 5030 c end 3 released; 5030 c end 4 released; 5030 c seek 5 x/0; 5030 c seek 6 x/2; \
+                 5030 c seek 7 x/3; 5040 a gets 5 11 5 x/0; 5040 b gets 5 11 6 x/2; \
+                 5040 b gets 6 11 7 x/3; 9000 n idle"
             ),
         ),
         (
             "one goes, and the others swap",
             gone!(
-                "9010 c end 2 released; 9010 a end 1 released; 9010 a seek 6 x/0; 9010 b end 3 released; 9010 b seek 5 x/2; 9020 a gets 3 12 3 x/2; 9020 b gets 1 12 1 x/0; 9020 a gets 5 12 5 x/1; 15000 n idle"
+                "9010 c end 2 released; 9010 a end 1 released; 9010 a seek 6 x/0; \
+                 9010 b end 3 released; 9010 b seek 5 x/2; 9020 a gets 3 12 3 x/2; \
+                 9020 b gets 1 12 1 x/0; 9020 a gets 5 12 5 x/1; 15000 n idle"
             ),
         ),
         (
             "one goes, and what it had makes another one move",
             gone!(
-                "9010 c end 2 released; 9010 b end 3 released; 9010 b seek 5 x/2; 9020 a gets 3 12 3 x/2; 9020 b gets 2 12 2 x/1; 15000 n idle"
+                "9010 c end 2 released; 9010 b end 3 released; 9010 b seek 5 x/2; \
+                 9020 a gets 3 12 3 x/2; 9020 b gets 2 12 2 x/1; 15000 n idle"
             ),
         ),
         (
             "the only one goes on with half, and both change",
-            "10 a seek 1 x/0; 10 a seek 2 x/1; 20 a gets 1 5 1 x/0; 20 a gets 2 5 2 x/1; 5000 b seek 1 x/0; 5000 b seek 2 x/1; 5010 a end 1 released; 5010 a end 2 released; 5010 a seek 3 x/0; 5010 a seek 4 x/1; 5020 b gets 1 6 1 x/0; 5020 b gets 2 6 2 x/1; 5030 b end 1 released; 5030 b seek 3 x/0; 5040 a gets 3 7 3 x/0; 5050 a end 3 released; 5050 a seek 5 x/0; 5060 b gets 3 8 3 x/0; 5070 b end 2 released; 5070 b seek 4 x/1; 5080 a gets 4 9 4 x/1; 9000 n idle",
+            "10 a seek 1 x/0; 10 a seek 2 x/1; 20 a gets 1 5 1 x/0; 20 a gets 2 5 2 x/1; \
+             5000 b seek 1 x/0; 5000 b seek 2 x/1; 5010 a end 1 released; 5010 a end 2 released; \
+             5010 a seek 3 x/0; 5010 a seek 4 x/1; 5020 b gets 1 6 1 x/0; 5020 b gets 2 6 2 x/1; \
+             5030 b end 1 released; 5030 b seek 3 x/0; 5040 a gets 3 7 3 x/0; 5050 a end 3 released; \
+             5050 a seek 5 x/0; 5060 b gets 3 8 3 x/0; 5070 b end 2 released; 5070 b seek 4 x/1; \
+             5080 a gets 4 9 4 x/1; 9000 n idle",
         ),
         (
             "slowly, one after the other",
             third!(
-                "5010 a end 2 released; 5010 a seek 5 x/1; 5600 c gets 2 9 2 x/1; 5700 b end 3 released; 5700 b seek 5 x/2; 6200 a gets 3 10 3 x/2; 6300 a end 1 released; 6300 a seek 6 x/0; 6900 b gets 1 11 1 x/0; 9900 n idle"
+                "5010 a end 2 released; 5010 a seek 5 x/1; 5600 c gets 2 9 2 x/1; \
+                 5700 b end 3 released; 5700 b seek 5 x/2; 6200 a gets 3 10 3 x/2; \
+                 6300 a end 1 released; 6300 a seek 6 x/0; 6900 b gets 1 11 1 x/0; 9900 n idle"
             ),
         ),
         (
@@ -535,14 +601,16 @@ const P5: Table = Table {
             concat!(
                 "1 n fault 1 cut a; 2 n heal 1; ",
                 third!(
-                    "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 n idle"
+                    "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; \
+                     5010 b seek 5 x/2; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 n idle"
                 )
             ),
         ),
         (
             "nor does one afterwards",
             third!(
-                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 b crash; 9000 n idle"
+                "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; \
+                 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 b crash; 9000 n idle"
             ),
         ),
         (
@@ -550,14 +618,16 @@ const P5: Table = Table {
             concat!(
                 "10 d seek 1 y/0; 10 d gets 1 5 1 y/0; ",
                 third!(
-                    "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 n idle"
+                    "5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; \
+                     5010 b seek 5 x/2; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 n idle"
                 )
             ),
         ),
         (
             "the process that starts is not a disturbance",
             third!(
-                "5001 d start; 5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; 5010 b seek 5 x/2; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 n idle"
+                "5001 d start; 5010 a end 2 released; 5010 a seek 5 x/1; 5010 b end 3 released; \
+                 5010 b seek 5 x/2; 5020 c gets 2 9 2 x/1; 5020 a gets 3 9 3 x/2; 9000 n idle"
             ),
         ),
     ],
@@ -592,11 +662,13 @@ const P6: Table = Table {
         ),
         (
             "on a node that is broken",
-            "1 n fault 1 cut a; 2 n calm; 10 a seek 1; 11 a gets 1 5; 20000 a end 1 lost; 20000 a told 1; 30000 n idle",
+            "1 n fault 1 cut a; 2 n calm; 10 a seek 1; 11 a gets 1 5; 20000 a end 1 lost; \
+             20000 a told 1; 30000 n idle",
         ),
         (
             "a new fault",
-            "1 n calm; 10 a seek 1; 11 a gets 1 5; 19000 n fault 1 cut b; 19001 n heal 1; 20000 a end 1 lost; 20000 a told 1; 21000 n idle",
+            "1 n calm; 10 a seek 1; 11 a gets 1 5; 19000 n fault 1 cut b; 19001 n heal 1; \
+             20000 a end 1 lost; 20000 a told 1; 21000 n idle",
         ),
         ("given for the first time", "1 n calm; 20000 a seek 1; 20001 a gets 1 5; 30000 n idle"),
     ],
@@ -608,35 +680,43 @@ const P6: Table = Table {
         ),
         (
             "expired",
-            "1 n calm; 10 a seek 1; 11 a gets 1 5; 11 a until 1 20000; 20000 a end 1 expired; 20000 a told 1; 30000 n idle",
+            "1 n calm; 10 a seek 1; 11 a gets 1 5; 11 a until 1 20000; 20000 a end 1 expired; \
+             20000 a told 1; 30000 n idle",
         ),
         (
             "moved to another",
-            "1 n calm; 10 a seek 1; 11 a gets 1 5; 12 b seek 1; 20000 a end 1 released; 20010 b gets 1 6; 30000 n idle",
+            "1 n calm; 10 a seek 1; 11 a gets 1 5; 12 b seek 1; 20000 a end 1 released; \
+             20010 b gets 1 6; 30000 n idle",
         ),
         (
             "moved there and back",
-            "1 n calm; 10 a seek 1; 11 a gets 1 5; 12 b seek 1; 20000 a end 1 released; 20001 a seek 2; 20010 b gets 1 6; 20020 b end 1 released; 20030 a gets 2 7; 30000 n idle",
+            "1 n calm; 10 a seek 1; 11 a gets 1 5; 12 b seek 1; 20000 a end 1 released; \
+             20001 a seek 2; 20010 b gets 1 6; 20020 b end 1 released; 20030 a gets 2 7; 30000 n idle",
         ),
         (
             "a new grant of its own",
-            "1 n calm; 10 a seek 1; 11 a gets 1 5; 20000 a end 1 released; 20001 a seek 2; 20002 a gets 2 6; 30000 n idle",
+            "1 n calm; 10 a seek 1; 11 a gets 1 5; 20000 a end 1 released; 20001 a seek 2; \
+             20002 a gets 2 6; 30000 n idle",
         ),
         (
             "another node is broken",
-            "1 n fault 1 cut b; 2 n calm; 10 a seek 1; 11 a gets 1 5; 20000 a end 1 lost; 20000 a told 1; 30000 n idle",
+            "1 n fault 1 cut b; 2 n calm; 10 a seek 1; 11 a gets 1 5; 20000 a end 1 lost; \
+             20000 a told 1; 30000 n idle",
         ),
         (
             "after it was healed",
-            "1 n fault 1 cut a; 2 n heal 1; 3 n calm; 10 a seek 1; 11 a gets 1 5; 20000 a end 1 lost; 20000 a told 1; 30000 n idle",
+            "1 n fault 1 cut a; 2 n heal 1; 3 n calm; 10 a seek 1; 11 a gets 1 5; 20000 a end 1 lost; \
+             20000 a told 1; 30000 n idle",
         ),
         (
             "given up by another wish",
-            "1 n calm; 10 a seek 1; 11 a gets 1 5; 12 a seek 2; 19000 a quit 2; 20000 a end 1 lost; 20000 a told 1; 30000 n idle",
+            "1 n calm; 10 a seek 1; 11 a gets 1 5; 12 a seek 2; 19000 a quit 2; 20000 a end 1 lost; \
+             20000 a told 1; 30000 n idle",
         ),
         (
             "the second partition",
-            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 5 2 x/1; 20000 a end 2 released; 30000 n idle",
+            "1 n calm; 10 a seek 1 x/0; 11 a gets 1 5 1 x/0; 10 a seek 2 x/1; 11 a gets 2 5 2 x/1; \
+             20000 a end 2 released; 30000 n idle",
         ),
     ],
 };

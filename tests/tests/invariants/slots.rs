@@ -22,7 +22,8 @@ const S1: Table = Table {
         ("a crash ends the token", "10 a sit 1; 10 a sits 1 5; 20 a crash; 20 b desk 1 6 30"),
         (
             "the next is given at the deadline of a cut holder",
-            "10 a sit 1; 10 a sits 1 5; 15 n fault 1 cut a; 10 a until 1 90; 90 a end 1 expired; 90 a told 1; 90 b desk 1 6 99",
+            "10 a sit 1; 10 a sits 1 5; 15 n fault 1 cut a; 10 a until 1 90; 90 a end 1 expired; \
+             90 a told 1; 90 b desk 1 6 99",
         ),
         ("the same node again", "10 a desk 1 5 20; 20 a desk 2 6 40; 40 a desk 3 7 50"),
         (
@@ -51,7 +52,8 @@ const S1: Table = Table {
         ("wants it again, and holds it again", "10 a desk 1 5 20; 20 a desk 2 6 40"),
         (
             "wants it again while the end is under way",
-            "10 a sit 1; 10 a sits 1 5; 20 a end 1 released; 21 a sit 2; 30 a released 1; 31 a sits 2 6; 40 a end 2 released",
+            "10 a sit 1; 10 a sits 1 5; 20 a end 1 released; 21 a sit 2; 30 a released 1; \
+             31 a sits 2 6; 40 a end 2 released",
         ),
         ("told of the loss after the end", "10 a desk 1 5 20; 21 a told 1"),
     ],
@@ -121,7 +123,8 @@ const S1: Table = Table {
         ),
         (
             "granted twice with one token",
-            "10 a sit 1; 10 a sits 1 5; 20 a end 1 released; 20 a released 1; 30 a sits 1 5 2; 40 a end 2 released",
+            "10 a sit 1; 10 a sits 1 5; 20 a end 1 released; 20 a released 1; 30 a sits 1 5 2; \
+             40 a end 2 released",
         ),
         (
             "renewed long after the end, which was never answered",
@@ -181,11 +184,13 @@ const S2: Table = Table {
         ),
         (
             "after it was lost",
-            "2 z desk 9 1 3; 1 n calm; 10 a sit 1; 10 a sits 1 5; 20 a end 1 lost; 20 a told 1; 21 a sit 2; 9000 n idle",
+            "2 z desk 9 1 3; 1 n calm; 10 a sit 1; 10 a sits 1 5; 20 a end 1 lost; 20 a told 1; \
+             21 a sit 2; 9000 n idle",
         ),
         (
             "the second slot",
-            "2 z desk 9 1 3; 1 n calm; 10 a sit 1; 10 a sits 1 5; 12 a sit 2; 12 a sits 2 6 2 d/1; 13 a end 2 released; 14 b sit 1; 9000 n idle",
+            "2 z desk 9 1 3; 1 n calm; 10 a sit 1; 10 a sits 1 5; 12 a sit 2; 12 a sits 2 6 2 d/1; \
+             13 a end 2 released; 14 b sit 1; 9000 n idle",
         ),
     ],
 };

@@ -28,7 +28,8 @@ const K1: Table = Table {
         ),
         (
             "an unknown creation that took effect late",
-            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 b do 2 k get; 4 b ans 2 none; 5 b do 3 k get; 6 b ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 b do 2 k get; 4 b ans 2 none; 5 b do 3 k get; \
+             6 b ans 3 seen 5 5 7",
         ),
         (
             "an unknown creation without effect",
@@ -40,19 +41,23 @@ const K1: Table = Table {
         ),
         (
             "updated by its stamp",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k set 5 5 9; 6 a ans 3 conflict; 7 a do 4 k get; 8 a ans 4 seen 5 6 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; \
+             5 a do 3 k set 5 5 9; 6 a ans 3 conflict; 7 a do 4 k get; 8 a ans 4 seen 5 6 8",
         ),
         (
             "deleted and created again",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k del 5; 4 b ans 2 ok 6; 5 a do 3 k new 9; 6 a ans 3 ok 8; 7 a do 4 k del 5; 8 a ans 4 conflict",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k del 5; 4 b ans 2 ok 6; 5 a do 3 k new 9; \
+             6 a ans 3 ok 8; 7 a do 4 k del 5; 8 a ans 4 conflict",
         ),
         (
             "an unknown update shows up",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 unknown; 5 a do 3 k set 5 5 9; 6 a ans 3 conflict; 7 a do 4 k get; 8 a ans 4 seen 5 6 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 unknown; \
+             5 a do 3 k set 5 5 9; 6 a ans 3 conflict; 7 a do 4 k get; 8 a ans 4 seen 5 6 8",
         ),
         (
             "an unknown creation is deleted by one who saw it",
-            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; 5 b do 3 k del 5; 6 b ans 3 ok 6; 7 b do 4 k get; 8 b ans 4 none",
+            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; \
+             5 b do 3 k del 5; 6 b ans 3 ok 6; 7 b do 4 k get; 8 b ans 4 none",
         ),
         (
             "two creations at once: one wins",
@@ -64,7 +69,8 @@ const K1: Table = Table {
         ),
         (
             "failed and refused do nothing",
-            "1 a do 1 k new 7; 2 a ans 1 failed; 3 a do 2 k new 8 #70000; 4 a ans 2 refused; 5 b do 3 k get; 6 b ans 3 none",
+            "1 a do 1 k new 7; 2 a ans 1 failed; 3 a do 2 k new 8 #70000; 4 a ans 2 refused; \
+             5 b do 3 k get; 6 b ans 3 none",
         ),
     ],
     bad: &[
@@ -75,17 +81,20 @@ const K1: Table = Table {
         ),
         (
             "absent again without a deletion",
-            "1 a do 1 k new 7; 9 a ans 1 ok 5; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; 5 b do 3 k get; 6 b ans 3 none",
+            "1 a do 1 k new 7; 9 a ans 1 ok 5; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; 5 b do 3 k get; \
+             6 b ans 3 none",
         ),
         ("two creations win", "1 a do 1 k new 7; 1 b do 2 k new 8; 4 a ans 1 ok 5; 4 b ans 2 ok 6"),
         ("a creation conflicts with nothing", "1 a do 1 k new 7; 4 a ans 1 conflict"),
         (
             "an update of an old state",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k set 5 5 9; 6 a ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; \
+             5 a do 3 k set 5 5 9; 6 a ans 3 ok 7",
         ),
         (
             "an update of what is deleted",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k del 5; 4 b ans 2 ok 6; 5 a do 3 k set 5 5 9; 6 a ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k del 5; 4 b ans 2 ok 6; 5 a do 3 k set 5 5 9; \
+             6 a ans 3 ok 7",
         ),
         (
             "an update conflicts with the very state",
@@ -97,20 +106,24 @@ const K1: Table = Table {
         ),
         (
             "a stale read",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k get; 6 a ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k get; \
+             6 a ans 3 seen 5 5 7",
         ),
         (
             "reads go back and forth",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k get; 4 c ans 3 seen 5 6 8; 5 c do 4 k get; 6 c ans 4 seen 5 5 7; 9 b ans 2 ok 6",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k get; \
+             4 c ans 3 seen 5 6 8; 5 c do 4 k get; 6 c ans 4 seen 5 5 7; 9 b ans 2 ok 6",
         ),
         ("a value of nobody", "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k get; 4 b ans 2 seen 5 5 99"),
         (
             "an unknown creation that came and went",
-            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; 5 b do 3 k get; 6 b ans 3 none",
+            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; \
+             5 b do 3 k get; 6 b ans 3 none",
         ),
         (
             "deleted and still there",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k del 5; 4 b ans 2 ok 6; 5 a do 3 k get; 6 a ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k del 5; 4 b ans 2 ok 6; 5 a do 3 k get; \
+             6 a ans 3 seen 5 5 7",
         ),
     ],
 };
@@ -126,54 +139,66 @@ const K2: Table = Table {
         ("one update", "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6"),
         (
             "a chain of updates",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k set 5 6 9; 6 a ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; \
+             5 a do 3 k set 5 6 9; 6 a ans 3 ok 7",
         ),
         (
             "the second conflicts",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k set 5 5 9; 4 b ans 2 ok 6; 5 c ans 3 conflict",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k set 5 5 9; \
+             4 b ans 2 ok 6; 5 c ans 3 conflict",
         ),
         (
             "the second fails",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k set 5 5 9; 4 b ans 2 ok 6; 5 c ans 3 failed",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k set 5 5 9; \
+             4 b ans 2 ok 6; 5 c ans 3 failed",
         ),
         (
             "the second is unknown",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k set 5 5 9; 4 b ans 2 ok 6; 5 c ans 3 unknown",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k set 5 5 9; \
+             4 b ans 2 ok 6; 5 c ans 3 unknown",
         ),
         (
             "two keys at one revision",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 1 b do 2 l new 8; 2 b ans 2 ok 5; 3 a do 3 k set 5 5 9; 4 a ans 3 ok 6; 3 b do 4 l set 5 5 10; 4 b ans 4 ok 6",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 1 b do 2 l new 8; 2 b ans 2 ok 5; 3 a do 3 k set 5 5 9; \
+             4 a ans 3 ok 6; 3 b do 4 l set 5 5 10; 4 b ans 4 ok 6",
         ),
         (
             "updated, then deleted by its incarnation",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k del 5; 6 a ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k del 5; \
+             6 a ans 3 ok 7",
         ),
         (
             "deleted, created, deleted",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 ok 6; 5 a do 3 k new 8; 6 a ans 3 ok 7; 7 a do 4 k del 7; 8 a ans 4 ok 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 ok 6; 5 a do 3 k new 8; \
+             6 a ans 3 ok 7; 7 a do 4 k del 7; 8 a ans 4 ok 8",
         ),
         (
             "the second deletion conflicts",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 3 b do 3 k del 5; 4 a ans 2 ok 6; 4 b ans 3 conflict",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 3 b do 3 k del 5; 4 a ans 2 ok 6; \
+             4 b ans 3 conflict",
         ),
         ("revisions with gaps", "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 900"),
     ],
     bad: &[
         (
             "two updates of one state",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k set 5 5 9; 4 b ans 2 ok 6; 5 c ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 3 c do 3 k set 5 5 9; \
+             4 b ans 2 ok 6; 5 c ans 3 ok 7",
         ),
         (
             "one client updates twice",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 4 a ans 2 ok 6; 5 a do 3 k set 5 5 9; 6 a ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 4 a ans 2 ok 6; \
+             5 a do 3 k set 5 5 9; 6 a ans 3 ok 7",
         ),
         (
             "two deletions of one incarnation",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 3 b do 3 k del 5; 4 a ans 2 ok 6; 4 b ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 3 b do 3 k del 5; 4 a ans 2 ok 6; \
+             4 b ans 3 ok 7",
         ),
         (
             "two deletions far apart",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 ok 6; 9000 b do 3 k del 5; 9001 b ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 ok 6; 9000 b do 3 k del 5; \
+             9001 b ans 3 ok 7",
         ),
         (
             "an update with the revision of its stamp",
@@ -190,7 +215,9 @@ const K2: Table = Table {
         ("a creation at revision 0", "1 a do 1 k new 7; 2 a ans 1 ok 0"),
         (
             "two writes of a key in one revision",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k set 5 6 9; 5 a ans 3 ok 7; 6 a do 4 k set 5 7 10; 7 a ans 4 ok 8; 8 a do 5 k del 5; 9 a ans 5 ok 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; \
+             5 a do 3 k set 5 6 9; 5 a ans 3 ok 7; 6 a do 4 k set 5 7 10; 7 a ans 4 ok 8; \
+             8 a do 5 k del 5; 9 a ans 5 ok 8",
         ),
         (
             "created twice in one revision",
@@ -198,7 +225,8 @@ const K2: Table = Table {
         ),
         (
             "in the third generation",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; 5 a do 3 k set 5 6 9; 6 a ans 3 ok 7; 5 c do 4 k set 5 6 10; 6 c ans 4 ok 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 ok 6; \
+             5 a do 3 k set 5 6 9; 6 a ans 3 ok 7; 5 c do 4 k set 5 6 10; 6 c ans 4 ok 8",
         ),
     ],
 };
@@ -213,7 +241,8 @@ const K3: Table = Table {
     good: &[
         (
             "created and gone at the instant of the end",
-            "10 a open s 1000; 500 s commit 5 s - +c/k:5:5:s; 500 s over s closed; 500 s commit 6 - - -c/k:5; 900 n idle",
+            "10 a open s 1000; 500 s commit 5 s - +c/k:5:5:s; 500 s over s closed; \
+             500 s commit 6 - - -c/k:5; 900 n idle",
         ),
         ("renewed for ever", "10 a open s 1000; 500 a renew s 499 ok; 900 a renew s 899 ok; 1100 n idle"),
         (
@@ -234,23 +263,28 @@ const K3: Table = Table {
         ("ended by another", "10 a open s 1000; 20 s over s ended"),
         (
             "the store was down, and let it live longer",
-            "10 a open s 1000; 500 a renew s 499 ok; 900 n fault 1 outage store; 4000 n heal 1; 5900 s over s expired",
+            "10 a open s 1000; 500 a renew s 499 ok; 900 n fault 1 outage store; 4000 n heal 1; \
+             5900 s over s expired",
         ),
         (
             "what it owned goes with it",
-            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; 1500 s commit 6 - - -c/k:5; 9000 n idle",
+            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; \
+             1500 s commit 6 - - -c/k:5; 9000 n idle",
         ),
         (
             "what it owned goes, recorded before the end",
-            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s commit 6 - - -c/k:5; 1500 s over s expired; 9000 n idle",
+            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s commit 6 - - -c/k:5; \
+             1500 s over s expired; 9000 n idle",
         ),
         (
             "what it owned was gone before",
-            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 30 s commit 6 s - -c/k:5; 1500 s over s expired; 9000 n idle",
+            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 30 s commit 6 s - -c/k:5; \
+             1500 s over s expired; 9000 n idle",
         ),
         (
             "another session has the name now",
-            "10 a open s 1000; 10 b open t 9000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; 1500 s commit 6 - - -c/k:5; 1600 s commit 7 t - +c/k:7:7:t",
+            "10 a open s 1000; 10 b open t 9000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; \
+             1500 s commit 6 - - -c/k:5; 1600 s commit 7 t - +c/k:7:7:t",
         ),
         (
             "persistent entries stay",
@@ -262,7 +296,9 @@ const K3: Table = Table {
         ),
         (
             "the store forgot",
-            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; 1500 s commit 6 - - -c/k:5; 1600 n rollback 2; 1600 s commit 7 - - +c/k:5:5:s; 2900 s commit 8 - - -c/k:5",
+            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; \
+             1500 s commit 6 - - -c/k:5; 1600 n rollback 2; 1600 s commit 7 - - +c/k:5:5:s; \
+             2900 s commit 8 - - -c/k:5",
         ),
     ],
     bad: &[
@@ -288,11 +324,13 @@ const K3: Table = Table {
         ),
         (
             "what it owned stays for a moment",
-            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; 1501 s commit 6 - - -c/k:5",
+            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; \
+             1501 s commit 6 - - -c/k:5",
         ),
         (
             "one of two entries stays",
-            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 21 s commit 6 s - +c/l:6:6:s; 1500 s over s expired; 1500 s commit 7 - - -c/k:5; 9000 n idle",
+            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 21 s commit 6 s - +c/l:6:6:s; \
+             1500 s over s expired; 1500 s commit 7 - - -c/k:5; 9000 n idle",
         ),
         (
             "it creates something after its end",
@@ -300,7 +338,8 @@ const K3: Table = Table {
         ),
         (
             "its entry comes back",
-            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; 1500 s commit 6 - - -c/k:5; 1600 s commit 7 - - +c/k:5:5:s",
+            "10 a open s 1000; 20 s commit 5 s - +c/k:5:5:s; 1500 s over s expired; \
+             1500 s commit 6 - - -c/k:5; 1600 s commit 7 - - +c/k:5:5:s",
         ),
         (
             "an entry of a dead session is left",
@@ -334,7 +373,8 @@ const K4: Table = Table {
         ),
         (
             "the next session of the same process",
-            "10 a open s 1000; 500 s over s ended; 510 a open t 1000; 600 a renew t 599 ok; 610 s commit 5 t - +c/k:5:5",
+            "10 a open s 1000; 500 s over s ended; 510 a open t 1000; 600 a renew t 599 ok; \
+             610 s commit 5 t - +c/k:5:5",
         ),
         ("committed before the end", "10 a open s 1000; 20 s commit 5 s - +c/k:5:5; 500 s over s closed"),
         (
@@ -362,7 +402,8 @@ const K4: Table = Table {
         ),
         (
             "a server that is cut off from its leader goes on answering",
-            "10 a open s 1000; 1200 n fault 1 cut a; 1500 s over s expired; 1600 a renew s 1599 ok; 1700 a renew s 1699 ok",
+            "10 a open s 1000; 1200 n fault 1 cut a; 1500 s over s expired; 1600 a renew s 1599 ok; \
+             1700 a renew s 1699 ok",
         ),
         ("a commit after the end", "10 a open s 1000; 500 s over s closed; 600 s commit 5 s - +c/k:5:5"),
         (
@@ -396,27 +437,32 @@ const K5: Table = Table {
         ("unknown, and in the log", "1 a do 1 k new 7; 1 s commit 5 - op1 +c/k:5:5; 2 a ans 1 unknown"),
         (
             "failed, and not in the log",
-            "1 a do 1 k new 7; 2 a ans 1 failed; 3 a do 2 k new 8; 3 s commit 5 - op2 +c/k:5:5; 4 a ans 2 ok 5",
+            "1 a do 1 k new 7; 2 a ans 1 failed; 3 a do 2 k new 8; 3 s commit 5 - op2 +c/k:5:5; \
+             4 a ans 2 ok 5",
         ),
         ("a log that names no requests", "1 a do 1 k new 7; 1 s commit 5 - - +c/k:5:5; 2 a ans 1 ok 5"),
         (
             "a failed request is repeated under another number",
-            "1 a do 1 k new 7; 2 a ans 1 failed; 3 a do 2 k new 7; 4 a ans 2 ok 5; 5 a do 3 k get; 6 a ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 failed; 3 a do 2 k new 7; 4 a ans 2 ok 5; 5 a do 3 k get; \
+             6 a ans 3 seen 5 5 7",
         ),
         (
             "one value on two keys",
-            "1 a do 1 k new 7; 2 a ans 1 failed; 3 a do 2 l new 7; 4 a ans 2 ok 5; 5 a do 3 l get; 6 a ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 failed; 3 a do 2 l new 7; 4 a ans 2 ok 5; 5 a do 3 l get; \
+             6 a ans 3 seen 5 5 7",
         ),
         (
             "a failed deletion",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 failed; 5 a do 3 k get; 6 a ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 failed; 5 a do 3 k get; \
+             6 a ans 3 seen 5 5 7",
         ),
     ],
     bad: &[
         ("failed, and seen", "1 a do 1 k new 7; 2 a ans 1 failed; 3 b do 2 k get; 4 b ans 2 seen 5 5 7"),
         (
             "failed, and seen long after",
-            "1 a do 1 k new 7; 2 a ans 1 failed; 3 b do 2 k get; 4 b ans 2 none; 9000 b do 3 k get; 9001 b ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 failed; 3 b do 2 k get; 4 b ans 2 none; 9000 b do 3 k get; \
+             9001 b ans 3 seen 5 5 7",
         ),
         (
             "a conflict, and seen",
@@ -424,7 +470,8 @@ const K5: Table = Table {
         ),
         (
             "a failed update is seen",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 4 a ans 2 failed; 5 b do 3 k get; 6 b ans 3 seen 5 6 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 4 a ans 2 failed; 5 b do 3 k get; \
+             6 b ans 3 seen 5 6 8",
         ),
         (
             "seen while it is under way, then failed",
@@ -440,7 +487,8 @@ const K5: Table = Table {
         ("applied in another revision", "1 a do 1 k new 7; 1 s commit 5 - op1 +c/k:5:5; 2 a ans 1 ok 6"),
         (
             "a failed request of another client",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 failed; 5 c do 3 k set 5 5 9; 6 c ans 3 conflict; 7 c do 4 k get; 8 c ans 4 seen 5 6 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k set 5 5 8; 4 b ans 2 failed; \
+             5 c do 3 k set 5 5 9; 6 c ans 3 conflict; 7 c do 4 k get; 8 c ans 4 seen 5 6 8",
         ),
     ],
 };
@@ -457,12 +505,14 @@ const K6: Table = Table {
         ("not applied", "1 a do 1 k new 7; 2 a ans 1 failed"),
         (
             "two requests",
-            "1 a do 1 k new 7; 1 s commit 5 - op1 +c/k:5:5; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 3 s commit 6 - op2 +c/k:5:6; 4 a ans 2 ok 6",
+            "1 a do 1 k new 7; 1 s commit 5 - op1 +c/k:5:5; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; \
+             3 s commit 6 - op2 +c/k:5:6; 4 a ans 2 ok 6",
         ),
         ("commits that name no request", "1 s commit 5 - - +c/k:5:5; 2 s commit 6 - - +c/k:5:6"),
         (
             "read often",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; 5 b do 3 k get; 6 b ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; 5 b do 3 k get; \
+             6 b ans 3 seen 5 5 7",
         ),
         (
             "an unknown request is applied once, late",
@@ -470,12 +520,14 @@ const K6: Table = Table {
         ),
         (
             "an unknown update is read twice",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 4 a ans 2 unknown; 5 b do 3 k get; 6 b ans 3 seen 5 6 8; 7 b do 4 k get; 8 b ans 4 seen 5 6 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 4 a ans 2 unknown; \
+             5 b do 3 k get; 6 b ans 3 seen 5 6 8; 7 b do 4 k get; 8 b ans 4 seen 5 6 8",
         ),
         ("one value on two keys", "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 l new 7; 4 a ans 2 ok 6"),
         (
             "two values of a key",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 ok 6; 5 a do 3 k new 8; 6 a ans 3 ok 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 ok 6; 5 a do 3 k new 8; \
+             6 a ans 3 ok 7",
         ),
         ("the log of another client's request", "1 s commit 5 - op77 +c/k:5:5; 2 s commit 6 - op78 +c/k:5:6"),
     ],
@@ -486,11 +538,13 @@ const K6: Table = Table {
         ),
         (
             "a late copy after the answer",
-            "1 a do 1 k new 7; 1 s commit 5 - op1 +c/k:5:5; 2 a ans 1 ok 5; 3 s commit 6 - - -c/k:5; 9000 s commit 7 - op1 +c/k:7:7",
+            "1 a do 1 k new 7; 1 s commit 5 - op1 +c/k:5:5; 2 a ans 1 ok 5; 3 s commit 6 - - -c/k:5; \
+             9000 s commit 7 - op1 +c/k:7:7",
         ),
         (
             "an unknown request is applied twice",
-            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 s commit 5 - op1 +c/k:5:5; 4 s commit 6 - - -c/k:5; 5 s commit 7 - op1 +c/k:7:7",
+            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 s commit 5 - op1 +c/k:5:5; \
+             4 s commit 6 - - -c/k:5; 5 s commit 7 - op1 +c/k:7:7",
         ),
         (
             "a request that nobody invoked here is applied twice",
@@ -502,7 +556,8 @@ const K6: Table = Table {
         ),
         (
             "one value is read with two revisions",
-            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; 5 b do 3 k get; 6 b ans 3 seen 8 8 7",
+            "1 a do 1 k new 7; 2 a ans 1 unknown; 3 b do 2 k get; 4 b ans 2 seen 5 5 7; \
+             5 b do 3 k get; 6 b ans 3 seen 8 8 7",
         ),
         (
             "the answer says another revision than the read",
@@ -510,11 +565,13 @@ const K6: Table = Table {
         ),
         (
             "an update is applied again",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 4 a ans 2 ok 6; 5 b do 3 k get; 6 b ans 3 seen 5 9 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8; 4 a ans 2 ok 6; 5 b do 3 k get; \
+             6 b ans 3 seen 5 9 8",
         ),
         (
             "created again after a deletion by a repeated copy",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 ok 6; 5 b do 3 k get; 6 b ans 3 seen 9 9 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k del 5; 4 a ans 2 ok 6; 5 b do 3 k get; \
+             6 b ans 3 seen 9 9 7",
         ),
         (
             "two clients read two revisions",
@@ -538,17 +595,20 @@ const K7: Table = Table {
         ("much too large", "1 a do 1 k new 7 #512000000; 2 a ans 1 refused"),
         (
             "too large for an update",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8 #70000; 4 a ans 2 refused; 5 a do 3 k get; 6 a ans 3 seen 5 5 7",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8 #70000; 4 a ans 2 refused; \
+             5 a do 3 k get; 6 a ans 3 seen 5 5 7",
         ),
         ("too large, and failed for another reason", "1 a do 1 k new 7 #70000; 2 a ans 1 failed"),
         ("the largest fails for another reason", "1 a do 1 k new 7 #65536; 2 a ans 1 failed"),
         (
             "refused, then written smaller",
-            "1 a do 1 k new 7 #70000; 2 a ans 1 refused; 3 a do 2 k new 8 #60000; 4 a ans 2 ok 5; 5 a do 3 k get; 6 a ans 3 seen 5 5 8",
+            "1 a do 1 k new 7 #70000; 2 a ans 1 refused; 3 a do 2 k new 8 #60000; 4 a ans 2 ok 5; \
+             5 a do 3 k get; 6 a ans 3 seen 5 5 8",
         ),
         (
             "the same value on another key",
-            "1 a do 1 k new 7 #70000; 2 a ans 1 refused; 3 a do 2 l new 7; 4 a ans 2 ok 5; 5 a do 3 l get; 6 a ans 3 seen 5 5 7",
+            "1 a do 1 k new 7 #70000; 2 a ans 1 refused; 3 a do 2 l new 7; 4 a ans 2 ok 5; \
+             5 a do 3 l get; 6 a ans 3 seen 5 5 7",
         ),
     ],
     bad: &[
@@ -575,7 +635,8 @@ const K7: Table = Table {
         ),
         (
             "an update is refused, and read",
-            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8 #70000; 4 a ans 2 refused; 5 a do 3 k get; 6 a ans 3 seen 5 6 8",
+            "1 a do 1 k new 7; 2 a ans 1 ok 5; 3 a do 2 k set 5 5 8 #70000; 4 a ans 2 refused; \
+             5 a do 3 k get; 6 a ans 3 seen 5 6 8",
         ),
     ],
 };

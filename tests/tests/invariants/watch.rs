@@ -15,13 +15,15 @@ const V1: Table = Table {
         ("an empty collection", "1 a watch 1 c 0; 2 a snap 1 0"),
         (
             "a snapshot, then changes",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - +c/l:2:2; 5 a chg 1 2 +c/l:2:2",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - +c/l:2:2; 5 a chg 1 2 +c/l:2:2",
         ),
         ("no log at all", "2 a watch 1 c 0; 3 a snap 1 7 +c/k:1:1; 5 a chg 1 9 +c/l:9:9 -c/k:1"),
         ("interrupted first", "2 a watch 1 c 0; 3 a gap 1; 4 a snap 1 0"),
         (
             "coalesced updates",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - +c/k:1:2; 5 s commit 3 - - +c/k:1:3; 6 a chg 1 3 +c/k:1:3",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - +c/k:1:2; 5 s commit 3 - - +c/k:1:3; 6 a chg 1 3 +c/k:1:3",
         ),
         (
             "an entry that came and went unseen",
@@ -29,27 +31,33 @@ const V1: Table = Table {
         ),
         (
             "re-created, told as another incarnation",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - -c/k:1; 5 s commit 3 - - +c/k:3:3; 6 a chg 1 3 +c/k:3:3",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - -c/k:1; 5 s commit 3 - - +c/k:3:3; 6 a chg 1 3 +c/k:3:3",
         ),
         (
             "the removal of what was never shown",
-            "2 a watch 1 c 0; 3 a snap 1 0; 4 s commit 1 - - +c/k:1:1; 5 s commit 2 - - -c/k:1; 6 a chg 1 2 -c/k:1",
+            "2 a watch 1 c 0; 3 a snap 1 0; 4 s commit 1 - - +c/k:1:1; 5 s commit 2 - - -c/k:1; \
+             6 a chg 1 2 -c/k:1",
         ),
         (
             "a snapshot newer than its revision",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 s commit 2 - - +c/k:1:2; 4 a snap 1 1 +c/k:1:2; 5 a chg 1 2 +c/k:1:2",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 s commit 2 - - +c/k:1:2; \
+             4 a snap 1 1 +c/k:1:2; 5 a chg 1 2 +c/k:1:2",
         ),
         (
             "a gap, and a new snapshot",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 a gap 1; 5 s commit 2 - - -c/k:1; 6 a snap 1 2",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 a gap 1; \
+             5 s commit 2 - - -c/k:1; 6 a snap 1 2",
         ),
         (
             "a snapshot without a gap",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 5 s commit 2 - - -c/k:1; 6 a snap 1 2",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             5 s commit 2 - - -c/k:1; 6 a snap 1 2",
         ),
         (
             "one entry of many",
-            "1 s commit 1 - - +c/k:1:1 +c/l:1:1; 2 a watch 1 c/k 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - -c/l:1; 5 s commit 3 - - -c/k:1; 6 a chg 1 3 -c/k:1",
+            "1 s commit 1 - - +c/k:1:1 +c/l:1:1; 2 a watch 1 c/k 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - -c/l:1; 5 s commit 3 - - -c/k:1; 6 a chg 1 3 -c/k:1",
         ),
         (
             "another collection",
@@ -57,15 +65,19 @@ const V1: Table = Table {
         ),
         (
             "changes are told later than the revision asks",
-            "2 a watch 1 c 0; 3 a snap 1 0; 4 s commit 1 - - +c/k:1:1; 5 s commit 2 - - +c/l:2:2; 6 a chg 1 1 +c/k:1:1; 7 a chg 1 2 +c/l:2:2",
+            "2 a watch 1 c 0; 3 a snap 1 0; 4 s commit 1 - - +c/k:1:1; 5 s commit 2 - - +c/l:2:2; \
+             6 a chg 1 1 +c/k:1:1; 7 a chg 1 2 +c/l:2:2",
         ),
         (
             "a store that went back",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - -c/k:1; 5 a chg 1 2 -c/k:1; 6 n rollback 2; 6 s commit 3 - - +c/k:1:1; 7 a gap 1; 8 a snap 1 3 +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - -c/k:1; 5 a chg 1 2 -c/k:1; 6 n rollback 2; 6 s commit 3 - - +c/k:1:1; \
+             7 a gap 1; 8 a snap 1 3 +c/k:1:1",
         ),
         (
             "up to date in the end",
-            "1 n calm; 2 a watch 1 c 0; 3 a snap 1 0; 4 s commit 1 - - +c/k:1:1; 5 a chg 1 1 +c/k:1:1; 9000 n idle",
+            "1 n calm; 2 a watch 1 c 0; 3 a snap 1 0; 4 s commit 1 - - +c/k:1:1; 5 a chg 1 1 +c/k:1:1; \
+             9000 n idle",
         ),
         (
             "interrupted in the end",
@@ -73,7 +85,9 @@ const V1: Table = Table {
         ),
         (
             "closed, cut, crashed",
-            "1 n fault 1 cut b; 1 n calm; 2 a watch 1 c 0; 3 a snap 1 0; 3 a unwatch 1; 2 b watch 1 c 0; 3 b snap 1 0; 2 d watch 1 c 0; 3 d snap 1 0; 4 d crash; 5 s commit 1 - - +c/k:1:1; 9000 n idle",
+            "1 n fault 1 cut b; 1 n calm; 2 a watch 1 c 0; 3 a snap 1 0; 3 a unwatch 1; \
+             2 b watch 1 c 0; 3 b snap 1 0; 2 d watch 1 c 0; 3 d snap 1 0; 4 d crash; \
+             5 s commit 1 - - +c/k:1:1; 9000 n idle",
         ),
     ],
     bad: &[
@@ -84,15 +98,18 @@ const V1: Table = Table {
         ("changes without a snapshot", "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a chg 1 1 +c/k:1:1"),
         (
             "changes after a gap without a snapshot",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 a gap 1; 5 s commit 2 - - -c/k:1; 6 a chg 1 2 -c/k:1",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 a gap 1; \
+             5 s commit 2 - - -c/k:1; 6 a chg 1 2 -c/k:1",
         ),
         (
             "a change is missed",
-            "2 a watch 1 c 0; 3 a snap 1 0; 4 s commit 1 - - +c/k:1:1; 5 s commit 2 - - +c/l:2:2; 6 a chg 1 2 +c/l:2:2",
+            "2 a watch 1 c 0; 3 a snap 1 0; 4 s commit 1 - - +c/k:1:1; 5 s commit 2 - - +c/l:2:2; \
+             6 a chg 1 2 +c/l:2:2",
         ),
         (
             "a removal is missed",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - -c/k:1; 5 s commit 3 - - +c/l:3:3; 6 a chg 1 3 +c/l:3:3",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - -c/k:1; 5 s commit 3 - - +c/l:3:3; 6 a chg 1 3 +c/l:3:3",
         ),
         (
             "a snapshot leaves an entry out",
@@ -108,11 +125,13 @@ const V1: Table = Table {
         ),
         (
             "what was missed in a gap is not in the snapshot",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 a gap 1; 5 s commit 2 - - -c/k:1; 6 a snap 1 2 +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 a gap 1; \
+             5 s commit 2 - - -c/k:1; 6 a snap 1 2 +c/k:1:1",
         ),
         (
             "a re-creation hidden behind the old incarnation",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - -c/k:1; 5 s commit 3 - - +c/k:3:3; 6 a chg 1 3 +c/k:1:3",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - -c/k:1; 5 s commit 3 - - +c/k:3:3; 6 a chg 1 3 +c/k:1:3",
         ),
         (
             "a state that was never committed",
@@ -144,11 +163,13 @@ const V1: Table = Table {
         ),
         (
             "not told of the last removal in the end",
-            "1 s commit 1 - - +c/k:1:1; 1 n calm; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - -c/k:1; 9000 n idle",
+            "1 s commit 1 - - +c/k:1:1; 1 n calm; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - -c/k:1; 9000 n idle",
         ),
         (
             "the second watch",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 2 b watch 1 c 0; 3 b snap 1 1",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 2 b watch 1 c 0; \
+             3 b snap 1 1",
         ),
     ],
 };
@@ -166,7 +187,8 @@ const V3: Table = Table {
         ("begins later", "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 1; 3 s commit 2 - - -c/k:1; 4 a snap 1 2"),
         (
             "resumed at the same revision",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 a gap 1; 5 a snap 1 1 +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 a gap 1; \
+             5 a snap 1 1 +c/k:1:1",
         ),
         (
             "a state is shown again",
@@ -179,11 +201,14 @@ const V3: Table = Table {
         ),
         (
             "the next incarnation",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - -c/k:1; 5 s commit 3 - - +c/k:3:3; 6 a chg 1 2 -c/k:1; 7 a chg 1 3 +c/k:3:3",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - -c/k:1; 5 s commit 3 - - +c/k:3:3; 6 a chg 1 2 -c/k:1; \
+             7 a chg 1 3 +c/k:3:3",
         ),
         (
             "changes of an older revision that came with a newer snapshot are told again",
-            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:2; 5 a chg 1 2 +c/k:1:2",
+            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; \
+             3 a snap 1 1 +c/k:1:2; 5 a chg 1 2 +c/k:1:2",
         ),
         (
             "gaps upon gaps",
@@ -191,7 +216,8 @@ const V3: Table = Table {
         ),
         (
             "the store went back, and the watch with it",
-            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; 3 a snap 1 2 +c/k:1:2; 4 n rollback 2; 4 s commit 3 - - +c/k:1:1; 5 a snap 1 3 +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; \
+             3 a snap 1 2 +c/k:1:2; 4 n rollback 2; 4 s commit 3 - - +c/k:1:1; 5 a snap 1 3 +c/k:1:1",
         ),
     ],
     bad: &[
@@ -205,31 +231,39 @@ const V3: Table = Table {
         ("begins before, after a gap", "2 a watch 1 c 8; 3 a gap 1; 4 a snap 1 7"),
         (
             "an older state",
-            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; 3 a snap 1 2 +c/k:1:2; 4 a chg 1 2 +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; \
+             3 a snap 1 2 +c/k:1:2; 4 a chg 1 2 +c/k:1:1",
         ),
         (
             "an older incarnation",
-            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - -c/k:1; 3 s commit 3 - - +c/k:3:3; 4 a watch 1 c 0; 5 a snap 1 3 +c/k:3:3; 6 a chg 1 3 +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - -c/k:1; 3 s commit 3 - - +c/k:3:3; \
+             4 a watch 1 c 0; 5 a snap 1 3 +c/k:3:3; 6 a chg 1 3 +c/k:1:1",
         ),
         (
             "the late removal of an older incarnation",
-            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - -c/k:1; 3 s commit 3 - - +c/k:3:3; 4 a watch 1 c 0; 5 a snap 1 3 +c/k:3:3; 6 a chg 1 3 -c/k:1",
+            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - -c/k:1; 3 s commit 3 - - +c/k:3:3; \
+             4 a watch 1 c 0; 5 a snap 1 3 +c/k:3:3; 6 a chg 1 3 -c/k:1",
         ),
         (
             "what is gone comes back",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - -c/k:1; 5 a chg 1 2 -c/k:1; 6 a chg 1 2 +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - -c/k:1; 5 a chg 1 2 -c/k:1; 6 a chg 1 2 +c/k:1:1",
         ),
         (
             "an older state in the snapshot after a gap",
-            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:2; 4 a gap 1; 5 a snap 1 1 +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; \
+             3 a snap 1 1 +c/k:1:2; 4 a gap 1; 5 a snap 1 1 +c/k:1:1",
         ),
         (
             "an update is told after a later one",
-            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; 4 s commit 2 - - +c/k:1:2; 5 s commit 3 - - +c/k:1:3; 6 a chg 1 3 +c/k:1:3; 7 a chg 1 3 +c/k:1:2",
+            "1 s commit 1 - - +c/k:1:1; 2 a watch 1 c 0; 3 a snap 1 1 +c/k:1:1; \
+             4 s commit 2 - - +c/k:1:2; 5 s commit 3 - - +c/k:1:3; 6 a chg 1 3 +c/k:1:3; \
+             7 a chg 1 3 +c/k:1:2",
         ),
         (
             "back before the store went back",
-            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; 3 a snap 1 2 +c/k:1:2; 4 a snap 1 2 +c/k:1:1; 5 n rollback 2; 5 s commit 3 - - +c/k:1:1",
+            "1 s commit 1 - - +c/k:1:1; 2 s commit 2 - - +c/k:1:2; 2 a watch 1 c 0; \
+             3 a snap 1 2 +c/k:1:2; 4 a snap 1 2 +c/k:1:1; 5 n rollback 2; 5 s commit 3 - - +c/k:1:1",
         ),
     ],
 };

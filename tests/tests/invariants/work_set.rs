@@ -8,20 +8,21 @@ pub(crate) const TABLES: &[&Table] = &[&W1, &W2, &W3, &W4, &W5, &W6];
 macro_rules! claimed {
     ($rest:literal) => {
         concat!(
-            "5 s file w/0 x ready 5; 6 a new w/0; 10 b pick 1; 11 s file w/0 y claimed 7; 12 b picks 1 7; 12 b tries 1 1; ",
+            "5 s file w/0 x ready 5; 6 a new w/0; 10 b pick 1; 11 s file w/0 y claimed 7; \
+             12 b picks 1 7; 12 b tries 1 1; ",
             $rest
         )
     };
 }
 
-/// The same, and b has asked for the end of its claim.
+/// Like `claimed`, and b has asked to settle its claim.
 macro_rules! ending {
     ($verdict:literal, $rest:literal) => {
         concat!(claimed!("20 b end 1 released; 20 b settle 1 1 "), $verdict, "; ", $rest)
     };
 }
 
-/// The same, and b has completed it.
+/// Like `ending`, and b has completed the item.
 macro_rules! done {
     ($rest:literal) => {
         concat!(ending!("complete", "21 s file w/0 y done 8; 22 b settled 1 applied; "), $rest)
@@ -42,13 +43,16 @@ const W1: Table = Table {
             "failed, then done by another",
             ending!(
                 "fail",
-                "21 s file w/0 y ready 8; 22 b settled 1 applied; 23 c pick 1; 24 s file w/0 z claimed 9; 25 c picks 1 9; 26 c end 1 released; 26 c settle 1 1 complete; 27 s file w/0 z done 10; 28 c settled 1 applied"
+                "21 s file w/0 y ready 8; 22 b settled 1 applied; 23 c pick 1; \
+                 24 s file w/0 z claimed 9; 25 c picks 1 9; 26 c end 1 released; \
+                 26 c settle 1 1 complete; 27 s file w/0 z done 10; 28 c settled 1 applied"
             ),
         ),
         (
             "the worker died",
             claimed!(
-                "20 b crash; 3000 s file w/0 z ready 8; 3001 s file w/0 z claimed 9; 3002 s file w/0 z done 10"
+                "20 b crash; 3000 s file w/0 z ready 8; 3001 s file w/0 z claimed 9; \
+                 3002 s file w/0 z done 10"
             ),
         ),
         (
@@ -59,7 +63,8 @@ const W1: Table = Table {
         (
             "the store forgets the completion, and it is made again",
             done!(
-                "30 n rollback 2; 30 s file w/0 - claimed 7; 31 b settle 1 2 complete; 32 s file w/0 y done 11; 33 b settled 2 applied"
+                "30 n rollback 2; 30 s file w/0 - claimed 7; 31 b settle 1 2 complete; \
+                 32 s file w/0 y done 11; 33 b settled 2 applied"
             ),
         ),
         ("an administrator deletes it", done!("30 s file w/0 - gone 9")),
@@ -69,15 +74,19 @@ const W1: Table = Table {
         ),
         (
             "the store says nothing, and it was begun anew",
-            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 9000 a new w/0; 9001 c work 1 9 9010; 9010 c settle 1 1 complete; 9011 c settled 1 applied",
+            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 9000 a new w/0; \
+             9001 c work 1 9 9010; 9010 c settle 1 1 complete; 9011 c settled 1 applied",
         ),
         (
             "the store says nothing, and it may have forgotten",
-            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 25 n rollback 2; 30 c work 1 9 40; 40 c settle 1 1 complete; 41 c settled 1 applied",
+            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 25 n rollback 2; \
+             30 c work 1 9 40; 40 c settle 1 1 complete; 41 c settled 1 applied",
         ),
         (
             "two items",
-            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 30 c pick 1; 31 c picks 1 9 1 w/1; 40 c end 1 released; 40 c settle 1 1 complete; 41 c settled 1 applied",
+            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 30 c pick 1; \
+             31 c picks 1 9 1 w/1; 40 c end 1 released; 40 c settle 1 1 complete; \
+             41 c settled 1 applied",
         ),
     ],
     bad: &[
@@ -95,15 +104,18 @@ const W1: Table = Table {
         ),
         (
             "the store says nothing, and two were accepted",
-            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 30 c work 1 9 40; 40 c settle 1 1 complete; 41 c settled 1 applied",
+            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 30 c work 1 9 40; \
+             40 c settle 1 1 complete; 41 c settled 1 applied",
         ),
         (
             "one claim is accepted twice",
-            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 22 b settle 1 2 complete; 23 b settled 2 applied",
+            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; \
+             22 b settle 1 2 complete; 23 b settled 2 applied",
         ),
         (
             "begun anew too late to excuse it",
-            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 30 c work 1 9 40; 40 c settle 1 1 complete; 41 c settled 1 applied; 50 a new w/0",
+            "10 b work 1 7 20; 20 b settle 1 1 complete; 21 b settled 1 applied; 30 c work 1 9 40; \
+             40 c settle 1 1 complete; 41 c settled 1 applied; 50 a new w/0",
         ),
     ],
 };
@@ -125,13 +137,15 @@ const W2: Table = Table {
         ("removed", "5 s file w/0 x ready 5; 6 a new w/0; 7 c remove w/0; 8 s file w/0 z gone 6"),
         (
             "removed, and added again",
-            "5 s file w/0 x ready 5; 6 a new w/0; 7 c remove w/0; 8 s file w/0 z gone 6; 9 s file w/0 x ready 7; 10 a new w/0",
+            "5 s file w/0 x ready 5; 6 a new w/0; 7 c remove w/0; 8 s file w/0 z gone 6; \
+             9 s file w/0 x ready 7; 10 a new w/0",
         ),
         ("removed when it was done", done!("30 c remove w/0; 31 s file w/0 z gone 9")),
         ("removed when it was claimed", claimed!("20 c remove w/0; 21 s file w/0 z gone 8")),
         (
             "the store forgets its addition, and it is added again",
-            "5 s file w/0 x ready 5; 6 a new w/0; 10 n rollback 2; 10 s file w/0 - gone 6; 20 s file w/0 x ready 7; 21 a new w/0",
+            "5 s file w/0 x ready 5; 6 a new w/0; 10 n rollback 2; 10 s file w/0 - gone 6; \
+             20 s file w/0 x ready 7; 21 a new w/0",
         ),
         ("an administrator deletes it", "5 s file w/0 x ready 5; 6 a new w/0; 8 s file w/0 - gone 6"),
         (
@@ -152,7 +166,8 @@ const W2: Table = Table {
         ("new for two", "5 s file w/0 x ready 5; 6 a new w/0; 7 b new w/0"),
         (
             "new after the store forgot, for two",
-            "5 s file w/0 x ready 5; 6 a new w/0; 8 s file w/0 - gone 6; 9 s file w/0 x ready 7; 10 a new w/0; 11 b new w/0",
+            "5 s file w/0 x ready 5; 6 a new w/0; 8 s file w/0 - gone 6; 9 s file w/0 x ready 7; \
+             10 a new w/0; 11 b new w/0",
         ),
         ("gone when it was ready", "5 s file w/0 x ready 5; 6 a new w/0; 8 s file w/0 z gone 6"),
         ("gone when it was claimed", claimed!("20 s file w/0 z gone 8")),
@@ -161,7 +176,8 @@ const W2: Table = Table {
         ("begun anew before its time", done!("5000 s file w/0 x ready 9")),
         (
             "removed once, gone twice",
-            "5 s file w/0 x ready 5; 7 c remove w/0; 8 s file w/0 z gone 6; 9 s file w/0 x ready 7; 10 s file w/0 z gone 8",
+            "5 s file w/0 x ready 5; 7 c remove w/0; 8 s file w/0 z gone 6; 9 s file w/0 x ready 7; \
+             10 s file w/0 z gone 8",
         ),
         ("somebody else's removal", "5 s file w/0 x ready 5; 7 c remove w/1; 8 s file w/0 z gone 6"),
         ("asked to remove it afterwards", "5 s file w/0 x ready 5; 8 s file w/0 z gone 6; 9 c remove w/0"),
@@ -183,19 +199,22 @@ const W3: Table = Table {
         (
             "given back, and claimed again",
             claimed!(
-                "20 b end 1 released; 21 s file w/0 y ready 8; 22 c pick 1; 23 s file w/0 z claimed 9; 24 c picks 1 9; 24 c tries 1 2"
+                "20 b end 1 released; 21 s file w/0 y ready 8; 22 c pick 1; 23 s file w/0 z claimed 9; \
+                 24 c picks 1 9; 24 c tries 1 2"
             ),
         ),
         (
             "taken from a dead one",
             claimed!(
-                "20 b crash; 900 s file w/0 z ready 8; 902 c pick 1; 903 s file w/0 z claimed 9; 904 c picks 1 9; 904 c tries 1 2"
+                "20 b crash; 900 s file w/0 z ready 8; 902 c pick 1; 903 s file w/0 z claimed 9; \
+                 904 c picks 1 9; 904 c tries 1 2"
             ),
         ),
         (
             "taken from one that was cut off, after its deadline",
             claimed!(
-                "15 n fault 1 cut b; 12 b until 1 900; 900 b end 1 expired; 900 b told 1; 901 s file w/0 z ready 8"
+                "15 n fault 1 cut b; 12 b until 1 900; 900 b end 1 expired; 900 b told 1; \
+                 901 s file w/0 z ready 8"
             ),
         ),
         (
@@ -205,13 +224,16 @@ const W3: Table = Table {
         (
             "forgotten and begun anew: the first attempt again",
             claimed!(
-                "20 b end 1 released; 20 b settle 1 1 complete; 21 s file w/0 y done 8; 20000 s file w/0 x ready 9; 20001 s file w/0 y claimed 10; 20002 b pick 2; 20002 b picks 2 10; 20002 b tries 2 1"
+                "20 b end 1 released; 20 b settle 1 1 complete; 21 s file w/0 y done 8; \
+                 20000 s file w/0 x ready 9; 20001 s file w/0 y claimed 10; 20002 b pick 2; \
+                 20002 b picks 2 10; 20002 b tries 2 1"
             ),
         ),
         (
             "the store forgets a claim: the attempt comes again",
             claimed!(
-                "20 n rollback 2; 20 s file w/0 - ready 5; 21 b end 1 lost; 21 b told 1; 30 c pick 1; 31 s file w/0 z claimed 9; 32 c picks 1 9; 32 c tries 1 1"
+                "20 n rollback 2; 20 s file w/0 - ready 5; 21 b end 1 lost; 21 b told 1; 30 c pick 1; \
+                 31 s file w/0 z claimed 9; 32 c picks 1 9; 32 c tries 1 1"
             ),
         ),
         (
@@ -241,7 +263,8 @@ const W3: Table = Table {
         (
             "the same attempt",
             claimed!(
-                "20 b end 1 released; 21 s file w/0 y ready 8; 22 c pick 1; 23 s file w/0 z claimed 9; 24 c picks 1 9; 24 c tries 1 1"
+                "20 b end 1 released; 21 s file w/0 y ready 8; 22 c pick 1; 23 s file w/0 z claimed 9; \
+                 24 c picks 1 9; 24 c tries 1 1"
             ),
         ),
     ],
@@ -273,13 +296,16 @@ const W4: Table = Table {
         (
             "stale, and not applied",
             claimed!(
-                "15 b until 1 18; 18 b end 1 expired; 18 b told 1; 19 s file w/0 z ready 8; 20 b settle 1 1 complete; 22 b settled 1 stale"
+                "15 b until 1 18; 18 b end 1 expired; 18 b told 1; 19 s file w/0 z ready 8; \
+                 20 b settle 1 1 complete; 22 b settled 1 stale"
             ),
         ),
         (
             "done by another",
             claimed!(
-                "15 b until 1 18; 18 b end 1 expired; 18 b told 1; 19 s file w/0 z ready 8; 20 s file w/0 z claimed 9; 21 s file w/0 z done 10; 22 b settle 1 1 complete; 23 b settled 1 done:9"
+                "15 b until 1 18; 18 b end 1 expired; 18 b told 1; 19 s file w/0 z ready 8; \
+                 20 s file w/0 z claimed 9; 21 s file w/0 z done 10; 22 b settle 1 1 complete; \
+                 23 b settled 1 done:9"
             ),
         ),
         (
@@ -300,21 +326,25 @@ const W4: Table = Table {
             "the store forgot what was applied, before it was asked for again",
             ending!(
                 "complete",
-                "21 s file w/0 y done 8; 22 n rollback 2; 22 s file w/0 - claimed 7; 23 b settled 1 failed; 24 b settle 1 2 complete; 26 b settled 2 stale; 27 s file w/0 z ready 9"
+                "21 s file w/0 y done 8; 22 n rollback 2; 22 s file w/0 - claimed 7; \
+                 23 b settled 1 failed; 24 b settle 1 2 complete; 26 b settled 2 stale; \
+                 27 s file w/0 z ready 9"
             ),
         ),
         (
             "tried again",
             ending!(
                 "complete",
-                "21 b settled 1 failed; 22 b settle 1 2 complete; 23 s file w/0 y done 8; 24 b settled 2 applied"
+                "21 b settled 1 failed; 22 b settle 1 2 complete; 23 s file w/0 y done 8; \
+                 24 b settled 2 applied"
             ),
         ),
         (
             "the store forgot what was applied when it was asked for again",
             ending!(
                 "complete",
-                "21 b settled 1 failed; 22 b settle 1 2 complete; 23 s file w/0 y done 8; 24 n rollback 2; 24 s file w/0 - claimed 7; 25 b settled 2 failed"
+                "21 b settled 1 failed; 22 b settle 1 2 complete; 23 s file w/0 y done 8; \
+                 24 n rollback 2; 24 s file w/0 - claimed 7; 25 b settled 2 failed"
             ),
         ),
     ],
@@ -324,13 +354,16 @@ const W4: Table = Table {
         (
             "applied, but it was another's claim by then",
             claimed!(
-                "15 b until 1 18; 18 b end 1 expired; 19 s file w/0 z ready 8; 20 s file w/0 z claimed 9; 21 b settle 1 1 complete; 22 s file w/0 z done 10; 23 b settled 1 applied"
+                "15 b until 1 18; 18 b end 1 expired; 19 s file w/0 z ready 8; \
+                 20 s file w/0 z claimed 9; 21 b settle 1 1 complete; 22 s file w/0 z done 10; \
+                 23 b settled 1 applied"
             ),
         ),
         (
             "applied to a later claim of the same session",
             claimed!(
-                "19 b end 1 released; 19 s file w/0 y ready 8; 20 s file w/0 y claimed 9; 21 b settle 1 1 complete; 22 s file w/0 y done 10; 23 b settled 1 applied"
+                "19 b end 1 released; 19 s file w/0 y ready 8; 20 s file w/0 y claimed 9; \
+                 21 b settle 1 1 complete; 22 s file w/0 y done 10; 23 b settled 1 applied"
             ),
         ),
         ("buried, and it is ready", ending!("bury", "21 s file w/0 y ready 8; 22 b settled 1 applied")),
@@ -342,7 +375,9 @@ const W4: Table = Table {
             "stale, and applied after the store forgot it once",
             ending!(
                 "complete",
-                "21 s file w/0 y done 8; 22 n rollback 2; 22 s file w/0 - claimed 7; 23 b settled 1 failed; 24 b settle 1 2 complete; 25 s file w/0 y done 9; 26 b settled 2 stale"
+                "21 s file w/0 y done 8; 22 n rollback 2; 22 s file w/0 - claimed 7; \
+                 23 b settled 1 failed; 24 b settle 1 2 complete; 25 s file w/0 y done 9; \
+                 26 b settled 2 stale"
             ),
         ),
         ("failed, and applied later", ending!("complete", "21 b settled 1 failed; 22 s file w/0 y done 8")),
@@ -350,7 +385,8 @@ const W4: Table = Table {
             "failed, and applied when it was asked for again",
             ending!(
                 "complete",
-                "21 b settled 1 failed; 22 b settle 1 2 complete; 23 s file w/0 y done 8; 25 b settled 2 failed"
+                "21 b settled 1 failed; 22 b settle 1 2 complete; 23 s file w/0 y done 8; \
+                 25 b settled 2 failed"
             ),
         ),
         (
@@ -380,7 +416,8 @@ const W5: Table = Table {
         ("wants it again, and works on it again", "10 a work 1 5 20; 20 a work 2 6 40"),
         (
             "wants it again while the end is under way",
-            "10 a pick 1; 10 a picks 1 5; 20 a end 1 released; 21 a pick 2; 30 a released 1; 31 a picks 2 6; 40 a end 2 released",
+            "10 a pick 1; 10 a picks 1 5; 20 a end 1 released; 21 a pick 2; 30 a released 1; \
+             31 a picks 2 6; 40 a end 2 released",
         ),
         ("told of the loss after the end", "10 a work 1 5 20; 21 a told 1"),
         (
@@ -398,7 +435,8 @@ const W5: Table = Table {
         ("given up", "10 a work 1 5 20; 900 n idle"),
         (
             "cut off, told at the deadline",
-            "10 a pick 1; 10 a picks 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; 100 a told 1; 900 n idle",
+            "10 a pick 1; 10 a picks 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; \
+             100 a told 1; 900 n idle",
         ),
         (
             "told just in time",
@@ -410,7 +448,8 @@ const W5: Table = Table {
         ),
         (
             "frozen over the deadline",
-            "10 a pick 1; 10 a picks 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; 700 a thaw; 740 a told 1; 900 n idle",
+            "10 a pick 1; 10 a picks 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; \
+             700 a thaw; 740 a told 1; 900 n idle",
         ),
         ("crashed", "10 a pick 1; 10 a picks 1 5; 10 a until 1 100; 90 a crash; 900 n idle"),
         (
@@ -449,11 +488,13 @@ const W5: Table = Table {
         ),
         (
             "granted twice after the loss",
-            "10 a pick 1; 10 a picks 1 5; 20 a end 1 lost; 20 a told 1; 30 a picks 1 6 2; 40 a end 2 released",
+            "10 a pick 1; 10 a picks 1 5; 20 a end 1 lost; 20 a told 1; 30 a picks 1 6 2; \
+             40 a end 2 released",
         ),
         (
             "granted twice with one token",
-            "10 a pick 1; 10 a picks 1 5; 20 a end 1 released; 20 a released 1; 30 a picks 1 5 2; 40 a end 2 released",
+            "10 a pick 1; 10 a picks 1 5; 20 a end 1 released; 20 a released 1; 30 a picks 1 5 2; \
+             40 a end 2 released",
         ),
         (
             "renewed long after the end, which was never answered",
@@ -461,7 +502,8 @@ const W5: Table = Table {
         ),
         (
             "cut off, and never told",
-            "10 a pick 1; 10 a picks 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; 900 n idle",
+            "10 a pick 1; 10 a picks 1 5; 15 n fault 1 cut a; 10 a until 1 100; 100 a end 1 expired; \
+             900 n idle",
         ),
         (
             "told too late",
@@ -478,7 +520,8 @@ const W5: Table = Table {
         ),
         (
             "thawed, and not told",
-            "10 a pick 1; 10 a picks 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; 700 a thaw; 760 a told 1; 900 n idle",
+            "10 a pick 1; 10 a picks 1 5; 50 a freeze; 100 a until 1 100; 100 a end 1 expired; \
+             700 a thaw; 760 a told 1; 900 n idle",
         ),
         (
             "given up much too late",
@@ -507,22 +550,27 @@ const W6: Table = Table {
         ("nobody wants items", "1 n calm; 5 s file w/0 x ready 5; 99000 n idle"),
         (
             "claimed within the bound",
-            "1 n calm; 5 s file w/0 x ready 5; 10 b pick 1; 4900 s file w/0 y claimed 7; 4901 b picks 1 7; 99000 n idle",
+            "1 n calm; 5 s file w/0 x ready 5; 10 b pick 1; 4900 s file w/0 y claimed 7; \
+             4901 b picks 1 7; 99000 n idle",
         ),
         ("done", "1 n calm; 5 s file w/0 - done 5; 10 b pick 1; 99000 n idle"),
         ("dead", "1 n calm; 5 s file w/0 x dead 5; 10 b pick 1; 99000 n idle"),
         (
             "held for long",
-            "1 n calm; 5 s file w/0 x ready 5; 6 s file w/0 y claimed 7; 7 b pick 1; 8 b picks 1 7; 10 c pick 1; 99000 n idle",
+            "1 n calm; 5 s file w/0 x ready 5; 6 s file w/0 y claimed 7; 7 b pick 1; 8 b picks 1 7; \
+             10 c pick 1; 99000 n idle",
         ),
         ("its time has not come", "1 n calm; 5 s file w/0 x ready@98000 5; 10 b pick 1; 99000 n idle"),
         (
             "its time comes",
-            "1 n calm; 5 s file w/0 x ready@20000 5; 10 b pick 1; 24000 s file w/0 y claimed 7; 24001 b picks 1 7; 99000 n idle",
+            "1 n calm; 5 s file w/0 x ready@20000 5; 10 b pick 1; 24000 s file w/0 y claimed 7; \
+             24001 b picks 1 7; 99000 n idle",
         ),
         (
             "its worker dies, another takes it up",
-            "1 n calm; 5 s file w/0 x ready 5; 6 s file w/0 y claimed 7; 7 b pick 1; 8 b picks 1 7; 10 c pick 1; 50 b crash; 4000 s file w/0 z ready 8; 4500 s file w/0 z claimed 9; 4501 c picks 1 9; 9000 n idle",
+            "1 n calm; 5 s file w/0 x ready 5; 6 s file w/0 y claimed 7; 7 b pick 1; 8 b picks 1 7; \
+             10 c pick 1; 50 b crash; 4000 s file w/0 z ready 8; 4500 s file w/0 z claimed 9; \
+             4501 c picks 1 9; 9000 n idle",
         ),
         (
             "who wants it is broken for ever",
@@ -540,11 +588,13 @@ const W6: Table = Table {
         ("its time has come", "1 n calm; 5 s file w/0 x ready@20000 5; 10 b pick 1; 26000 n idle"),
         (
             "its worker is dead",
-            "1 n calm; 5 s file w/0 x ready 5; 6 s file w/0 y claimed 7; 7 b pick 1; 8 b picks 1 7; 10 c pick 1; 50 b crash; 9000 n idle",
+            "1 n calm; 5 s file w/0 x ready 5; 6 s file w/0 y claimed 7; 7 b pick 1; 8 b picks 1 7; \
+             10 c pick 1; 50 b crash; 9000 n idle",
         ),
         (
             "its worker has given it up",
-            "1 n calm; 5 s file w/0 x ready 5; 6 s file w/0 y claimed 7; 7 b pick 1; 8 b picks 1 7; 10 c pick 1; 50 b end 1 released; 9000 n idle",
+            "1 n calm; 5 s file w/0 x ready 5; 6 s file w/0 y claimed 7; 7 b pick 1; 8 b picks 1 7; \
+             10 c pick 1; 50 b end 1 released; 9000 n idle",
         ),
         (
             "nobody was given the claim",

@@ -1,42 +1,45 @@
-//! Who was a member of which group, and who was told what of it.
+//! The memberships of each group, and the views that its watchers received.
 
 use super::{Cluster, Mark, Numbers};
 use crate::history::{Event, Shown};
 
-/// The time from when a process wants to be a member until it does not.
+/// The span in which a process wants to be a member.
 #[derive(Debug)]
 pub(crate) struct Membership {
     pub(crate) process: usize,
     pub(crate) from: Mark,
-    /// Its incarnations, one after the other.
+    /// The incarnations of the member, oldest first.
     pub(crate) joined: Vec<(u64, Mark)>,
-    /// What it was told that is stored.
+    /// The profile versions that the store acknowledged.
     pub(crate) updates: Vec<(u64, Mark)>,
     pub(crate) leaving: Option<Mark>,
     pub(crate) left: Option<Mark>,
 }
 
 impl Membership {
-    /// What ended it, if anything did.
+    /// The record that ended the membership, if any did.
     pub(crate) fn ended(&self, cluster: &Cluster<'_>) -> Option<Mark> {
         let over = cluster.processes[self.process].over;
         [self.leaving, over].into_iter().flatten().min_by_key(|mark| mark.at)
     }
 
-    /// What ended this incarnation: the next one, or the stay. `None`: it is not of this stay; `Some(None)`: nothing has.
+    /// The record that ended `incarnation`: the next join, or the end of the membership.
+    ///
+    /// Returns `None` if the incarnation is not part of this membership, and `Some(None)` if it has
+    /// not ended.
     pub(crate) fn end_of(&self, incarnation: u64, cluster: &Cluster<'_>) -> Option<Option<Mark>> {
         let position = self.joined.iter().position(|(other, _)| *other == incarnation)?;
         let next = self.joined.get(position + 1).map(|(_, mark)| *mark);
         Some([next, self.ended(cluster)].into_iter().flatten().min_by_key(|mark| mark.at))
     }
 
-    /// Until when it lasts; `u64::MAX`: for ever.
+    /// The instant at which the membership ends, or `u64::MAX` if it never does.
     pub(crate) fn until(&self, cluster: &Cluster<'_>) -> u64 {
         self.ended(cluster).map_or(u64::MAX, |mark| mark.at)
     }
 }
 
-/// What a watcher was told last, from this instant on.
+/// A view that a watcher has from `mark` on.
 #[derive(Debug)]
 pub(crate) struct View<'a> {
     pub(crate) mark: Mark,
@@ -46,13 +49,13 @@ pub(crate) struct View<'a> {
 }
 
 impl<'a> View<'a> {
-    /// The member of this node.
+    /// The member with this node name.
     pub(crate) fn get(&self, node: &str) -> Option<&'a Shown> {
         self.members.iter().find(|shown| shown.node == node)
     }
 }
 
-/// Somebody who follows a group.
+/// A watcher of a group, with all of its views.
 #[derive(Debug)]
 pub(crate) struct Watcher<'a> {
     pub(crate) process: usize,
@@ -60,19 +63,19 @@ pub(crate) struct Watcher<'a> {
 }
 
 impl<'a> Watcher<'a> {
-    /// The view that it has at this instant.
+    /// The view that the watcher has at this instant.
     pub(crate) fn at(&self, at: u64) -> Option<&View<'a>> {
         self.views[..self.views.partition_point(|view| view.mark.at <= at)].last()
     }
 
-    /// Its views, each with the instant up to which it has it; `end` is that of the last.
+    /// Each view, with the instant at which the next one replaces it. The last view lasts until
+    /// `end`.
     pub(crate) fn spans(&self, end: u64) -> impl Iterator<Item = (&View<'a>, u64)> {
         let ends = self.views.iter().skip(1).map(|view| view.mark.at).chain([end]);
         self.views.iter().zip(ends)
     }
 }
 
-/// A group.
 #[derive(Debug)]
 pub(crate) struct Group<'a> {
     pub(crate) name: &'a str,
@@ -85,9 +88,9 @@ pub(crate) struct Group<'a> {
 pub(crate) struct Groups<'a> {
     pub(crate) groups: Vec<Group<'a>>,
     numbers: Numbers<&'a str>,
-    /// By group, process and number.
+    /// Numbers the watchers by group, process and the number in their records.
     watchers: Numbers<(usize, usize, u64)>,
-    /// The place of each among those of its group.
+    /// The position of each watcher among the watchers of its group.
     positions: Vec<usize>,
 }
 
@@ -98,7 +101,7 @@ impl<'a> Groups<'a> {
                 let group = self.group(group);
                 let memberships = &mut self.groups[group].memberships;
                 if open(memberships, process).is_ok() {
-                    return Err("a member wants to join the group that it is in");
+                    return Err("a process joins a group of which it is already a member");
                 }
                 memberships.push(Membership {
                     process,
@@ -156,5 +159,5 @@ impl<'a> Groups<'a> {
 fn open(memberships: &mut [Membership], process: usize) -> Result<&mut Membership, &'static str> {
     let last = memberships.iter_mut().rev().find(|membership| membership.process == process);
     last.filter(|membership| membership.leaving.is_none())
-        .ok_or("a process does something in a group that it did not join")
+        .ok_or("a process acts in a group that it did not join")
 }

@@ -1,9 +1,9 @@
-//! Who waited for what, and who believed to hold it from when to when.
+//! The calls and grants of each lock, election, partition, item and slot.
 
 use super::{Cluster, Mark, Numbers};
 use crate::history::{EndReason, Event, Recipe};
 
-/// A lock or an election.
+/// An object that is granted to callers: a lock, an election, a partition, an item or a slot.
 #[derive(Debug)]
 pub(crate) struct Object<'a> {
     pub(crate) recipe: Recipe,
@@ -14,31 +14,33 @@ pub(crate) struct Object<'a> {
     pub(crate) grants: Vec<usize>,
 }
 
-/// A caller that waits, or waited.
+/// One call for an object.
 #[derive(Debug)]
 pub(crate) struct Call {
     pub(crate) process: usize,
     pub(crate) asked: Mark,
     /// Its first grant.
     pub(crate) grant: Option<usize>,
-    /// Its second grant, which should not be.
+    /// A second grant of the same call, which is a violation.
     pub(crate) granted_again: Option<Mark>,
-    /// It gave up or withdrew.
+    /// The caller gave up or withdrew.
     pub(crate) gave_up: Option<Mark>,
-    /// When it stopped waiting, by whatever of these or by the end of its process; `u64::MAX`: never.
+    /// When the caller stopped waiting: it was granted, it gave up, or its process ended.
+    /// `u64::MAX` means never.
     pub(crate) until: u64,
-    /// Until when something of it may be in the store for a reason; `u64::MAX`: it still holds or waits.
+    /// Until when the call has a reason for an entry in the store. `u64::MAX` means that it still
+    /// holds or waits.
     pub(crate) concerned_until: u64,
 }
 
-/// Something held.
+/// One grant of an object.
 #[derive(Debug)]
 pub(crate) struct Grant {
     pub(crate) process: usize,
     pub(crate) object: usize,
     pub(crate) call: Option<usize>,
     pub(crate) token: u64,
-    /// What it takes, and what there is.
+    /// The grant takes `weight` of the `permits` of its object.
     pub(crate) weight: u64,
     pub(crate) permits: u64,
     pub(crate) granted: Mark,
@@ -49,12 +51,12 @@ pub(crate) struct Grant {
     pub(crate) released: Option<Mark>,
     /// A later deadline that was recorded after the grant had ended.
     pub(crate) revived: Option<Mark>,
-    /// When its holder stopped to believe in it; `u64::MAX`: not in this history.
+    /// When the holder stopped considering the grant valid, or `u64::MAX` if it never did.
     pub(crate) until: u64,
 }
 
 impl Grant {
-    /// Whether nobody ever believed in it: it was delivered after its own deadline.
+    /// Whether the grant arrived after its own deadline, so that its holder never relied on it.
     pub(crate) fn is_expired_on_delivery(&self) -> bool {
         self.until <= self.granted.at
     }
@@ -64,13 +66,14 @@ impl Grant {
         self.weight.saturating_add(other.weight) <= self.permits.min(other.permits)
     }
 
-    /// Whether it is what was `before`, which its holder has weakened.
+    /// Whether this grant continues `before` with a smaller share, as a writer that became a
+    /// reader.
     pub(crate) fn is_downgrade_of(&self, before: &Self) -> bool {
         let is_same = (self.process, self.token) == (before.process, before.token);
         is_same && self.weight < before.weight && before.until <= self.granted.at
     }
 
-    /// The records that show from when to when it was believed in.
+    /// The records that show when the grant began and ended.
     pub(crate) fn proof(&self) -> impl Iterator<Item = Mark> {
         [Some(self.granted), self.valid_until.map(|(_, mark)| mark), self.ended.map(|(_, mark)| mark)]
             .into_iter()
@@ -89,9 +92,9 @@ pub(crate) struct Holding<'a> {
     grant_numbers: Numbers<(usize, u64)>,
 }
 
-const UNKNOWN_CALL: &str = "a call is named that was never asked";
-const NO_SHARE: &str = "a grant takes nothing, or more than there is";
-const UNKNOWN_GRANT: &str = "a grant is named that was never granted";
+const UNKNOWN_CALL: &str = "a record names an unknown call";
+const NO_SHARE: &str = "the weight of a grant is zero or exceeds its permits";
+const UNKNOWN_GRANT: &str = "a record names an unknown grant";
 
 impl<'a> Holding<'a> {
     pub(super) fn add(&mut self, mark: Mark, process: usize, event: &'a Event) -> Result<(), &'static str> {
@@ -141,7 +144,7 @@ impl<'a> Holding<'a> {
         }
     }
 
-    /// The number of the grant that a process calls so.
+    /// The index of the grant that `process` recorded under the number `grant`.
     pub(crate) fn find_grant(&self, process: usize, grant: u64) -> Result<usize, &'static str> {
         self.grant_numbers.find(&(process, grant)).ok_or(UNKNOWN_GRANT)
     }
@@ -151,12 +154,12 @@ impl<'a> Holding<'a> {
         Ok(&mut self.grants[grant])
     }
 
-    /// The name of what was granted.
+    /// The name of the object of a grant.
     pub(crate) fn name_of(&self, grant: usize) -> Option<&'a str> {
         self.grants.get(grant).map(|grant| self.objects[grant.object].name)
     }
 
-    /// The things of which `whole` is any: `jobs/7` of `jobs`.
+    /// The objects that a call for `whole` can receive, such as `jobs/7` for `jobs`.
     pub(crate) fn parts<'i>(&'i self, whole: &'i Object<'a>) -> impl Iterator<Item = &'i Object<'a>> + 'i {
         self.objects.iter().filter(move |object| {
             let of = object.name.strip_prefix(whole.name).and_then(|rest| rest.strip_prefix('/'));
@@ -245,7 +248,7 @@ impl<'a> Holding<'a> {
         Ok(())
     }
 
-    /// Computes the spans, once everything is known.
+    /// Computes when each grant and call ends. This needs the whole history.
     pub(super) fn settle(&mut self, cluster: &Cluster<'_>) {
         let over = |process: usize| cluster.processes[process].over.map_or(u64::MAX, |over| over.at);
         for grant in &mut self.grants {

@@ -1,4 +1,4 @@
-//! What became of the items of work-sets: as the store has it, and as those were told who added, removed and settled them.
+//! The items of work-sets: their states in the store, and the answers that callers received.
 
 use super::{Holding, Mark, Numbers};
 use crate::history::{Addition, Event, Settlement, Stage, Verdict};
@@ -7,13 +7,13 @@ use crate::history::{Addition, Event, Settlement, Stage, Verdict};
 #[derive(Debug)]
 pub(crate) struct ItemState<'a> {
     pub(crate) mark: Mark,
-    /// Who committed it; `None`: the store itself.
+    /// The session that committed the state, or `None` if the store itself changed the item.
     pub(crate) session: Option<&'a str>,
     pub(crate) stage: Stage,
     pub(crate) revision: u64,
 }
 
-/// A claim that was to be ended or extended.
+/// A request to settle or extend a claim.
 #[derive(Debug)]
 pub(crate) struct Settling {
     pub(crate) grant: usize,
@@ -30,15 +30,15 @@ pub(crate) struct Attempt {
     pub(crate) mark: Mark,
 }
 
-/// An item.
 #[derive(Debug)]
 pub(crate) struct Item<'a> {
     pub(crate) name: &'a str,
-    /// Its states, oldest first; before the first there was none. Empty if the store recorded none.
+    /// The states of the item, oldest first. The item did not exist before the first. Empty if the
+    /// store recorded no states.
     pub(crate) states: Vec<ItemState<'a>>,
-    /// When somebody was told that it is new.
+    /// The answers to additions that reported the item as new.
     pub(crate) begun: Vec<Mark>,
-    /// When somebody asked for it to be forgotten.
+    /// The requests to remove the item.
     pub(crate) removals: Vec<Mark>,
 }
 
@@ -57,7 +57,7 @@ impl<'a> Item<'a> {
 }
 
 impl ItemState<'_> {
-    /// Whether it is the claim with this token.
+    /// Whether this state is the claim with this token.
     pub(crate) fn is_claim(&self, token: u64) -> bool {
         self.stage == Stage::Claimed && self.revision == token
     }
@@ -97,8 +97,7 @@ impl<'a> Items<'a> {
             }
             Event::Settled { settlement, answer } => {
                 let number = self.settling_numbers.find(&(process, *settlement));
-                let settling =
-                    &mut self.settlings[number.ok_or("a settlement is answered that nobody asked for")?];
+                let settling = &mut self.settlings[number.ok_or("an answer names an unknown settlement")?];
                 if settling.answer.replace((*answer, mark)).is_some() {
                     return Err("a settlement is answered twice");
                 }
@@ -112,7 +111,7 @@ impl<'a> Items<'a> {
         Ok(())
     }
 
-    /// The item of this name, if the history says anything of it but that it was claimed.
+    /// The item with this name. An item that appears only in grants is not found.
     pub(crate) fn find(&self, name: &str) -> Option<&Item<'a>> {
         self.item_numbers.find(&name).map(|number| &self.items[number])
     }

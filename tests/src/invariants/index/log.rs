@@ -1,18 +1,17 @@
-//! What the store itself recorded: sessions, commits, the life of every entry.
+//! The log of the store: sessions, commits, and the states of every entry.
 
 use super::{Mark, Numbers};
 use crate::history::{Change, Event, Key, SessionEnd};
 
-/// A session.
 #[derive(Debug, Default)]
 pub(crate) struct Session<'a> {
     pub(crate) name: &'a str,
     pub(crate) opened: Option<Opening>,
-    /// The latest instant at which a renewal that was acknowledged was sent, and the record that says so.
+    /// The latest send time of an acknowledged renewal, and its record.
     pub(crate) last_acknowledged: Option<(u64, Mark)>,
     /// The latest instant at which a renewal, acknowledged or not, can have counted.
     pub(crate) last_renewal: Option<Mark>,
-    /// An acknowledged renewal that was sent after the end.
+    /// An acknowledged renewal that was sent after the session had ended.
     pub(crate) late_renewal: Option<Mark>,
     pub(crate) ended: Option<(SessionEnd, Mark)>,
 }
@@ -25,7 +24,6 @@ pub(crate) struct Opening {
     pub(crate) ttl: u64,
 }
 
-/// A commit.
 #[derive(Debug)]
 pub(crate) struct Commit<'a> {
     pub(crate) mark: Mark,
@@ -39,24 +37,24 @@ pub(crate) struct Commit<'a> {
 pub(crate) struct State {
     pub(crate) mark: Mark,
     pub(crate) revision: u64,
-    /// `created` and `modified`; `None`: there is no entry.
+    /// The revisions `created` and `modified`, or `None` if the entry does not exist.
     pub(crate) present: Option<(u64, u64)>,
-    /// If there is none: which incarnation was the last.
+    /// If the entry does not exist, the incarnation that was removed.
     pub(crate) removed: u64,
 }
 
-/// All states of a key, oldest first. The first is the absence before everything.
+/// All states of a key, oldest first. In the first state the entry does not exist.
 #[derive(Debug)]
 pub(crate) struct KeyStates<'a> {
     pub(crate) key: &'a Key,
     pub(crate) states: Vec<State>,
-    /// Its collection, and its place among the keys of that.
+    /// The collection of the key. `position` is the position of the key in that collection.
     collection: usize,
     pub(crate) position: usize,
     owned: Option<usize>,
 }
 
-/// All keys of a collection, and its changes: (revision, key, number of the state).
+/// All keys of a collection, and their changes in order.
 #[derive(Debug, Default)]
 pub(crate) struct Collection {
     pub(crate) keys: Vec<usize>,
@@ -78,9 +76,9 @@ pub(crate) struct Owned<'a> {
     pub(crate) created: u64,
     pub(crate) session: usize,
     pub(crate) born: Mark,
-    /// Updates by a session that does not own it.
+    /// The first update by a session that does not own the entry, and that session.
     pub(crate) touched: Option<(Mark, usize)>,
-    /// Its end, and the session that committed it.
+    /// The removal of the entry, and the session that committed it.
     pub(crate) gone: Option<(Mark, Option<usize>)>,
 }
 
@@ -194,7 +192,11 @@ impl<'a> Log<'a> {
         for change in changes {
             self.change(mark, revision, committer, change);
         }
-        if is_larger { Ok(()) } else { Err("the store's log has a commit whose revision is not the largest") }
+        if is_larger {
+            Ok(())
+        } else {
+            Err("the revision of a commit is not larger than that of the previous one")
+        }
     }
 
     fn change(&mut self, mark: Mark, revision: u64, committer: Option<usize>, change: &'a Change) {
@@ -244,7 +246,7 @@ impl<'a> Log<'a> {
     fn key(&mut self, key: &'a Key) -> usize {
         let (number, new) = self.key_numbers.number((&key.collection, &key.name));
         if new {
-            // Before its first change there is nothing, since the beginning.
+            // A key is absent until its first change.
             let nothing = State { mark: Mark { at: 0, record: 0 }, revision: 0, present: None, removed: 0 };
             let collection = self.collection(&key.collection);
             let keys = &mut self.collections[collection].keys;

@@ -1,4 +1,9 @@
-//! What the checkers ask of a history, gathered in one pass and shared by all of them.
+//! An index of a history, built in one pass and shared by all checkers.
+//!
+//! A history is a flat list of events, but a checker asks about spans: when a grant was valid, or
+//! when a node was healthy. Each file here turns one family of events into such tables. The tables
+//! refer to each other by position, and to records by [`Mark`]. A record that does not fit, such as
+//! the end of an unknown grant, becomes a flaw that H1 reports.
 
 mod groups;
 mod holding;
@@ -22,7 +27,7 @@ pub(crate) use observations::{Observations, Observer, Step, Write};
 pub(crate) use processes::Cluster;
 pub(crate) use requests::{Request, Requests, Watch};
 
-/// When something happened, and which record says so.
+/// The time and the position of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Mark {
     /// The instant.
@@ -42,9 +47,9 @@ pub(crate) struct Index<'a> {
     pub(crate) items: Items<'a>,
     pub(crate) log: Log<'a>,
     pub(crate) requests: Requests<'a>,
-    /// Records that contradict others in form: the recorder is wrong.
+    /// The records that contradict earlier ones in form. Each shows a bug of the recorder.
     pub(crate) flaws: Vec<(Mark, &'static str)>,
-    /// What the replay of the watches found: several checkers share it.
+    /// The findings of the replay of all watches, which V1 and V3 share.
     pub(crate) replay: OnceCell<super::watch::Findings>,
 }
 
@@ -88,7 +93,7 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// Adds what a process says.
+    /// Adds an event that belongs to a process.
     fn add_of(&mut self, mark: Mark, process: usize, event: &'a Event) -> Result<(), &'static str> {
         match event {
             Event::Asked { .. }
@@ -127,12 +132,12 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// The grants of `thing`, oldest first.
+    /// The grants of `object`, oldest first.
     pub(crate) fn grants_of<'i>(&'i self, object: &'i Object<'_>) -> impl Iterator<Item = &'i Grant> {
         object.grants.iter().map(|number| &self.holding.grants[*number])
     }
 
-    /// The calls for `thing`, oldest first.
+    /// The calls for `object`, oldest first.
     pub(crate) fn calls_of<'i>(&'i self, object: &'i Object<'_>) -> impl Iterator<Item = &'i Call> {
         object.calls.iter().map(|number| &self.holding.calls[*number])
     }
@@ -142,7 +147,7 @@ impl<'a> Index<'a> {
         self.records.last().map_or(0, |record| record.at)
     }
 
-    /// A process, for messages: node and incarnation.
+    /// The name of a process in messages: its node and its incarnation.
     pub(crate) fn process_name(&self, process: usize) -> String {
         let process = &self.cluster.processes[process];
         format!("{}/{}", process.node_name, process.incarnation)

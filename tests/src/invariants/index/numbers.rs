@@ -27,7 +27,8 @@ impl<K: Eq + Hash> Numbers<K> {
     }
 }
 
-/// Hashes short keys in a few instructions. The histories are our own, so nobody chooses keys that collide.
+/// Hashes short keys in a few instructions. Histories come from our own tests, so no attacker
+/// chooses colliding keys.
 #[derive(Debug, Default)]
 pub(crate) struct FastHasher(u64);
 

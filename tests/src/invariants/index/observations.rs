@@ -1,4 +1,4 @@
-//! What fenced resources decided, what observers of elections were told, and what the store saw of those who assign partitions.
+//! The writes to fenced resources, the observations of elections, and the steps of assignors.
 
 use super::{Mark, Numbers};
 use crate::history::{Answer, Event, Sight};
@@ -8,7 +8,7 @@ use crate::history::{Answer, Event, Sight};
 pub(crate) struct Write {
     pub(crate) mark: Mark,
     pub(crate) token: u64,
-    /// Of an increment: the value to write.
+    /// The value to write, if the write is an increment.
     pub(crate) value: Option<u64>,
     pub(crate) answer: Answer,
 }
@@ -72,12 +72,12 @@ impl<'a> Observations<'a> {
                     return Err("an observer watches two elections");
                 }
                 if observer.ended {
-                    return Err("an observer is told something after it was closed");
+                    return Err("an observer receives an observation after it was closed");
                 }
                 observer.sights.push((mark, sight));
             }
             Event::ObserverEnded { observer } => {
-                // One that was told nothing is not known.
+                // The index does not know an observer that received nothing.
                 if let Some(number) = self.observer_numbers.find(&(process, *observer)) {
                     self.observers[number].ended = true;
                 }

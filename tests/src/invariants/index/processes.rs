@@ -1,29 +1,29 @@
-//! Who was there, and who was in trouble when.
+//! The processes of a run, and the spans in which faults affected them.
 
 use super::{Mark, Numbers};
 use crate::history::{Event, Phase, Record, Target};
 
-/// One life of a node.
+/// One process of a node, from its start to its end.
 #[derive(Debug)]
 pub(crate) struct Process<'a> {
     pub(crate) node: usize,
     pub(crate) node_name: &'a str,
     pub(crate) incarnation: u64,
-    /// Its end, if it ended.
+    /// The record of its stop or crash.
     pub(crate) over: Option<Mark>,
-    /// When it did not run, though it was alive. The last of them may still be open.
+    /// The spans in which the process was frozen. The last one may still be open.
     freezes: Vec<(u64, u64)>,
 }
 
 impl Process<'_> {
-    /// The first instant from `at` on at which the process has run for `span` since `at`, freezes not counted.
+    /// The first instant after `at` by which the process has run for `span` without a freeze.
     pub(crate) fn has_run(&self, at: u64, span: u64) -> u64 {
         let mut due = at.saturating_add(span);
         for (from, to) in self.freezes.iter().filter(|(_, to)| *to > at) {
             if *from > due {
                 break;
             }
-            // The whole span anew: whoever is thawed first has to be scheduled.
+            // The span starts again, because a thawed process first has to be scheduled.
             due = to.saturating_add(span);
         }
         due
@@ -37,27 +37,29 @@ pub(crate) struct Cluster<'a> {
     process_numbers: Numbers<(&'a str, u64)>,
     last: Option<(&'a str, u64, usize)>,
     nodes: Numbers<&'a str>,
-    /// Spans of trouble by node; an open one ends never.
+    /// For each node, the spans in which it had a fault or was down. An open span ends at
+    /// `u64::MAX`.
     troubles: Vec<Vec<(u64, u64)>>,
     store_troubles: Vec<(u64, u64)>,
-    /// The down time of each node that has crashed and not been started again: its place among the troubles.
+    /// For each node that ended and has not restarted, the position of that span in `troubles`.
     down: Vec<Option<usize>>,
     faults: Numbers<u64>,
-    /// For each fault its kind, its span and what it strikes.
+    /// All faults, oldest first.
     pub(crate) fault_list: Vec<Fault<'a>>,
     liveness: Option<u64>,
     disturbed: u64,
-    /// When something was broken, healed, frozen, thawed or ended, in order.
+    /// The instants of all faults, heals, phase changes, freezes, thaws, stops and crashes, in
+    /// order.
     disturbances: Vec<u64>,
 }
 
-/// Something that was broken on purpose.
+/// An injected fault.
 #[derive(Debug)]
 pub(crate) struct Fault<'a> {
     pub(crate) kind: &'a str,
     pub(crate) from: Mark,
     pub(crate) healed: Option<Mark>,
-    /// The node; `None`: the store.
+    /// The affected node, or `None` for the store.
     node: Option<usize>,
     trouble: usize,
 }
@@ -65,7 +67,7 @@ pub(crate) struct Fault<'a> {
 impl<'a> Cluster<'a> {
     /// The number of the process that `record` is about.
     pub(crate) fn process(&mut self, record: &'a Record) -> usize {
-        // Runs of records of one process are common.
+        // Consecutive records often belong to the same process.
         if let Some((node, incarnation, process)) = self.last
             && incarnation == record.incarnation
             && node == record.node
@@ -124,7 +126,7 @@ impl<'a> Cluster<'a> {
             }
             Event::Crashed | Event::Stopped => {
                 if process.over.is_some() {
-                    return Err("a process that ended ends again");
+                    return Err("a process ends twice");
                 }
                 process.over = Some(mark);
                 close(&mut process.freezes, mark.at);
@@ -138,7 +140,7 @@ impl<'a> Cluster<'a> {
                     process.freezes.push((mark.at, u64::MAX));
                 }
             }
-            // Healing a node that was not frozen, or is dead by now, is harmless.
+            // Thawing a process that is not frozen, or has ended, is harmless.
             _ => close(&mut process.freezes, mark.at),
         }
         Ok(())
@@ -165,7 +167,7 @@ impl<'a> Cluster<'a> {
             Event::Healed { fault } => {
                 self.disturbed = mark.at;
                 let Some(number) = self.faults.find(fault) else {
-                    return Err("a fault is healed that nobody recorded");
+                    return Err("an unknown fault is healed");
                 };
                 let fault = &mut self.fault_list[number];
                 fault.healed.get_or_insert(mark);
@@ -178,8 +180,11 @@ impl<'a> Cluster<'a> {
         Ok(())
     }
 
-    /// From when on nothing is disturbed any more, if the run has a liveness phase and the store works in it. Nodes may
-    /// stay broken for ever; see [`is_healthy`](Self::is_healthy).
+    /// The instant from which the run is calm: the liveness phase has begun and no disturbance
+    /// follows.
+    ///
+    /// Returns `None` if the run has no liveness phase, or if the store stays broken. Nodes may
+    /// stay broken in a calm run; see [`is_healthy`](Self::is_healthy).
     pub(crate) fn calm(&self) -> Option<u64> {
         let liveness = self.liveness?;
         (!is_open(&self.store_troubles)).then_some(liveness.max(self.disturbed))
@@ -191,20 +196,22 @@ impl<'a> Cluster<'a> {
         !is_open(&self.troubles[process.node]) && !is_open(&process.freezes)
     }
 
-    /// Whether nothing was broken, healed, frozen or ended from `from` to `to`. The start of a process is no disturbance; the end of the one before is.
+    /// Whether no disturbance happened from `from` to `to`. The start of a process is no
+    /// disturbance, but the end of its predecessor is.
     pub(crate) fn is_quiet(&self, from: u64, to: u64) -> bool {
         let next = self.disturbances.partition_point(|at| *at < from);
         self.disturbances.get(next).is_none_or(|at| *at > to)
     }
 
-    /// The last instant up to `at` at which the process, or the store, was in trouble; 0 if there is none.
+    /// The last instant up to `at` at which a fault affected the process or the store, or 0 if none
+    /// did.
     pub(crate) fn last_trouble(&self, process: usize, at: u64) -> u64 {
         let process = &self.processes[process];
         let node = latest(&self.troubles[process.node], at).max(latest(&process.freezes, at));
         node.max(self.last_store_trouble(at))
     }
 
-    /// The last instant up to `at` at which the store was in trouble; 0 if there is none.
+    /// The last instant up to `at` at which a fault affected the store, or 0 if none did.
     pub(crate) fn last_store_trouble(&self, at: u64) -> u64 {
         latest(&self.store_troubles, at)
     }

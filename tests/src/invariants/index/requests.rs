@@ -1,9 +1,8 @@
-//! Requests of tests of the contract, and watches.
+//! The requests and watches of tests of the contract.
 
 use super::{Mark, Numbers};
 use crate::history::{Action, Event, Item, Key, Outcome};
 
-/// A request.
 #[derive(Debug)]
 pub(crate) struct Request<'a> {
     pub(crate) op: u64,
@@ -13,7 +12,7 @@ pub(crate) struct Request<'a> {
     pub(crate) bytes: u64,
     pub(crate) invoked: Mark,
     pub(crate) answered: Option<Mark>,
-    /// Unknown until it is answered.
+    /// `Unknown` until the request is answered.
     pub(crate) outcome: Outcome,
 }
 
@@ -33,7 +32,7 @@ pub(crate) struct Watch<'a> {
 #[derive(Debug, Default)]
 pub(crate) struct Requests<'a> {
     pub(crate) list: Vec<Request<'a>>,
-    /// How many keys they are about.
+    /// How many different keys the requests name.
     pub(crate) keys: usize,
     pub(crate) watches: Vec<Watch<'a>>,
     op_numbers: Numbers<u64>,
@@ -81,7 +80,7 @@ impl<'a> Requests<'a> {
             Event::WatchDelivered { watch, item } => {
                 let watch = self.watch(process, *watch)?;
                 if watch.ended {
-                    return Err("a watch that has ended delivers something");
+                    return Err("a watch delivers an item after its end");
                 }
                 watch.items.push((mark, item));
             }
@@ -97,7 +96,7 @@ impl<'a> Requests<'a> {
     }
 
     fn answered(&mut self, mark: Mark, op: u64, outcome: Outcome) -> Result<(), &'static str> {
-        let number = self.op_numbers.find(&op).ok_or("a request is answered that was never invoked")?;
+        let number = self.op_numbers.find(&op).ok_or("an answer names an unknown request")?;
         let request = &mut self.list[number];
         if request.answered.is_some() {
             return Err("a request is answered twice");
@@ -114,8 +113,7 @@ impl<'a> Requests<'a> {
     }
 
     fn watch(&mut self, process: usize, watch: u64) -> Result<&mut Watch<'a>, &'static str> {
-        let number =
-            self.watch_numbers.find(&(process, watch)).ok_or("a watch is named that was never opened")?;
+        let number = self.watch_numbers.find(&(process, watch)).ok_or("a record names an unknown watch")?;
         Ok(&mut self.watches[number])
     }
 }

@@ -1,15 +1,15 @@
-//! One entry of a store as a model: create, update and delete by stamp, and read.
+//! The model of one entry of a store: read, create, and update or delete by stamp.
 
 use super::Model;
 use crate::history::{Action, Outcome, Version};
 
-/// A request on the entry, and what came of it.
+/// A request on the entry, and its outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct EntryOperation {
-    /// What was wanted.
+    /// The operation of the request.
     pub action: Action,
-    /// What was answered. `Unknown`: as if it took effect.
+    /// The answer. The model treats `Unknown` as if the request took effect.
     pub outcome: Outcome,
 }
 
@@ -21,7 +21,7 @@ impl EntryOperation {
     }
 }
 
-/// What is known of the entry: revisions that only a lost reply would have told are not.
+/// The known state of the entry. A revision is unknown if the only reply that carried it was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct EntryState {
@@ -31,7 +31,7 @@ pub struct EntryState {
 }
 
 impl EntryState {
-    /// The same state with what `created` adds, unless they contradict each other.
+    /// Adds the revision `created` to the state. Returns `None` if the state has another one.
     fn of_incarnation(self, created: u64) -> Option<Self> {
         match self.created {
             Some(known) if known != created => None,
@@ -39,7 +39,7 @@ impl EntryState {
         }
     }
 
-    /// The same state with what a stamp adds, unless they contradict each other.
+    /// Adds the revisions of a stamp to the state. Returns `None` if the state has other ones.
     fn of_stamp(self, created: u64, modified: u64) -> Option<Self> {
         let state = self.of_incarnation(created)?;
         match self.modified {
@@ -68,7 +68,7 @@ impl Model for EntryModel {
             Outcome::Conflict => return (!is_satisfied(*state, operation.action)).then_some(*state),
             Outcome::Applied { revision } => Some(revision),
             Outcome::Unknown => None,
-            // Nothing was done, and nothing was learned.
+            // The request had no effect, and revealed nothing about the state.
             Outcome::Refused | Outcome::Failed => return Some(*state),
         };
         match operation.action {
@@ -96,7 +96,7 @@ fn read(state: Option<EntryState>, seen: Option<Version>) -> Option<Option<Entry
     }
 }
 
-/// Whether the condition of `action` certainly holds. A revision that nobody was told may be any.
+/// Whether the condition of `action` certainly holds. An unknown revision could be any revision.
 fn is_satisfied(state: Option<EntryState>, action: Action) -> bool {
     match (action, state) {
         (Action::Create { .. }, state) => state.is_none(),

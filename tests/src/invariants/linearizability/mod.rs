@@ -1,10 +1,12 @@
-//! Whether a concurrent history could have happened one operation after the other.
+//! Decides whether a concurrent history could have happened one operation at a time.
 //!
-//! The search of Wing and Gong in the form that Lowe gave it: depth first through all orders that real time allows, with a memory of
-//! configurations (which operations are done, and what state they led to) that were tried before. A history is split by key before it comes
-//! here, because objects are linearizable one by one.
+//! This is the search of Wing and Gong, in Lowe's form. It goes depth first through all orders that
+//! real time allows. It remembers the configurations that it has tried: which operations are done,
+//! and which state they led to. A [`Model`] says which outcomes are possible in a state.
 //!
-//! An operation whose outcome is unknown may be put anywhere behind its invocation, or left out.
+//! Callers split a history by key first, because a history is linearizable if that of each object
+//! is. The search may put an operation with an unknown outcome anywhere after its invocation, or
+//! leave it out.
 
 mod entry;
 mod mutex;
@@ -15,18 +17,20 @@ pub use mutex::{FencedMutexModel, MutexModel, MutexOperation};
 
 use std::hash::Hash;
 
-/// What the object does when operations come one after the other.
+/// The behaviour of an object whose operations happen one at a time.
 pub trait Model {
     /// An operation with its outcome.
     type Operation;
-    /// What the object remembers.
+    /// The state of the object.
     type State: Clone + Eq + Hash;
 
-    /// The state before everything.
+    /// The state before the first operation.
     fn initial(&self) -> Self::State;
 
-    /// The state after `operation`, if the operation can have this outcome in `state`. Of an operation with an unknown outcome: the state
-    /// after it took effect; that it may have had none is the search's concern.
+    /// Returns the state after `operation`, or `None` if its outcome is impossible in `state`.
+    ///
+    /// Treat an operation with an unknown outcome as if it took effect. The search also tries to
+    /// leave it out.
     fn apply(&self, state: &Self::State, operation: &Self::Operation) -> Option<Self::State>;
 }
 
@@ -34,11 +38,12 @@ pub trait Model {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Timed<O> {
-    /// When it was called.
+    /// When the operation was called.
     pub invoked: u64,
-    /// When its outcome was known; `None`: never, it may have had its effect at any time or not at all.
+    /// When the outcome became known. `None` means never: the operation may take effect at any
+    /// later time, or not at all.
     pub returned: Option<u64>,
-    /// What it was and what came of it.
+    /// The operation and its outcome.
     pub operation: O,
 }
 
@@ -54,18 +59,18 @@ impl<O> Timed<O> {
     }
 }
 
-/// What the search found.
+/// The result of the search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Verdict {
     /// There is an order that explains every outcome.
     Linearizable,
-    /// There is none. No order that was tried got beyond this operation.
+    /// No order explains every outcome.
     Impossible {
-        /// Its place in the list.
+        /// The position in the history of the operation that no order got past.
         stuck_at: usize,
     },
-    /// The search took more steps than allowed. Not a pass.
+    /// The search took more steps than allowed. This does not count as a pass.
     Undecided,
 }
 

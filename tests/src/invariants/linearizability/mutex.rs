@@ -1,25 +1,25 @@
-//! Locks as models: one holder at a time, with and without fencing tokens.
+//! The models of a lock with one holder at a time, with and without fencing tokens.
 
 use super::Model;
 
-/// What is done with a lock.
+/// An operation on a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MutexOperation {
-    /// It was acquired, with this token.
+    /// A caller acquired the lock.
     Acquire {
         /// The token.
         token: u64,
     },
-    /// The holder with this token let go, or lost it to an expiry, which no process is told of. A release of what is no longer held
-    /// changes nothing.
+    /// The holder with this token released the lock, or its session expired unnoticed. Releasing a
+    /// token that no longer holds the lock changes nothing.
     Release {
         /// The token.
         token: u64,
     },
 }
 
-/// A lock that tells its holders apart by their tokens and asks nothing else of these.
+/// A lock that identifies its holders by their tokens, which need not grow.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct MutexModel;

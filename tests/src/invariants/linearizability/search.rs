@@ -1,4 +1,4 @@
-//! The search itself.
+//! The depth-first search for a linearization.
 
 use std::collections::HashSet;
 use std::hash::BuildHasherDefault;
@@ -8,15 +8,16 @@ use super::{Model, Timed, Verdict};
 
 /// A depth-first search through the orders of one history.
 ///
-/// Operations stand in one array: first those with a known outcome, the earliest return first, because that one is the most likely to be next;
-/// then the others, the earliest invocation first. Those that are not placed yet form two linked lists through it.
+/// `order` starts with the operations that have a known outcome, sorted by return, because the
+/// earliest is the most likely to be next. The other operations follow, sorted by invocation. Two
+/// linked lists through `order`, one for each part, hold the operations that are not placed yet.
 pub(super) struct Search<'h, M: Model> {
     model: &'h M,
     history: &'h [Timed<M::Operation>],
     order: Vec<usize>,
     /// How many of `order` have a known outcome.
     known: usize,
-    /// The earliest invocation from a place on, among those with a known outcome.
+    /// For each position in `order`, the earliest invocation of the known operations from there on.
     earliest: Vec<u64>,
     next: Vec<usize>,
     previous: Vec<usize>,
@@ -30,7 +31,7 @@ pub(super) struct Search<'h, M: Model> {
 /// Configurations that led nowhere: which operations are placed, and the state they led to.
 type Tried<S> = HashSet<(Box<[u64]>, S), BuildHasherDefault<FastHasher>>;
 
-/// An operation that was placed: where it stands, and the state before it.
+/// A placed operation: its position in `order`, and the state before it.
 struct Placed<S> {
     place: usize,
     before: S,
@@ -49,7 +50,7 @@ impl<'h, M: Model> Search<'h, M> {
             earliest[place] = earliest[place + 1].min(history[order[place]].invoked);
         }
         let length = order.len();
-        // Two sentinels behind the operations: the heads of the two lists.
+        // The heads of the two lists are two sentinels after the operations.
         let mut next: Vec<usize> = (1..=length + 2).collect();
         let mut previous: Vec<usize> = (0..length + 2).map(|place| place.wrapping_sub(1)).collect();
         for (head, from, to) in [(length, 0, known), (length + 1, known, length)] {
@@ -80,7 +81,8 @@ impl<'h, M: Model> Search<'h, M> {
         let mut state = self.model.initial();
         let mut path: Vec<Placed<M::State>> = Vec::with_capacity(self.order.len());
         let (mut deepest, mut stuck_at) = (0, 0);
-        // The operation behind which the next candidate is looked for: at first the head of the list.
+        // The search for the next candidate starts after this position, at first the head of the
+        // list.
         let mut behind = self.order.len();
         while self.missing > 0 {
             match self.candidate(behind, &state) {
@@ -110,14 +112,14 @@ impl<'h, M: Model> Search<'h, M> {
         Verdict::Linearizable
     }
 
-    /// The next operation behind `behind` that may come now, and the state after it.
+    /// The first operation after `behind` that may come next, and the state after it.
     fn candidate(
         &mut self,
         behind: usize,
         state: &M::State,
     ) -> Result<Option<(usize, M::State)>, OutOfSteps> {
         let (known_head, unknown_head) = (self.order.len(), self.order.len() + 1);
-        // Whatever comes now was invoked before the first of the missing operations had returned.
+        // The next operation must have been invoked before the first missing one returned.
         let first = &self.history[self.order[self.next[known_head]]];
         let deadline = first.returned.unwrap_or(u64::MAX);
         let mut place = self.next[behind];
@@ -159,5 +161,5 @@ impl<'h, M: Model> Search<'h, M> {
     }
 }
 
-/// The budget is spent.
+/// The search has used up its steps.
 struct OutOfSteps;

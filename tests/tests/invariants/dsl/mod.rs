@@ -1,37 +1,72 @@
-//! Histories in a few words: one statement per line or between semicolons, times in milliseconds.
+//! A short notation for histories.
+//!
+//! Statements are separated by semicolons or line breaks. Each starts with a time in milliseconds
+//! and a process: in `10 a ask 1`, node a asks at 10 ms. `a/2` is the second process of node a.
 //!
 //! ```text
-//! 10 a ask 1           node a, call 1 for the mutex m          10 a stand 1         .. candidate in the election e
-//! 20 a got 1 7         call 1 is granted with token 7          20 a won 1 7         .. elected in term 7
-//! 30 a/2 ..            the second incarnation of a             30 a quit 1          it gave up; `withdraw 1`
-//! 90 a until 1 80      grant 1 is valid until 80               90 a end 1 lost      released, lost, expired, yielded
-//! 95 a told 1          the loss is noticed                     95 a released 1      the release is answered
-//! 10 a hold 1 7 90     ask, got at 10, end and released at 90  10 a lead 1 7 90     the same in the election
-//! 10 a want 1          .. a share of the lock s        20 a has 1 7 2/3     granted 2 of 3; `use 1 7 90 2/3` as `hold`
-//! 10 a seek 1          .. the partition p/0        20 a gets 1 7        `own 1 7 90` as `hold`; `takes 1 1/9`: a share of it
-//! 10 a pick 1          .. an item of work-set w         20 a picks 1 7       .. is given w/0; `work 1 7 90` as `hold`
-//! 10 a sit 1           .. one of the slots d            20 a sits 1 7        .. is given d/0; `desk 1 7 90` as `hold`
-//! 10 a new w/0         its addition is new (`known`)    20 a remove w/0      it is to be forgotten
-//! 20 a tries 1 2       claim 1 is attempt 2             30 a settle 1 4 complete   question 4 about it: fail, bury, release, extend
-//! 40 a settled 4 applied   stale, failed, ?, done:7     9 s file w/0 x ready 5     the store: session x or `-`, ready[@time], claimed, done,
-//!                                                                 dead, gone, with the revision
-//! 10 s step x x 7      the store: session x, while x is elected to assign (`-`: nobody), gives the plan number 7 (`-`: none); a group may follow
-//! 50 r wrote 7 ok      resource r decides: ok, no, ?           50 r inc 7 3 ok      .. on an increment to 3
-//! 50 a see 1 7 b       observer 1: term 7, leader b            50 a see 1 -         vacant; `?`: unknown; `unsee 1`
-//! 10 a joins           wants to be a member of group g  20 a in 5         is one, as incarnation 5; `leaves`, `gone`
-//! 30 a says 2          its version 2 is stored          40 w view 1 7 all a:5 b/2:6:3   watcher 1: view 7, all (or `one` change),
-//!                                                                 node[/process]:incarnation[:version]
-//! 5 a open s 1000      session s with its ttl                  9 a renew s 8 ok     sent at 8, acknowledged, or `?`
-//! 99 a over s expired  closed, expired, ended                  9 s left c/k s dead  found at the end: owner s, dead or alive
-//! 5 a do 1 k new 4     request 1 on k: get, new V, set C M V, del C; a length may follow: `#70000`
-//! 6 a ans 1 ok 9       seen C M V, none, ok R, conflict, refused, failed, unknown
-//! 7 s commit 9 a op1 +c/k:9:9:a -c/l:4     revision, session or `-`, op or `-`, changes: put key:created:modified[:owner], removed
-//! 8 a watch 1 c 0      watch 1 of collection c (or c/k) from revision 0; `unwatch 1`
-//! 9 a snap 1 9 +c/k:9:9    `chg 1 9 ..`; `gap 1`
-//! 3 n fault 1 cut a    fault 1 of that kind on a (or `store`); 4 n heal 1
-//! 5 n calm             the liveness phase begins; `storm`: the safety phase
-//! 9 a start            stop, crash, freeze, thaw;   9 n idle     nothing: time passes
-//! 9 n rollback 2       the store went back; generation 2
+//! Processes and faults
+//!   start, stop, crash        the process starts, shuts down, or is killed
+//!   freeze, thaw              the process is paused, or runs again
+//!   idle                      nothing happens, but time passes
+//!   fault 1 cut a             fault 1, of the kind `cut`, affects node a (or `store`)
+//!   heal 1                    fault 1 ends
+//!   calm, storm               the liveness phase begins, or the safety phase
+//!   rollback 2                the store rolls back, and generation 2 begins
+//!
+//! Calls and grants
+//!   ask 1                     call 1 asks for the mutex m
+//!   got 1 7                   call 1 receives grant 1 with token 7
+//!   hold 1 7 90               ask and got at once, then end and released at 90
+//!   quit 1, withdraw 1        call 1 gives up, or withdraws
+//!   until 1 80                grant 1 is valid until 80
+//!   end 1 lost                grant 1 ends: released, lost, expired or yielded
+//!   told 1                    the holder notices the loss
+//!   released 1                the release is answered
+//!   takes 1 1/9               grant 1 is a share: 1 of 9 permits
+//!
+//! The forms of ask, got and hold for other recipes
+//!   stand, won, lead          the election e
+//!   want, has, use            the shared lock s; has and use end with a share, such as 2/3
+//!   seek, gets, own           the partition p/0
+//!   pick, picks, work         a call for the work-set w, and a claim of w/0
+//!   sit, sits, desk           a call for the slots d, and a grant of d/0
+//!
+//! Work-sets and partitions
+//!   new w/0, known w/0        an addition is answered as new, or as known
+//!   remove w/0                the process asks to remove the item
+//!   tries 1 2                 claim 1 is attempt 2
+//!   settle 1 4 complete       request 4 for claim 1: complete, fail, bury, release or extend
+//!   settled 4 applied         its answer: applied, stale, failed, ? or done:7
+//!   file w/0 x ready 5        session x (or -) commits a state of the item in revision 5:
+//!                             ready[@time], claimed, done, dead or gone
+//!   step x y 7                session x commits plan 7 (or -) while y (or -) is the assignor;
+//!                             the name of a group may follow
+//!
+//! Resources, observers and groups
+//!   wrote 7 ok                resource r answers a write with token 7: ok, no or ?
+//!   inc 7 3 ok                the same for an increment to 3
+//!   see 1 7 b                 observer 1 sees leader b in term 7 (or - for vacant, ? for unknown)
+//!   unsee 1                   observer 1 is closed
+//!   joins, leaves, gone       the process asks to join the group g, asks to leave, or has left
+//!   in 5                      it is a member, as incarnation 5
+//!   says 2                    version 2 of its profile is stored
+//!   view 1 7 all a:5 b/2:6:3  watcher 1 receives view 7, whole (all) or as a change (one);
+//!                             a member is node[/process]:incarnation[:version]
+//!
+//! Sessions, requests and watches
+//!   open s 1000               session s opens with this ttl
+//!   renew s 8 ok              a renewal that was sent at 8 is acknowledged (or ?)
+//!   over s expired            the session ends: closed, expired or ended
+//!   left c/k s dead           an entry is left at the end, and its owner s is dead (or alive)
+//!   do 1 k new 4              request 1 on key k: get, new V, set C M V or del C;
+//!                             a length such as #70000 may follow
+//!   ans 1 ok 9                its answer: seen C M V, none, ok R, conflict, refused, failed
+//!                             or unknown
+//!   commit 9 a op1 CHANGES    session a (or -) commits request 1 (or -) in revision 9; a change
+//!                             is +key:created:modified[:owner] or -key:created
+//!   watch 1 c 0, unwatch 1    watch 1 of collection c (or entry c/k) opens at revision 0, or ends
+//!   snap 1 9 CHANGES          watch 1 delivers a snapshot at revision 9
+//!   chg 1 9 CHANGES, gap 1    watch 1 delivers changes, or is interrupted
 //! ```
 
 mod store;
@@ -43,7 +78,7 @@ use ha_conformance::history::{
 
 const MS: u64 = 1_000_000;
 
-/// Writes the history that `text` describes.
+/// Builds the history that `text` describes.
 pub(crate) fn history(text: &str) -> History {
     let mut history = History::new();
     for line in text.split(['\n', ';']).map(str::trim).filter(|line| !line.is_empty()) {
@@ -84,7 +119,7 @@ impl<'t> Statement<'t> {
     }
 
     fn parse(&self, word: &str) -> u64 {
-        word.parse().unwrap_or_else(|_| self.fail(&format!("{word:?} is no number")))
+        word.parse().unwrap_or_else(|_| self.fail(&format!("{word:?} is not a valid number")))
     }
 
     fn time(&mut self) -> u64 {
@@ -112,7 +147,7 @@ impl<'t> Statement<'t> {
             _ => vec![(at, self.event(verb))],
         };
         if let Some(word) = self.words.next() {
-            self.fail(&format!("{word:?} is too much"));
+            self.fail(&format!("{word:?} follows the end of the statement"));
         }
         events.into_iter().map(|(at, event)| Record::new(at, node, incarnation, event)).collect()
     }
@@ -151,7 +186,7 @@ impl<'t> Statement<'t> {
             "crash" => Event::Crashed,
             "freeze" => Event::Frozen,
             "thaw" => Event::Thawed,
-            // An observer that was told nothing is not known, so that this says nothing.
+            // The index ignores the end of an unknown observer, so this record only lets time pass.
             "idle" => Event::ObserverEnded { observer: u64::MAX },
             "calm" => Event::Phase { phase: Phase::Liveness },
             "storm" => Event::Phase { phase: Phase::Safety },
@@ -196,7 +231,8 @@ impl<'t> Statement<'t> {
             }
             "got" | "won" | "gets" | "picks" | "sits" => {
                 let token = self.number();
-                // Normally a call and its grant have the same number, and are for the one lock or election.
+                // By default a grant has the number of its call, and the default name of its
+                // recipe.
                 let grant = self.maybe().map_or(number, |word| self.parse(word));
                 let name = self.maybe().map_or_else(|| name(recipe), str::to_owned);
                 Event::Granted { recipe, name, call: number, grant, token }
@@ -212,7 +248,7 @@ impl<'t> Statement<'t> {
                     "lost" => EndReason::Lost,
                     "expired" => EndReason::Expired,
                     "yielded" => EndReason::Yielded,
-                    word => self.fail(&format!("{word:?} is no reason")),
+                    word => self.fail(&format!("{word:?} is not a valid reason")),
                 };
                 Event::Ended { grant: number, reason }
             }
@@ -287,7 +323,7 @@ impl<'t> Statement<'t> {
                     "closed" => SessionEnd::Closed,
                     "expired" => SessionEnd::Expired,
                     "ended" => SessionEnd::Ended,
-                    word => self.fail(&format!("{word:?} is no end")),
+                    word => self.fail(&format!("{word:?} is not a valid end")),
                 };
                 Event::SessionEnded { session, reason }
             }
@@ -304,7 +340,7 @@ impl<'t> Statement<'t> {
             "ok" => Answer::Accepted,
             "no" => Answer::Refused,
             "?" => Answer::Unknown,
-            word => self.fail(&format!("{word:?} is no answer")),
+            word => self.fail(&format!("{word:?} is not a valid answer")),
         }
     }
 
@@ -328,7 +364,8 @@ fn name(recipe: Recipe) -> String {
     name.into()
 }
 
-/// What a call is for: of some kinds any of several things.
+/// The name in a call. For claims and slots it names the set, while the grant names one member of
+/// it.
 fn asked_for(recipe: Recipe) -> String {
     match recipe {
         Recipe::Claim => "w".into(),

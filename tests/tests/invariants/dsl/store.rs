@@ -1,4 +1,4 @@
-//! What is said of the store: requests, commits, watches.
+//! The statements about the store: requests, commits and watches.
 
 use ha_conformance::history::{Action, Change, Event, Item, Key, Outcome, Version};
 
@@ -45,7 +45,7 @@ impl Statement<'_> {
             "new" => Action::Create { value: self.number() },
             "set" => Action::Update { created: self.number(), modified: self.number(), value: self.number() },
             "del" => Action::Delete { created: self.number() },
-            word => self.fail(&format!("{word:?} is no action")),
+            word => self.fail(&format!("{word:?} is not a valid action")),
         };
         let bytes = self.maybe().map_or(1, |word| self.parse(word.trim_start_matches('#')));
         Event::Invoked { op, key, action, bytes }
@@ -60,7 +60,7 @@ impl Statement<'_> {
             "refused" => Outcome::Refused,
             "failed" => Outcome::Failed,
             "unknown" => Outcome::Unknown,
-            word => self.fail(&format!("{word:?} is no outcome")),
+            word => self.fail(&format!("{word:?} is not a valid outcome")),
         }
     }
 
@@ -80,7 +80,7 @@ impl Statement<'_> {
                 owner: owner.first().map(|owner| (*owner).to_owned()),
             },
             ("-", [created]) => Change::Removed { key, created: self.parse(created) },
-            _ => self.fail(&format!("{word:?} is no change")),
+            _ => self.fail(&format!("{word:?} is not a valid change")),
         }
     }
 }

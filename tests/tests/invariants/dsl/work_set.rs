@@ -1,4 +1,4 @@
-//! What is said of work-sets.
+//! The statements about work-sets.
 
 use ha_conformance::history::{Addition, Event, Settlement, Stage, Verdict};
 
@@ -19,7 +19,7 @@ impl Statement<'_> {
                     "bury" => Verdict::Bury,
                     "release" => Verdict::Release,
                     "extend" => Verdict::Extend,
-                    word => self.fail(&format!("{word:?} is no verdict")),
+                    word => self.fail(&format!("{word:?} is not a valid verdict")),
                 };
                 Event::Settling { grant, settlement, verdict }
             }
@@ -32,7 +32,7 @@ impl Statement<'_> {
                     "?" => Settlement::Unknown,
                     word => match word.strip_prefix("done:") {
                         Some(token) => Settlement::Done { token: self.parse(token) },
-                        None => self.fail(&format!("{word:?} is no answer")),
+                        None => self.fail(&format!("{word:?} is not a valid answer")),
                     },
                 };
                 Event::Settled { settlement, answer }
@@ -48,7 +48,7 @@ impl Statement<'_> {
                     "gone" => Stage::Gone,
                     word => match word.strip_prefix("ready@") {
                         Some(from) => Stage::Ready { from: self.parse(from) * MS },
-                        None => self.fail(&format!("{word:?} is no state")),
+                        None => self.fail(&format!("{word:?} is not a valid state")),
                     },
                 };
                 Event::Filed { item, session, stage, revision: self.number() }
