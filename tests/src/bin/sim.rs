@@ -28,7 +28,8 @@ Runs the recipes in a simulated world, where a seed decides everything.
 A batch fails if a seed violates an invariant. A batch of 1,000 seeds or more also fails if some
 kind of fault never happened.";
 
-/// A third of a run is the phase in which everything has to come to an end; a session lives for up to five seconds.
+/// The shortest span of a run. Everything has to end in its last third, and a session lives for up
+/// to five seconds.
 const SHORTEST: Duration = Duration::from_secs(30);
 
 #[derive(Default)]
@@ -125,7 +126,7 @@ fn one(arguments: &Arguments, seed: u64) -> bool {
     for subject in &arguments.batch.subjects {
         let report = run(*subject, seed, arguments.settings);
         if arguments.history {
-            // A reader that has seen enough closes the pipe.
+            // Ignore errors, because a reader such as `head` may close the pipe.
             report.history.write_json_lines(std::io::stdout().lock()).unwrap_or_default();
         }
         println!("{} {report}", subject.name());

@@ -1,4 +1,4 @@
-//! Many seeds, on several threads.
+//! Runs many seeds on several threads.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -9,7 +9,7 @@ use super::defects::Defect;
 use super::run::{Report, Settings, Subject, run};
 use crate::clock::Stopwatch;
 
-/// From how many seeds on every kind of fault has to have happened.
+/// In a batch of this many seeds or more, every kind of fault must have happened.
 const REPRESENTATIVE: u64 = 1_000;
 
 /// Which seeds to run.
@@ -18,13 +18,13 @@ const REPRESENTATIVE: u64 = 1_000;
 pub struct Batch {
     /// The first seed.
     pub from: u64,
-    /// How many.
+    /// The number of seeds.
     pub count: u64,
-    /// Begins no further seed after so long, in real time.
+    /// The real time after which the batch starts no further seed.
     pub limit: Option<Duration>,
-    /// On how many threads.
+    /// The number of threads.
     pub threads: u64,
-    /// What the nodes do.
+    /// The workloads to run.
     pub subjects: Vec<Subject>,
 }
 
@@ -34,7 +34,7 @@ impl Default for Batch {
     }
 }
 
-/// How a batch went.
+/// The result of a batch.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Outcome {
@@ -42,11 +42,11 @@ pub struct Outcome {
     pub seeds: u64,
     /// How long that took, in real time.
     pub took: Duration,
-    /// What happened how often.
+    /// How often each counted event happened.
     pub counters: Counters,
-    /// The runs in which something happened that must not.
+    /// The runs with a violation.
     pub failed: Vec<Report>,
-    /// What should have happened and never did.
+    /// The counted events that should have happened and never did.
     pub missing: Vec<Counter>,
     /// A digest of all runs, independent of the order in which they ended.
     pub digest: u64,
@@ -64,7 +64,8 @@ impl Outcome {
 }
 
 impl Batch {
-    /// Calls `visit` with each seed, on the threads of the batch, until it says that it is enough.
+    /// Calls `visit` with each seed, on the threads of the batch. A thread stops when `visit`
+    /// returns false.
     fn each(&self, visit: impl Fn(u64) -> bool + Sync) {
         let next = AtomicU64::new(0);
         let began = Stopwatch::start();
@@ -115,7 +116,8 @@ pub struct Catch {
     pub invariants: Vec<String>,
 }
 
-/// The first seed of the batch that catches `defect`, or one that is known to.
+/// Finds a seed of the batch that catches `defect`: the known seed if that still does, or else the
+/// first one.
 #[must_use]
 pub fn catch(batch: &Batch, defect: Defect) -> Option<Catch> {
     let is_chosen = |(subject, seed): &(Subject, u64)| {

@@ -1,20 +1,21 @@
-//! What happened in a batch of runs: a fault that never happened proves nothing.
+//! Counts the faults and other rare events of a batch. A run proves nothing about a fault that
+//! never happened.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 macro_rules! counters {
     ($($(#[$doc:meta])* $name:ident = $text:literal,)*) => {
-        /// Something that should happen now and then.
+        /// An event that should happen in some runs.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[non_exhaustive]
         pub enum Counter { $($(#[$doc])* $name,)* }
 
         impl Counter {
-            /// All of them.
+            /// All counters.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
-            /// What it counts.
+            /// A description of the counted event.
             #[must_use]
             pub fn text(self) -> &'static str {
                 match self { $(Self::$name => $text,)* }
@@ -30,12 +31,12 @@ counters! {
     LostReply = "replies lost after the effect",
     /// A second copy of a request arrived.
     Duplicate = "late second copies of a request",
-    /// A late copy was refused because its connection had been killed.
-    LateCopyKilled = "late copies refused after a kill",
-    /// A commit was resolved by looking for its op id, and had been applied.
-    ResolvedApplied = "doubtful commits found applied",
-    /// A commit was resolved by looking for its op id, and had not been applied.
-    ResolvedAbsent = "doubtful commits found absent and repeated",
+    /// The store refused a late copy of a request, because the client had fenced it off.
+    LateCopyKilled = "late copies fenced off",
+    /// The check of a commit in doubt found it applied.
+    ResolvedApplied = "commits in doubt found applied",
+    /// The check of a commit in doubt found it absent.
+    ResolvedAbsent = "commits in doubt found absent and retried",
     /// A message took very long.
     SlowMessage = "slow messages",
     /// A node was cut off in both directions.
@@ -44,7 +45,7 @@ counters! {
     CutRequests = "nodes whose requests were cut",
     /// Only the replies to a node were cut.
     CutReplies = "nodes whose replies were cut",
-    /// Everything of a node but its renewals was cut.
+    /// All traffic of a node except its renewals was cut.
     CutData = "nodes cut off but for their renewals",
     /// A node was frozen.
     Frozen = "nodes frozen",
@@ -52,30 +53,30 @@ counters! {
     FrozenLong = "nodes frozen beyond the ttl",
     /// The machine of a node was suspended.
     Suspended = "machines suspended",
-    /// A node was shut down in good order.
-    ShutDown = "nodes shut down in good order",
+    /// A node shut down cleanly.
+    ShutDown = "nodes shut down cleanly",
     /// An administrator deleted an entry.
     Deleted = "entries deleted by an administrator",
     /// A node crashed.
     Crashed = "nodes crashed",
     /// A crashed node came back under its name.
     Restarted = "nodes restarted",
-    /// A process was started under the name of one that was alive.
+    /// A process started under the name of a process that was alive.
     Replaced = "processes started beside a living one of their node",
     /// A member joined.
     Joined = "members that joined",
     /// A member joined again by itself.
     Rejoined = "members that joined again by themselves",
-    /// A view was told as a whole after changes.
-    Resynced = "views told anew after a gap",
-    /// A session was ended by an administrator.
+    /// A watcher that followed changes received a whole view again.
+    Resynced = "whole views received after a gap",
+    /// An administrator ended a session.
     Expired = "sessions ended by an administrator",
     /// A watch broke and began again with a snapshot.
     WatchGap = "watches interrupted",
     /// A listing showed a state that was not the latest any more.
     Older = "listings of an older state",
-    /// The store forgot commits.
-    Forgotten = "discontinuities",
+    /// The store rolled back its latest commits.
+    Forgotten = "rollbacks",
     /// The store lost entries.
     Lost = "entries or collections lost by the store",
     /// The servers shortened the ttl of a session.
@@ -86,7 +87,7 @@ counters! {
     Dropped = "futures dropped",
     /// A future of the public API was dropped right after one of its first polls.
     DroppedAtPoll = "futures dropped at a chosen poll",
-    /// Something was granted.
+    /// A caller received a grant.
     Granted = "grants",
     /// A holder lost its grant before it released it.
     LostWhileHeld = "grants lost while held",
@@ -98,13 +99,13 @@ counters! {
     Reopened = "sessions replaced",
     /// Leadership was handed over on request.
     Transferred = "leaderships handed over",
-    /// A writer went on as a reader.
+    /// A writer downgraded to a reader.
     Downgraded = "write locks downgraded",
     /// A new leader learnt that its predecessor had vanished.
     Vanished = "leaders told that their predecessor vanished",
-    /// A partition was taken from an owner that lives.
+    /// A partition was revoked from a living owner.
     Revoked = "partitions revoked",
-    /// A member left of its own accord.
+    /// A member left voluntarily.
     MemberLeft = "members that left",
     /// The assignor crashed right after its first step.
     LastActFirst = "assignors that crashed right after their first step",
@@ -116,38 +117,38 @@ counters! {
     Completed = "items completed",
     /// An item became a dead letter.
     DeadLetter = "dead letters",
-    /// A lookout deleted the entry of a sleeper.
-    SleeperWoken = "sleepers woken",
-    /// What was done was forgotten, or begun anew.
-    ForgottenItem = "items forgotten or begun anew after they were done",
-    /// A claimed item was given back, or taken back.
+    /// The dispatcher woke an idle worker by deleting its entry.
+    SleeperWoken = "idle workers woken",
+    /// A completed item was deleted or added again.
+    ForgottenItem = "completed items deleted or added again",
+    /// A claimed item became ready again.
     GivenBack = "claimed items that became ready again",
     /// A settlement was answered as stale.
     StaleClaim = "settlements of stale claims",
-    /// The store chose what a worker takes.
+    /// The store chose the items of a claim.
     ChosenByStore = "claims chosen by the store",
-    /// A worker chose by itself what it takes.
+    /// A worker chose the items of its claim.
     ChosenByWorker = "claims chosen by the worker",
     /// A slot was taken.
     SlotTaken = "slots taken",
     /// A call returned an error.
     Failed = "calls that failed",
-    /// A holder let go at the wish of an operator.
+    /// A holder released its grant on an operator's command.
     LetGo = "holders that let go when asked",
-    /// A drain was done.
+    /// A drain finished.
     Drained = "nodes drained",
-    /// A pause was done.
+    /// A pause took effect.
     Paused = "work-sets paused",
-    /// A wish was refused.
-    WishRefused = "wishes refused",
-    /// A wish was not seen to be fulfilled.
-    WishUnknown = "wishes with an unknown outcome",
-    /// A run of a job was begun.
+    /// An operator's command was refused.
+    WishRefused = "operator commands refused",
+    /// An operator's command ended with an unknown outcome.
+    WishUnknown = "operator commands with an unknown outcome",
+    /// A run of a job started.
     JobRun = "runs of a job",
 }
 
 impl Counter {
-    /// What happens with every program of the nodes.
+    /// The events that every workload must see.
     pub(super) const COMMON: &'static [Self] = &[
         Self::LostRequest,
         Self::LostReply,
@@ -171,7 +172,7 @@ impl Counter {
         Self::DroppedAtPoll,
     ];
 
-    /// What happens to those that share partitions.
+    /// The events of the partitions workload.
     pub(super) const OF_PARTITIONS: &'static [Self] = &[
         Self::ShutDown,
         Self::Forgotten,
@@ -188,7 +189,7 @@ impl Counter {
         Self::Reopened,
     ];
 
-    /// What happens to those that work.
+    /// The events of the work-set workload.
     pub(super) const OF_WORK: &'static [Self] = &[
         Self::Completed,
         Self::DeadLetter,
@@ -208,14 +209,14 @@ impl Counter {
         Self::Reopened,
     ];
 
-    /// What happens to those that grant something.
+    /// The events of workloads with grants.
     pub(super) const OF_RECIPES: &'static [Self] =
         &[Self::Granted, Self::LostWhileHeld, Self::MovedNode, Self::StaleWrite];
 
-    /// What happens to those that wait in a queue.
+    /// The events of workloads that wait in a queue.
     pub(super) const OF_QUEUES: &'static [Self] = &[Self::Older];
 
-    /// What happens where an operator makes wishes.
+    /// The events of the workload with an operator.
     pub(super) const OF_STEERING: &'static [Self] = &[
         Self::Transferred,
         Self::LetGo,
@@ -226,7 +227,7 @@ impl Counter {
         Self::JobRun,
     ];
 
-    /// What happens to those that live in a session.
+    /// The events of workloads that use the session of a coordinator.
     pub(super) const OF_SESSIONS: &'static [Self] = &[
         Self::ShutDown,
         Self::Replaced,
@@ -239,7 +240,7 @@ impl Counter {
     ];
 }
 
-/// How often each thing happened.
+/// How often each counted event happened.
 #[derive(Debug)]
 pub struct Counters([AtomicU64; Counter::ALL.len()]);
 
@@ -250,25 +251,25 @@ impl Default for Counters {
 }
 
 impl Counters {
-    /// Counts one.
+    /// Counts one event.
     pub fn add(&self, counter: Counter) {
         self.0[counter as usize].fetch_add(1, Ordering::Relaxed);
     }
 
-    /// How often it happened.
+    /// How often the event happened.
     #[must_use]
     pub fn get(&self, counter: Counter) -> u64 {
         self.0[counter as usize].load(Ordering::Relaxed)
     }
 
-    /// Adds what another run counted.
+    /// Adds the counts of another run.
     pub fn merge(&self, other: &Self) {
         for counter in Counter::ALL {
             self.0[*counter as usize].fetch_add(other.get(*counter), Ordering::Relaxed);
         }
     }
 
-    /// Those of `expected` that never happened.
+    /// The events of `expected` that never happened.
     #[must_use]
     pub fn missing(&self, expected: impl IntoIterator<Item = Counter>) -> Vec<Counter> {
         expected.into_iter().filter(|counter| self.get(*counter) == 0).collect()

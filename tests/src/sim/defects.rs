@@ -1,4 +1,7 @@
-//! Planted defects, which the simulation has to catch: those of the core, and those of the store and its client.
+//! The planted defects that the simulation has to catch.
+//!
+//! `ha-core` lists the defects of the recipes and the coordinator. This file adds those of the
+//! store, its client and the clock, and says where to search for each defect.
 
 use std::fmt;
 
@@ -6,42 +9,43 @@ use ha_core::zoo::{Bug, plant};
 
 use super::run::Subject;
 
-/// A defect between the core and the store.
+/// A defect of the store or of its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum StoreBug {
-    /// A commit in doubt is repeated without killing its first copy.
+    /// The client retries a commit in doubt without fencing off its first copy.
     NoKill,
-    /// A commit in doubt that a read does not show is reported as not done, without killing it.
+    /// The client reports a commit in doubt as not applied if a read does not show it, without
+    /// fencing it off.
     ReadConcludes,
-    /// A commit in doubt is repeated without looking whether it was applied.
+    /// The client retries a commit in doubt without checking whether it was applied.
     RepeatWithoutLook,
-    /// A commit whose reply is lost is answered with an error, though it may be applied.
+    /// The client reports a lost reply as a failure, though the commit may be applied.
     LostReplyIsAnError,
-    /// A renewal is answered by the client while the store cannot be reached.
+    /// The client acknowledges a renewal by itself while it cannot reach the store.
     RenewalFromCache,
-    /// A renewal is answered by a primary that has been replaced.
+    /// A primary that has been replaced acknowledges a renewal.
     OldPrimaryRenews,
-    /// No answer tells of a discontinuity.
+    /// No answer reports a rollback.
     LineageHidden,
     /// The store loses entries and does not notice it.
     LossUnnoticed,
-    /// An entry is created though there is one: the old one is replaced.
+    /// A creation replaces an existing entry.
     CreateReplaces,
     /// Read-backs show the state before the commit.
     ReadBackBefore,
-    /// Removals are now and then not delivered by a watch.
+    /// A watch omits some removals.
     WatchLosesRemovals,
-    /// After a gap a watch goes on without a snapshot.
+    /// A watch resumes after a gap without a snapshot.
     NoSnapshotAfterGap,
-    /// The client loses sight of a commit whose caller no longer waits: what it created stays.
+    /// The client does not undo a commit whose caller has gone, so its entries stay.
     DroppedCommitLeavesGhost,
-    /// A relaxed page may be older than what its session committed.
+    /// A relaxed page may be older than the commits of its own session.
     RelaxedPageForgets,
 }
 
 impl StoreBug {
-    /// All of them.
+    /// All defects of the store and its client.
     pub const ALL: &'static [Self] = &[
         Self::NoKill,
         Self::ReadConcludes,
@@ -60,20 +64,20 @@ impl StoreBug {
     ];
 }
 
-/// A planted defect, wherever it is.
+/// A planted defect in any part of the system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Defect {
-    /// In the recipes or the coordinator.
+    /// A defect of a recipe or of the coordinator.
     Core(Bug),
-    /// In the store, or in the client of the store.
+    /// A defect of the store or of its client.
     Store(StoreBug),
-    /// In the clock of the nodes: it stands still while a node is suspended.
+    /// The clock of a node stands still while the node is suspended.
     ClockStopsInSuspend,
 }
 
 impl Defect {
-    /// All of them.
+    /// All defects.
     pub fn all() -> impl Iterator<Item = Self> {
         let core = Bug::ALL.iter().copied().map(Self::Core);
         let store = StoreBug::ALL.iter().copied().map(Self::Store);
@@ -86,7 +90,8 @@ impl Defect {
         Self::all().find(|defect| defect.to_string() == name)
     }
 
-    /// Whether it can show in what `subject` does. Trying it elsewhere would only take time.
+    /// Whether the workload `subject` can reveal this defect. A search skips the others to save
+    /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else { return true };
         match bug {
@@ -142,8 +147,10 @@ impl Defect {
         }
     }
 
-    /// What catches it, if it shows in few seeds. Found by a search through all of them; a change of the recipes or of the simulator can make another one the first, which a
-    /// search finds again.
+    /// A workload and a seed that catch this defect, if few seeds do.
+    ///
+    /// A search found these seeds. After a change of a recipe or of the simulator, a seed may no
+    /// longer catch its defect. The search then runs again.
     pub(super) fn caught_before(self) -> Option<(Subject, u64)> {
         let Self::Core(bug) = self else { return None };
         match bug {
@@ -182,7 +189,7 @@ impl fmt::Display for Defect {
     }
 }
 
-/// Plants a defect of the core in this thread until it is dropped.
+/// Plants a defect of the core in this thread, until this guard is dropped.
 #[derive(Debug)]
 pub(super) struct Planted;
 

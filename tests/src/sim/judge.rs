@@ -7,14 +7,16 @@ use super::world::node::WALL_CLOCKS;
 use crate::history::History;
 use crate::invariants::{Bounds, check_all};
 
-/// What must not happen and did.
+/// Returns the violations of invariants in a history.
 pub(super) fn judge(history: &History, plan: &Plan) -> Vec<String> {
     let mut bounds = Bounds::new(plan.ttl);
-    // Several callers of several nodes take turns: a waiter may have to wait for all of them, and each may need a hold and a new session.
+    // A waiter may have to wait for all callers of all nodes, and each of them may need a hold and
+    // a new session.
     bounds.recovery = bounds.recovery.saturating_mul(2);
     bounds.retention = nanos(Options::of(plan).remembered());
     bounds.wall_clocks = nanos(WALL_CLOCKS);
-    // Few histories need more than a thousandth of it; an undecided one would be a failure that proves nothing.
+    // Few histories need more than a thousandth of these steps. An undecided search would fail the
+    // run and prove nothing.
     bounds.search_steps = 100_000_000;
     match check_all(history, &bounds) {
         Ok(()) => Vec::new(),

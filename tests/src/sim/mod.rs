@@ -1,9 +1,19 @@
-//! Deterministic simulation: many nodes, one thread, virtual time, everything decided by a seed.
+//! Deterministic simulation: many nodes on one thread, in virtual time, with a seed that decides
+//! everything.
 //!
-//! The real recipes and the real coordinator run unchanged on a [`World`]; between them and the store lies a simulated network that
-//! loses, delays and cuts, and a nemesis that freezes and crashes nodes and makes the store forget. What happens is written as a
-//! [`History`](crate::history::History) and judged by the [invariants](crate::invariants). A seed that fails is replayed by
-//! `cargo xtask sim --recipe <recipe> --seed <seed>`.
+//! The real coordinator and the real recipes run unchanged in a [`World`]. [`run()`] runs one seed,
+//! and [`batch`] runs many. A run has these parts:
+//!
+//! * `plan` draws the faults and options of the run from the seed.
+//! * `world/` has the executor, the nodes, the network, the store, and the nemesis that injects the
+//!   faults.
+//! * `workloads/` has the programs that the nodes run, one for each recipe.
+//! * `recorder/` writes the [`History`](crate::history::History), and `judge` checks it against the
+//!   [invariants](crate::invariants).
+//! * `defects` and `counters` test the simulation itself: it must catch each planted defect, and
+//!   each kind of fault must happen.
+//!
+//! `cargo xtask sim --recipe <recipe> --seed <seed>` replays a seed that failed.
 
 pub mod batch;
 mod counters;

@@ -1,4 +1,6 @@
-//! What one run does to its nodes: drawn from the seed, each kind of fault on or off (swarm testing).
+//! The faults and options of one run, drawn from its seed.
+//!
+//! Each kind of fault is either on or off for the whole run, which is called swarm testing.
 
 use std::time::Duration;
 
@@ -11,7 +13,7 @@ use crate::random::Random;
 pub(super) struct Plan {
     /// How many nodes take part.
     pub(super) nodes: usize,
-    /// How many tasks of each node want the same thing.
+    /// How many tasks of each node contend for the same object.
     pub(super) callers: usize,
     /// The ttl of every node.
     pub(super) ttl: Duration,
@@ -19,52 +21,54 @@ pub(super) struct Plan {
     pub(super) safety: Duration,
     /// How long everything then has to work without new faults.
     pub(super) liveness: Duration,
-    /// The network while faults happen.
+    /// The behaviour of the network while faults happen.
     pub(super) conditions: Conditions,
-    /// Which faults happen, and how often, as weights.
+    /// The kinds of faults that happen, each with its weight.
     pub(super) faults: Vec<(FaultKind, u64)>,
     /// The mean pause between faults.
     pub(super) pause: Duration,
-    /// The longest pause between two acts of a holder, while faults happen.
+    /// The longest pause between two actions of a holder, while faults happen.
     pub(super) hold: Duration,
     /// Per mille of calls whose future is dropped at some point.
     pub(super) drop_calls: u64,
     /// The longest offset between the clocks of two nodes.
     pub(super) clock_offset: Duration,
-    /// The largest difference in rate, in millionths.
+    /// The largest drift of a clock, in millionths.
     pub(super) clock_rate: i64,
     /// Whether a node stays broken for ever in the second phase.
     pub(super) leave_one_broken: bool,
-    /// After which step whoever assigns partitions crashes, in half of the runs.
+    /// When assignors of partitions crash. This is set in half of the runs.
     pub(super) assignor_crash: Option<AssignorCrash>,
     /// Whether a node goes on talking to the old primary after a failover.
     pub(super) uses_old_primary: bool,
     /// Whether, after a failover, only the renewals of the leader reach the store.
     pub(super) cuts_leader_data: bool,
-    /// Whether nothing goes wrong, where the program wants to see that, too.
+    /// Whether the run has no faults at all. Only a workload that needs such runs obeys this.
     pub(super) fault_free: bool,
 }
 
-/// A kind of fault that the nemesis brings about.
+/// A kind of fault that the nemesis injects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FaultKind {
     /// Cuts a node off, in one direction or both, for a while.
     Cut,
     /// Stops all tasks of a node for a while.
     Freeze,
-    /// Suspends the machine of a node for a while: its tasks stop, its connections are dead, its clock goes on.
+    /// Suspends the machine of a node for a while. Its tasks and connections stop, and its clock
+    /// keeps running.
     Suspend,
-    /// Ends a node at once; it may come back under its name.
+    /// Kills a node. It may come back under its name.
     Crash,
-    /// Shuts a node down in good order and starts it again.
+    /// Shuts a node down cleanly and starts it again.
     Restart,
-    /// Starts another process of a node beside its first one, which runs on, or is frozen, for a while and is ended then.
+    /// Starts a second process of a node. The first one keeps running or is frozen for a while, and
+    /// is then killed.
     Replace,
     /// An administrator ends a node's session.
     Expire,
     /// An administrator deletes an entry.
     Delete,
-    /// The store forgets its latest commits.
+    /// The store rolls back its latest commits.
     Forget,
     /// The store loses an entry, or a whole collection, of any age.
     Lose,
@@ -85,16 +89,16 @@ impl FaultKind {
         Self::Forget,
     ];
 
-    /// Those that are drawn last, so that they leave the rest of a seed as it is.
+    /// These kinds are drawn last, so that they do not change the rest of the plan of a seed.
     const LATER: &'static [Self] = &[Self::Lose, Self::Shorten];
 }
 
 impl Plan {
-    /// The plan of a seed. `nodes` and the two spans are given, the rest is drawn.
+    /// Draws the plan of a run with this many nodes, whose two phases take `total` together.
     #[must_use]
     pub(super) fn draw(random: &mut Random, nodes: usize, total: Duration) -> Self {
         let ttl = Duration::from_millis(random.between(1_500, 5_000));
-        // Each kind in half of the runs, so that some runs show a kind alone.
+        // Each kind is on in half of the runs, so that some runs show one kind alone.
         let choose = |random: &mut Random, kinds: &[FaultKind]| -> Vec<_> {
             let on = kinds.iter().filter_map(|kind| {
                 let on = random.chance(500);
@@ -130,7 +134,7 @@ impl Plan {
             hold: ttl.mul_f64([0.05, 0.2, 1.5][usize::try_from(random.below(3)).unwrap_or(0)]),
             drop_calls: random.below(300),
             clock_offset: Duration::from_secs(random.below(3_600)),
-            // Two clocks that run apart by 2 x 0.5 % stay within the margin of 2 %.
+            // Two clocks drift apart by at most 2 x 0.5 %, which is within the margin of 2 %.
             clock_rate: i64::try_from(random.below(5_000)).unwrap_or(0),
             leave_one_broken: random.chance(400),
             assignor_crash: random
@@ -144,22 +148,27 @@ impl Plan {
         plan
     }
 
-    /// Whether the store can choose what is taken: in half of the runs. It is not drawn, so that seeds mean what they meant.
+    /// Whether the store chooses the items of a claim, which it does in half of the runs.
+    ///
+    /// This is derived from another option, because a further draw would change the run of every
+    /// seed.
     pub(super) fn takes(&self) -> bool {
         self.clock_rate % 2 == 0
     }
 
-    /// Whether watches tell values at once: in half of the runs with takes, and half of those without.
+    /// Whether watches deliver values at once. They do in half of the runs, independently of
+    /// `takes`.
     pub(super) fn watches_tell_values(&self) -> bool {
         self.clock_rate / 2 % 2 == 0
     }
 
-    /// Whether watches tell that something was written before they tell what: in half of the runs in which they do not tell values at once.
+    /// Whether watches report a write before they deliver its value. They do in half of the runs in
+    /// which they do not deliver values at once.
     pub(super) fn watches_tell_touches(&self) -> bool {
         !self.watches_tell_values() && self.clock_rate / 4 % 2 == 0
     }
 
-    /// The same without anything that goes wrong, if it is a fair one.
+    /// Removes all faults from the plan if it was drawn as `fault_free`.
     pub(super) fn without_faults_if_chosen(mut self) -> Self {
         if self.fault_free {
             self.faults.clear();

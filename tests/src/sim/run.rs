@@ -1,4 +1,4 @@
-//! One run: a seed in, a verdict out.
+//! Runs one seed, and reports its violations.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,30 +15,30 @@ use super::world::cluster::{Cluster, NAMESPACE};
 use crate::history::{History, Key};
 use crate::random::Random;
 
-/// What the nodes of a run do.
+/// The workload that the nodes of a run execute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Subject {
-    /// They contend for a mutex.
+    /// The nodes contend for a mutex.
     Mutex,
-    /// They stand for election.
+    /// The nodes stand for election.
     Election,
-    /// They contend for shares of a read-write lock and of a semaphore.
+    /// The nodes contend for a read-write lock and for the permits of a semaphore.
     Shared,
-    /// They join a group, leave it, and follow who is there.
+    /// The nodes join a group, leave it, and watch its members.
     Group,
-    /// They share partitions.
+    /// The nodes share partitions.
     Partitions,
-    /// They add items to a work-set, claim them and work on them, and want slots.
+    /// The nodes add items to a work-set, claim them and work on them. They also contend for slots.
     Work,
-    /// They use the contract itself, without any recipe.
+    /// The nodes use the contract of the backend directly, without a recipe.
     Store,
-    /// They use several recipes and a job, while an operator makes wishes.
+    /// The nodes use several recipes and a job, while an operator issues commands.
     Steering,
 }
 
 impl Subject {
-    /// All of them.
+    /// All workloads.
     pub const ALL: &'static [Self] = &[
         Self::Mutex,
         Self::Election,
@@ -50,7 +50,7 @@ impl Subject {
         Self::Steering,
     ];
 
-    /// What has to happen now and then in its runs.
+    /// The events that a large batch of this workload must see.
     pub(super) fn counters(self) -> impl Iterator<Item = Counter> {
         let own: &[&[Counter]] = match self {
             Self::Mutex => &[Counter::OF_SESSIONS, Counter::OF_RECIPES, Counter::OF_QUEUES],
@@ -67,7 +67,8 @@ impl Subject {
         [Counter::COMMON].iter().chain(own).flat_map(|counters| counters.iter().copied())
     }
 
-    /// Whether its nodes can be expected to cope with that. The checkers of requests know of no writer but the nodes.
+    /// Whether the workload can be judged under this fault. The checkers of requests assume that
+    /// only the nodes write.
     fn copes_with(self, fault: FaultKind) -> bool {
         let by_others = [
             FaultKind::Forget,
@@ -79,15 +80,15 @@ impl Subject {
         ];
         match self {
             Self::Store => !by_others.contains(&fault),
-            // If the store loses the entry of a worker, others make its items ready during the hold. No
-            // second claim follows, but W3 forbids it.
+            // If the store loses the entry of a worker, others make its items ready during the
+            // hold. No second claim follows, but W3 forbids it.
             Self::Work => fault != FaultKind::Lose,
             Self::Steering => ![FaultKind::Lose, FaultKind::Delete].contains(&fault),
             _ => true,
         }
     }
 
-    /// Where its recipe keeps its entries.
+    /// The collections in which the workload keeps its entries.
     fn collections(self) -> Vec<Collection> {
         let segments: &[&[&str]] = match self {
             Self::Mutex => &[&["lock", "deploy"]],
@@ -112,7 +113,7 @@ impl Subject {
         segments.iter().filter_map(|segments| Collection::parse(segments).ok()).collect()
     }
 
-    /// Its name on the command line.
+    /// The name of the workload on the command line.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -128,7 +129,7 @@ impl Subject {
     }
 }
 
-/// What a run is made of, besides its seed.
+/// The options of a run, besides its seed.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Settings {
@@ -146,7 +147,7 @@ impl Default for Settings {
     }
 }
 
-/// How a run went.
+/// The result of a run.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Report {
@@ -154,11 +155,11 @@ pub struct Report {
     pub seed: u64,
     /// A digest of everything that happened.
     pub trace: u64,
-    /// What happened how often.
+    /// How often each counted event happened.
     pub counters: Arc<Counters>,
-    /// What happened when.
+    /// The history of the run.
     pub history: History,
-    /// What must not happen and did.
+    /// The violations. The run passed if this is empty.
     pub violations: Vec<String>,
     /// How many times a task was polled.
     pub polls: u64,
@@ -177,7 +178,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     let mut plan = Plan::draw(&mut Random::new(seed), settings.nodes, settings.span);
     plan.faults.retain(|(fault, _)| subject.copes_with(*fault));
     if subject == Subject::Partitions {
-        // Those who come and go show how little moves only where nothing else happens.
+        // P5 counts the moves after a join or a leave only if nothing else happens.
         plan = plan.without_faults_if_chosen();
     }
     plan.cuts_leader_data = subject == Subject::Election && !plan.uses_old_primary && seed.is_multiple_of(2);
@@ -206,7 +207,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     if subject == Subject::Work {
         cluster.check_numbers();
     }
-    // Of a group, somebody stays to the end, and who works is a worker to the end.
+    // In these workloads, members and workers keep their entries until the end.
     if ![Subject::Group, Subject::Partitions, Subject::Work].contains(&subject) {
         find_leftovers(&cluster, subject);
     }
@@ -218,14 +219,16 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     Report { seed, trace, counters, history, violations, polls }
 }
 
-/// Looks into the store: after the drain no session-owned entry may be left.
+/// Reports the entries that sessions still own after all callers have finished.
 fn find_leftovers(cluster: &Cluster, subject: Subject) {
     for collection in &cluster.collections {
         for entry in cluster.server.memory().entries(NAMESPACE, collection) {
             let Some(owner) = entry.owner() else { continue };
             if subject == Subject::Store || collection.segments()[0].as_str() == "_ha" {
-                let what =
-                    format!("leftover: {} of {owner} is there though nobody has it any more", entry.key());
+                let what = format!(
+                    "leftover: {} of {owner} is still in the store after all callers have finished",
+                    entry.key()
+                );
                 cluster.recorder.violation(what);
                 continue;
             }

@@ -1,4 +1,5 @@
-//! Very many calls in one instant, on a store that answers one request a millisecond, in their order. Renewals are requests as well.
+//! Thousands of calls in one instant, on a store that answers one request a millisecond, in order.
+//! Renewals wait in the same queue.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -17,7 +18,7 @@ use ha_core::spi::{
 use ha_core::{Coordinator, Error, Event};
 
 const TTL: Duration = Duration::from_secs(2);
-/// Their requests take longer than a session lives.
+/// The requests for this many locks take longer than a session lives.
 const LOCKS: usize = 5_000;
 const LONG: Duration = Duration::from_secs(60);
 

@@ -1,11 +1,14 @@
-//! A few seconds of simulation: seeds that must pass, defects that must be caught, runs that must repeat. That two processes take the same course is for the stage `sim`.
+//! A few seconds of simulation: seeds that must pass, defects that must be caught, and runs that
+//! must repeat.
+//!
+//! The stage `sim` checks that two processes also run a seed alike.
 
 mod bursts;
 
 use ha_conformance::sim::batch::{self, Batch};
 use ha_conformance::sim::{Defect, Settings, Subject, run};
 
-/// For each recipe. The stage `sim` runs thousands, in a release build.
+/// The number of seeds for each recipe. The stage `sim` runs thousands, in a release build.
 const SEEDS: u64 = 10;
 
 fn batch(from: u64, count: u64) -> Batch {
@@ -56,8 +59,8 @@ fn no_seed_of_steering_violates_an_invariant() {
     assert!(outcome.failed.is_empty(), "{}", outcome.failed[0]);
 }
 
-/// Seeds that once found a defect, in the product or in the judge. As a regression test each is worth as much as the code
-/// that it still reaches: where a unit test shows the same, that is the better one.
+/// Runs seeds that once found a defect, in the product or in a checker. A seed protects only the
+/// code that it still reaches, so a unit test is the better regression test.
 fn seeds_pass(subject: Subject, seeds: &[u64]) {
     for seed in seeds {
         let outcome = batch::run_plain(&batch(*seed, 1), subject);

@@ -1,4 +1,4 @@
-//! What coordinators and grants say, written into the history.
+//! Records the events of coordinators and the losses of grants.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use ha_core::{Event, Events, Grant};
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, Process, nanos};
 
-/// Follows the events of a coordinator.
+/// Records the sessions and rollbacks that a coordinator reports.
 pub(crate) fn follow(cluster: &Arc<Cluster>, process: &Process, mut events: Events) {
     let (cluster_, process_) = (Arc::clone(cluster), process.clone());
     cluster.spawn(process, async move {
@@ -26,7 +26,7 @@ pub(crate) fn follow(cluster: &Arc<Cluster>, process: &Process, mut events: Even
     });
 }
 
-/// Records when the holder is told that the grant is lost.
+/// Records when the holder learns that its grant is lost.
 pub(crate) fn notice_loss(cluster: &Arc<Cluster>, process: &Process, number: u64, grant: Grant) {
     let (cluster_, process_) = (Arc::clone(cluster), process.clone());
     cluster.spawn(process, async move {

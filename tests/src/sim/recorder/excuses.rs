@@ -1,4 +1,12 @@
-//! What an administrator took away, and what a holder that has not heard of it may therefore still believe.
+//! Excuses holders whose grants an administrator took away.
+//!
+//! An administrator can end a session or delete an entry while its holder still considers the grant
+//! valid. Another process may then receive the same grant, and only the fencing token protects the
+//! resource. The toolkit promises no exclusion in that case, so the recorder ends the grant in the
+//! history as if its holder had released it.
+//!
+//! Every excuse has to stay narrow, because an excuse that is too wide hides defects. Where
+//! the holder has to notice the loss eventually, a timer checks that it does.
 
 use std::sync::Arc;
 
@@ -11,8 +19,8 @@ use crate::sim::world::cluster::{Process, nanos};
 use crate::sim::world::store::client::REPLY_TIMEOUT;
 
 impl State {
-    /// Whether an administrator took away what is granted, and the process may have decided before that. An answer that was held up
-    /// by bad weather or by a fault may be of any age.
+    /// Whether an administrator took this grant away, and the process may have decided to take it
+    /// before that. An answer that the network or a fault delayed may be of any age.
     pub(super) fn is_excused(&self, process: &Process, name: &str, token: u64, now: u64) -> bool {
         let id = (process.name.clone(), process.incarnation);
         let recent = |at: &u64| self.is_held_up(process, *at) || now < at + nanos(2 * REPLY_TIMEOUT);
@@ -23,18 +31,20 @@ impl State {
         self.expired.contains_key(&id) || is_older || is_let_in || deleted.is_some_and(is_excused)
     }
 
-    /// Whether an answer to the process that was on its way at `since`, or later, may have been held up for any time.
+    /// Whether an answer that was sent to the process at `since` or later may have been delayed
+    /// without limit.
     fn is_held_up(&self, process: &Process, since: u64) -> bool {
         let has_fault = self.faults.values().flatten().any(|node| *node == process.name);
         !self.calm || has_fault || self.healed.get(&process.name).is_some_and(|healed| *healed > since)
     }
 
-    /// Whether what was deleted at `deleted` may be there again: a store that forgets brings it back, and its holder, who has heard of neither, goes on from it.
+    /// Whether a rollback may have restored an entry that was deleted at `deleted`. Its holder may
+    /// have seen neither event, and continues with the entry.
     fn is_brought_back(&self, deleted: u64) -> bool {
         self.rolled_back.is_some_and(|rolled_back| rolled_back >= deleted)
     }
 
-    /// Whether an administrator took away the partition of the step `token`, which the process may not have heard.
+    /// Whether an administrator revoked the grant with `token`, which the process may not know yet.
     pub(super) fn is_revoked(&self, process: &Process, token: u64) -> bool {
         self.revoked_up_to
             .get(&(process.name.clone(), process.incarnation))
@@ -43,11 +53,10 @@ impl State {
 }
 
 impl Recorder {
-    /// An administrator took away what `node` holds: from now on others may hold it, whatever the holder believes. Its fence, not its clock, protects
-    /// the resource.
+    /// An administrator ended the sessions of this node, so other nodes may now receive its grants.
     pub(crate) fn excuse(&self, process: &Process) {
         let node = &process.name;
-        // Also those of the node that run beside it.
+        // This includes earlier processes of the node that still run.
         let processes = (1..=process.incarnation).map(|incarnation| (node.clone(), incarnation));
         let mut state = self.state();
         let generation = state.generation;
@@ -60,12 +69,13 @@ impl Recorder {
         for number in theirs {
             let held = self.state().open.get(&number).cloned();
             self.state().excused.extend(held);
-            // As if the holder had let go: nobody promises that it is told in time.
+            // Recorded as a release, because the holder need not notice the loss in time.
             self.end(number, EndReason::Released, false);
         }
     }
 
-    /// An administrator deleted the entry of the grant with this token: its holder need not notice, as if its session had been ended.
+    /// An administrator deleted the entry of the grant with this token. As with an ended session,
+    /// the holder need not notice in time.
     pub(crate) fn excuse_token(&self, token: u64) {
         let theirs: Vec<u64> = {
             let mut state = self.state();
@@ -78,15 +88,20 @@ impl Recorder {
         }
     }
 
-    /// An administrator deleted the place with this token in the queue of a mutex whose holders say when they release it: whoever waits there can be let in by that, and sees a moment
-    /// later that its place is gone. If nobody else held the lock any more, the place was that of a holder, who only had not heard of its turn: nobody promises that it sees that.
+    /// An administrator deleted the queue entry with this token, in a mutex that uses release
+    /// notices.
+    ///
+    /// A release notice can admit the waiter a moment before it sees that its entry is gone. If the
+    /// lock had no holder at the deletion, the entry already held the lock and its process did not
+    /// know yet. That process need not notice the deletion.
     pub(crate) fn excuse_waiter(&self, token: u64) {
         let mut state = self.state();
         let is_held = state.open.values().any(|open| open.recipe == Recipe::Mutex);
         state.deleted_queue_entries.insert(token, is_held);
     }
 
-    /// The process was granted this. If an administrator had deleted the place while it waited, the holder has to see that soon, and to stop.
+    /// Checks that the holder of `grant` stops soon, if an administrator deleted its queue entry
+    /// while it waited.
     pub(super) fn expect_to_stop(self: &Arc<Self>, process: &Process, grant: Grant) {
         let token = grant.token().as_u64();
         let deleted = {
@@ -103,7 +118,8 @@ impl Recorder {
             drop(state);
             if !is_excused && grant.is_valid() {
                 recorder.violation(format!(
-                    "unheard: {} still has a lock since {granted} though its place was deleted at {deleted}",
+                    "unheard: {} has held a lock since {granted}, though its queue entry was deleted \
+                     at {deleted}",
                     process.name
                 ));
             }
@@ -111,7 +127,8 @@ impl Recorder {
         self.world.spawn(self.own_node, Box::pin(check));
     }
 
-    /// Somebody deleted an item that is claimed with this token: its holder hears of it when it settles the claim.
+    /// An item was deleted while it was claimed with this token. Its holder learns of that when it
+    /// settles the claim.
     pub(crate) fn excuse_item(&self, name: &str, token: u64) {
         let theirs: Vec<u64> = {
             let mut state = self.state();
@@ -124,8 +141,11 @@ impl Recorder {
         }
     }
 
-    /// An administrator took away what a process was granted in the steps up to `upto`: from now on others may have it. The process is told of it, soon after `late` at the latest;
-    /// until then nobody can expect that somebody else is granted the same.
+    /// An administrator revoked the partitions or claims of a process with tokens up to `upto`, so
+    /// others may now receive them.
+    ///
+    /// The process must notice that soon after `late` at the latest. Until it does, no invariant
+    /// expects another process to receive them.
     pub(crate) fn excuse_up_to(self: &Arc<Self>, process: &Process, upto: u64, late: u64) {
         let theirs: Vec<(u64, Grant)> = {
             let mut state = self.state();
@@ -144,7 +164,8 @@ impl Recorder {
             self.own_node,
             Box::pin(async move {
                 recorder.world.sleep_until(late.max(deleted) + nanos(REPLY_TIMEOUT)).await;
-                // Where the store forgot the deletion, it goes on by right; and nothing is expected of a node that stays broken.
+                // A holder may continue if a rollback undid the deletion. A node that stays broken
+                // need not notice anything.
                 let (has_fault, is_back) = {
                     let state = recorder.state();
                     let has_fault = state.faults.values().flatten().any(|node| *node == name);
@@ -152,7 +173,8 @@ impl Recorder {
                 };
                 if !has_fault && !is_back && grants.iter().any(Grant::is_valid) {
                     recorder.violation(format!(
-                        "unheard: {name} still has partitions that an administrator took away at {deleted}"
+                        "unheard: {name} still holds partitions or claims that an administrator took \
+                         away at {deleted}"
                     ));
                 }
             }),
@@ -163,8 +185,11 @@ impl Recorder {
         }
     }
 
-    /// An administrator deleted the place of this session in the queue of a lock. A waiter sees that its place is gone only when the one ahead of it goes, and is last from then on: its node is in
-    /// trouble until it is granted something. Returns the trouble, which [`Recorder::recovered`] ends at the latest.
+    /// An administrator deleted the queue entry of this session in a lock.
+    ///
+    /// A waiter notices that only when the entry ahead of it goes, and then queues again at the
+    /// end. So its node counts as faulty until its next grant. Returns the number of that fault,
+    /// which [`Recorder::recovered`] ends at the latest.
     pub(crate) fn displace_waiter(&self, session: &str) -> Option<u64> {
         let node = self.state().sessions.get(session).cloned()?;
         let trouble = self.number();
@@ -175,7 +200,7 @@ impl Recorder {
         Some(trouble)
     }
 
-    /// A trouble of [`Recorder::displace_waiter`] is over.
+    /// Ends a fault of [`Recorder::displace_waiter`].
     pub(crate) fn recovered(&self, trouble: u64) {
         let mut state = self.state();
         if state.displaced.remove(&trouble).is_some() {
@@ -183,7 +208,7 @@ impl Recorder {
         }
     }
 
-    /// The node has been granted something: it has noticed.
+    /// The node received a grant, so it has noticed that its queue entry was deleted.
     pub(super) fn noticed_by(&self, state: &mut State, node: &str) {
         let over: Vec<u64> = state
             .displaced
@@ -197,7 +222,10 @@ impl Recorder {
         }
     }
 
-    /// A grant of which the history says that it has ended is valid after all. As long as it is, nobody can expect that somebody else is granted the same.
+    /// The history shows this grant as ended, but its holder still considers it valid.
+    ///
+    /// This records a fault until the grant is lost, so that no invariant expects another process
+    /// to receive it.
     pub(super) fn record_hidden_grant(self: &Arc<Self>, grant: Grant) {
         if !grant.is_valid() {
             return;
@@ -214,7 +242,7 @@ impl Recorder {
         self.world.spawn(self.own_node, Box::pin(over));
     }
 
-    /// The process has a session that nobody has ended yet.
+    /// The process opened a new session, so the excuses for its earlier sessions end.
     pub(crate) fn opened(&self, process: &Process, session: &SessionId) {
         let mut state = self.state();
         let id = (process.name.clone(), process.incarnation);
@@ -224,8 +252,11 @@ impl Recorder {
         state.latest.insert(id, session.clone());
     }
 
-    /// The process is connected, while these sessions of its node live. Nobody follows its events before that, so it may have been told of later histories of the store unheard: if its
-    /// session lives, a later history has brought it back. It was granted nothing yet.
+    /// The process has connected, and its node has the sessions `living`.
+    ///
+    /// The recorder follows the events of a process only from now on, so it may have missed a
+    /// rollback. If an ended session of the process is alive, a rollback has restored it. The
+    /// process has no grants yet.
     pub(crate) fn connected(&self, process: &Process, living: &[SessionId]) {
         let id = (process.name.clone(), process.incarnation);
         let mut state = self.state();
@@ -234,7 +265,7 @@ impl Recorder {
         }
     }
 
-    /// The process was told of a later history of the store, and its session is part of that.
+    /// The process learned of a rollback, and its session is alive in the new generation.
     pub(crate) fn saw_rollback(self: &Arc<Self>, process: &Process, generation: u64) {
         let id = (process.name.clone(), process.incarnation);
         let mut state = self.state();

@@ -1,6 +1,8 @@
-//! The items of a work-set, as the store sees them: each change of one is written into the history. Also what an administrator takes away by deleting entries.
+//! Records each change of a work-set's items as the store commits it, and the effects of an
+//! administrator's deletions.
 //!
-//! An item says which list was created with it. It is claimed while a list of claims says that it was taken from there.
+//! This file decodes the stored format itself. An item names the list that was created with it. The
+//! item is claimed while a list of claims says that it was taken from that list.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -14,9 +16,10 @@ use crate::sim::world::cluster::{Cluster, NAMESPACE, nanos};
 use crate::sim::world::node::EPOCH;
 use crate::sim::world::store::server::CommitObserver;
 
-/// The work-set.
+/// The name of the work-set.
 pub(crate) const SET: &str = "jobs";
-/// Its parts from which an administrator deletes. Without a list nobody finds what it names: that is said of work-sets, and not tried.
+/// The collections from which an administrator deletes entries. Lists are not among them: without
+/// its list an item cannot be found, which is a documented limit of work-sets.
 pub(crate) const ITEMS: &[&str] = &["work", SET, "item"];
 pub(crate) const WORKERS: &[&str] = &["work", SET, "worker"];
 const CLAIMS: &[&str] = &["work", SET, "claim"];
@@ -25,24 +28,24 @@ pub(crate) const DONE: &[&str] = &["work", SET, "done"];
 pub(crate) const DEAD: &[&str] = &["work", SET, "dead"];
 pub(crate) const TALLIES: &[&str] = &["work", SET, "tally"];
 
-/// What is remembered of the items.
+/// The recorder's copy of the items.
 #[derive(Debug)]
 pub(crate) struct Items {
     items: Option<Collection>,
     workers: Option<Collection>,
     claims: Option<Collection>,
     idle: Option<Collection>,
-    /// The latest state of each that is there.
+    /// The latest state of each item that exists.
     known: Mutex<BTreeMap<String, Known>>,
     overtaking: Mutex<Overtaking>,
 }
 
-/// What an item is since some revision.
+/// The state of an item since the revision `since`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Known {
     since: Revision,
     stage: Stage,
-    /// The list that was created with it.
+    /// The list that was created with the item.
     list: String,
 }
 
@@ -66,7 +69,7 @@ impl Items {
     }
 }
 
-/// Looks at commits for a cluster, which owns the server that tells of them.
+/// Observes the commits of the store. The reference is weak, because the cluster owns the store.
 #[derive(Debug)]
 struct ItemObserver(Weak<Cluster>);
 
@@ -97,16 +100,16 @@ impl CommitObserver for ItemObserver {
             };
             match item_in(value) {
                 Some((stage, list)) => cluster.filed(id, Some(session), stage, list, revision),
-                None => {
-                    cluster.recorder.violation(format!("item {id:?} has a value that is not of the layout"))
-                }
+                None => cluster
+                    .recorder
+                    .violation(format!("item {id:?} has a value that the recorder cannot decode")),
             }
         }
     }
 }
 
 impl Cluster {
-    /// Looks at every commit from now on.
+    /// Records the changes of items from now on.
     pub(crate) fn watch_items(self: &Arc<Self>) {
         self.server.watch_commits(ItemObserver(Arc::downgrade(self)));
     }
@@ -121,7 +124,8 @@ impl Cluster {
         self.recorder.filed(name, session.map(ToString::to_string), stage, since.as_u64());
     }
 
-    /// Somebody has claimed these items, each from a list. One that begun another life since is not among them.
+    /// `session` claimed these items, each from a list. An item that was added again since has
+    /// another list, and is skipped.
     fn claimed(&self, session: &SessionId, items: &[(String, String)], revision: Revision) {
         let by_store = self.plan.takes();
         self.counters.add(if by_store { Counter::ChosenByStore } else { Counter::ChosenByWorker });
@@ -134,7 +138,8 @@ impl Cluster {
         self.check_order(session, items);
     }
 
-    /// A claim of these items must not let another one starve, unless the store has lost its list.
+    /// Checks that this claim lets no other item starve. Skipped after a loss of entries, which may
+    /// include a list.
     fn check_order(&self, session: &SessionId, claimed: &[(String, String)]) {
         if self.counters.get(Counter::Lost) > 0 {
             return;
@@ -151,7 +156,8 @@ impl Cluster {
         }
     }
 
-    /// Somebody deletes an item. Its holder, if it has one, hears of it when it settles the claim; until then the item may be added and claimed again.
+    /// An item is being deleted. Its holder learns of that only when it settles the claim, and the
+    /// item may be added and claimed again before then.
     fn excuse_holder(&self, id: &str) {
         let name = format!("{SET}/{id}");
         let known = self.items.known().get(&name).cloned();
@@ -175,7 +181,7 @@ impl Cluster {
         collection.map_or_else(|_| Vec::new(), |of| self.server.memory().entries(NAMESPACE, &of))
     }
 
-    /// What every item is that is there.
+    /// Reads the state of every item from the store.
     fn items_there(&self) -> BTreeMap<String, Known> {
         let mut claims = BTreeMap::new();
         for entry in self.of_work(CLAIMS) {
@@ -194,7 +200,7 @@ impl Cluster {
         self.of_work(ITEMS).into_iter().filter_map(known).collect()
     }
 
-    /// The store is not what it was: the items are written down anew.
+    /// Records the differences after a rollback, a loss or an administrator changed the store.
     pub(crate) fn record_items_again(&self) {
         let (there, known) = (self.items_there(), self.items.known().clone());
         for id in known.keys().filter_map(|name| name.split_once('/').map(|(_, id)| id)) {
@@ -221,13 +227,15 @@ impl Cluster {
         self.record_items_again();
         let owner = entry.owner().filter(|_| Some(entry.key().collection()) == self.items.workers.as_ref());
         let Some(process) = owner.and_then(|owner| self.steps.process_of(owner)) else { return };
-        // Whoever sees that a worker is not there may take what was claimed under it. Whoever has not heard of it well after all is calm never will.
+        // Other workers may take the claims of a worker whose entry is gone. A worker that has not
+        // noticed long after the faults ended never will.
         let late = self.recorder.start()
             + nanos(self.plan.safety + self.plan.conditions.slow_max + self.plan.ttl * 4);
         self.recorder.excuse_up_to(&process, upto, late);
     }
 
-    /// The numbers of the workers together are the numbers of the items, unless an administrator has deleted some, or the store lost some.
+    /// Checks that the tallies of the workers add up to the number of items in each state. Skipped
+    /// if an administrator deleted entries or the store lost some.
     pub(crate) fn check_numbers(&self) {
         if self.counters.get(Counter::Deleted) + self.counters.get(Counter::Lost) > 0 {
             return;
@@ -247,13 +255,17 @@ impl Cluster {
             there[position] += 1;
         }
         if sum != there {
-            let what = "numbers: ready, claimed, done and dead items are";
-            self.recorder.violation(format!("{what} {there:?}, and the workers say {sum:?}"));
+            let what = "numbers: the numbers of ready, claimed, done and dead items are";
+            self.recorder
+                .violation(format!("{what} {there:?}, but the tallies of the workers add up to {sum:?}"));
         }
     }
 }
 
-/// What the value of an item says, and the list that was created with it: format, state, priority, three counters, when it is due, one more number, the list.
+/// Decodes the state and the list of an item.
+///
+/// The fields are: format, state, priority, three counters, due time, one more number, and the
+/// list.
 fn item_in(value: &[u8]) -> Option<(Stage, String)> {
     let mut numbers = Numbers(value);
     let [format, stage] = [numbers.next()?, numbers.next()?];
@@ -267,7 +279,7 @@ fn item_in(value: &[u8]) -> Option<(Stage, String)> {
     (format == 1).then_some((stage, list))
 }
 
-/// What a list of claims says: of each item the list that it was taken from, and its id.
+/// Decodes a list of claims. Returns the source list and the id of each item.
 fn claims_in(value: &[u8]) -> Vec<(String, String)> {
     let (mut numbers, mut items) = (Numbers(value), Vec::new());
     numbers.next();
@@ -279,7 +291,7 @@ fn claims_in(value: &[u8]) -> Vec<(String, String)> {
     items
 }
 
-/// By how much a worker changed the number of items in each state.
+/// Decodes a tally: by how much a worker changed the number of items in each state.
 fn tally_in(value: &[u8]) -> Option<[i64; 4]> {
     let mut numbers = Numbers(value).skip(1);
     // The sign is in the lowest bit.
@@ -288,11 +300,11 @@ fn tally_in(value: &[u8]) -> Option<[i64; 4]> {
     Some([signed()?, signed()?, signed()?, signed()?])
 }
 
-/// Numbers of seven bits a byte, the lowest first, the highest bit set in all bytes but the last.
+/// Reads varints: seven bits a byte, lowest first, with the top bit set in all bytes but the last.
 struct Numbers<'v>(&'v [u8]);
 
 impl Numbers<'_> {
-    /// A text, behind its length.
+    /// Reads a string that is prefixed with its length.
     fn text(&mut self) -> Option<String> {
         let length = usize::try_from(self.next()?).ok()?;
         let (text, rest) = self.0.split_at_checked(length)?;

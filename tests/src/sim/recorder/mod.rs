@@ -1,4 +1,12 @@
-//! Writes the history of a simulated run, and plays the resource that the grants protect.
+//! Writes the history of a simulated run.
+//!
+//! The workloads and the nemesis report each event to the [`Recorder`], which also plays the fenced
+//! resource. It sees every grant from outside, so it can record a deadline even while the holder is
+//! frozen.
+//!
+//! `events` and `requests` record what a process sees. `items` and `steps` record what the store
+//! commits for work-sets and partitions. `excuses` handles grants that an administrator took away,
+//! and `overtaking` checks that no item starves.
 
 pub(super) mod events;
 mod excuses;
@@ -21,11 +29,11 @@ use crate::history::{
     Verdict,
 };
 
-/// Who wrote, and who else is asked.
+/// Collects the history of one run, and the violations that a history cannot express.
 #[derive(Debug)]
 pub(crate) struct Recorder {
     world: Arc<World>,
-    /// Where the recorder's own tasks run: never frozen, never crashed.
+    /// The node that runs the recorder's own tasks. It never freezes or crashes.
     own_node: NodeId,
     start: u64,
     counters: Arc<Counters>,
@@ -37,47 +45,51 @@ struct State {
     history: History,
     next: u64,
     open: BTreeMap<u64, Open>,
-    /// The grants that were recorded.
+    /// The grants that are in the history. An excused grant is not.
     known: BTreeSet<u64>,
     /// The largest token that each resource has accepted.
     accepted: BTreeMap<&'static str, u64>,
     last_holder: BTreeMap<&'static str, String>,
     faults: BTreeMap<u64, Option<String>>,
     violations: Vec<String>,
-    /// The tokens of grants whose entries an administrator has deleted, and when.
+    /// When an administrator deleted the entry behind each token.
     deleted: BTreeMap<u64, u64>,
-    /// Those of a mutex whose holders may have been let in before they saw that their places are gone; and whether somebody else held the lock when that was done.
+    /// The tokens of deleted queue entries whose waiters a release notice may still admit. The
+    /// value says whether the mutex had a holder at the deletion.
     deleted_queue_entries: BTreeMap<u64, bool>,
-    /// The same of items, which several claims share a token of.
+    /// When each claimed item was deleted, by name and token. Several claims can share a token.
     deleted_items: BTreeMap<(String, u64), u64>,
-    /// When the store forgot its latest commits for the last time.
+    /// When the store last rolled back.
     rolled_back: Option<u64>,
-    /// What processes hold, as the history does not say any more since an administrator ended their sessions.
+    /// The grants that the history shows as ended because an administrator ended their sessions.
     excused: Vec<Open>,
-    /// Processes from which an administrator took their partitions: those of the steps up to this one.
+    /// For each process, the largest token of the partitions or claims that an administrator
+    /// revoked.
     revoked_up_to: BTreeMap<(String, u64), u64>,
-    /// Processes whose ended session a store that forgets has brought back, and the largest token of what was stored until then: that was taken away.
+    /// The processes whose ended session a rollback has restored, each with the last revision
+    /// before that rollback. Grants with tokens up to that revision are excused.
     restored: BTreeMap<(String, u64), u64>,
-    /// The largest token of what was stored when the store forgot for the last time.
+    /// The revision of the store just before its last rollback.
     rolled_back_revision: u64,
-    /// The nodes of all sessions.
+    /// The node of each session.
     sessions: BTreeMap<String, String>,
     /// The latest session of each process.
     latest: BTreeMap<(String, u64), SessionId>,
-    /// Nodes of which an administrator has deleted an entry, by the number of the trouble.
+    /// The nodes whose queue entry an administrator deleted, by the number of the fault.
     displaced: BTreeMap<u64, String>,
     /// When the latest fault of each node was healed.
     healed: BTreeMap<String, u64>,
-    /// Whether the network holds nothing up.
+    /// Whether the network neither loses nor delays messages.
     calm: bool,
-    /// The present history of the store.
+    /// The current generation of the store.
     generation: u64,
-    /// Processes whose session an administrator has ended, and in which history, until they have another session or are told of a later
-    /// history, which brought theirs back.
+    /// The processes whose session an administrator ended, each with the generation at that time. A
+    /// process leaves this map when it opens a new session, or learns that a rollback restored the
+    /// old one.
     expired: BTreeMap<(String, u64), u64>,
 }
 
-/// A grant that somebody believes in.
+/// A grant that its holder still considers valid.
 #[derive(Clone, Debug)]
 struct Open {
     node: String,
@@ -88,7 +100,7 @@ struct Open {
 }
 
 impl Recorder {
-    /// A recorder of this world.
+    /// Creates the recorder of a run.
     #[must_use]
     pub(crate) fn new(
         world: &Arc<World>,
@@ -130,23 +142,23 @@ impl Recorder {
         state.next
     }
 
-    /// Records something that `life` did or saw.
+    /// Records an event of `process`.
     pub(crate) fn event(&self, process: &Process, event: Event) {
         self.record(process, event);
     }
 
-    /// Records what the store has committed.
+    /// Records a commit of the store.
     pub(crate) fn committed(&self, revision: u64, session: Option<String>, changes: Vec<Change>) {
         let event = Event::Committed { revision, session, op: None, changes };
         self.push(&mut self.state(), "store", 1, event);
     }
 
-    /// Records a step of whoever assigns partitions.
+    /// Records a step of the assignor of partitions.
     pub(crate) fn stepped(&self, step: Event) {
         self.push(&mut self.state(), "store", 1, step);
     }
 
-    // Nodes and faults --------------------------------------------------------------------------------------------
+    // Nodes and faults
 
     pub(crate) fn started(&self, process: &Process) {
         self.record(process, Event::Started);
@@ -158,7 +170,7 @@ impl Recorder {
         state.open.retain(|_, open| open.node != process.name || open.incarnation != process.incarnation);
     }
 
-    /// The process ended in good order.
+    /// Records that the process shut down cleanly.
     pub(crate) fn stopped(&self, process: &Process) {
         self.record(process, Event::Stopped);
         let mut state = self.state();
@@ -172,7 +184,7 @@ impl Recorder {
         }
     }
 
-    /// Records a fault; the number is for [`healed`](Self::healed).
+    /// Records a fault, and returns its number for [`healed`](Self::healed).
     pub(crate) fn fault(&self, kind: &str, node: Option<&str>) -> u64 {
         let fault = self.number();
         let mut state = self.state();
@@ -191,7 +203,7 @@ impl Recorder {
         }
     }
 
-    /// The second phase begins: everything is healed but what strikes `broken`.
+    /// Starts the liveness phase, and heals all faults except those of the node `broken`.
     pub(crate) fn liveness(&self, broken: Option<&str>) {
         let mut state = self.state();
         for (fault, node) in std::mem::take(&mut state.faults) {
@@ -204,7 +216,7 @@ impl Recorder {
         self.push(&mut state, "nemesis", 1, Event::Phase { phase: Phase::Liveness });
     }
 
-    /// The store forgot its latest commits, the last of them at `revision`.
+    /// Records a rollback. `revision` is the last revision before it.
     pub(crate) fn rolled_back(&self, generation: u64, revision: Revision) {
         let mut state = self.state();
         state.rolled_back = Some(self.world.now());
@@ -213,12 +225,12 @@ impl Recorder {
         self.push(&mut state, "store", 1, Event::Discontinuity { generation });
     }
 
-    /// Something went wrong that cannot go wrong.
+    /// Fails the run with this message. The text before its first colon names the check.
     pub(crate) fn violation(&self, what: String) {
         self.state().violations.push(what);
     }
 
-    // Grants ------------------------------------------------------------------------------------------------------
+    // Grants
 
     pub(crate) fn asked(&self, process: &Process, recipe: Recipe, name: &str) -> u64 {
         let call = self.number();
@@ -231,7 +243,8 @@ impl Recorder {
         self.record(process, Event::GaveUp { call, reason: reason.to_owned() });
     }
 
-    /// Records a grant, and from then on until when it is believed in.
+    /// Records a grant and follows its deadline. An excused grant is recorded as a call that gave
+    /// up.
     pub(crate) fn granted(
         self: &Arc<Self>,
         process: &Process,
@@ -271,14 +284,14 @@ impl Recorder {
         number
     }
 
-    /// How much a grant takes of what several can hold.
+    /// Records that a grant takes `weight` of the `permits` of a shared lock.
     pub(crate) fn shares(&self, process: &Process, grant: u64, weight: u64, permits: u64) {
         if self.is_known(grant) {
             self.record(process, Event::Shares { grant, weight, permits });
         }
     }
 
-    /// Records the very instant at which a local deadline passes, also when its process is frozen.
+    /// Records the exact instant at which the local deadline passes, even if the process is frozen.
     fn follow(self: &Arc<Self>, number: u64, grant: Grant) {
         let recorder = Arc::clone(self);
         let task = async move {
@@ -296,7 +309,7 @@ impl Recorder {
         self.world.spawn(self.own_node, Box::pin(task));
     }
 
-    /// Ends, in the history, what nobody believes in any more.
+    /// Records the end of every grant that is no longer valid.
     fn end_invalid_grants(&self) {
         let over: Vec<u64> = {
             let state = self.state();
@@ -307,7 +320,7 @@ impl Recorder {
         }
     }
 
-    /// The holder lets go, or sees that it has lost.
+    /// Records that the holder released the grant, or saw its loss.
     pub(crate) fn ended(&self, number: u64, reason: EndReason) {
         self.end(number, reason, false);
     }
@@ -350,23 +363,24 @@ impl Recorder {
         self.state().known.contains(&number)
     }
 
-    // Work-sets ------------------------------------------------------------
+    // Work-sets
 
-    /// The store has committed a change of an item.
+    /// Records that the store committed a change of an item.
     pub(crate) fn filed(&self, item: String, session: Option<String>, stage: Stage, revision: u64) {
         self.end_invalid_grants();
         let event = Event::Filed { item, session, stage, revision };
         self.push(&mut self.state(), "store", 1, event);
     }
 
-    /// Which attempt a claim is.
+    /// Records the attempt number of a claim.
     pub(crate) fn attempt(&self, process: &Process, grant: u64, attempt: u64) {
         if self.is_known(grant) {
             self.record(process, Event::Attempt { grant, attempt });
         }
     }
 
-    /// The holder of a claim asks for an end of it, or for more time; the number is for [`settled`](Self::settled).
+    /// Records a request to settle or extend a claim, and returns its number for
+    /// [`settled`](Self::settled).
     pub(crate) fn settling(&self, process: &Process, grant: u64, verdict: Verdict) -> Option<u64> {
         let settlement = self.number();
         self.is_known(grant).then(|| {
@@ -375,16 +389,16 @@ impl Recorder {
         })
     }
 
-    /// The holder is answered.
+    /// Records the answer to a settlement.
     pub(crate) fn settled(&self, process: &Process, settlement: Option<u64>, answer: Settlement) {
         if let Some(settlement) = settlement {
             self.record(process, Event::Settled { settlement, answer });
         }
     }
 
-    // The fenced resource -----------------------------------------------------------------------------------------
+    // The fenced resource
 
-    /// A write with `token` reaches the resource: accepted unless a larger token has been seen.
+    /// Writes to the resource, which accepts `token` unless it has seen a larger one.
     pub(crate) fn wrote(&self, resource: &'static str, token: Token) -> bool {
         let token = token.as_u64();
         let mut state = self.state();
@@ -397,13 +411,13 @@ impl Recorder {
         accepted
     }
 
-    // Elections and sessions --------------------------------------------------------------------------------------
+    // Elections and sessions
 
     pub(crate) fn observed(&self, process: &Process, observer: u64, name: &str, sight: Sight) {
         self.record(process, Event::Observed { observer, name: name.to_owned(), sight });
     }
 
-    /// A number for an observer.
+    /// Returns a new number for an observer or a watcher.
     pub(crate) fn observer(&self) -> u64 {
         self.number()
     }
@@ -412,15 +426,15 @@ impl Recorder {
         self.record(process, Event::SessionOpened { session: session.to_owned(), ttl });
     }
 
-    // The end -----------------------------------------------------------------------------------------------------
+    // The end of the run
 
-    /// An entry that should not be there any more.
+    /// Records an entry that is still in the store at the end.
     pub(crate) fn leftover(&self, key: Key, owner: Option<String>) {
         let owner_alive = owner.is_some();
         self.push(&mut self.state(), "store", 1, Event::Leftover { key, owner, owner_alive });
     }
 
-    /// The history, and what went wrong that cannot go wrong.
+    /// Returns the history, and the violations that were reported during the run.
     #[must_use]
     pub(crate) fn finish(&self) -> (History, Vec<String>) {
         let mut state = self.state();
@@ -429,7 +443,8 @@ impl Recorder {
     }
 }
 
-/// Whether an administrator takes it away with what says whose it is, and not with an entry of its own.
+/// Whether an administrator revokes such a grant by deleting the record of its holder, rather than
+/// an entry of the grant itself.
 fn is_revoked_with_its_owner(recipe: Recipe) -> bool {
     matches!(recipe, Recipe::Partition | Recipe::Claim)
 }

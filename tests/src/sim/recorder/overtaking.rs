@@ -1,14 +1,16 @@
-//! No item starves: one that is due is not passed over again and again for items that come after it.
+//! Checks that no item starves: workers must not pass over a due item again and again for items
+//! that come after it.
 
 use std::collections::BTreeMap;
 
 use crate::sim::world::cluster::nanos;
 use crate::sim::world::node::{EPOCH, WALL_CLOCKS};
 
-/// How often one session may pass over an item where the store chooses: one request can be under way
-/// since before the item was due.
+/// How often one session may pass over an item if the store chooses. One request may have been
+/// under way since before the item was due.
 const WHERE_THE_STORE_CHOOSES: u32 = 1;
-/// The same where workers choose. Each begins with its own share, for a few looks.
+/// How often one session may pass over an item if the workers choose. Each worker prefers its own
+/// share of the items for its first few reads.
 const WHERE_WORKERS_CHOOSE: u32 = 24;
 
 /// How often each session has passed over each list.
@@ -16,8 +18,8 @@ const WHERE_WORKERS_CHOOSE: u32 = 24;
 pub(crate) struct Overtaking(BTreeMap<(String, String), u32>);
 
 impl Overtaking {
-    /// Counts a claim of `session` from the lists `taken`, while the lists `waiting` stay. Returns one
-    /// that starves.
+    /// Counts a claim of `session` from the lists `taken`, while the lists `waiting` are ready.
+    /// Returns a list that starves.
     pub(crate) fn count<'a>(
         &mut self,
         session: &str,
@@ -31,7 +33,7 @@ impl Overtaking {
             |time: u64| (time * 1_000_000).saturating_sub(nanos(EPOCH)) + 2 * nanos(WALL_CLOCKS) < now;
         let is_passed = |list: &&str| rank(list).is_some_and(|rank| rank < last && is_due(rank.1));
         let allowed = if by_store { WHERE_THE_STORE_CHOOSES } else { WHERE_WORKERS_CHOOSE };
-        // A process takes one suspect at a time.
+        // A process claims one suspect item at a time, so it may pass over lists of suspects.
         waiting.filter(|list| !list.ends_with("-s")).filter(is_passed).find(|list| {
             let times = self.0.entry((session.to_owned(), (*list).to_owned())).or_default();
             *times += 1;
@@ -40,7 +42,7 @@ impl Overtaking {
     }
 }
 
-/// The place of a list in the order, as its name says: 127 less its priority, and its time.
+/// The sort key of a list, from its name: 127 minus its priority, and its due time.
 fn rank(list: &str) -> Option<(u8, u64)> {
     let mut fields = list.split('-');
     let (first, second) = (fields.next()?, fields.next()?);

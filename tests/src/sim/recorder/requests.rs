@@ -1,4 +1,4 @@
-//! Writes requests, their outcomes, watches and the store's own log into the history.
+//! Records the requests of the store workload, their outcomes, and its watches.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,14 +13,14 @@ use crate::sim::world::cluster::{Cluster, Process};
 /// The longest value that every backend stores, in bytes.
 const LIMIT: usize = 64 * 1024;
 
-/// A value that no backend needs to store.
+/// A value that exceeds the limit of the contract.
 pub(crate) fn too_large(value: u64) -> Bytes {
     let mut text = value.to_string().into_bytes();
     text.resize(LIMIT + 1, b' ');
     text.into()
 }
 
-/// The requests of one node.
+/// Records the requests of one session.
 #[derive(Clone)]
 pub(crate) struct Requests {
     cluster: Arc<Cluster>,
@@ -42,7 +42,7 @@ impl Requests {
         self.seen.fetch_max(revision, Ordering::Relaxed);
     }
 
-    /// A value that nobody else writes.
+    /// Returns a value that no other request writes.
     pub(crate) fn next_value(&self) -> u64 {
         self.cluster.recorder.number()
     }
@@ -62,7 +62,7 @@ impl Requests {
         self.answered(op, history::Outcome::Failed);
     }
 
-    /// A read showed this entry, or none.
+    /// Records that a read returned this entry, or none.
     pub(crate) fn seen_as(&self, op: u64, entry: Option<&Entry>) {
         let version = entry.map(|entry| {
             let value = std::str::from_utf8(entry.value()).ok().and_then(|text| text.trim().parse().ok());
@@ -78,7 +78,7 @@ impl Requests {
         self.answered(op, history::Outcome::Seen(version));
     }
 
-    /// A commit was decided. The stamp of what it wrote, if it wrote something.
+    /// Records the outcome of a commit. Returns the stamp of the entry that it wrote, if any.
     pub(crate) fn decided(&self, op: u64, outcome: Result<Outcome, Error>) -> Option<Stamp> {
         let (answer, stamp) = match outcome {
             Ok(Outcome::Committed(committed)) => {
@@ -107,7 +107,7 @@ impl Requests {
     }
 }
 
-/// A watch. It ends when it is dropped.
+/// Records the items of a watch, and its end when it is dropped.
 pub(crate) struct Watched {
     requests: Requests,
     number: u64,
@@ -137,14 +137,14 @@ impl Watched {
 
 impl Drop for Watched {
     fn drop(&mut self) {
-        // A process that crashed says nothing any more.
+        // A crashed process records nothing.
         if !self.requests.cluster.has_crashed(&self.requests.process) {
             self.requests.event(Event::WatchEnded { watch: self.number });
         }
     }
 }
 
-/// A change, as a history writes it; `None` for a kind that it does not know.
+/// Converts a change for the history. Returns `None` for an unknown kind of change.
 pub(crate) fn to_history(change: &Change) -> Option<history::Change> {
     let key = |stamp: &Stamp| Key::new(stamp.key().collection().to_string(), stamp.key().name().to_string());
     match change {

@@ -1,5 +1,7 @@
-//! The steps of whoever assigns partitions, as the store sees them: they are written into the history, and some are the last act of their author. Also what an
-//! administrator takes from an owner by deleting entries.
+//! Records the steps of the assignor of partitions as the store commits them.
+//!
+//! In some runs this crashes the assignor right after a step. It also works out which owner loses
+//! its partitions when an administrator deletes an entry.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -14,7 +16,7 @@ use crate::sim::world::store::server::CommitObserver;
 
 /// The group whose partitions are assigned.
 pub(crate) const GROUP: &str = "sensors";
-/// The parts of what is stored of it.
+/// The collections of the group.
 pub(crate) const MEMBERS: &[&str] = &["partition", GROUP, "members"];
 pub(crate) const NAME_OF_ONE: &[&str] = &["partition", GROUP, "ids", "n0"];
 pub(crate) const CANDIDATES: &[&str] = &["partition", GROUP, "candidates"];
@@ -23,7 +25,7 @@ pub(crate) const PLAN: &[&str] = &["partition", GROUP, "plan"];
 pub(crate) const ASSIGNED: &[&str] = &["partition", GROUP, "assigned"];
 pub(crate) const ACKS: &[&str] = &["partition", GROUP, "acks"];
 
-/// What is remembered of steps, sessions and what was deleted.
+/// The recorder's knowledge of assignors and their sessions.
 #[derive(Debug)]
 pub(crate) struct Steps {
     plan: Option<Collection>,
@@ -35,15 +37,15 @@ pub(crate) struct Steps {
 
 #[derive(Debug, Default)]
 struct State {
-    /// Whose session is whose.
+    /// The process of each session.
     processes: BTreeMap<String, Process>,
     /// How many steps each session has committed.
     committed: BTreeMap<String, u64>,
-    /// How many authors have crashed right after a step.
+    /// How many assignors have crashed right after a step.
     crashed: u64,
 }
 
-/// When authors of steps crash: all of them right after their n-th step, so many times in a run.
+/// Each assignor crashes right after its step number `step`, until `times` assignors have crashed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AssignorCrash {
     pub(crate) step: u64,
@@ -68,18 +70,18 @@ impl Steps {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// `life` has this session.
+    /// Notes that `process` opened this session.
     pub(crate) fn opened(&self, process: &Process, session: &SessionId) {
         self.state().processes.insert(session.to_string(), process.clone());
     }
 
-    /// Whose session it is.
+    /// The process that opened this session.
     pub(crate) fn process_of(&self, session: &SessionId) -> Option<Process> {
         self.state().processes.get(session.as_str()).cloned()
     }
 }
 
-/// Looks at commits for a cluster, which owns the server that tells of them.
+/// Observes the commits of the store. The reference is weak, because the cluster owns the store.
 #[derive(Debug)]
 struct StepObserver(Weak<Cluster>);
 
@@ -92,7 +94,7 @@ impl CommitObserver for StepObserver {
 }
 
 impl Cluster {
-    /// Looks at every commit from now on.
+    /// Records the steps of assignors from now on.
     pub(crate) fn watch_steps(self: &Arc<Self>) {
         self.server.watch_commits(StepObserver(Arc::downgrade(self)));
     }
@@ -119,7 +121,8 @@ impl Cluster {
         self.maybe_crash_assignor(&session);
     }
 
-    /// Crashes the author of a step right after it, where the plan of the run says so. Nothing has answered it yet.
+    /// Crashes the assignor before it receives the answer to its step, if the plan of the run says
+    /// so.
     fn maybe_crash_assignor(self: &Arc<Self>, session: &str) {
         let safe = self.world.now() < self.recorder.start() + nanos(self.plan.safety);
         let Some(assignor_crash) = self.plan.assignor_crash.filter(|_| safe) else { return };
@@ -144,8 +147,11 @@ impl Cluster {
         collection.map_or_else(|_| Vec::new(), |of| self.server.memory().entries(NAMESPACE, &of))
     }
 
-    /// An administrator has deleted this entry of the group. What a member has is in its record; without that, and without both entries that its session
-    /// owns, others may be given it, whatever it has heard. `upto` is the step that the plan was at.
+    /// Excuses the member that loses its partitions because an administrator deleted this entry.
+    ///
+    /// Others may receive the partitions of a member once its assignment is gone, or both entries
+    /// that its session owns. The member need not know yet. `upto` is the step of the plan at the
+    /// deletion.
     pub(crate) fn excuse_owner_of(self: &Arc<Self>, deleted: &Entry, upto: u64) {
         let (collection, member) = (Some(deleted.key().collection()), deleted.key().name().as_str());
         let steps = &self.steps;
@@ -157,7 +163,7 @@ impl Cluster {
         }
     }
 
-    /// The step that the plan is at.
+    /// The number of the latest step of the plan.
     pub(crate) fn step_reached(&self) -> u64 {
         self.stored(PLAN).iter().find_map(|entry| number_in(entry.value())).unwrap_or(u64::MAX)
     }
@@ -165,7 +171,7 @@ impl Cluster {
     fn excuse_owner(self: &Arc<Self>, member: &str, upto: u64) {
         let session = member.rsplit_once('-').map_or(member, |(session, _)| session);
         let Some(process) = self.steps.state().processes.get(session).cloned() else { return };
-        // Whoever has not heard of it well after all is calm never will.
+        // An owner that has not noticed long after the faults ended never will.
         let late = self.recorder.start()
             + nanos(self.plan.safety + self.plan.conditions.slow_max + self.plan.ttl * 4);
         self.recorder.excuse_up_to(&process, upto, late);

@@ -1,4 +1,5 @@
-//! Futures that are dropped: at a random instant, or right after their n-th poll, so that every await point has its turn.
+//! Cancels calls by dropping their futures: at a random instant, or right after the n-th poll. The
+//! latter reaches every await point.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -13,19 +14,20 @@ use crate::sim::world::cluster::Cluster;
 /// How often a future is polled at most before it is dropped.
 const POLLS: u64 = 6;
 
-/// What becomes of a future.
+/// When a future is dropped.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Cancel {
-    /// It is polled until it ends.
+    /// The future runs until it ends.
     Never,
-    /// It is dropped after so long, if it has not ended.
+    /// The future is dropped after this time, unless it has ended.
     After(Duration),
-    /// It is dropped after so many polls, if it has not ended.
+    /// The future is dropped after this many polls, unless it has ended.
     AtPoll(u64),
 }
 
 impl Cancel {
-    /// In `per_mille` of all cases the future is dropped: half of them within `longest`, half of them at one of the first polls.
+    /// Cancels in `per_mille` of all draws: half of them within `longest`, and half at one of the
+    /// first polls.
     pub(crate) fn draw(random: &mut Random, per_mille: u64, longest: Duration) -> Self {
         if !random.chance(per_mille) {
             return Self::Never;
@@ -38,7 +40,7 @@ impl Cancel {
     }
 }
 
-/// Runs `future` for as long as its fate allows. `None`: it was dropped.
+/// Runs `future` until it ends or `cancel` drops it. Returns `None` if it was dropped.
 pub(crate) async fn run_or_drop<T>(
     cluster: &Arc<Cluster>,
     cancel: Cancel,

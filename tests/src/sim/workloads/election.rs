@@ -1,4 +1,4 @@
-//! Elections under simulation: campaigns, runs, hand-overs and observers on every node.
+//! The election workload: every node campaigns, leads, hands over and observes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -51,7 +51,7 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
             cluster.counters.add(Counter::Transferred);
         }
     }
-    // Whoever is in the middle of a turn finishes it; then the session owns nothing any more.
+    // Keep the session open. The callers finish their turns, and then it must own no entry.
     std::future::pending::<()>().await;
     drop(coordinator);
 }

@@ -1,4 +1,5 @@
-//! A group under simulation: every node joins, says what it is doing, leaves and joins again, and follows who is there.
+//! The group workload: every node joins, updates its profile, leaves, joins again, and watches the
+//! members.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,9 +14,9 @@ use crate::sim::counters::Counter;
 use crate::sim::recorder::events;
 use crate::sim::world::cluster::{Cluster, Process, Program, nanos};
 
-/// The group.
+/// The name of the group.
 pub(crate) const NAME: &str = "fleet";
-/// How often a member looks as which incarnation it is in the group.
+/// How often a member checks whether its incarnation has changed.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The program of every node.
@@ -39,13 +40,14 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
     cluster.spawn(&process, follow_views(Arc::clone(&cluster), process.clone(), group.clone()));
     let mut version = 0;
     loop {
-        // In the end somebody is there, so that the views can be compared; some go on from long before.
+        // Members stay at the end of the run, so that the views can be compared. Some stay from
+        // much earlier.
         let forever = !cluster.goes_on(start) || cluster.world.draw(|random| random.chance(100));
         stay(&cluster, &process, &group, &mut version, forever).await;
     }
 }
 
-/// Applies every change.
+/// Builds a view from the stream of changes, and records it after each change.
 async fn follow_changes(cluster: Arc<Cluster>, process: Process, group: Group) {
     let watcher = cluster.recorder.observer();
     let mut changes = group.changes();
@@ -60,7 +62,9 @@ async fn follow_changes(cluster: Arc<Cluster>, process: Process, group: Group) {
             }
             Change::Left(member) => {
                 if members.remove(&member.node).is_none() {
-                    cluster.recorder.violation(format!("{} left a view that it is not in", member.node));
+                    cluster
+                        .recorder
+                        .violation(format!("{} left the group, but was not in the view", member.node));
                 }
             }
             Change::Resynced(view) => {
@@ -76,7 +80,7 @@ async fn follow_changes(cluster: Arc<Cluster>, process: Process, group: Group) {
     }
 }
 
-/// Waits for each newer view as a whole; now and then the wait is given up, and begun anew.
+/// Records each newer view as a whole. Some waits are cancelled and started again.
 async fn follow_views(cluster: Arc<Cluster>, process: Process, group: Group) {
     let watcher = cluster.recorder.observer();
     let mut last = 0;
@@ -100,7 +104,7 @@ fn viewed(cluster: &Cluster, process: &Process, watcher: u64, number: u64, whole
     cluster.recorder.event(process, Event::Viewed { watcher, group: NAME.into(), number, whole, members });
 }
 
-/// Which process a member is, and what it says, are in its state.
+/// Converts a member for the history. Its state holds its process and the version of its profile.
 fn shown(member: &Member) -> Shown {
     let (process, version) = member.state.split_once(':').unwrap_or_default();
     let number = |text: &str| text.parse().unwrap_or(u64::MAX);
@@ -111,7 +115,7 @@ fn state(process: &Process, version: u64) -> String {
     format!("{}:{version}", process.incarnation)
 }
 
-/// Joins once, is a member for a while, and leaves; `forever` does not.
+/// Joins once, stays for a while, and leaves. With `forever`, the member never leaves.
 async fn stay(cluster: &Arc<Cluster>, process: &Process, group: &Group, version: &mut u64, forever: bool) {
     let group_name = || NAME.to_owned();
     let (think, cancel, updates) = cluster.world.draw(|random| {
@@ -128,7 +132,9 @@ async fn stay(cluster: &Arc<Cluster>, process: &Process, group: &Group, version:
         if let Some(Err(error)) = joined {
             cluster.counters.add(Counter::Failed);
             if error.kind() == ErrorKind::InvalidInput {
-                cluster.recorder.violation(format!("what had been given up is still there: {error}"));
+                cluster
+                    .recorder
+                    .violation(format!("a membership that was given up blocks a new join: {error}"));
             }
         }
         cluster.recorder.event(process, Event::Leaving { group: group_name() });
@@ -139,9 +145,10 @@ async fn stay(cluster: &Arc<Cluster>, process: &Process, group: &Group, version:
     member.notice();
     let acts = if forever { u64::MAX } else { updates };
     for act in 0..acts {
-        // One that stays for ever says nothing new in the end: what it said last has to be seen.
+        // A permanent member stops updating at some point, so that watchers must see its last
+        // version.
         if !forever || act < updates {
-            // Several at once, some of which nobody waits for.
+            // Several updates in a row, some of which are cancelled.
             for _ in 0..cluster.world.draw(|random| random.between(1, 3)) {
                 member.update(version).await;
             }
@@ -151,7 +158,7 @@ async fn stay(cluster: &Arc<Cluster>, process: &Process, group: &Group, version:
     member.leave().await;
 }
 
-/// A member, which notices when it becomes another incarnation.
+/// A member that records each new incarnation of itself.
 struct Present<'a> {
     cluster: &'a Arc<Cluster>,
     process: &'a Process,
@@ -179,7 +186,7 @@ impl Present<'_> {
         }
     }
 
-    /// Says something new. Whoever does not wait for the answer has said it nevertheless.
+    /// Updates the profile. The update takes effect even if the call is cancelled.
     async fn update(&mut self, version: &mut u64) {
         *version += 1;
         let cancel = self

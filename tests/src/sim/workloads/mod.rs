@@ -1,4 +1,12 @@
-//! The programs that the nodes run.
+//! The programs that the simulated nodes run, one for each recipe.
+//!
+//! A workload uses the public API as a service would, including its mistakes: it drops futures,
+//! overruns deadlines and writes after a loss. It reports each call and grant to the recorder.
+//! Every random choice comes from the world, so adding or reordering a draw changes the run of
+//! every seed.
+//!
+//! `--recipe` selects a workload by the name of its file. `slots` runs as a part of `work`, and
+//! `cancel` drops futures for all of them.
 
 mod cancel;
 pub(super) mod election;

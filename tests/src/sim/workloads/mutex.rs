@@ -1,4 +1,4 @@
-//! The mutex under simulation: every node's callers want the same one.
+//! The mutex workload: the callers of all nodes contend for one mutex.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,17 +38,17 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
             }
         });
     }
-    // Whoever is in the middle of a turn finishes it; then the session owns nothing any more.
+    // Keep the session open. The callers finish their turns, and then it must own no entry.
     std::future::pending::<()>().await;
     drop(coordinator);
 }
 
-/// One caller asks once, and does with the lock what it does.
+/// One caller asks for the lock once, and holds it for a while if it is granted.
 async fn turn(cluster: &Arc<Cluster>, process: &Process, mutex: &Mutex) {
     let (think, how, wait, cancel) = cluster.world.draw(|random| {
         let wait = Duration::from_millis(random.between(1, 3_000));
         let cancel = Cancel::draw(random, cluster.plan.drop_calls, wait / 4);
-        // Some come back at once: they are expected, and find their next place in the queue.
+        // Some callers return at once, so that their process queues ahead for them.
         let think = if random.chance(500) { 0 } else { random.between(1, 400) };
         (think, random.below(10), wait, cancel)
     });
@@ -86,7 +86,8 @@ async fn hold(cluster: &Arc<Cluster>, process: &Process, call: u64, guard: Mutex
             _ = guard.lost() => true,
             () = cluster.world.sleep(pause) => false,
         };
-        // A careful holder stops here; a careless one writes nevertheless, and the resource has to refuse it.
+        // A careful holder stops here. A careless one still writes, and the resource must refuse a
+        // stale token.
         let careless = cluster.world.draw(|random| random.chance(300));
         if (over || !guard.is_valid()) && !careless {
             cluster.counters.add(Counter::LostWhileHeld);
@@ -103,7 +104,7 @@ async fn hold(cluster: &Arc<Cluster>, process: &Process, call: u64, guard: Mutex
     if how < 2 {
         drop(guard);
     } else if run_or_drop(cluster, cancel, guard.release()).await.is_some() {
-        // A release whose future is dropped goes on all the same.
+        // If the future is dropped, the release still continues, but its answer is not recorded.
         cluster.recorder.released(process, grant);
     }
 }

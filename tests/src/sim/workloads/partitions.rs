@@ -1,4 +1,5 @@
-//! Partitions under simulation: every node owns what it is given, acts on it, and gives it up now early, now late, now by force.
+//! The partitions workload: every node works on the partitions that it owns, and gives them up
+//! early, late or by force.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -13,12 +14,12 @@ use crate::sim::recorder::events;
 use crate::sim::world::cluster::{Cluster, Process, Program, nanos};
 
 const NAME: &str = "sensors";
-/// The partitions, as the history calls them. The last two are added while the others run.
+/// The names of the partitions in the history. The last two are added during the run.
 const NAMES: [&str; 7] =
     ["sensors/0", "sensors/1", "sensors/2", "sensors/3", "sensors/4", "sensors/5", "sensors/6"];
 const AT_FIRST: u32 = 5;
 
-/// How the nodes of a run assign: the same on all of them.
+/// The options of the partitions, which are the same on all nodes of a run.
 #[derive(Clone, Copy, Debug)]
 struct Options {
     drain: Duration,
@@ -27,7 +28,7 @@ struct Options {
 }
 
 impl Options {
-    /// Drawn from the plan, which is the same for all nodes of a run.
+    /// Derives the options from the plan.
     fn of(cluster: &Cluster) -> Self {
         let plan = &cluster.plan;
         let draw = plan.ttl.subsec_nanos() as usize + plan.drop_calls as usize;
@@ -65,7 +66,7 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
         let Some(ownership) = join(&cluster, &coordinator).await else { continue };
         let member = Member::new(&cluster, &process);
         member.own(ownership, start).await;
-        // A member that left comes again.
+        // A member that left joins again after a pause.
         let pause = cluster.pause();
         cluster.world.sleep(pause).await;
     }
@@ -73,7 +74,7 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
     drop(coordinator);
 }
 
-/// From when on there are two partitions more.
+/// The instant at which the group gains two partitions.
 fn half_way(cluster: &Cluster) -> u64 {
     cluster.recorder.start() + nanos(cluster.plan.safety / 2)
 }
@@ -92,7 +93,8 @@ async fn join(cluster: &Arc<Cluster>, coordinator: &Coordinator) -> Option<Owner
     let joined: Option<Result<Ownership, Error>> = run_or_drop(cluster, cancel, partitions.join()).await;
     match joined {
         Some(Ok(ownership)) => Some(ownership),
-        // A second life of one name, a shutdown, or a partition more than there were when it looked.
+        // Another process has the name, the node is shutting down, or the number of partitions has
+        // grown meanwhile.
         Some(Err(_)) => {
             cluster.counters.add(Counter::Failed);
             cluster.world.sleep(Duration::from_millis(100)).await;
@@ -102,11 +104,11 @@ async fn join(cluster: &Arc<Cluster>, coordinator: &Coordinator) -> Option<Owner
     }
 }
 
-/// A member, and which call of its own waits for each partition.
+/// A member, with its open call for each partition.
 struct Member {
     cluster: Arc<Cluster>,
     process: Process,
-    /// `None` once it has left.
+    /// `None` once the member has left.
     calls: Mutex<Option<Vec<u64>>>,
 }
 
@@ -125,7 +127,7 @@ impl Member {
         self.calls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What was lost or given up is wanted again.
+    /// Records a new call for a partition that the member lost or gave up.
     fn ask_again(&self, partition: usize) {
         if let Some(calls) = &mut *self.calls() {
             calls[partition] =
@@ -133,7 +135,7 @@ impl Member {
         }
     }
 
-    /// Owns partitions until the member leaves, for once, or the run is over.
+    /// Owns partitions until the member leaves or the run ends.
     async fn own(self: Arc<Self>, mut ownership: Ownership, start: u64) {
         let cluster = &self.cluster;
         let span = cluster.plan.safety + cluster.plan.liveness;
@@ -152,7 +154,7 @@ impl Member {
                     if !cluster.is_healed() && cluster.goes_on(start) {
                         break;
                     }
-                    // Too late to leave: from now on it owns what it is given.
+                    // The faults have ended, so the member stays to the end.
                     stays = true;
                     continue;
                 }
@@ -168,7 +170,7 @@ impl Member {
         }
         let announced = cluster.world.draw(|random| random.below(3)) == 0;
         if announced {
-            // Whoever assigns may be away: nobody waits for the answer for long.
+            // The assignor may be down, so wait only briefly for its answer.
             let announcing = ownership.announce_restart(Duration::from_secs(2));
             let (timeout, counters) = (cluster.world.sleep(Duration::from_secs(1)), &cluster.counters);
             tokio::select! {
@@ -191,7 +193,7 @@ impl Member {
         calls.into_iter().for_each(|call| self.cluster.recorder.gave_up(&self.process, call, "left"));
     }
 
-    /// Writes down that the member owns a partition, and starts to act on it.
+    /// Records that the member owns a partition, and starts to work on it.
     fn record(self: &Arc<Self>, owned: OwnedPartition) {
         let (cluster, process) = (&self.cluster, &self.process);
         let partition = owned.id() as usize;
@@ -200,7 +202,7 @@ impl Member {
         let (name, grant) = (NAMES[partition], owned.grant());
         let number = cluster.recorder.granted(process, call, Recipe::Partition, name, &grant);
         if Options::of(cluster).overdue == DrainPolicy::Force {
-            // It may be moved by force: its tokens alone protect it.
+            // The partition may be moved by force, so only its tokens protect it.
             cluster.recorder.shares(process, number, 1, 1_000);
         }
         events::notice_loss(cluster, process, number, grant);
@@ -239,7 +241,7 @@ impl Member {
         drop(owned);
     }
 
-    /// Ends its work after the revocation: at once, within its time, or far too late.
+    /// Ends the work after a revocation: at once, in time, or far too late.
     async fn finish(&self, owned: &OwnedPartition, name: &'static str) {
         let cluster = &self.cluster;
         let late = cluster.world.draw(|random| random.below(4));
@@ -250,7 +252,7 @@ impl Member {
             biased;
             _ = owned.lost() => {}
             () = cluster.world.sleep(pause) => {
-                // The last act of whoever gives it up.
+                // The owner writes once more before it gives the partition up.
                 if owned.is_valid() && !cluster.recorder.wrote(name, owned.token()) {
                     cluster.counters.add(Counter::StaleWrite);
                 }

@@ -1,4 +1,5 @@
-//! A read-write lock and a semaphore under simulation: callers of every node want shares of different sizes.
+//! The workload of shared locks: the callers of all nodes contend for a read-write lock and for the
+//! permits of a semaphore.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +16,7 @@ use crate::sim::world::cluster::{Cluster, Process, Program};
 const LOCK: &str = "config";
 const PERMITS_OF: &str = "jobs";
 const PERMITS: u32 = 3;
-/// As many readers as the history allows at once.
+/// The largest number of simultaneous readers in the history.
 const READERS: u64 = 1_000;
 
 /// The program of every node.
@@ -48,12 +49,12 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
             }
         });
     }
-    // Whoever is in the middle of a turn finishes it; then the session owns nothing any more.
+    // Keep the session open. The callers finish their turns, and then it must own no entry.
     std::future::pending::<()>().await;
     drop(coordinator);
 }
 
-/// What a caller holds.
+/// The guard that a caller holds.
 enum Share {
     Read(ReadGuard),
     Write(WriteGuard),
@@ -73,7 +74,7 @@ impl Share {
         if matches!(self, Self::Permits(_)) { PERMITS_OF } else { LOCK }
     }
 
-    /// Its weight, and what there is.
+    /// The weight of the share, and the total number of permits.
     fn weight(&self) -> (u64, u64) {
         match self {
             Self::Read(_) => (1, READERS),
@@ -91,7 +92,7 @@ impl Share {
     }
 }
 
-/// How a caller asks.
+/// A recorded call, and the random choices for it.
 struct Ask {
     call: u64,
     how: u64,
@@ -189,7 +190,7 @@ async fn hold(cluster: &Arc<Cluster>, process: &Process, call: u64, share: Share
     if how < 2 {
         drop(share);
     } else if run_or_drop(cluster, cancel, share.release()).await.is_some() {
-        // A release whose future is dropped goes on all the same.
+        // If the future is dropped, the release still continues, but its answer is not recorded.
         cluster.recorder.released(process, number);
     }
 }
@@ -202,7 +203,8 @@ fn record(cluster: &Arc<Cluster>, process: &Process, call: u64, share: &Share) -
     number
 }
 
-/// Holds for a while. A writer writes; shared holders are not fenced from each other.
+/// Holds the share for a while. Only a writer writes, because tokens do not fence shared holders
+/// from each other.
 async fn act(cluster: &Arc<Cluster>, share: &Share) {
     let grant = share.grant();
     for _ in 0..cluster.world.draw(|random| random.below(3)) {

@@ -1,4 +1,4 @@
-//! Slots under simulation: every node wants one, now and then, and there are fewer than nodes.
+//! The slots workload: the nodes contend for three slots, which are fewer than the nodes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use crate::sim::counters::Counter;
 use crate::sim::recorder::events;
 use crate::sim::world::cluster::{Cluster, Process};
 
-/// Where they are in the store.
+/// The collection of the slots.
 pub(crate) const SLOTS: &[&str] = &["slot", NAME];
 const NAME: &str = "desks";
-/// The slots, as the history calls them.
+/// The names of the slots in the history.
 const NAMES: [&str; 3] = ["desks/0", "desks/1", "desks/2"];
 
 /// Takes a slot, holds it for a while, gives it back, and begins again.
@@ -71,7 +71,7 @@ async fn hold(cluster: &Arc<Cluster>, process: &Process, call: u64, slot: Slot) 
     if drops {
         drop(slot);
     } else if run_or_drop(cluster, cancel, slot.release()).await.is_some() {
-        // A release whose future is dropped goes on all the same.
+        // If the future is dropped, the release still continues, but its answer is not recorded.
         cluster.recorder.released(process, number);
     }
 }

@@ -1,17 +1,18 @@
-//! Wishes under simulation: the nodes lead, lock, work and run a job, and an operator steers them.
+//! The steering workload: the nodes lead, lock, work and run a job, while an operator issues
+//! commands.
 //!
-//! The election and the mutex are judged by their usual invariants. The answers that the operator
-//! gets are compared with what the nodes see:
+//! The usual invariants judge the election and the mutex. This file also compares the answers that
+//! the operator receives with what the nodes see:
 //!
-//! | | |
+//! | id | what must hold |
 //! |---|---|
-//! | O1 | a grant ends by a wish only if a wish for its token was made, and not refused |
-//! | O2 | a wish to let go is not done while the holder works and its session lives |
-//! | O3 | from a drain that is done until it is undone, the node gets nothing but locks |
-//! | O4 | the same for the workers of a paused work-set |
-//! | O5 | no time of the job is begun twice |
+//! | O1 | a grant ends on request only if a command for its token was issued, and not refused |
+//! | O2 | a command to let go is not reported as done while the holder works and its session lives |
+//! | O3 | from a finished drain until it is undone, the node receives no grants except locks |
+//! | O4 | from a finished pause until it is undone, the workers of the work-set claim nothing |
+//! | O5 | no scheduled run of the job starts twice |
 //!
-//! These five are not promised of a store that forgets, or that ends sessions before their time.
+//! These five are not checked if the store rolls back, or if it ends sessions early.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
@@ -34,7 +35,7 @@ const ELECTION: &str = "timers";
 const MUTEX: &str = "deploy";
 const WORK: &str = "jobs";
 
-/// Where no session may own anything in the end.
+/// The collections in which no session may own an entry at the end.
 pub(crate) const COLLECTIONS: &[&[&str]] = &[
     &["_ha", "wishes"],
     &["lock", MUTEX],
@@ -42,15 +43,16 @@ pub(crate) const COLLECTIONS: &[&[&str]] = &[
     &["election", ELECTION, "record"],
 ];
 
-/// What the operator was told, and what the nodes have seen.
+/// The answers that the operator received, and the state of the nodes.
 #[derive(Default)]
 struct Ledger {
-    /// How many wishes to let go were made and not refused.
+    /// For each token, how many commands to let go were issued and not refused.
     commands: BTreeMap<Token, u32>,
     obeyed: BTreeSet<Token>,
     working: BTreeSet<Token>,
     drained: BTreeSet<String>,
-    /// The workers when the pause was asked for, and the revision at which it was done.
+    /// The workers at the time of the pause command, and the revision at which the pause took
+    /// effect.
     paused: Option<(Vec<SessionId>, u64)>,
     runs: BTreeSet<Timestamp>,
 }
@@ -64,7 +66,8 @@ struct Participant {
     ledger: Arc<Mutex<Ledger>>,
 }
 
-/// The program of every node. The first one also starts the operator, which suffers only the weather.
+/// The program of every node. The first node also starts the operator, which only suffers lost and
+/// slow messages.
 #[must_use]
 pub(crate) fn program() -> Program {
     let (ledger, first) = (Arc::<Mutex<Ledger>>::default(), Once::new());
@@ -115,7 +118,7 @@ impl Participant {
         self.cluster.server.memory().faults().sessions(NAMESPACE, node)
     }
 
-    // A node ----------------------------------------------------------------------------------------
+    // A node
 
     async fn serve(self, kind: Kind) {
         while self.cluster.goes_on(self.cluster.recorder.start()) {
@@ -157,7 +160,8 @@ impl Participant {
         Ok(())
     }
 
-    /// Waits for a guard and works under it, with a history for the invariants of its recipe.
+    /// Waits for a guard and works under it. Records the call and the grant for the invariants of
+    /// the recipe.
     async fn hold<G: std::ops::Deref<Target = Grant>>(
         &self,
         recipe: Recipe,
@@ -189,7 +193,7 @@ impl Participant {
             self.ledger().obeyed.insert(token);
             self.check_commanded(token);
         }
-        // Work takes its time to end.
+        // The work takes some time to stop.
         self.sleep_up_to(100).await;
         self.ledger().working.remove(&token);
     }
@@ -207,17 +211,23 @@ impl Participant {
         let has_confirmed =
             self.sessions_of(&self.process.name).iter().all(|session| workers.contains(session));
         let is_new = claim.is_valid() && claim.token().as_u64() > revision;
-        self.forbid(has_confirmed && is_new, format_args!("O4: {claim:?} was made in a pause"));
+        self.forbid(
+            has_confirmed && is_new,
+            format_args!("O4: {claim:?} was made while the work-set was paused"),
+        );
     }
 
     fn check_commanded(&self, token: Token) {
         let ledger = self.ledger();
         let is_unasked =
             ledger.obeyed.contains(&token) && ledger.commands.get(&token).is_none_or(|count| *count == 0);
-        self.forbid(is_unasked, format_args!("O1: the grant {token} ended by a wish that does not stand"));
+        self.forbid(
+            is_unasked,
+            format_args!("O1: the grant {token} ended on request, but no command for it is pending"),
+        );
     }
 
-    // The operator ----------------------------------------------------------------------------------
+    // The operator
 
     async fn operate(self) {
         let fault = self.cluster.recorder.fault("operator", None);
@@ -252,7 +262,7 @@ impl Participant {
         self.cluster.recorder.healed(fault);
     }
 
-    /// Makes one wish. Returns what to count if it is done.
+    /// Issues one command. Returns its answer, and the counter to raise if it is done.
     async fn command(&self, steering: Steering) -> Result<(Option<Counter>, Answer), Error> {
         let node = format!("n{}", self.below(self.cluster.plan.nodes as u64));
         Ok(match self.below(12) {
@@ -301,7 +311,9 @@ impl Participant {
                 let is_alive = self.sessions_of(&holder.node).iter().any(|it| it.as_str() == holder.session);
                 self.forbid(
                     is_alive && self.ledger().working.contains(&token),
-                    format_args!("O2: {token} still works"),
+                    format_args!(
+                        "O2: letting go was reported as done while the holder of {token} still works"
+                    ),
                 );
             }
             Ok(_) => {}

@@ -1,4 +1,5 @@
-//! The contract itself under simulation: nodes that read, write and watch through sessions of their own, without any recipe.
+//! The store workload: the nodes read, write and watch through the contract of the backend, without
+//! a recipe.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,7 +17,7 @@ use crate::history::Action;
 use crate::sim::recorder::requests::{Requests, too_large};
 use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, Program, nanos};
 
-/// Entries that everybody writes, and entries of sessions.
+/// `SHARED` holds the entries that all nodes write, and `OWNED` those that belong to a session.
 pub(crate) const SHARED: &[&str] = &["data"];
 pub(crate) const OWNED: &[&str] = &["owned"];
 const NAMES: u64 = 3;
@@ -49,7 +50,7 @@ async fn open(cluster: &Arc<Cluster>, process: &Process) -> Result<Arc<dyn Sessi
     Ok(session)
 }
 
-/// One session of one node, and who uses it.
+/// One session of one node, shared by its callers.
 #[derive(Clone)]
 struct User {
     cluster: Arc<Cluster>,
@@ -57,7 +58,7 @@ struct User {
     session: Arc<dyn Session>,
     requests: Requests,
     lost: CancellationToken,
-    /// What this session created and still has.
+    /// The entries that this session created and has not deleted.
     owned: Arc<Mutex<Vec<Stamp>>>,
 }
 
@@ -88,7 +89,7 @@ impl User {
         });
     }
 
-    /// Uses the session until it is lost, or until the end.
+    /// Uses the session until it is lost or the run ends.
     async fn work(self) {
         let renewing = self.clone();
         self.spawn(async move { renewing.renew().await });
@@ -128,7 +129,7 @@ impl User {
         self.lost.cancel();
     }
 
-    /// One caller: reads, writes what it has read, creates and deletes.
+    /// Runs one caller, which reads, writes what it has read, and creates entries of its session.
     async fn call(&self, caller: usize) {
         let mut known = BTreeMap::new();
         let mut number = 0;
@@ -173,7 +174,7 @@ impl User {
         }
     }
 
-    /// Creates, updates or deletes an entry that everybody writes, as far as it is known.
+    /// Creates, updates or deletes a shared entry, depending on what the caller last saw of it.
     async fn write(&self, known: &mut BTreeMap<String, Stamp>, name: &str) {
         let Ok(collection) = Collection::parse(SHARED) else { return };
         let Ok(parsed) = Name::parse(name) else { return };
@@ -221,7 +222,7 @@ impl User {
         self.owned.lock().unwrap_or_else(PoisonError::into_inner).extend(stamp);
     }
 
-    /// Deletes what the session still has, as long as that takes.
+    /// Deletes the entries that the session still owns.
     async fn clean_up(&self) {
         loop {
             let stamp = self.owned.lock().unwrap_or_else(PoisonError::into_inner).pop();

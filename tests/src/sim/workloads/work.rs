@@ -1,4 +1,6 @@
-//! A work-set under simulation: nodes add, claim, work and settle, early, late and too late. Beside that they want slots, of which there are fewer than nodes.
+//! The work-set workload: the nodes add items, claim them, and settle them early, late or too late.
+//!
+//! Each node also runs the workload of [`slots`].
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -17,10 +19,10 @@ use crate::sim::recorder::events;
 use crate::sim::recorder::items::SET;
 use crate::sim::world::cluster::{Cluster, Process, Program};
 
-/// The items, as the history calls them: few, so that they are added again and again.
+/// The names of the items in the history. They are few, so that each is added again and again.
 const NAMES: [&str; 8] = ["jobs/0", "jobs/1", "jobs/2", "jobs/3", "jobs/4", "jobs/5", "jobs/6", "jobs/7"];
 
-/// What the nodes of a run want of the work-set: the same on all of them.
+/// The options of the work-set, which are the same on all nodes of a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Options {
     retention: Retention,
@@ -28,12 +30,13 @@ pub(crate) struct Options {
     pub(crate) deadline: Option<Duration>,
     /// How many items are claimed at once.
     batch: usize,
-    /// Whether the queue is kept from running empty: few callers, which give most items back.
+    /// Whether the queue never empties. The nodes then have few callers, which give most items
+    /// back.
     pub(crate) has_backlog: bool,
 }
 
 impl Options {
-    /// Drawn from the plan, which is the same for all nodes of a run.
+    /// Derives the options from the plan.
     pub(crate) fn of(plan: &Plan) -> Self {
         let draw = plan.ttl.subsec_nanos() as usize / 1_000_000 + plan.drop_calls as usize;
         let (few, has_backlog) = (draw.is_multiple_of(5), draw % 7 == 3);
@@ -46,7 +49,7 @@ impl Options {
         }
     }
 
-    /// How long it is remembered for sure that an item is done.
+    /// The shortest time for which a completed item is retained.
     pub(crate) fn remembered(self) -> Duration {
         if self.retention.count < NAMES.len() as u64 { Duration::ZERO } else { self.retention.time }
     }
@@ -101,15 +104,15 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
     keep(coordinator).await;
 }
 
-/// Lives as long as its process.
+/// Keeps the coordinator alive as long as its process.
 async fn keep(coordinator: Coordinator) {
     std::future::pending::<()>().await;
     drop(coordinator);
 }
 
-// Those who add ---------------------------------------------------------------------------------------------------
+// Producers
 
-/// Adds items, and now and then removes one or gives a dead letter another chance.
+/// Adds items. Sometimes it removes items, redrives dead letters or reads the statistics instead.
 async fn feed(cluster: Arc<Cluster>, process: Process, work: WorkSet<u64>) {
     let start = cluster.recorder.start();
     while cluster.goes_on(start) {
@@ -138,7 +141,7 @@ async fn feed(cluster: Arc<Cluster>, process: Process, work: WorkSet<u64>) {
     }
 }
 
-/// One to four of the items, now and then one of them twice.
+/// Draws one to four ids, which may repeat.
 fn draw_ids(random: &mut Random) -> Vec<u64> {
     let count = random.between(1, 4);
     (0..count).map(|_| random.below(NAMES.len() as u64)).collect()
@@ -178,9 +181,9 @@ async fn add(
     }
 }
 
-// Those who work --------------------------------------------------------------------------------------------------
+// Workers
 
-/// Takes what a stream brings, one or several at a time.
+/// Works on the claims of a stream, several at a time if the batch size allows it.
 async fn follow_stream(cluster: &Arc<Cluster>, process: &Process, work: &WorkSet<u64>, options: Options) {
     let mut claims = work.stream(options.batch);
     loop {
@@ -191,7 +194,7 @@ async fn follow_stream(cluster: &Arc<Cluster>, process: &Process, work: &WorkSet
                 let handler = Handler::new(cluster, process, options);
                 if let Some(number) = handler.record(call, &claim) {
                     let work = async move { handler.work_on(claim, number).await };
-                    // Others of the stream may come meanwhile.
+                    // The stream may deliver further claims meanwhile.
                     cluster.spawn(process, work);
                 }
             }
@@ -222,7 +225,7 @@ async fn claim_in_turn(cluster: &Arc<Cluster>, process: &Process, work: &WorkSet
     }
 }
 
-/// Once all is healed nobody who waits is dropped: then it shows whether it is served.
+/// No call is cancelled once the faults have ended, so the run shows whether each waiter is served.
 fn draw_cancel(cluster: &Cluster) -> Cancel {
     if cluster.is_healed() {
         return Cancel::Never;
@@ -236,15 +239,15 @@ async fn failed(cluster: &Cluster, process: &Process, call: u64) {
     cluster.world.sleep(Duration::from_millis(100)).await;
 }
 
-/// How often a completion is asked for that was not made.
+/// How often a worker tries a completion that fails without effect.
 const TRIES: usize = 3;
 
-/// A claim, of a stream or not.
+/// A claim that came from a stream or from a single call.
 trait Work: Deref<Target = Claim<u64>> {
     fn take(self) -> Claim<u64>;
 }
 
-/// A claim that came in a list.
+/// A claim that came from a single call.
 struct Listed(Claim<u64>);
 
 impl Deref for Listed {
@@ -267,7 +270,8 @@ impl Work for InFlight<u64> {
     }
 }
 
-/// Works on what its process has claimed.
+/// Works on the claims of one process: in time, too long or not at all. Then it settles or drops
+/// them.
 #[derive(Clone, Debug)]
 struct Handler {
     cluster: Arc<Cluster>,
@@ -280,7 +284,8 @@ impl Handler {
         Self { cluster: Arc::clone(cluster), process: process.clone(), options }
     }
 
-    /// Writes down that `call` got a claim. `None`: it was lost on the way.
+    /// Records that `call` received a claim. Returns `None` if the claim was lost before it
+    /// arrived.
     fn record(&self, call: u64, claim: &Claim<u64>) -> Option<u64> {
         let (cluster, process) = (&self.cluster, &self.process);
         let name = history_name(claim.id()).filter(|_| claim.is_valid());
@@ -289,7 +294,11 @@ impl Handler {
             return None;
         };
         if claim.id() != claim.item().to_string() {
-            cluster.recorder.violation(format!("payload: item {:?} is {}", claim.id(), claim.item()));
+            cluster.recorder.violation(format!(
+                "payload: item {:?} has the wrong payload {}",
+                claim.id(),
+                claim.item()
+            ));
         }
         let number = cluster.recorder.granted(process, call, Recipe::Claim, name, claim);
         cluster.recorder.attempt(process, number, claim.attempt().into());
@@ -317,7 +326,7 @@ impl Handler {
         }
     }
 
-    /// Works on an item, and ends the claim in one way or another.
+    /// Works on an item, and then ends the claim in a random way.
     async fn work_on(&self, claim: impl Work, number: u64) {
         let cluster = &self.cluster;
         let (acts, hangs, is_careless) =
@@ -334,7 +343,7 @@ impl Handler {
             self.extend(&claim, number).await;
         }
         if hangs && !cluster.is_healed() {
-            // Until its time is over, its session, or its patience.
+            // Hang until the claim is lost, but at most for two ttls.
             self.is_lost_after(&claim, cluster.plan.ttl * 2).await;
         }
         if !claim.is_valid() {
@@ -351,7 +360,7 @@ impl Handler {
         }
     }
 
-    /// Asks for more time, where there is a limit, and elsewhere now and then.
+    /// Sometimes asks for more time: often if claims have a deadline, and rarely if not.
     async fn extend(&self, claim: &Claim<u64>, number: u64) {
         let (cluster, options) = (&self.cluster, self.options);
         let often = if options.deadline.is_some() { 600 } else { 100 };
@@ -392,7 +401,8 @@ impl Handler {
         }
     }
 
-    /// Completes an item, and tries again where nothing was done. What the result says is which claim it is of.
+    /// Completes an item, and retries if that fails without effect. The stored result is the token,
+    /// which identifies the claim.
     async fn complete(&self, claim: &Claim<u64>, number: u64, cancel: Cancel) {
         self.let_go(number);
         for _ in 0..TRIES {
@@ -415,7 +425,7 @@ impl Handler {
         self.settle(numbers, Verdict::Complete, cancel, completed).await;
     }
 
-    /// From now on nobody works on it here.
+    /// Records that this process has stopped working on the claim.
     fn let_go(&self, number: u64) {
         self.cluster.recorder.ended(number, EndReason::Released);
     }
@@ -424,7 +434,8 @@ impl Handler {
         Cancel::draw(random, self.cluster.plan.drop_calls, Duration::from_millis(50))
     }
 
-    /// Asks for an end of claims, or for more time, and writes down what is answered. `None`: nobody waited for it.
+    /// Settles or extends claims, and records the answers. Returns the last answer, or `None` if
+    /// the call was cancelled.
     async fn settle<N, A>(
         &self,
         numbers: N,

@@ -1,4 +1,4 @@
-//! The nodes of a run, and what the nemesis does to them.
+//! The cluster of a run: it starts the processes, connects them to the store, and runs the phases.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -24,24 +24,23 @@ use crate::sim::recorder::steps::Steps;
 /// The namespace of every run.
 pub(crate) const NAMESPACE: &str = "sim";
 
-/// One life of a node: from its start to its crash.
+/// One process of a node, from its start to its end.
 #[derive(Clone, Debug)]
 pub(crate) struct Process {
-    /// Its place among the nodes.
+    /// The position of its node among the nodes.
     pub(crate) index: usize,
-    /// Its stable name.
+    /// The stable name of its node.
     pub(crate) name: String,
-    /// Which life of the node this is: 1, 2, …
+    /// The number of the process among those of its node, from 1.
     pub(crate) incarnation: u64,
-    /// Its runtime.
     pub(crate) runtime: Arc<SimRuntime>,
     pub(crate) node: NodeId,
     pub(crate) link: Arc<Link>,
-    /// Set when the node is to shut down in good order.
+    /// Cancelled when the process should shut down cleanly.
     pub(crate) stop: CancellationToken,
 }
 
-/// What runs on a node: starts its tasks.
+/// The program that each process runs. It starts the tasks of the workload.
 pub(crate) type Program = Arc<dyn Fn(Arc<Cluster>, Process) -> BoxFuture<'static, ()> + Send + Sync>;
 
 /// Everything that takes part in a run.
@@ -50,11 +49,9 @@ pub(crate) struct Cluster {
     pub(crate) world: Arc<World>,
     /// The store.
     pub(crate) server: Arc<Server>,
-    /// What is drawn for the run.
+    /// The faults and options of the run.
     pub(crate) plan: Plan,
-    /// What happened how often.
     pub(crate) counters: Arc<Counters>,
-    /// What happened when.
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) network: Arc<Network>,
     processes: Mutex<Vec<Process>>,
@@ -62,13 +59,13 @@ pub(crate) struct Cluster {
     pub(crate) nemesis: NodeId,
     /// The node that stays broken, if one does.
     pub(crate) broken: Mutex<Option<usize>>,
-    /// The processes that are over.
+    /// The processes that have ended.
     pub(crate) ended: Ended,
-    /// What those did who assigned partitions.
+    /// The steps of the assignors of partitions.
     pub(crate) steps: Arc<Steps>,
-    /// What the store has seen of the items of a work-set.
+    /// The items of the work-set, as the store has them.
     pub(crate) items: Arc<Items>,
-    /// Where the recipe keeps its entries.
+    /// The collections in which the workload keeps its entries.
     pub(crate) collections: Vec<Collection>,
     /// Whether the clock of a suspended node stands still: a planted defect.
     pub(crate) clock_stops: bool,
@@ -158,17 +155,17 @@ impl Cluster {
         self.world.spawn(node, (self.program)(Arc::clone(self), process));
     }
 
-    /// Whether the life is over.
+    /// Whether the process has ended.
     pub(crate) fn has_crashed(&self, process: &Process) -> bool {
         self.world.is_crashed(process.node)
     }
 
-    /// Starts a task on the node of `life`.
+    /// Starts a task in `process`.
     pub(crate) fn spawn(&self, process: &Process, task: impl Future<Output = ()> + Send + 'static) {
         self.world.spawn(process.node, Box::pin(task));
     }
 
-    /// The store as `life` reaches it.
+    /// The store as `process` reaches it.
     pub(crate) fn backend(&self, process: &Process) -> Arc<SimBackend> {
         let (recorder, steps, owner) = (Arc::clone(&self.recorder), Arc::clone(&self.steps), process.clone());
         let opened = Arc::new(move |session: &SessionId| {
@@ -178,7 +175,7 @@ impl Cluster {
         Arc::new(SimBackend::new(&self.server, &self.network, &process.link, &self.plan, opened))
     }
 
-    /// Connects a coordinator of `life`, as long as it takes.
+    /// Connects a coordinator for `process`, and retries until that succeeds.
     pub(crate) async fn connect(self: &Arc<Self>, process: &Process) -> Coordinator {
         let backend = self.backend(process);
         loop {
@@ -203,7 +200,7 @@ impl Cluster {
         }
     }
 
-    /// Shuts the node down in good order when that is asked for, and starts it again.
+    /// Waits for the signal to stop, then shuts the process down cleanly and restarts its node.
     fn stop_when_asked(self: &Arc<Self>, process: &Process, coordinator: Coordinator) {
         let (cluster, process_) = (Arc::clone(self), process.clone());
         self.spawn(process, async move {
@@ -216,35 +213,37 @@ impl Cluster {
         });
     }
 
-    /// Writes down everything that the store commits.
+    /// Records every commit of the store from now on.
     pub(crate) fn write_log(&self) {
-        // The first run of a fresh cluster: nobody else has set it.
+        // The cluster is new, so the log is not set yet.
         self.server.log.set(Arc::clone(&self.recorder)).unwrap_or_default();
     }
 
-    /// Runs both phases, and then for as long as it may take until everybody who still waits is served and lets go.
+    /// Runs both phases, and then long enough for every remaining waiter to be served and to
+    /// release.
     pub(crate) fn run(self: &Arc<Self>) {
         let start = self.world.now();
         self.start();
         self.start_nemesis();
-        // A crash at the last moment, a hold, and the turns of all callers one after the other.
+        // This covers a crash at the last moment, a hold, and one turn of each caller.
         let settle = self.plan.ttl * 4 + Duration::from_secs(10);
         self.world.run_until(start + nanos(self.plan.safety + self.plan.liveness + settle));
     }
 
-    /// How long a holder does nothing between two acts. Short once everything is healed: then those who wait are to be served soon.
+    /// Draws the pause of a holder between two actions. It is short once the faults have ended, so
+    /// that waiters are served soon.
     pub(crate) fn pause(&self) -> Duration {
         let longest =
             if self.is_healed() { Duration::from_millis(300).min(self.plan.hold) } else { self.plan.hold };
         Duration::from_nanos(self.world.draw(|random| random.between(1_000_000, nanos(longest))))
     }
 
-    /// Whether no further faults happen.
+    /// Whether the safety phase is over, so that no further faults happen.
     pub(crate) fn is_healed(&self) -> bool {
         self.world.now() >= self.recorder.start() + nanos(self.plan.safety)
     }
 
-    /// Whether the program should go on asking.
+    /// Whether the workload should make further calls.
     #[must_use]
     pub(crate) fn goes_on(&self, start: u64) -> bool {
         self.world.now() < start + nanos(self.plan.safety + self.plan.liveness)

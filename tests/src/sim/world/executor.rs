@@ -1,8 +1,11 @@
-//! An event-driven executor with virtual time: many nodes in one thread, every run decided by its seed.
+//! An event-driven executor with virtual time, which runs many nodes on one thread.
 //!
-//! Tasks that are ready are polled in an order that the seed draws; when none is, time jumps to the next timer. Each task belongs to a node, and a
-//! node has a clock of its own (offset and rate) and can be frozen (its tasks are not polled, its clock runs on, as in a suspend or a SIGSTOP) or
-//! crashed (its tasks are dropped, and nothing that their destructors start runs).
+//! The executor polls ready tasks in an order that the seed decides. When no task is ready, time
+//! jumps to the next timer.
+//!
+//! Each task belongs to a node, and each node has a clock with its own offset and rate. A frozen
+//! node is not polled while its clock keeps running, as after SIGSTOP or in a suspend. The tasks of
+//! a crashed node are dropped, and tasks that their destructors start never run.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -19,7 +22,7 @@ use ha_core::runtime::BoxFuture;
 use super::node::{Clock, SimRuntime, Standstill};
 use crate::random::Random;
 
-/// Which node a task belongs to. Each incarnation of a node is one of its own.
+/// The node that a task belongs to. Each incarnation of a node has an id of its own.
 pub type NodeId = usize;
 
 #[derive(Debug)]
@@ -92,11 +95,11 @@ impl Wake for TaskWaker {
 }
 
 impl World {
-    /// A world whose course `seed` decides.
+    /// Creates a world in which `seed` decides every random choice.
     #[must_use]
     pub fn new(seed: u64) -> Arc<Self> {
         Arc::new(Self {
-            // Not zero: an instant of zero would be a special case that no machine has.
+            // Time starts above zero, because no real machine has an instant of zero.
             now: AtomicU64::new(1_000_000_000),
             ready: Ready::default(),
             tasks: Mutex::default(),
@@ -130,13 +133,13 @@ impl World {
         self.trace.load(Ordering::Relaxed)
     }
 
-    /// Adds something that happened to the digest.
+    /// Adds an event to the digest.
     pub fn note(&self, what: u64) {
         let trace = self.trace() ^ what.wrapping_mul(0x9E37_79B9_7F4A_7C15) ^ self.now();
         self.trace.store(trace.rotate_left(17).wrapping_mul(0xBF58_476D_1CE4_E5B9), Ordering::Relaxed);
     }
 
-    /// Draws from the world's own sequence.
+    /// Draws from the random sequence of the world.
     pub fn draw<T>(&self, draw: impl FnOnce(&mut Random) -> T) -> T {
         draw(&mut lock(&self.random))
     }
@@ -170,12 +173,13 @@ impl World {
         lock(&self.tasks).nodes[node].crashed
     }
 
-    /// Stops polling the tasks of a node; its clock goes on.
+    /// Stops polling the tasks of a node. Its clock keeps running.
     pub fn freeze(&self, node: NodeId) {
         lock(&self.tasks).nodes[node].frozen = true;
     }
 
-    /// Stops polling the tasks of a node; with a defect its clock stands still as well.
+    /// Stops polling the tasks of a node. With `clock_stops`, a planted defect, its clock stops
+    /// too.
     pub fn suspend(&self, node: NodeId, clock_stops: bool) {
         self.freeze(node);
         if clock_stops {
@@ -183,7 +187,7 @@ impl World {
         }
     }
 
-    /// Goes on with the tasks of a frozen node.
+    /// Resumes the tasks of a frozen node.
     pub fn thaw(&self, node: NodeId) {
         let mut tasks = lock(&self.tasks);
         tasks.nodes[node].frozen = false;
@@ -192,7 +196,7 @@ impl World {
         lock(&self.ready).extend(backlog);
     }
 
-    /// Drops all tasks of a node, for ever. What their destructors start does not run.
+    /// Drops all tasks of a node for good. Tasks that their destructors start never run.
     pub fn crash(&self, node: NodeId) {
         let dropped: Vec<_> = {
             let mut tasks = lock(&self.tasks);
@@ -258,7 +262,7 @@ impl World {
                 return;
             }
             let Some(future) = task.future.take() else {
-                // Dropped in a crash, or woken while it ran and ended.
+                // The task was dropped in a crash, or it was woken during its last poll.
                 slots[id] = None;
                 tasks.free.push(id);
                 return;
@@ -273,7 +277,7 @@ impl World {
             let mut tasks = lock(&self.tasks);
             let crashed = tasks.slots[id].as_ref().is_none_or(|task| tasks.nodes[task.node].crashed);
             if done || crashed {
-                // Its late wake-ups must not reach whoever gets the slot next.
+                // A late wake-up must not reach the next task in this slot.
                 handle.queued.store(true, Ordering::Relaxed);
                 tasks.slots[id] = None;
                 tasks.free.push(id);
@@ -288,7 +292,7 @@ impl World {
         drop(leftover);
     }
 
-    /// Moves time to the next timer and wakes whoever waits for it. False if there is none before `end`.
+    /// Moves time to the next timer and wakes its tasks. Returns false if no timer is due by `end`.
     fn advance(&self, end: u64) -> bool {
         let mut timers = lock(&self.timers);
         let Some(Reverse((at, _, _))) = timers.heap.peek().copied() else {

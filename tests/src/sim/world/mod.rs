@@ -1,4 +1,9 @@
-//! The simulated world.
+//! The simulated world: everything that the code under test runs on.
+//!
+//! The `executor` owns time, tasks and randomness. `node` gives each node a clock and a runtime,
+//! and `processes` says which processes it can prove dead. Requests cross the `network` to the
+//! `store`. The `cluster` puts these parts together for one run, and the `nemesis` injects faults
+//! into them.
 
 pub(super) mod cluster;
 pub(super) mod executor;

@@ -1,4 +1,4 @@
-//! What the nemesis does to the nodes, to their connections and to the store.
+//! The nemesis, which injects faults into the nodes, their connections and the store.
 
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::sim::defects::StoreBug;
 use crate::sim::plan::FaultKind;
 
 impl Cluster {
-    /// Lets faults happen until the end of the safety phase, then heals what is to be healed.
+    /// Injects faults until the end of the safety phase, and then heals them.
     pub(crate) fn start_nemesis(self: &Arc<Self>) {
         let cluster = Arc::clone(self);
         let end = self.world.now() + nanos(self.plan.safety);
@@ -126,7 +126,8 @@ impl Cluster {
         self.later(self.plan.ttl, move |cluster| cluster.recorder.healed(fault));
     }
 
-    /// Leaves the leader only its renewals: it cannot look what the store forgot.
+    /// Cuts all traffic of the leader except its renewals, so that it cannot check what a rollback
+    /// lost.
     fn cut_data_of_leader(self: &Arc<Self>, span: Duration) {
         let memory = self.server.memory();
         let mut entries =
@@ -232,7 +233,7 @@ impl Cluster {
         });
     }
 
-    /// An administrator deletes an entry of the recipe, whichever comes to hand.
+    /// An administrator deletes a random entry of the workload.
     fn delete(self: &Arc<Self>) {
         let entries: Vec<_> = self
             .collections
@@ -249,7 +250,7 @@ impl Cluster {
             return self.delete_of_work(entry);
         }
         if key.starts_with("partition/") {
-            // A token of partitions is no revision of an entry.
+            // The token of a partition is the number of a step, not the revision of an entry.
             let upto = self.step_reached();
             self.server.memory().faults().delete(NAMESPACE, entry.key());
             return self.excuse_owner_of(entry, upto);
@@ -263,14 +264,15 @@ impl Cluster {
         let owner = entry.owner().filter(|_| is_queue_entry);
         let trouble = owner.and_then(|owner| self.recorder.displace_waiter(owner.as_str()));
         if let Some(trouble) = trouble {
-            // Whoever has not noticed well after all is calm never will.
+            // A waiter that has not noticed long after the faults ended never will.
             let late = self.plan.safety + self.plan.ttl * 4;
             self.later(late, move |cluster| cluster.recorder.recovered(trouble));
         }
         self.server.memory().faults().delete(NAMESPACE, entry.key());
     }
 
-    /// Starts another process under the name of one that is alive. That one may be frozen; it goes on later, and ends in the end.
+    /// Starts a second process under the name of a living one. The first one may be frozen for a
+    /// while. It then continues, and is finally killed.
     fn replace(self: &Arc<Self>, process: &Process, span: Duration) {
         if self.world.is_crashed(process.node) {
             return;
@@ -292,13 +294,13 @@ impl Cluster {
             }
             cluster.later(span, move |cluster| {
                 cluster.crash(&process, None);
-                // Its session may outlive it, and its name with it.
+                // The session of the killed process may outlive it, and keep the name registered.
                 cluster.later(cluster.plan.ttl * 2, move |cluster| cluster.recorder.healed(fault));
             });
         });
     }
 
-    /// Starts the node of `life`, which has ended in good order, again.
+    /// Restarts the node of `process`, which has shut down cleanly.
     pub(crate) fn restart(self: &Arc<Self>, process: &Process) {
         process.link.cut(true, true);
         self.recorder.stopped(process);
@@ -324,7 +326,7 @@ impl Cluster {
             return;
         }
         self.counters.add(Counter::Crashed);
-        // Nothing that its destructors send may leave the machine.
+        // Requests that its destructors send must not leave the machine.
         process.link.cut(true, true);
         self.recorder.crashed(process);
         self.world.crash(process.node);
@@ -357,7 +359,7 @@ impl Cluster {
                 self.recorder.frozen(process, false);
             }
         }
-        // Messages that were sent in bad weather are still under way, and the store may still hold back grants.
+        // Slow messages are still under way, and the store may still hold back grants.
         let broken = broken.map(|index| processes[index].name.clone());
         let late = self.plan.conditions.slow_max.max(self.plan.ttl * 2);
         self.later(late, move |cluster| cluster.recorder.liveness(broken.as_deref()));

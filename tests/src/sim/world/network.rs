@@ -1,4 +1,5 @@
-//! Messages between nodes and the store: delayed, lost, cut off in one direction or both.
+//! The network between the nodes and the store. It delays and loses messages, and cuts links in one
+//! direction or both.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,7 +11,7 @@ use super::executor::World;
 use crate::random::Random;
 use crate::sim::counters::{Counter, Counters};
 
-/// How badly the network of a run behaves; drawn per seed.
+/// How badly the network behaves. Each run draws its own conditions.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Conditions {
     /// Per mille of requests that never arrive.
@@ -28,7 +29,7 @@ pub(crate) struct Conditions {
 }
 
 impl Conditions {
-    /// Nothing is lost and everything is fast.
+    /// A network that is fast and loses nothing.
     #[must_use]
     pub(crate) fn ideal() -> Self {
         Self {
@@ -41,7 +42,7 @@ impl Conditions {
         }
     }
 
-    /// Whether no message is lost or slow, on purpose.
+    /// Whether no message is lost or slow.
     #[must_use]
     pub(crate) fn delays_nothing(&self) -> bool {
         [self.lose_request, self.lose_reply, self.slow] == [0; 3]
@@ -57,7 +58,6 @@ pub(crate) struct Network {
 }
 
 impl Network {
-    /// A network with this weather.
     #[must_use]
     pub(crate) fn new(world: &Arc<World>, conditions: Conditions, counters: &Arc<Counters>) -> Arc<Self> {
         Arc::new(Self {
@@ -67,7 +67,6 @@ impl Network {
         })
     }
 
-    /// Changes the weather.
     pub(crate) fn set_conditions(&self, conditions: Conditions) {
         *self.conditions.lock().unwrap_or_else(PoisonError::into_inner) = conditions;
     }
@@ -80,7 +79,7 @@ impl Network {
         &self.counters
     }
 
-    /// How long the next message takes.
+    /// Draws the delay of the next message.
     pub(crate) fn delay(&self) -> Duration {
         let conditions = self.conditions();
         let (nanos, slow) = self.world.draw(|random: &mut Random| {
@@ -103,7 +102,7 @@ impl Network {
     }
 }
 
-/// Renewals have a connection of their own: it may live while the other one is dead.
+/// A connection of a node. Renewals have their own, which may work while the other one is dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Channel {
     /// Everything but renewals.
@@ -112,13 +111,13 @@ pub(crate) enum Channel {
     Renewals,
 }
 
-/// The way of one node to the store and back.
+/// The link between one node and the store.
 #[derive(Debug, Default)]
 pub(crate) struct Link {
     requests_cut: AtomicBool,
     replies_cut: AtomicBool,
     data_cut: AtomicBool,
-    /// The old primary that the node talks to: what it shows. It never learns of anything again.
+    /// The data of the old primary that the node talks to. It never receives another commit.
     old_primary: Mutex<Option<Arc<Copy>>>,
 }
 
@@ -134,7 +133,7 @@ impl Link {
         self.data_cut.store(true, Ordering::Relaxed);
     }
 
-    /// Leads the node to a primary that has been replaced.
+    /// Routes the node to a primary that has been replaced.
     pub(crate) fn route_to_old_primary(&self, old_primary: Copy) {
         *lock(&self.old_primary) = Some(Arc::new(old_primary));
     }
@@ -145,7 +144,7 @@ impl Link {
         lock(&self.old_primary).clone().filter(|_| !is_cut)
     }
 
-    /// Mends everything.
+    /// Ends all cuts, and routes the node to the current primary.
     pub(crate) fn heal(&self) {
         lock(&self.old_primary).take();
         self.cut(false, false);

@@ -9,18 +9,18 @@ use ha_core::runtime::{BoxFuture, Instant, Runtime};
 use super::executor::{NodeId, World};
 use crate::random::Random;
 
-/// What wall clocks show when the world begins.
+/// The time on the wall clocks when the world begins.
 pub(crate) const EPOCH: Duration = Duration::from_secs(1_700_000_000);
 /// How far two wall clocks differ at most.
 pub(crate) const WALL_CLOCKS: Duration = Duration::from_millis(300);
 
-/// The clock of a node, against the time of the world.
+/// The clock of a node, relative to the time of the world.
 #[derive(Clone, Copy, Debug, Default)]
 #[expect(clippy::exhaustive_structs, reason = "a clock is an offset and a rate")]
 pub struct Clock {
-    /// How far it is ahead.
+    /// How far the clock is ahead.
     pub offset: Duration,
-    /// How much faster it runs, in millionths; negative for slower.
+    /// How much faster the clock runs, in millionths. A slower clock has a negative rate.
     pub rate_ppm: i64,
 }
 
@@ -43,10 +43,10 @@ impl Clock {
     }
 }
 
-/// What a clock has missed that stood still. Without a planted defect none does.
+/// The time that a stopped clock has missed. A clock stops only with a planted defect.
 #[derive(Debug, Default)]
 pub(crate) struct Standstill {
-    /// Since when it stands still; 0 if it goes.
+    /// When the clock stopped, or 0 while it runs.
     since: AtomicU64,
     missed: AtomicU64,
 }
@@ -91,7 +91,8 @@ impl Runtime for SimRuntime {
     }
 
     fn wall_clock(&self) -> Duration {
-        // Somebody keeps the wall clocks right, up to a difference; what counts time since the start differs by hours and in rate.
+        // Wall clocks are synchronised within a bound. The monotonic clocks differ by hours and in
+        // rate.
         let ahead = self.clock.offset.as_millis() % WALL_CLOCKS.as_millis();
         EPOCH
             + Duration::from_nanos(self.world.now())

@@ -7,7 +7,7 @@ use ha_core::runtime::{self, Processes};
 
 use super::cluster::Process;
 
-/// Lives of one node have numbers of their own; so many are never reached.
+/// Each process has a pid of its own, because no node restarts this often.
 const PIDS_PER_NODE: u64 = 1_000_000;
 
 /// The processes that have ended, by node and incarnation.
@@ -15,7 +15,7 @@ const PIDS_PER_NODE: u64 = 1_000_000;
 pub(crate) struct Ended(Arc<Mutex<BTreeSet<(u64, u64)>>>);
 
 impl Ended {
-    /// `life` is over.
+    /// Notes that `process` has ended.
     pub(crate) fn add(&self, process: &Process) {
         self.ended().insert((process.index as u64, process.incarnation));
     }
@@ -25,7 +25,8 @@ impl Ended {
     }
 }
 
-/// What one life of a node knows of the others. Every second one knows nothing, as in another container.
+/// The view that one process has of the others. Every second process of a node cannot be
+/// identified, as if it ran in another container.
 #[derive(Debug)]
 pub(crate) struct ProcessTable {
     node: u64,
@@ -34,7 +35,7 @@ pub(crate) struct ProcessTable {
 }
 
 impl ProcessTable {
-    /// What `life` knows.
+    /// The view of `process`.
     pub(crate) fn new(process: &Process, ended: &Ended) -> Self {
         Self { node: process.index as u64, incarnation: process.incarnation, ended: ended.clone() }
     }

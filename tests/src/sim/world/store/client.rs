@@ -1,7 +1,6 @@
-//! The client side of the simulated store: a backend whose requests cross the simulated network.
+//! The client of the simulated store: a backend whose requests cross the simulated network.
 //!
-//! Commits are exactly once as the contract wants it: a commit in doubt is resolved by killing every unanswered copy, looking for its op id, and
-//! repeating it if it is absent.
+//! A commit is applied exactly once, by the fence, check and retry that `CommitProtocol` explains.
 
 use std::fmt;
 use std::sync::Arc;
@@ -29,7 +28,7 @@ use crate::sim::world::network::{Channel, Link, Network};
 
 /// How long a client waits for one reply.
 pub(crate) const REPLY_TIMEOUT: Duration = Duration::from_millis(400);
-/// A renewal is given up on by the core, not by the client.
+/// The core times out a renewal, so the client waits much longer than any ttl.
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The store as one node reaches it.
@@ -40,10 +39,10 @@ pub(crate) struct SimBackend {
     opened: Opened,
 }
 
-/// Told of every session that was opened.
+/// A callback for every session that is opened.
 type Opened = Arc<dyn Fn(&SessionId) + Send + Sync>;
 
-/// What a client needs for a call.
+/// The parts that a request passes through.
 #[derive(Clone)]
 pub(crate) struct Wire {
     pub(crate) server: Arc<Server>,
@@ -58,7 +57,8 @@ impl fmt::Debug for SimBackend {
 }
 
 impl SimBackend {
-    /// The store of `server` over `link`, which can do what this run has; calls `opened` whenever a session was opened.
+    /// Creates a client of `server` over `link`, with the capabilities that `plan` chose. It calls
+    /// `opened` for each new session.
     #[must_use]
     pub(crate) fn new(
         server: &Arc<Server>,
@@ -89,8 +89,10 @@ impl Channel {
 }
 
 impl Wire {
-    /// Lets `request` happen at the server after the way there, and brings its result back. `None`: no reply came in time; it may
-    /// have happened, or may still happen.
+    /// Sends `request` to the server, runs it there, and returns its result.
+    ///
+    /// Returns `None` if no reply came in time. The request may then have happened, or may still
+    /// happen.
     pub(crate) async fn call<T, F>(&self, runtime: &dyn Runtime, request: F) -> Option<T>
     where
         T: Send + 'static,
@@ -99,7 +101,7 @@ impl Wire {
         self.call_over(runtime, Channel::Data, request).await
     }
 
-    /// The same over one of the two connections.
+    /// Sends a request like [`call`](Self::call), over the given connection.
     async fn call_over<T, F>(&self, runtime: &dyn Runtime, channel: Channel, request: F) -> Option<T>
     where
         T: Send + 'static,
@@ -119,7 +121,7 @@ impl Wire {
                 let lost = wire.network.happens(wire.network.conditions().lose_reply, Counter::LostReply);
                 wire.server.world.sleep(wire.network.delay()).await;
                 if !lost && wire.link.replies_pass(channel) {
-                    // Nobody waits any more: the reply is late.
+                    // The send fails if the client has timed out.
                     drop(reply.send(result));
                 }
             };
@@ -129,7 +131,7 @@ impl Wire {
         tokio::select! {
             biased;
             Ok(answer) = answer => Some(answer),
-            // Nothing tells a client that a message was lost: it waits for as long as it has the patience.
+            // A client cannot detect a lost message, so it waits until its timeout.
             () = &mut late => None,
         }
     }
@@ -173,9 +175,9 @@ pub(crate) struct Client {
     pub(crate) at_server: Arc<ServerSession>,
     epoch: AtomicU64,
     next_op: AtomicU64,
-    /// The latest revision that the session has committed or was shown.
+    /// The latest revision that the session has committed or read.
     seen: AtomicU64,
-    /// The shortest ttl in nanoseconds that an answer has told of.
+    /// The shortest ttl that an answer has reported, in nanoseconds.
     ttl: AtomicU64,
 }
 
@@ -190,12 +192,12 @@ impl Client {
         self.wire.server.bug
     }
 
-    /// The session is about to be shown the state at `revision`.
+    /// Notes that the session is about to see the state at `revision`.
     pub(crate) fn saw(&self, revision: Revision) {
         self.seen.fetch_max(revision.as_u64(), Ordering::Relaxed);
     }
 
-    /// An answer tells which ttl the server grants.
+    /// Notes the ttl that an answer reports.
     fn note_ttl(&self, ttl: Option<Duration>) {
         if let Some(ttl) = ttl {
             self.ttl.fetch_min(nanos(ttl), Ordering::Relaxed);
@@ -208,7 +210,8 @@ impl Client {
         Box::pin(async move { session.commit(&server, epoch, op, txn).await })
     }
 
-    /// Exactly once: kill every unanswered copy, look, repeat.
+    /// Commits exactly once: after a timeout it fences off the copies under way, checks, and
+    /// retries.
     async fn resolve(&self, txn: Txn) -> Result<Outcome, Error> {
         let op = self.next_op.fetch_add(1, Ordering::Relaxed);
         loop {
@@ -238,7 +241,8 @@ impl Client {
         }
     }
 
-    /// Kills the connections before the present one and looks for `op`, as long as it takes.
+    /// Fences off the earlier epochs and checks whether `op` was applied. Retries until it has an
+    /// answer.
     async fn check(&self, op: u64) -> Option<Outcome> {
         loop {
             let (session, epoch) = (Arc::clone(&self.at_server), self.epoch.load(Ordering::Relaxed));
@@ -250,7 +254,7 @@ impl Client {
         }
     }
 
-    /// Now and then the network keeps a copy of a request that timed out, and delivers it when nobody expects it any more.
+    /// Sometimes the network keeps a copy of a request that timed out, and delivers it much later.
     fn late_copy(&self, epoch: u64, op: u64, txn: &Txn) {
         if !self.wire.network.happens(self.wire.network.conditions().duplicate, Counter::Duplicate) {
             return;
@@ -300,7 +304,7 @@ impl Client {
         Listing::new(listing.into_entries(), more, revision, lineage)
     }
 
-    /// Reads from a primary that has been replaced, and does not know it.
+    /// Reads from an old primary, which does not know that it has been replaced.
     async fn ask(&self, old_primary: &Copy, collection: &Collection, page: &Page) -> Result<Listing, Error> {
         let network = &self.wire.network;
         self.wire.server.world.sleep(network.delay() + network.delay()).await;
@@ -310,7 +314,7 @@ impl Client {
         Ok(self.listed(old_primary.list(collection, page)))
     }
 
-    /// Deletes the session-owned entries of a commit that nobody waits for any more.
+    /// Deletes the session-owned entries of a commit whose caller has gone.
     async fn undo(&self, txn: &Txn, committed: &Committed) {
         use ha_core::spi::Operation;
         let mut undo = Txn::new();
@@ -322,7 +326,7 @@ impl Client {
             }
         }
         if any {
-            // A conflict or a lost session means that they are gone.
+            // A conflict or a lost session means that the entries are gone.
             drop(self.resolve(undo).await);
         }
     }

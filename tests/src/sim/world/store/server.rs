@@ -1,4 +1,5 @@
-//! The server side of the simulated store: the in-memory backend, behind what a connection brings.
+//! The server of the simulated store: the in-memory backend, with the epochs that fence off late
+//! requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -24,7 +25,7 @@ use crate::sim::world::node::{Clock, SimRuntime};
 /// How many revisions a server may be behind.
 const BEHIND: u64 = 8;
 
-/// The store itself, on a node that never fails (what it may forget is a fault of its own).
+/// The store, on a node that never fails. Rollbacks and lost entries are faults of their own.
 #[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) world: Arc<World>,
@@ -32,15 +33,15 @@ pub(crate) struct Server {
     pub(crate) memory: MemoryBackend,
     pub(crate) bug: Option<StoreBug>,
     runtime: Arc<SimRuntime>,
-    /// Who writes down what is committed, if anybody does.
+    /// The recorder that logs every commit, if the workload needs that.
     pub(crate) log: OnceLock<Arc<Recorder>>,
-    /// Who looks at each commit right after it, if anybody does.
+    /// The observer of commits, if the workload has one.
     observer: OnceLock<Box<dyn CommitObserver>>,
 }
 
-/// Who is told of each commit, and of whose it is, before anybody else is.
+/// Sees each commit and its session before any client does.
 pub(crate) trait CommitObserver: fmt::Debug + Send + Sync {
-    /// `session` has committed these `operations` with this revision, and nobody has heard of it yet.
+    /// `session` has committed `operations` at `revision`. No client knows that yet.
     fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision);
 }
 
@@ -55,12 +56,12 @@ impl Server {
         Arc::new(Self { world, node, memory, bug, runtime, log, observer })
     }
 
-    /// Tells `witness` of each commit from now on. The first one who asks is told.
+    /// Shows each commit to `observer` from now on. Only the first observer is kept.
     pub(crate) fn watch_commits(&self, observer: impl CommitObserver + 'static) {
         self.observer.get_or_init(|| Box::new(observer));
     }
 
-    /// The backend itself, for faults and for a look inside.
+    /// The in-memory backend, for injecting faults and reading entries directly.
     #[must_use]
     pub(crate) fn memory(&self) -> &MemoryBackend {
         &self.memory
@@ -79,7 +80,8 @@ impl Server {
         Ok(Arc::new(ServerSession { inner, connection: Mutex::default() }))
     }
 
-    /// Writes down what was committed since the last time; the revision `by` was committed by that session.
+    /// Records the commits since the last call. `by` names the session that committed one of their
+    /// revisions.
     pub(crate) fn write_log(&self, by: Option<(Revision, &SessionId)>) {
         let Some(log) = self.log.get() else { return };
         let mut commits: BTreeMap<Revision, Vec<_>> = BTreeMap::new();
@@ -92,7 +94,7 @@ impl Server {
         }
     }
 
-    /// The lineage of an answer, with its hold on the clock of the receiver instead of ours.
+    /// Converts the lineage of an answer, so that its hold is on the clock of the receiver.
     pub(crate) fn lineage_for(&self, lineage: Lineage, receiver: &dyn Runtime) -> Lineage {
         if self.bug == Some(StoreBug::LineageHidden) {
             return Lineage::new(0);
@@ -107,14 +109,16 @@ impl Server {
     }
 }
 
-/// What the server knows of one session's connections.
+/// The server's state for the connections of one session.
 #[derive(Debug, Default)]
 struct Connection {
-    /// Requests of earlier connections are refused: they are killed.
+    /// The server refuses requests from earlier epochs.
     epoch: u64,
-    /// The requests that have arrived. The network delivers each once: a late copy is the one that was thought to be lost.
+    /// The requests that have arrived, by epoch and op id. Each is applied once: a late copy stands
+    /// for a request that seemed lost.
     arrived: BTreeSet<(u64, u64)>,
-    /// What was applied, by op id: what a real store keeps in the entries and in a slot of the session.
+    /// The outcomes of applied commits, by op id. A real store keeps these in the entries and in a
+    /// slot of the session.
     applied: BTreeMap<u64, Outcome>,
 }
 
@@ -125,12 +129,12 @@ pub(crate) struct ServerSession {
     connection: Mutex<Connection>,
 }
 
-/// What the server says to a commit.
+/// The server's reply to a commit.
 #[derive(Debug)]
 pub(crate) enum Reply {
     Decided(Outcome),
     Refused(Error),
-    /// It came over a connection that has been killed.
+    /// The request came from an epoch that is fenced off, or it has arrived before.
     Fenced,
 }
 
@@ -139,7 +143,7 @@ impl ServerSession {
         self.connection.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Applies a transaction that arrives over the connection `epoch`.
+    /// Applies a transaction that was sent in `epoch`.
     pub(crate) async fn commit(&self, server: &Server, epoch: u64, op: u64, txn: Txn) -> Reply {
         let unchecked = matches!(server.bug, Some(StoreBug::NoKill | StoreBug::ReadConcludes));
         if epoch < self.connection().epoch && !unchecked {
@@ -170,7 +174,8 @@ impl ServerSession {
         }
     }
 
-    /// A page for somebody who has seen everything up to `seen`. A relaxed one may come from a server that is behind.
+    /// Lists a page for a session that has seen the revision `seen`. A relaxed page may come from a
+    /// server that is behind.
     pub(crate) async fn list(
         &self,
         wire: &Wire,
@@ -195,7 +200,7 @@ impl ServerSession {
         }))
     }
 
-    /// What the read-backs of `txn` show now.
+    /// Runs the read-backs of `txn` on the current state.
     async fn read(&self, txn: &Txn) -> Vec<Listing> {
         let mut reads = Vec::new();
         for read in txn.reads() {
@@ -204,7 +209,7 @@ impl ServerSession {
         reads
     }
 
-    /// Deletes what stands where `txn` creates something.
+    /// Deletes the existing entries at the keys that `txn` creates.
     async fn make_room(&self, txn: &Txn) -> Option<Vec<Listing>> {
         for operation in txn.operations() {
             let Operation::Create { key, .. } = operation else { continue };
@@ -217,7 +222,7 @@ impl ServerSession {
         None
     }
 
-    /// Kills every connection before `epoch`, then looks whether `op` was applied.
+    /// Fences off every epoch before `epoch`, then returns the outcome of `op` if it was applied.
     pub(crate) fn fence_and_check(&self, epoch: u64, op: u64) -> Option<Outcome> {
         let mut connection = self.connection();
         connection.epoch = connection.epoch.max(epoch);
@@ -225,7 +230,7 @@ impl ServerSession {
     }
 }
 
-/// The outcome with other read-backs, if there are any.
+/// Replaces the read-backs of the outcome with `reads`, if those are given.
 fn with_reads(outcome: Outcome, reads: Option<Vec<Listing>>) -> Outcome {
     match (outcome, reads) {
         (Outcome::Committed(committed), Some(reads)) => {

@@ -1,4 +1,5 @@
-//! Watches across the simulated network: in order, late, and broken now and then.
+//! Watches across the simulated network. Items arrive in order but late, and the connection
+//! sometimes breaks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,9 +12,9 @@ use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
 use crate::sim::world::network::Channel;
 
-/// Per mille of watch items at which the connection breaks, in bad weather.
+/// Per mille of watch items at which the connection breaks, if the network loses replies.
 const GAP: u64 = 20;
-/// How often a broken connection is tried again.
+/// The pause between two attempts to reconnect.
 const RETRY: Duration = Duration::from_millis(50);
 
 /// Opens a watch: a task at the server forwards what it sees to the client.
@@ -48,7 +49,8 @@ async fn until_connected(wire: &Wire, items: &Items) {
     }
 }
 
-/// Forwards items. True when the connection broke, false when the session is over or nobody listens.
+/// Forwards items. Returns true if the connection broke, and false if the session ended or the
+/// receiver is gone.
 async fn forward_until_broken(wire: &Wire, watch: &mut WatchStream, items: &Items) -> bool {
     loop {
         let item = tokio::select! {
@@ -63,7 +65,7 @@ async fn forward_until_broken(wire: &Wire, watch: &mut WatchStream, items: &Item
         let broken = !wire.link.replies_pass(Channel::Data)
             || (is_lossy && wire.server.world.draw(|random| random.chance(GAP)));
         if broken {
-            // The client notices once it is reconnected, or by its own timeout: both look like this to it.
+            // The client sees the same interruption whether it reconnects or times out.
             return items.send(WatchEvent::Interrupted).is_ok();
         }
         if wire.server.bug == Some(StoreBug::WatchLosesRemovals) {
