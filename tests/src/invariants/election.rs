@@ -34,8 +34,8 @@ fn terms_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 
 pub(super) const E3_NO_RETURN: Invariant = Invariant {
     id: "E3",
-    sentence: "leadership that was resigned or lost does not return: its belief ends before the \
-               resignation is answered, no later renewal extends it, and no campaign is won twice",
+    sentence: "leadership that was resigned or lost does not return: it ends before the resignation is \
+               answered, no later renewal extends it, and no campaign is won twice",
     guarantees: "R4, R7",
     judge: no_return,
 };
@@ -47,8 +47,8 @@ fn no_return(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 
 pub(super) const E4_OBSERVERS_GO_FORWARD: Invariant = Invariant {
     id: "E4",
-    sentence: "an observer is told growing terms, each with the one node that has it, and in the end \
-               the newest",
+    sentence: "an observer sees growing terms, each with the one node that leads in it, and finally \
+               sees the newest",
     guarantees: "R9, G31, G32, G34",
     judge: observers_go_forward,
 };
@@ -189,8 +189,8 @@ fn ends_at_the_newest(
 /// A leader that is cut off from the backend steps down by its deadline, and its work is cancelled.
 pub(super) const E5_LEADER_STEPS_DOWN: Invariant = Invariant {
     id: "E5",
-    sentence: "the loss of leadership is noticed within the bound after the instant up to which it was \
-               valid, or after the thaw of its process",
+    sentence: "a leader notices the loss of its leadership within the bound after it stops being \
+               valid, or after its process thaws",
     guarantees: "R1, R2",
     judge: leader_steps_down,
 };
@@ -201,8 +201,9 @@ fn leader_steps_down(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
 
 pub(super) const E6_SOMEBODY_LEADS: Invariant = Invariant {
     id: "E6",
-    sentence: "after the last disturbance a healthy candidate leads within the bound if no node does, \
-               and while the store answers no node, no campaign that began meanwhile is won",
+    sentence: "after the last disturbance a healthy candidate is elected within the bound if no node \
+               leads; a campaign that begins during an outage of the store is not won during that \
+               outage",
     guarantees: "R7, R9, R10",
     judge: somebody_leads,
 };
@@ -232,8 +233,8 @@ fn somebody_leads(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 
 pub(super) const E7_NO_GHOST_LEADER: Invariant = Invariant {
     id: "E7",
-    sentence: "a campaign that was given up is not won, and no candidate or leader entry of a node \
-               that does not stand stays for longer than its session can live on",
+    sentence: "a campaign that was given up is not won, and the entries of a node that no longer \
+               stands stay no longer than its session can live on",
     guarantees: "R4, R5, G22, G27",
     judge: no_ghost_leader,
 };

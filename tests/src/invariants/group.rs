@@ -13,8 +13,8 @@ use crate::history::Shown;
 
 pub(super) const M1_VIEWS_NUMBERED: Invariant = Invariant {
     id: "M1",
-    sentence: "the numbers of the views of a watcher grow, by one for each change, which is about one \
-               member; what is told first, and after a gap, is the whole view",
+    sentence: "the number of a watcher's view grows by one for each change, and a change concerns one \
+               member; the first view, and the view after a gap, arrive whole",
     guarantees: "G126",
     judge: views_numbered,
 };
@@ -247,8 +247,8 @@ fn sorted<'a>(view: &View<'a>) -> Vec<&'a Shown> {
 
 pub(super) const M5_INCARNATIONS_GROW: Invariant = Invariant {
     id: "M5",
-    sentence: "each life of a node is a larger incarnation than all before it, one incarnation is one \
-               life, and no watcher is shown an earlier one after a later one",
+    sentence: "each join of a node has a larger incarnation than all before it, an incarnation belongs \
+               to one process, and no watcher sees an earlier one after a later one",
     guarantees: "R3, G6, G121",
     judge: incarnations_grow,
 };
@@ -386,8 +386,8 @@ fn joins_are_seen(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 
 pub(super) const M7_UPDATES_LAST: Invariant = Invariant {
     id: "M7",
-    sentence: "no watcher is shown an older state of a member after a newer one, and once the run is \
-               calm every healthy watcher sees within a second what a member was told is stored",
+    sentence: "no watcher sees an older profile of a member after a newer one, and once the run is \
+               calm every healthy watcher sees an acknowledged update within a second",
     guarantees: "R9, G120, G124",
     judge: updates_last,
 };

@@ -98,7 +98,7 @@ impl Counter {
 /// [`Bounds::exclusive_in_time`].
 pub(super) const L3_LEASE_EXCLUSION: Invariant = Invariant {
     id: "L3",
-    sentence: "the spans in which two grants of a lock are believed in do not overlap",
+    sentence: "two grants of a mutex are never held at the same time",
     guarantees: "R1, R2, G22, G25",
     judge: lease_exclusion,
 };
@@ -110,8 +110,8 @@ fn lease_exclusion(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 /// The holder must notice the loss without any contact to the backend.
 pub(super) const L4_LOSS_NOTICED: Invariant = Invariant {
     id: "L4",
-    sentence: "the loss of a lock is noticed within the bound after the instant up to which it was \
-               valid, or after the thaw of its process",
+    sentence: "a holder notices the loss of its lock within the bound after the grant stops being \
+               valid, or after its process thaws",
     guarantees: "R1, R2",
     judge: loss_noticed,
 };
@@ -210,8 +210,8 @@ fn overtaking_is_bounded(index: &Index<'_>, bounds: &Bounds, object: &Object<'_>
 /// This covers calls that were cancelled, were dropped, or ended with an unknown outcome.
 pub(super) const L6_NO_GHOST_HOLDER: Invariant = Invariant {
     id: "L6",
-    sentence: "a caller that gave up is granted nothing, no caller is granted twice, and nothing of \
-               either stays in the queue for longer than its session can live on",
+    sentence: "a caller that gave up is granted nothing, no caller is granted twice, and the queue \
+               entries of a finished call stay no longer than its session can live on",
     guarantees: "R4, R5, G22",
     judge: no_ghost_holder,
 };
@@ -359,8 +359,8 @@ fn operations(index: &Index<'_>, object: &Object<'_>) -> (Vec<Timed<MutexOperati
 /// Like L3, this needs [`Bounds::exclusive_in_time`].
 pub(super) const L9_SHARES_FIT: Invariant = Invariant {
     id: "L9",
-    sentence: "the shares of a read-write lock or semaphore that are believed in at one instant are \
-               together not more than there is: a writer is alone",
+    sentence: "the shares of a read-write lock or semaphore that are held at one instant never exceed \
+               its permits, so a writer is alone",
     guarantees: "R1, R2, G140, G146",
     judge: shares_fit,
 };
@@ -405,8 +405,7 @@ fn shares_fit(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 pub(super) const L10_SHARED_TOKENS: Invariant = Invariant {
     id: "L10",
     sentence: "each grant of a read-write lock or semaphore has a token of its own, larger than those \
-               of earlier grants that cannot be held beside it; a writer that goes on as a reader keeps \
-               its token",
+               of earlier grants that exclude it; a writer that downgrades keeps its token",
     guarantees: "R3, G140, G143, G146",
     judge: shared_tokens,
 };
@@ -453,8 +452,8 @@ fn wrong_token(other: &Grant, grant: &Grant) -> Option<&'static str> {
 /// a waiter as it had callers when that waiter queued. Each of those entries serves one grant.
 pub(super) const L11_NOBODY_STARVES: Invariant = Invariant {
     id: "L11",
-    sentence: "once the run is calm, no process is granted a share more often while a healthy caller \
-               of another one waits than it had callers waiting when that one queued",
+    sentence: "once the run is calm, while a healthy caller waits, no other process receives more \
+               shares than it had callers waiting when that caller queued",
     guarantees: "R10, G141, G147",
     judge: nobody_starves,
 };

@@ -16,9 +16,8 @@ use crate::history::{EndReason, Recipe};
 /// moved by force, so it is recorded as one share of several. Only its tokens protect it.
 pub(super) const P1_ONE_OWNER: Invariant = Invariant {
     id: "P1",
-    sentence: "at every instant at most one member believes that it owns a partition that is not moved \
-               by force, with a larger token than every earlier one; and no two members get the same \
-               token",
+    sentence: "at most one member owns a partition at any instant, unless it is moved by force; each \
+               owner has a larger token than every earlier one, and no two owners share a token",
     guarantees: "R1, R2, R3, G170",
     judge: one_owner,
 };
@@ -57,7 +56,7 @@ fn one_owner(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 pub(super) const P2_EVERY_PARTITION_IS_OWNED: Invariant = Invariant {
     id: "P2",
     sentence: "after the last disturbance every partition has an owner within the bound, if a healthy \
-               member would own it",
+               member is willing to own it",
     guarantees: "R7, R9, G170, G173, G174",
     judge: every_partition_is_owned,
 };
@@ -68,8 +67,8 @@ fn every_partition_is_owned(index: &Index<'_>, bounds: &Bounds) -> Result<(), Fi
 
 pub(super) const P3_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
     id: "P3",
-    sentence: "a grant of a partition that was given up or lost is not believed in again, none is \
-               given after its member had gone, and a loss is noticed within the bound",
+    sentence: "a partition that was given up or lost does not become valid again, none is granted to a \
+               member that has left, and a loss is noticed within the bound",
     guarantees: "R1, R2, R4, G172, G182",
     judge: given_up_for_good,
 };
@@ -154,8 +153,8 @@ fn owned_by(index: &Index<'_>, partitions: &[&Object<'_>], end: u64) -> BTreeMap
 /// owned and balanced again. This assumes that every member is willing to own every partition.
 pub(super) const P5_MOVES_ARE_FEW: Invariant = Invariant {
     id: "P5",
-    sentence: "one member that comes or goes moves at most one partition more than its share, and none \
-               between two others",
+    sentence: "a member that joins or leaves moves at most one partition more than its share, and none \
+               between two other members",
     guarantees: "G171, G175",
     judge: moves_are_few,
 };
@@ -374,8 +373,8 @@ fn nothing_moves_for_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), F
 /// The plan of a deposed assignor must never take effect.
 pub(super) const P7_ONLY_THE_ELECTED_ASSIGNS: Invariant = Invariant {
     id: "P7",
-    sentence: "each change of the assignments is committed by the member that is elected to assign at \
-               that instant, and a number that it gives the plan is larger than every one before it",
+    sentence: "only the member that is the elected assignor at that instant commits a change of the \
+               assignments, and each number that it gives the plan is larger than all before it",
     guarantees: "R11, G174",
     judge: only_the_elected_assigns,
 };

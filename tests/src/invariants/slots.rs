@@ -10,9 +10,9 @@ use crate::history::Recipe;
 
 pub(super) const S1_ONE_HOLDER: Invariant = Invariant {
     id: "S1",
-    sentence: "at every instant at most one process believes that it holds a slot, with a larger token \
-               than every earlier one; what was given up or lost is not believed in again, and a loss \
-               is noticed within the bound",
+    sentence: "at most one process holds a slot at any instant, with a larger token than every earlier \
+               one; a slot that was given up or lost does not become valid again, and a loss is noticed \
+               within the bound",
     guarantees: "R1, R2, R3, R4, G210, G212",
     judge: one_holder,
 };

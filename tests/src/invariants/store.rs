@@ -120,9 +120,9 @@ fn once_per_version(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 /// of the store. It is skipped after a rollback, which can bring entries back.
 pub(super) const K3_EXPIRY: Invariant = Invariant {
     id: "K3",
-    sentence: "a session expires neither before a ttl since its last successful renewal was sent nor \
-               later than a ttl and the slack after the last one that can have counted, and what it \
-               owned vanishes with it for good",
+    sentence: "a session expires no earlier than a ttl after its last successful renewal was sent, and \
+               no later than a ttl and the slack after the last one that can have counted; its entries \
+               vanish with it for good",
     guarantees: "G21, G22, G25, G26, G27",
     judge: expiry,
 };
@@ -371,8 +371,8 @@ const GUARANTEED_VALUE_BYTES: u64 = 64 * 1024;
 /// operations per transaction.
 pub(super) const K7_LIMITS: Invariant = Invariant {
     id: "K7",
-    sentence: "a value beyond the limit is refused, one within the contract's is not, and what was \
-               refused has no effect",
+    sentence: "a value beyond the backend's limit is refused, a value within the contract's limit is \
+               not, and a refused request has no effect",
     guarantees: "G10, G11",
     judge: limits,
 };

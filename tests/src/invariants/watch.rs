@@ -14,8 +14,8 @@ use crate::history::{Change, Item};
 /// changes follow a snapshot.
 pub(super) const V1_NOTHING_MISSED: Invariant = Invariant {
     id: "V1",
-    sentence: "a watch shows committed states only and misses none silently: what its revision covers \
-               was told, or a later state was, and a gap ends with a snapshot",
+    sentence: "a watch shows only committed states and misses none silently: it has delivered each \
+               state up to its revision or a later one, and a gap ends with a snapshot",
     guarantees: "G30, G31, G32, G33",
     judge: nothing_missed,
 };

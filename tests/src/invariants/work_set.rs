@@ -13,8 +13,8 @@ use crate::history::{Recipe, Settlement, Stage, Verdict};
 
 pub(super) const W1_COMPLETED_ONCE: Invariant = Invariant {
     id: "W1",
-    sentence: "an item is completed only under the claim that it is in, what is done is not claimed, \
-               changed or completed again until it is forgotten, and of its completions one is accepted",
+    sentence: "only the current claim completes an item, a completed item is not claimed, changed or \
+               completed again until it is deleted, and only one completion is accepted",
     guarantees: "G190, G194, G202",
     judge: completed_once,
 };
@@ -78,9 +78,8 @@ fn accepted_once(index: &Index<'_>) -> Result<(), Finding> {
 
 pub(super) const W2_NOTHING_IS_LOST: Invariant = Invariant {
     id: "W2",
-    sentence: "an item that is new to the process that added it was begun once for it, and it is \
-               there, done within the retention or not done, until it has been done for that long or a \
-               caller asked to forget it",
+    sentence: "an item is reported as new once for each time that it was added, and it stays in the \
+               store until a caller removes it or its retention after completion has ended",
     guarantees: "G191, G202",
     judge: nothing_is_lost,
 };
@@ -181,9 +180,9 @@ fn done_at(index: &Index<'_>, item: &Item<'_>, done: &ItemState<'_>) -> u64 {
 
 pub(super) const W3_ONE_CLAIMER: Invariant = Invariant {
     id: "W3",
-    sentence: "at every instant at most one worker believes in its claim of an item, with a larger \
-               token and a later attempt than every earlier one; an item is claimed only when it is \
-               ready and its time has come, and no worker takes it back while its holder believes in it",
+    sentence: "at most one worker holds a claim of an item at any instant, with a larger token and a \
+               later attempt than every earlier one; an item is claimed only when it is ready and due, \
+               and no worker takes it from a valid claim",
     guarantees: "R1, R2, R3, G192, G193, G196",
     judge: one_claimer,
 };
@@ -280,9 +279,9 @@ fn not_taken_from_its_holder(index: &Index<'_>, item: &Item<'_>) -> Result<(), F
 
 pub(super) const W4_ANSWERS_ARE_TRUE: Invariant = Invariant {
     id: "W4",
-    sentence: "a settlement that was applied changed the item from the very claim to what it says, one \
-               that is stale or failed did not complete it, and a result that another worker stored is \
-               that of the claim it names",
+    sentence: "an applied settlement changed the item from that claim to the requested state, a stale \
+               or failed one did not complete it, and a result of another worker belongs to the claim \
+               that it names",
     guarantees: "G190, G193, G194",
     judge: answers_are_true,
 };
@@ -397,8 +396,8 @@ fn stood(item: &Item<'_>, token: u64, from: u64, to: u64) -> bool {
 
 pub(super) const W5_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
     id: "W5",
-    sentence: "a claim that was settled or lost is not believed in again, none is given to a caller \
-               that had gone or twice to one, and a loss is noticed within the bound",
+    sentence: "a claim that was settled or lost does not become valid again, no call is granted twice \
+               or after it gave up, and a loss is noticed within the bound",
     guarantees: "R1, R2, R4, G199",
     judge: given_up_for_good,
 };
@@ -412,8 +411,8 @@ fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
 
 pub(super) const W6_TAKEN_UP_AGAIN: Invariant = Invariant {
     id: "W6",
-    sentence: "after the last disturbance an item whose time has come, or whose claim no worker \
-               believes in any more, is taken up within the bound, if a healthy worker wants items",
+    sentence: "after the last disturbance an item that is due, or whose claim no worker holds any \
+               more, is taken up within the bound, if a healthy worker waits for items",
     guarantees: "R7, R9, G192, G195, G196, G200",
     judge: taken_up_again,
 };
