@@ -1,4 +1,4 @@
-//! Waiting until the members of a group have a version.
+//! A barrier waits until the members of a group have reached a version.
 
 use ha_core::group::{Membership, Profile, Status};
 use ha_core::{Coordinator, ErrorKind};
@@ -26,13 +26,13 @@ async fn it_waits_for_all_members_and_for_latecomers_unless_told_otherwise(cx: C
     refused(all.wait_timeout(7, cx.ttl() / 4).await, ErrorKind::Timeout);
     let (first, early) = (member(&a, 6).await, all.clone().without_latecomers());
     let (mut for_all, mut for_early) = (Box::pin(all.wait(7)), Box::pin(early.wait(7)));
-    cx.not_within("a is behind", cx.ttl() / 4, &mut for_all).await;
-    cx.not_within("a is behind", cx.ttl(), &mut for_early).await;
+    cx.not_within("the barrier while a is behind", cx.ttl() / 4, &mut for_all).await;
+    cx.not_within("the barrier while a is behind", cx.ttl(), &mut for_early).await;
     let late = member(&b, 1).await;
     first.reached("config", 10).await.unwrap();
     for_early.await.unwrap();
     all.clone().quorum(1).wait(7).await.unwrap();
-    cx.not_within("b is behind", cx.ttl() / 4, &mut for_all).await;
+    cx.not_within("the barrier while b is behind", cx.ttl() / 4, &mut for_all).await;
     late.reached("config", 7).await.unwrap();
     assert_eq!(for_all.await.unwrap().len(), 2);
 }

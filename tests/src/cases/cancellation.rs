@@ -1,4 +1,5 @@
-//! Futures dropped at every point: no ghost, and nobody waits behind one.
+//! Futures of mutexes, elections and `connect`, dropped after each poll. No orphaned entry remains
+//! to block a waiter.
 
 use ha_core::Coordinator;
 use ha_core::spi::Session;
@@ -26,23 +27,23 @@ crate::case::cases! {
     a_connect_dropped_at_any_point_leaves_nothing_that_blocks { guarantee: "G57", needs: [YIELDS] }
 }
 
-/// The most polls after which a future is dropped. What it asked for takes fewer, yields included.
+/// How many poll counts a case tries. A call needs fewer polls than this, yields included.
 const POLLS: usize = 24;
 
-/// A node whose commits are pending several times before and after their effect, and one whose are not.
+/// Connects a node whose commits yield before and after their effect, and a normal node.
 async fn slow_and_quick(cx: &Context) -> (Coordinator, Coordinator) {
     cx.inject(Fault::YieldAlways(name("slow"))).await;
     (cx.node("slow").await, cx.node("quick").await)
 }
 
-/// The lock is free, for everybody.
+/// Checks that both nodes can take the lock, and that the queue is then empty.
 async fn assert_free(cx: &Context, nodes: [&Coordinator; 2], judge: &dyn Session, polls: usize) {
     for node in nodes {
         let guard = cx.within("the lock is free", 10, node.mutex("deploy").unwrap().acquire()).await.unwrap();
         assert!(guard.is_valid(), "after {polls} polls");
         guard.release().await.unwrap();
     }
-    cx.until("nobody is left in the queue", 10, async || places(judge, "deploy").await.is_empty()).await;
+    cx.until("the queue is empty", 10, async || places(judge, "deploy").await.is_empty()).await;
 }
 
 async fn an_acquire_dropped_at_any_point_leaves_no_ghost(cx: Context) {
@@ -57,7 +58,7 @@ async fn an_acquire_dropped_at_any_point_leaves_no_ghost(cx: Context) {
         }
         assert_free(&cx, [&quick, &slow], &*judge, polls).await;
     }
-    assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} acquired before they were dropped");
+    assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} calls finished before the drop");
 }
 
 async fn a_waiting_acquire_dropped_at_any_point_blocks_nobody(cx: Context) {
@@ -73,13 +74,13 @@ async fn a_waiting_acquire_dropped_at_any_point_blocks_nobody(cx: Context) {
     }
 }
 
-/// Drops what a task waits for, or what it was given meanwhile.
+/// Aborts a task. That drops its pending call, or the guard that the call has returned.
 fn give_up<T>(task: tokio::task::JoinHandle<T>) {
     task.abort();
     drop(task);
 }
 
-/// The lock is released while the one who is next gives up.
+/// The holder releases the lock while the next waiter gives up.
 async fn a_hand_over_to_a_caller_that_gives_up_goes_to_the_next(cx: Context) {
     let (slow, quick) = slow_and_quick(&cx).await;
     let (third, judge) = (cx.node("third").await, cx.session().await);
@@ -87,13 +88,13 @@ async fn a_hand_over_to_a_caller_that_gives_up_goes_to_the_next(cx: Context) {
         let held = quick.mutex("deploy").unwrap().acquire().await.unwrap();
         let next = slow.mutex("deploy").unwrap();
         let fickle = tokio::spawn(async move { next.acquire().await.unwrap() });
-        cx.until("the fickle one is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+        cx.until("the first waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
         let last = third.mutex("deploy").unwrap();
         let patient = tokio::spawn(async move { last.acquire().await.unwrap() });
-        cx.until("the patient one is queued", 10, async || places(&*judge, "deploy").await.len() == 3).await;
+        cx.until("the last waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 3).await;
         let _released = abandon_after(polls, held.release()).await;
         give_up(fickle);
-        let guard = cx.within("the patient one has it", 10, patient).await.unwrap();
+        let guard = cx.within("the last waiter has the lock", 10, patient).await.unwrap();
         assert!(guard.is_valid(), "after {polls} polls");
         drop(guard);
         assert_free(&cx, [&quick, &slow], &*judge, polls).await;
@@ -137,15 +138,15 @@ async fn an_acquire_whose_reply_is_lost_and_that_is_dropped_leaves_no_ghost(cx: 
     }
 }
 
-/// Nobody leads or stands, and everybody can.
+/// Checks that both nodes can be elected, and that no leader or candidate then remains.
 async fn assert_vacant(cx: &Context, nodes: [&Coordinator; 2], judge: &dyn Session, polls: usize) {
     for node in nodes {
         let election = node.election("timers").unwrap();
-        let leadership = cx.within("leadership is free", 10, election.campaign()).await.unwrap();
+        let leadership = cx.within("the node is elected", 10, election.campaign()).await.unwrap();
         assert!(leadership.is_valid(), "after {polls} polls");
         leadership.resign().await.unwrap();
     }
-    cx.until("nobody leads or stands", 10, async || {
+    cx.until("no node leads or stands", 10, async || {
         leader_entry(judge, "timers").await.is_none() && candidates(judge, "timers").await.is_empty()
     })
     .await;
@@ -163,7 +164,7 @@ async fn a_campaign_dropped_at_any_point_leaves_no_ghost(cx: Context) {
         }
         assert_vacant(&cx, [&quick, &slow], &*judge, polls).await;
     }
-    assert!((1..POLLS).contains(&elected), "{elected} of {POLLS} were elected before they were dropped");
+    assert!((1..POLLS).contains(&elected), "{elected} of {POLLS} campaigns finished before the drop");
 }
 
 async fn a_waiting_campaign_dropped_at_any_point_blocks_nobody(cx: Context) {
@@ -173,7 +174,7 @@ async fn a_waiting_campaign_dropped_at_any_point_blocks_nobody(cx: Context) {
         let leading = quick.election("timers").unwrap().campaign().await.unwrap();
         let election = slow.election("timers").unwrap().priority(1).preempt(false);
         let fickle = tokio::spawn(async move { election.campaign().await.unwrap() });
-        cx.until("it stands", 10, async || candidates(&*judge, "timers").await.len() == 2).await;
+        cx.until("the candidate stands", 10, async || candidates(&*judge, "timers").await.len() == 2).await;
         let _resigned = abandon_after(polls, leading.resign()).await;
         give_up(fickle);
         assert_vacant(&cx, [&third, &slow], &*judge, polls).await;
@@ -210,8 +211,8 @@ async fn a_connect_dropped_at_any_point_leaves_nothing_that_blocks(cx: Context) 
         let connected = abandon_after(polls, cx.builder("slow").connect()).await;
         drop(connected.map(Result::unwrap));
         let guard = quick.mutex("deploy").unwrap().try_acquire().await.unwrap();
-        let guard = guard.unwrap_or_else(|| panic!("after {polls} polls"));
-        // Until it is done the next try would meet its own release.
+        let guard = guard.unwrap_or_else(|| panic!("the lock is held after {polls} polls"));
+        // The case waits for the release, or the next try would find the lock still held.
         guard.release().await.unwrap();
     }
 }

@@ -1,4 +1,4 @@
-//! Finding collections by what their names begin with.
+//! Listing the collections whose names begin with a prefix.
 
 use std::collections::BTreeSet;
 
@@ -17,13 +17,13 @@ crate::case::cases! {
     an_observer_finds_collections_and_an_empty_namespace_has_none { guarantee: "G15", needs: [crate::Need::Collections] }
 }
 
-/// What follows `prefix`, in pages of `limit`. Fails if a name comes twice.
+/// Lists the segments that follow `prefix`, in pages of `limit`. Fails if a segment comes twice.
 async fn found(session: &dyn Session, prefix: &[&str], limit: usize) -> BTreeSet<String> {
     let mut shown = BTreeSet::new();
     let mut page = CollectionPage::below(prefix, limit).unwrap();
     loop {
         let names = session.collections(page.clone()).await.unwrap();
-        assert!(names.names().len() <= limit, "{limit} were asked for: {names:?}");
+        assert!(names.names().len() <= limit, "the page exceeds its limit of {limit}: {names:?}");
         for name in names.names() {
             assert!(shown.insert(name.as_str().to_owned()), "{name:?} comes twice below {prefix:?}");
         }
@@ -67,7 +67,7 @@ async fn pages_find_every_collection_once(cx: Context) {
             fill(&*session, &["c", text, "more"]).await;
         }
     }
-    // Beside them, on both sides.
+    // These collections sort right before and after the prefix.
     for other in ["b", "c0", "d"] {
         fill(&*session, &[other, "other"]).await;
     }
@@ -78,7 +78,7 @@ async fn pages_find_every_collection_once(cx: Context) {
 }
 
 async fn a_name_is_found_once_however_much_is_below_it(cx: Context) {
-    /// More than one answer of a server has.
+    /// More entries than a server returns in one answer.
     const ENTRIES: usize = 1_100;
     let session = cx.session().await;
     for start in (0..ENTRIES).step_by(100) {
@@ -93,7 +93,7 @@ async fn a_name_is_found_once_however_much_is_below_it(cx: Context) {
     for small in ["a", "larger", "z"] {
         fill(&*session, &["c", small, "x", "y"]).await;
     }
-    // Entries of the prefix itself are in no collection below it.
+    // An entry of the prefix itself belongs to no collection below it.
     fill(&*session, &["c"]).await;
     for limit in [1, 3, 100] {
         let shown = found(&*session, &["c"], limit).await;
@@ -117,6 +117,8 @@ async fn an_observer_finds_collections_and_an_empty_namespace_has_none(cx: Conte
     session.own(&cx.key("a", "entry"), "").await;
     let prefix = cx.collection("a");
     let prefix = prefix.segments()[0].as_str();
-    cx.until("an observer finds it", 20, async || found(&*observer, &[prefix], 10).await == set(&["a"]))
-        .await;
+    cx.until("the observer finds the collection", 20, async || {
+        found(&*observer, &[prefix], 10).await == set(&["a"])
+    })
+    .await;
 }

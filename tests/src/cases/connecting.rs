@@ -1,4 +1,4 @@
-//! Connecting, and everything that can be asked for wrongly: each a clear error.
+//! Connecting to a store, and the clear error that each wrong setting gives.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ crate::case::cases! {
     a_raised_base_lifts_the_tokens_of_later_sessions { guarantee: "G59" }
 }
 
-/// The error names what was wrong, and reads like a message.
+/// Checks that the error has this kind, mentions `mentions`, and has the form of our messages.
 fn assert_clear(error: &Error, kind: ErrorKind, mentions: &str) {
     let text = error.to_string();
     assert_eq!(error.kind(), kind, "{text}");
@@ -65,10 +65,11 @@ async fn names_at_the_limits_are_taken(cx: Context) {
     let longest = "ä".repeat(Name::MAX_BYTES / 2);
     let node = cx.builder(&longest).capability(&*longest).connect().await.unwrap();
     for taken in ["x", longest.as_str(), "__ha", "a_ha", "\0", "/", ".."] {
-        let guard = cx.within("the lock", 10, node.mutex(taken).unwrap().acquire()).await.unwrap();
+        let guard =
+            cx.within("the lock is acquired", 10, node.mutex(taken).unwrap().acquire()).await.unwrap();
         assert_eq!(guard.name(), taken);
         let election = node.election(taken).unwrap().requires(&longest).unwrap();
-        let leading = cx.within("leadership", 10, election.campaign()).await.unwrap();
+        let leading = cx.within("the node is elected", 10, election.campaign()).await.unwrap();
         assert_eq!(leading.name(), taken);
     }
     assert_eq!((node.node(), node.namespace()), (longest.as_str(), cx.namespace().as_str()));
@@ -105,20 +106,23 @@ async fn a_backend_whose_grants_hold_too_little_is_refused(cx: Context) {
     }
 }
 
-/// A release that took a setting as it is made a namespace of the line break behind it as well.
+/// An earlier release used the setting verbatim, so a trailing line break became part of its
+/// namespace.
 async fn a_namespace_that_is_used_as_its_setting_is_written_is_refused(cx: Context) {
     let clean = cx.namespace().as_str().to_owned();
     let written = format!("{clean}\n");
-    let connect =
-        async |builder: ha_core::CoordinatorBuilder| cx.within("an answer", 20, builder.connect()).await;
+    let connect = async |builder: ha_core::CoordinatorBuilder| {
+        cx.within("the call returns", 20, builder.connect()).await
+    };
     let first = connect(cx.builder("first").namespace_as_written(&*written)).await.unwrap();
-    assert_eq!(first.namespace(), clean, "nothing was ever there");
+    assert_eq!(first.namespace(), clean, "an unused namespace must be trimmed");
     let old = connect(cx.builder("old").namespace(&*written)).await.unwrap();
     for node in ["second", "third"] {
         let error = connect(cx.builder(node).namespace_as_written(&*written)).await.unwrap_err();
         assert_clear(&error, ErrorKind::InvalidInput, &format!("{clean:?}"));
         assert!(error.to_string().contains(&format!("{written:?}")), "{error}");
-        // What it has stored stays, and so may others like it.
+        // The refusal stays after the old node has gone: its data remains, and more old nodes may
+        // run.
         old.shutdown(Duration::from_secs(10)).await.unwrap();
     }
     connect(cx.builder("fourth").namespace_as_written(clean)).await.unwrap();
@@ -145,12 +149,17 @@ async fn a_store_that_cannot_be_reached_is_an_error_in_time(cx: Context) {
     let started = Stopwatch::start();
     let timeout = cx.ttl() * 2;
     let connecting = cx.builder("node").connect_timeout(timeout).connect();
-    let error = cx.within("an answer", 10, connecting).await.unwrap_err();
+    let error = cx.within("the call returns", 10, connecting).await.unwrap_err();
     assert_clear(&error, ErrorKind::Unavailable, "open a session");
-    assert!(started.elapsed() >= timeout / 2, "it tries for a while");
+    assert!(started.elapsed() >= timeout / 2, "the node must retry before it gives up");
     cx.inject(Fault::Heal(name("node"))).await;
-    let node = cx.within("a connection", 10, cx.builder("node").connect()).await.unwrap();
-    assert!(cx.within("the lock", 10, node.mutex("deploy").unwrap().acquire()).await.unwrap().is_valid());
+    let node = cx.within("the node connects", 10, cx.builder("node").connect()).await.unwrap();
+    assert!(
+        cx.within("the lock is acquired", 10, node.mutex("deploy").unwrap().acquire())
+            .await
+            .unwrap()
+            .is_valid()
+    );
 }
 
 async fn a_way_that_takes_a_sixth_of_the_validity_is_short_enough(cx: Context) {
@@ -158,12 +167,12 @@ async fn a_way_that_takes_a_sixth_of_the_validity_is_short_enough(cx: Context) {
     let usable = cx.ttl() * per_mille / 1_000;
     cx.inject(Fault::Slow(name("node"), usable / 12)).await;
     let connecting = cx.builder("node").ttl(cx.ttl()).connect_timeout(cx.ttl() * 20).connect();
-    let node = cx.within("a connection", 30, connecting).await.unwrap();
-    let guard = cx.within("the lock", 30, node.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let node = cx.within("the node connects", 30, connecting).await.unwrap();
+    let guard = cx.within("the lock is acquired", 30, node.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(guard.is_valid());
 }
 
-/// Wakes a thread.
+/// A waker that unparks a thread.
 struct Unpark(std::thread::Thread);
 
 impl Wake for Unpark {
@@ -172,7 +181,7 @@ impl Wake for Unpark {
     }
 }
 
-/// Drives a future on this thread, with nothing of a runtime around it.
+/// Drives a future on this thread, without a runtime.
 fn block_on<T>(future: impl Future<Output = T>) -> T {
     let waker = Waker::from(Arc::new(Unpark(std::thread::current())));
     let mut cx = std::task::Context::from_waker(&waker);
@@ -202,11 +211,11 @@ async fn futures_work_without_a_runtime_of_the_user(cx: Context) {
     assert!(cx.within("the thread ends", 20, joined).await.unwrap().unwrap());
 }
 
-/// Puts a record into the namespace before anybody connects.
+/// Stores a format record in the namespace, then connects. Returns the error of that connection.
 async fn with_record(cx: &Context, record: &'static str) -> Error {
     let key = Collection::parse(&["_ha"]).unwrap().key(name("format"));
     cx.session().await.apply(Txn::new().create_persistent(key, record, Naming::Reusable)).await;
-    cx.within("an answer", 20, cx.builder("node").connect()).await.unwrap_err()
+    cx.within("the call returns", 20, cx.builder("node").connect()).await.unwrap_err()
 }
 
 async fn a_namespace_of_a_newer_format_is_refused(cx: Context) {
@@ -227,11 +236,11 @@ async fn nodes_of_one_namespace_write_its_record_once(cx: Context) {
     }
     let nodes: Vec<_> = tasks.join_all().await.into_iter().map(Result::unwrap).collect();
     let records = judge.all(&Collection::parse(&["_ha"]).unwrap()).await;
-    let [record] = &records[..] else { panic!("one record, not {records:?}") };
+    let [record] = &records[..] else { panic!("expected one record: {records:?}") };
     assert_eq!(
         (record.created(), record.owner()),
         (record.stamp().modified(), None),
-        "written once, for good"
+        "the record must be persistent and written once"
     );
     assert_eq!(nodes.len(), 8);
 }
@@ -241,10 +250,11 @@ async fn a_raised_base_lifts_the_tokens_of_later_sessions(cx: Context) {
     let before = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let base = 1_000_000;
     assert_eq!(first.raise_token_base(base).await.unwrap(), base);
-    assert_eq!(first.raise_token_base(base / 2).await.unwrap(), base, "it never goes down");
+    assert_eq!(first.raise_token_base(base / 2).await.unwrap(), base, "the base must never go down");
     let token = before.token();
     before.release().await.unwrap();
     let second = cx.node("second").await;
-    let after = cx.within("the lock", 10, second.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let after =
+        cx.within("the lock is acquired", 10, second.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(after.token() > token && after.token().as_u64() > base, "{} after {token}", after.token());
 }

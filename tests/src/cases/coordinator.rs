@@ -1,4 +1,5 @@
-//! The coordinator: sessions that replace themselves, threads of its own, its idle cost, its end.
+//! The coordinator replaces lost sessions, renews on its own thread, costs little when idle, and
+//! shuts down cleanly.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +33,7 @@ crate::case::cases! {
 async fn next_session(cx: &Context, events: &mut ha_core::Events) -> String {
     loop {
         if let Event::SessionOpened { session, .. } =
-            cx.within("a new session", 10, events.next()).await.unwrap()
+            cx.within("a new session opens", 10, events.next()).await.unwrap()
         {
             return session;
         }
@@ -44,15 +45,16 @@ async fn a_lost_session_is_replaced_by_itself(cx: Context) {
     let mut events = node.events();
     let mut last = None;
     for _ in 0..3 {
-        let guard = cx.within("the lock", 10, node.mutex("deploy").unwrap().acquire()).await.unwrap();
+        let guard =
+            cx.within("the lock is acquired", 10, node.mutex("deploy").unwrap().acquire()).await.unwrap();
         assert!(Some(guard.token()) > last);
         last = Some(guard.token());
         let session = holder_session(&*judge, "deploy").await;
         judge.end(&session).await.unwrap();
-        assert_eq!(cx.within("the loss is told", 10, guard.lost()).await, LossReason::SessionLost);
+        assert_eq!(cx.within("the loss is reported", 10, guard.lost()).await, LossReason::SessionLost);
         assert_ne!(next_session(&cx, &mut events).await, session.to_string());
     }
-    cx.until("it is healthy", 10, async || node.health().session == Some(Standing::Healthy)).await;
+    cx.until("the session is healthy", 10, async || node.health().session == Some(Standing::Healthy)).await;
 }
 
 async fn a_waiting_caller_goes_on_with_the_new_session(cx: Context) {
@@ -66,18 +68,20 @@ async fn a_waiting_caller_goes_on_with_the_new_session(cx: Context) {
         let owner = places(&*judge, "deploy").await[1].owner().cloned().unwrap();
         judge.end(&owner).await.unwrap();
     }
-    cx.until("it is queued once more", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the waiter is queued again", 10, async || places(&*judge, "deploy").await.len() == 2).await;
     assert!(held.is_valid() && !waiting.is_finished());
     held.release().await.unwrap();
-    assert!(cx.within("the waiter has it", 10, waiting).await.unwrap().is_valid());
+    assert!(cx.within("the waiter has the lock", 10, waiting).await.unwrap().is_valid());
 }
 
-/// The session is lost to its node before the store ends it: its place is still at the head of the queue.
+/// The node gives its session up before the store ends it. Its old queue entry is then still at the
+/// head of the queue.
 async fn nothing_of_an_old_session_is_taken_for_a_new_grant(cx: Context) {
     let (node, other, judge) = (cx.mortal_node("node").await, cx.node("other").await, cx.session().await);
     let protected = Arc::new(Protected::default());
     for _ in 0..3 {
-        let old = cx.within("the lock", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap();
+        let old =
+            cx.within("the lock is acquired", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap();
         protected.enter(&old.grant());
         let (next, used) = (other.mutex("deploy").unwrap(), Arc::clone(&protected));
         let waiting = tokio::spawn(async move {
@@ -85,17 +89,24 @@ async fn nothing_of_an_old_session_is_taken_for_a_new_grant(cx: Context) {
             used.enter(&guard.grant());
             used.leave(&guard.grant());
         });
-        cx.until("the other is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+        cx.until("the other node is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
         cx.inject(Fault::FailRenewals(name("node"))).await;
-        cx.within("the loss is told", 10, old.lost()).await;
+        cx.within("the loss is reported", 10, old.lost()).await;
         cx.inject(Fault::Heal(name("node"))).await;
-        let again = cx.within("the lock again", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap();
+        let again = cx
+            .within("the lock is acquired again", 20, node.mutex("deploy").unwrap().acquire())
+            .await
+            .unwrap();
         protected.enter(&again.grant());
         let head = places(&*judge, "deploy").await.remove(0);
-        assert_eq!(head.created().as_u64(), again.token().as_u64(), "the token is that of its own place");
+        assert_eq!(
+            head.created().as_u64(),
+            again.token().as_u64(),
+            "the token must be that of the new entry"
+        );
         protected.leave(&again.grant());
         drop(again);
-        cx.within("the other had it", 20, waiting).await.unwrap();
+        cx.within("the other node gets the lock", 20, waiting).await.unwrap();
     }
 }
 
@@ -107,8 +118,8 @@ async fn a_blocked_runtime_of_the_user_loses_nothing(cx: Context) {
     let sleep = || tokio::spawn(async move { std::thread::sleep(blocked) });
     let workers: Vec<_> = (0..4).map(|_| sleep()).collect();
     std::thread::sleep(blocked);
-    assert!(guard.is_valid(), "renewals run on a thread of their own");
-    // The judge lives on the blocked runtime.
+    assert!(guard.is_valid(), "renewals must run on their own thread");
+    // The judge runs on the blocked runtime, so the workers must end first.
     for worker in workers {
         worker.await.unwrap();
     }
@@ -135,15 +146,17 @@ async fn a_service_that_stops_feeding_its_heartbeat_gives_up(cx: Context) {
     let feeding = feed(&heartbeat, limit / 20);
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
     tokio::time::sleep(limit * 2).await;
-    assert!(guard.is_valid(), "it is fed");
+    assert!(guard.is_valid(), "the lock must be kept while the heartbeat is fed");
     feeding.abort();
-    let reason = cx.within("it gives up", 4, guard.lost()).await;
+    let reason = cx.within("the node gives the lock up", 4, guard.lost()).await;
     assert_eq!(reason, LossReason::Unhealthy);
-    // The session is closed, so that nobody waits for its long ttl.
-    let next = cx.within("the other has it", 4, other.mutex("deploy").unwrap().acquire()).await.unwrap();
+    // The node closes its session, so the other node does not wait for the long ttl.
+    let next =
+        cx.within("the other node has the lock", 4, other.mutex("deploy").unwrap().acquire()).await.unwrap();
     next.release().await.unwrap();
     let _feeding = feed(&heartbeat, limit / 20);
-    let again = cx.within("it is back", 10, node.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let again =
+        cx.within("the lock is acquired again", 10, node.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(again.token() > guard.token());
 }
 
@@ -153,21 +166,22 @@ async fn a_leader_that_stops_feeding_its_heartbeat_resigns_and_keeps_the_rest(cx
     let election = node.election("timers").unwrap().heartbeat(&heartbeat);
     let feeding = feed(&heartbeat, cx.ttl() / 10);
     let lock = node.mutex("deploy").unwrap().acquire().await.unwrap();
-    let leading = cx.within("leadership", 10, election.campaign()).await.unwrap();
+    let leading = cx.within("the node is elected", 10, election.campaign()).await.unwrap();
     feeding.abort();
-    assert_eq!(cx.within("it resigns", 4, leading.lost()).await, LossReason::Unhealthy);
+    assert_eq!(cx.within("the leader resigns", 4, leading.lost()).await, LossReason::Unhealthy);
     drop(leading);
-    let next = cx.within("the other leads", 4, other.election("timers").unwrap().campaign()).await.unwrap();
-    assert!(lock.is_valid(), "its lock is not concerned");
-    cx.not_within("it does not stand unfed", cx.ttl(), election.campaign()).await;
+    let next =
+        cx.within("the other node leads", 4, other.election("timers").unwrap().campaign()).await.unwrap();
+    assert!(lock.is_valid(), "the node must keep its lock");
+    cx.not_within("a campaign with an unfed heartbeat", cx.ttl(), election.campaign()).await;
     next.resign().await.unwrap();
     let _feeding = feed(&heartbeat, cx.ttl() / 10);
-    assert!(cx.within("it leads again", 10, election.campaign()).await.unwrap().is_valid());
+    assert!(cx.within("the node leads again", 10, election.campaign()).await.unwrap().is_valid());
 }
 
 async fn counted_node(cx: &Context, node: &str) -> (Coordinator, Arc<Counts>) {
     let (backend, counts) = Counting::wrap(cx.connect_as(node));
-    // It is not to be lost while the machine creates ten thousand of something.
+    // The longer ttl keeps the session alive while the machine creates ten thousand locks.
     (cx.builder_on(backend, node).ttl(cx.ttl() * 3).connect().await.unwrap(), counts)
 }
 
@@ -191,8 +205,8 @@ async fn ten_thousand_locks_cost_the_renewals_of_one(cx: Context) {
         let after = count();
         [0, 1].map(|at| (after[at].0 - before[at].0, after[at].1 - before[at].1))
     };
-    assert_eq!((few.1, many.1), (0, 0), "idle locks ask for nothing but renewals");
-    assert!((2..=24).contains(&few.0), "{} renewals in two ttl", few.0);
+    assert_eq!((few.1, many.1), (0, 0), "idle locks must cost only renewals");
+    assert!((2..=24).contains(&few.0), "{} renewals in two ttls", few.0);
     assert!(many.0 <= few.0 + few.0 / 2 + 2, "{} renewals for many locks, {} for one", many.0, few.0);
     assert!(guards.iter().all(|guard| guard.is_valid()));
 }
@@ -206,23 +220,24 @@ async fn a_shutdown_gives_everything_back_at_once(cx: Context) {
         drop((guard, leading));
         reasons
     });
-    cx.within("the shutdown", 10, node.shutdown(Duration::from_secs(60))).await.unwrap();
+    cx.within("the shutdown returns", 10, node.shutdown(Duration::from_secs(60))).await.unwrap();
     assert_eq!(holding.await.unwrap(), (LossReason::Shutdown, LossReason::Shutdown));
     assert_eq!(places(&*judge, "deploy").await, []);
     assert_eq!(leader_entry(&*judge, "timers").await, None);
     assert_eq!(candidates(&*judge, "timers").await, []);
     assert!(other.mutex("deploy").unwrap().try_acquire().await.unwrap().is_some());
-    cx.within("a second shutdown", 10, node.shutdown(Duration::from_secs(60))).await.unwrap();
+    cx.within("a second shutdown returns", 10, node.shutdown(Duration::from_secs(60))).await.unwrap();
 }
 
 async fn a_shutdown_ends_guards_that_are_not_dropped_at_its_deadline(cx: Context) {
     let (node, other) = (cx.node("node").await, cx.node("other").await);
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
-    let ended = cx.within("the shutdown", 10, node.shutdown(cx.ttl())).await;
+    let ended = cx.within("the shutdown returns", 10, node.shutdown(cx.ttl())).await;
     refused(ended, ErrorKind::Timeout);
     assert_eq!(guard.lost().await, LossReason::Shutdown);
     assert!(!guard.is_valid());
-    let next = cx.within("the other has it", 10, other.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let next =
+        cx.within("the other node has the lock", 10, other.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(next.token() > guard.token());
 }
 
@@ -233,26 +248,26 @@ async fn waiting_callers_learn_of_a_shutdown(cx: Context) {
     let (mutex, election) = (node.mutex("deploy").unwrap(), node.election("timers").unwrap());
     let acquiring = tokio::spawn(async move { mutex.acquire().await });
     let campaigning = tokio::spawn(async move { election.campaign().await });
-    cx.until("both wait", 10, async || {
+    cx.until("both callers wait", 10, async || {
         places(&*judge, "deploy").await.len() == 2 && candidates(&*judge, "timers").await.len() == 2
     })
     .await;
-    cx.within("the shutdown", 10, node.shutdown(Duration::from_secs(60))).await.unwrap();
-    refused(cx.within("an answer", 10, acquiring).await.unwrap(), ErrorKind::Closed);
-    refused(cx.within("an answer", 10, campaigning).await.unwrap(), ErrorKind::Closed);
-    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the one who waited is gone");
+    cx.within("the shutdown returns", 10, node.shutdown(Duration::from_secs(60))).await.unwrap();
+    refused(cx.within("the call returns", 10, acquiring).await.unwrap(), ErrorKind::Closed);
+    refused(cx.within("the call returns", 10, campaigning).await.unwrap(), ErrorKind::Closed);
+    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the waiter must have left the queue");
 }
 
 async fn nothing_works_after_a_shutdown(cx: Context) {
     let node = cx.node("node").await;
     let (mutex, election) = (node.mutex("deploy").unwrap(), node.election("timers").unwrap());
     node.shutdown(Duration::from_secs(60)).await.unwrap();
-    refused(cx.within("an answer", 10, mutex.acquire()).await, ErrorKind::Closed);
-    refused(cx.within("an answer", 10, mutex.try_acquire()).await, ErrorKind::Closed);
-    refused(cx.within("an answer", 10, election.campaign()).await, ErrorKind::Closed);
-    refused(cx.within("an answer", 10, election.run(|_| async {})).await, ErrorKind::Closed);
+    refused(cx.within("the call returns", 10, mutex.acquire()).await, ErrorKind::Closed);
+    refused(cx.within("the call returns", 10, mutex.try_acquire()).await, ErrorKind::Closed);
+    refused(cx.within("the call returns", 10, election.campaign()).await, ErrorKind::Closed);
+    refused(cx.within("the call returns", 10, election.run(|_| async {})).await, ErrorKind::Closed);
     let later = node.mutex("other").unwrap();
-    refused(cx.within("an answer", 10, later.acquire()).await, ErrorKind::Closed);
+    refused(cx.within("the call returns", 10, later.acquire()).await, ErrorKind::Closed);
     assert!(node.health().closing);
 }
 
@@ -261,11 +276,11 @@ async fn a_coordinator_that_is_dropped_gives_everything_back(cx: Context) {
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let clone = node.clone();
     drop(node);
-    assert!(guard.is_valid(), "a clone is left");
+    assert!(guard.is_valid(), "a clone must keep the coordinator alive");
     drop(clone);
-    assert_eq!(cx.within("the loss is told", 10, guard.lost()).await, LossReason::Shutdown);
+    assert_eq!(cx.within("the loss is reported", 10, guard.lost()).await, LossReason::Shutdown);
     drop(guard);
-    let next = cx.within("the other has it", 10, other.mutex("deploy").unwrap().acquire()).await;
+    let next = cx.within("the other node has the lock", 10, other.mutex("deploy").unwrap().acquire()).await;
     assert!(next.unwrap().is_valid());
 }
 

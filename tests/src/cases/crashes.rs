@@ -1,4 +1,4 @@
-//! Mutex and elections when nodes die, are cut off, or lose what they stored.
+//! Mutexes and elections when nodes die, connections break, or entries are deleted.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ crate::case::cases! {
 fn assert_in_time(cx: &Context, node: &Coordinator, passed: Duration) {
     let latest =
         cx.ttl().max(node.granted_ttl().unwrap_or_default()) + node.capabilities().expiry_slack + cx.margin();
-    assert!(passed <= latest, "it passed after {passed:?}, at the latest {latest:?} are right");
+    assert!(passed <= latest, "the takeover took {passed:?}, but the limit is {latest:?}");
 }
 
 async fn the_lock_of_a_dead_node_passes_within_its_ttl(cx: Context) {
@@ -47,7 +47,8 @@ async fn the_lock_of_a_dead_node_passes_within_its_ttl(cx: Context) {
     let guard = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let dead = Stopwatch::start();
     thread.stop();
-    let next = cx.within("the survivor has it", 10, second.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let next =
+        cx.within("the survivor has the lock", 10, second.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert_in_time(&cx, &first, dead.elapsed());
     assert!(next.token() > guard.token());
 }
@@ -78,10 +79,10 @@ async fn a_waiter_that_dies_in_the_queue_promotes_nobody(cx: Context) {
     let place = places(&*judge, "deploy").await.remove(1);
     judge.end(place.owner().unwrap()).await.unwrap();
     let mut next = waiting.remove(1);
-    cx.not_within("whoever waited behind the dead one", cx.ttl() * 2, &mut next).await;
+    cx.not_within("the waiter behind the dead node", cx.ttl() * 2, &mut next).await;
     assert!(held.is_valid());
     held.release().await.unwrap();
-    assert!(cx.within("the next one has it", 10, next).await.unwrap().is_valid());
+    assert!(cx.within("the next waiter has the lock", 10, next).await.unwrap().is_valid());
 }
 
 async fn a_waiter_whose_place_is_deleted_queues_again(cx: Context) {
@@ -93,13 +94,18 @@ async fn a_waiter_whose_place_is_deleted_queues_again(cx: Context) {
     let place = places(&*judge, "deploy").await.remove(1);
     judge.apply(Txn::new().delete(place.stamp().clone())).await;
     held.release().await.unwrap();
-    let guard = cx.within("the waiter has it", 10, waiting).await.unwrap();
+    let guard = cx.within("the waiter has the lock", 10, waiting).await.unwrap();
     let head = places(&*judge, "deploy").await.remove(0);
-    assert_eq!(head.created().as_u64(), guard.token().as_u64(), "the token is that of a place which exists");
+    assert_eq!(
+        head.created().as_u64(),
+        guard.token().as_u64(),
+        "the token must belong to the new queue entry"
+    );
     assert!(head.created() > place.created());
 }
 
-/// The one ahead of it had to wait as well, so that it may be told of the release by that one, and have the lock before it looks at the queue.
+/// The holder ahead of this waiter had to wait too, so it may send a release notice. The waiter may
+/// then take the lock before it reads the queue and finds its own entry gone.
 async fn a_waiter_whose_place_is_deleted_is_not_left_with_the_lock(cx: Context) {
     let judge = cx.session().await;
     let held = cx.node("first").await.mutex("deploy").unwrap().acquire().await.unwrap();
@@ -109,18 +115,21 @@ async fn a_waiter_whose_place_is_deleted_is_not_left_with_the_lock(cx: Context) 
         let mutex = node.mutex("deploy").unwrap();
         nodes.push(node);
         waiting.push_back(tokio::spawn(async move { mutex.acquire().await.unwrap() }));
-        cx.until("it is queued", 10, async || places(&*judge, "deploy").await.len() == nodes.len() + 1).await;
+        cx.until("the waiter is queued", 10, async || {
+            places(&*judge, "deploy").await.len() == nodes.len() + 1
+        })
+        .await;
     }
     held.release().await.unwrap();
-    let second = cx.within("the second one has it", 10, waiting.pop_front().unwrap()).await.unwrap();
+    let second = cx.within("the second node has the lock", 10, waiting.pop_front().unwrap()).await.unwrap();
     let place = places(&*judge, "deploy").await.remove(1);
     judge.apply(Txn::new().delete(place.stamp().clone())).await;
     second.release().await.unwrap();
     let (robbed, last) = (waiting.pop_front().unwrap(), waiting.pop_front().unwrap());
-    let last = cx.within("the last one has it", 10, last).await.unwrap();
+    let last = cx.within("the last node has the lock", 10, last).await.unwrap();
     let lost = tokio::spawn(async move { robbed.await.unwrap().lost().await });
     let is_out = async || lost.is_finished() || places(&*judge, "deploy").await.len() == 2;
-    cx.until("the other one has lost it, or waits behind", 10, is_out).await;
+    cx.until("the robbed node loses the lock or queues again", 10, is_out).await;
     if lost.is_finished() {
         assert_eq!(lost.await.unwrap(), LossReason::Removed);
     }
@@ -132,15 +141,16 @@ async fn a_candidate_whose_entry_is_deleted_stands_again(cx: Context) {
     let leading = leader.election("timers").unwrap().campaign().await.unwrap();
     let election = other.election("timers").unwrap();
     let waiting = tokio::spawn(async move { election.campaign().await.unwrap() });
-    cx.until("it stands", 10, async || candidates(&*judge, "timers").await.len() == 2).await;
+    cx.until("the candidate stands", 10, async || candidates(&*judge, "timers").await.len() == 2).await;
     for candidate in candidates(&*judge, "timers").await {
         judge.apply(Txn::new().delete(candidate.stamp().clone())).await;
     }
     leading.resign().await.unwrap();
-    assert!(cx.within("it leads", 10, waiting).await.unwrap().is_valid());
+    assert!(cx.within("the candidate leads", 10, waiting).await.unwrap().is_valid());
 }
 
-/// Releases the lock of a node that `fault` cuts off, in the background; heals; the other has to get it before any ttl runs out.
+/// Releases the lock in the background while `fault` cuts the holder off, then heals the fault. The
+/// other node must get the lock before any ttl runs out.
 async fn release_through(cx: &Context, fault: Fault, release: impl FnOnce(ha_core::lock::MutexGuard)) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let guard = first.mutex("deploy").unwrap().acquire().await.unwrap();
@@ -150,7 +160,10 @@ async fn release_through(cx: &Context, fault: Fault, release: impl FnOnce(ha_cor
     cx.until("the grant is over", 2, async || !grant.is_valid()).await;
     tokio::time::sleep(cx.ttl() / 4).await;
     cx.inject(Fault::Heal(name("first"))).await;
-    let next = cx.within("the other has it", 10, second.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let next = cx
+        .within("the other node has the lock", 10, second.mutex("deploy").unwrap().acquire())
+        .await
+        .unwrap();
     assert!(next.token() > grant.token());
     drop(first);
 }
@@ -176,7 +189,8 @@ async fn a_resignation_that_meets_a_broken_connection_is_made_later(cx: Context)
     cx.until("the grant is over", 2, async || !grant.is_valid()).await;
     tokio::time::sleep(cx.ttl() / 4).await;
     cx.inject(Fault::Heal(name("first"))).await;
-    let next = cx.within("the other leads", 10, second.election("timers").unwrap().campaign()).await.unwrap();
+    let next =
+        cx.within("the other node leads", 10, second.election("timers").unwrap().campaign()).await.unwrap();
     assert!(next.token() > grant.token());
     cx.within("the resignation returns", 10, resigning).await.unwrap().unwrap();
 }
@@ -189,15 +203,16 @@ async fn a_node_that_is_cut_off_while_it_waits_goes_on_waiting(cx: Context) {
     let waiting = tokio::spawn(async move { mutex.acquire().await.unwrap() });
     cx.until("the waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
     cx.inject(Fault::Cut(name("waiter"))).await;
-    cx.until("its place runs out", 10, async || places(&*judge, "deploy").await.len() == 1).await;
+    cx.until("the queue entry expires", 10, async || places(&*judge, "deploy").await.len() == 1).await;
     cx.inject(Fault::Heal(name("waiter"))).await;
-    cx.until("it is queued again", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the waiter is queued again", 10, async || places(&*judge, "deploy").await.len() == 2).await;
     assert!(held.is_valid() && !waiting.is_finished());
     held.release().await.unwrap();
-    assert!(cx.within("the waiter has it", 10, waiting).await.unwrap().is_valid());
+    assert!(cx.within("the waiter has the lock", 10, waiting).await.unwrap().is_valid());
 }
 
-/// Requests that are lost, replies that are lost, requests that arrive late, in turn.
+/// Makes the next `count` commits of `node` lose their reply, lose their request or arrive late, in
+/// turn. Some pass in between.
 async fn doubts(cx: &Context, node: &str, count: usize) {
     let each = [
         CommitFault::LoseReply,
@@ -228,7 +243,7 @@ async fn lost_requests_and_replies_make_no_second_holder(cx: Context) {
             }
         });
     }
-    cx.within("everybody had it", 60, tasks.join_all()).await;
+    cx.within("all tasks have had the lock", 60, tasks.join_all()).await;
     assert_eq!(protected.uses(), 30);
 }
 
@@ -251,6 +266,6 @@ async fn lost_requests_and_replies_make_no_second_leader(cx: Context) {
             }
         });
     }
-    cx.within("everybody led", 60, tasks.join_all()).await;
+    cx.within("all tasks have led", 60, tasks.join_all()).await;
     assert_eq!(protected.uses(), 30);
 }

@@ -1,4 +1,5 @@
-//! A store that forgot commits: it says so with every answer, and holds new grants back.
+//! After a rollback a backend reports the new generation in every answer, and holds back new
+//! grants.
 
 use ha_core::spi::{Naming, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use ha_core::{Effect, ErrorKind};
@@ -28,12 +29,12 @@ crate::case::cases! {
     what_was_asked_for_in_an_earlier_history_is_refused { guarantee: "G47", needs: [FORGET] }
 }
 
-/// Forgets what was committed since [`Fault::Record`], and holds grants back for `ttls`.
+/// Rolls the store back to [`Fault::Record`], with a hold of `ttls` times the ttl.
 async fn forget(cx: &Context, ttls: u32) {
     cx.inject(Fault::Forget(cx.ttl() * ttls)).await;
 }
 
-/// Long enough for the rest of a case that is not about the end of the hold.
+/// A hold, in ttls, that outlasts the case.
 const LONG: u32 = 100;
 
 async fn the_hold_refuses_session_owned_creations(cx: Context) {
@@ -44,7 +45,7 @@ async fn the_hold_refuses_session_owned_creations(cx: Context) {
     for txn in [owned.clone(), owned.clone().create_persistent(cx.key("c", "b"), "", Naming::Reusable)] {
         let error = session.fail(txn).await;
         assert_eq!((error.kind(), error.effect()), (ErrorKind::Recovering, Effect::NotApplied), "{error}");
-        assert!(error.until().is_some(), "it says when to try again");
+        assert!(error.until().is_some(), "the error must say when to retry");
     }
     assert_eq!(session.all(&cx.collection("c")).await, []);
 }
@@ -67,10 +68,10 @@ async fn new_grants_are_made_once_the_hold_is_over(cx: Context) {
     let txn = Txn::new().create_owned(cx.key("c", "a"), "", Naming::Reusable);
     let error = session.fail(txn.clone()).await;
     assert_eq!(error.kind(), ErrorKind::Recovering);
-    cx.until("a grant", 4, async || match session.commit(txn.clone()).await {
+    cx.until("a grant is made", 4, async || match session.commit(txn.clone()).await {
         Ok(Outcome::Committed(_)) => true,
         Err(error) if error.kind() == ErrorKind::Recovering => false,
-        other => panic!("neither granted nor held back: {other:?}"),
+        other => panic!("expected a commit or `Recovering`: {other:?}"),
     })
     .await;
 }
@@ -115,9 +116,12 @@ async fn the_hold_ends_no_session_for_its_deadline(cx: Context) {
     cx.inject(Fault::Record).await;
     forget(&cx, 3).await;
     tokio::time::sleep(cx.ttl() * 2).await;
-    assert_eq!(names(&session.all(&cx.collection("c")).await), ["a"], "its ttl is over, the hold is not");
+    assert_eq!(names(&session.all(&cx.collection("c")).await), ["a"], "the session must outlive its ttl");
     mortal.renew().await.unwrap();
-    cx.until("it ends after the hold", 6, async || session.all(&cx.collection("c")).await.is_empty()).await;
+    cx.until("the session expires after the hold", 6, async || {
+        session.all(&cx.collection("c")).await.is_empty()
+    })
+    .await;
 }
 
 async fn every_answer_carries_the_new_generation(cx: Context) {
@@ -140,8 +144,8 @@ async fn every_answer_carries_the_new_generation(cx: Context) {
         ("a renewal", renewal.lineage),
         ("a snapshot", mirror.lineage()),
     ] {
-        assert!(lineage.generation() > before, "{what} is of an older generation: {lineage:?}");
-        assert!(lineage.hold_until().is_some(), "{what} does not tell of the hold: {lineage:?}");
+        assert!(lineage.generation() > before, "{what} has the old generation: {lineage:?}");
+        assert!(lineage.hold_until().is_some(), "{what} does not report the hold: {lineage:?}");
     }
 }
 
@@ -151,19 +155,19 @@ async fn a_watch_tells_of_it_and_shows_the_older_state(cx: Context) {
     let deleted = session.put(&cx.key("c", "deleted"), "").await;
     cx.inject(Fault::Record).await;
     let mut stream = session.watch(WatchTarget::Collection(cx.collection("c")));
-    let first = cx.within("a snapshot", 20, stream.next()).await.unwrap();
+    let first = cx.within("a snapshot arrives", 20, stream.next()).await.unwrap();
     assert!(matches!(first, WatchEvent::Snapshot { .. }), "{first:?}");
     forget(&cx, LONG).await;
     let (mut told, mut shown) = (None, None);
     while shown.is_none() {
-        match cx.within("the discontinuity", 20, stream.next()).await.unwrap() {
+        match cx.within("the watch reports the rollback", 20, stream.next()).await.unwrap() {
             WatchEvent::Discontinuity(lineage) => told = Some(lineage),
             WatchEvent::Snapshot { entries, lineage, .. } => {
                 assert_eq!(Some(lineage.generation()), told.map(|told| told.generation()));
                 shown = Some(entries);
             }
             WatchEvent::Interrupted => {}
-            other => panic!("a change of a history that is over: {other:?}"),
+            other => panic!("the watch reports a change from before the rollback: {other:?}"),
         }
     }
     let mut stamps: Vec<_> = shown.unwrap().iter().map(|entry| entry.stamp().clone()).collect();
@@ -194,7 +198,7 @@ async fn revisions_go_on_above_the_forgotten_ones(cx: Context) {
     forget(&cx, LONG).await;
     assert_eq!(names(&session.all(&cx.collection("c")).await), ["kept"]);
     let stamp = session.put(&cx.key("c", "counter"), "").await;
-    assert!(stamp.created() > forgotten.modified(), "{stamp:?} after {forgotten:?}, which somebody may hold");
+    assert!(stamp.created() > forgotten.modified(), "{stamp:?} must be above the lost {forgotten:?}");
 }
 
 async fn a_forgotten_creation_satisfies_no_guard(cx: Context) {
@@ -218,7 +222,7 @@ async fn a_session_that_was_forgotten_is_over(cx: Context) {
     let session = cx.session().await;
     session.own(&cx.key("c", "a"), "").await;
     forget(&cx, LONG).await;
-    let error = session.renew().await.expect_err("the store does not know it");
+    let error = session.renew().await.expect_err("the store must have lost the session");
     assert_eq!(error.kind(), ErrorKind::SessionLost, "{error}");
     assert_eq!(kept.all(&cx.collection("c")).await, []);
     kept.renew().await.unwrap();
@@ -231,7 +235,8 @@ async fn what_was_asked_for_in_an_earlier_history_is_refused(cx: Context) {
     cx.inject(Fault::Record).await;
     drop(session.apply(Txn::new().update(stamp.clone(), "2")).await);
     forget(&cx, LONG).await;
-    // Decided before "2" was written, and late: what it compares is there again.
+    // This write was decided before "2" was written, and arrives late. The rollback has restored
+    // the stamp that it compares.
     let late = Txn::new().update(stamp.clone(), "late");
     let error = session.fail(late.clone().asked_in(before)).await;
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Recovering, Effect::NotApplied), "{error}");

@@ -1,4 +1,5 @@
-//! Elections: one leader, growing terms, ranks, and what the next one is told.
+//! An election has one leader at a time and growing terms. Candidates win by rank, and learn how
+//! the last term ended.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,36 +33,41 @@ crate::case::cases! {
     elections_of_different_names_have_leaders_of_their_own { guarantee: "G60" }
 }
 
-/// A campaign in the background.
+/// Starts a campaign in the election `timers`.
 pub(super) fn campaign(node: &Coordinator, priority: i32) -> JoinHandle<Leadership> {
     campaign_in(node, "timers", priority)
 }
 
-/// A campaign in the election of this name.
+/// Starts a campaign in a task. As a leader, it does not give way to better candidates.
 pub(super) fn campaign_in(node: &Coordinator, election: &str, priority: i32) -> JoinHandle<Leadership> {
     let election = node.election(election).unwrap().priority(priority).preempt(false);
     tokio::spawn(async move { election.campaign().await.unwrap() })
 }
 
-/// How long a candidate leaves to each better one: whoever is later than that, because the store is, is passed by.
+/// How long a candidate waits for each better one. A better candidate that a slow store delays for
+/// longer is passed over.
 const LEFT_TO_BETTER: Duration = Duration::from_millis(100);
 
-/// What a late store may spoil is tried anew in elections of these names. One that is late each time is no store to judge by.
+/// The names of the elections in which a case tries again after a slow store has spoiled a try. A
+/// store that is slow every time cannot be judged.
 pub(super) const TRIES: [&str; 6] = ["timers", "timers-1", "timers-2", "timers-3", "timers-4", "timers-5"];
 
-/// Waits until `expected` leads, of those who are `waiting` since the last leader began to go at `since`; `None` if the store was so late that another one does.
+/// Waits until one of `waiting` leads, and returns its leadership if it is `expected`.
+///
+/// The last leader began to step down at `since`. Returns `None` if the store was so slow that
+/// another candidate was allowed to win.
 pub(super) async fn best_leads(
     cx: &Context,
     waiting: &mut [JoinHandle<Leadership>],
     expected: usize,
     since: Stopwatch,
 ) -> Option<Leadership> {
-    cx.until("somebody leads", 20, async || waiting.iter().any(JoinHandle::is_finished)).await;
+    cx.until("a candidate leads", 20, async || waiting.iter().any(JoinHandle::is_finished)).await;
     let took = since.elapsed();
     let leading: Vec<usize> = (0..waiting.len()).filter(|at| waiting[*at].is_finished()).collect();
     if leading != [expected] {
         assert_eq!(leading.len(), 1, "{leading:?} lead at the same time");
-        assert!(took > LEFT_TO_BETTER, "{leading:?} leads after {took:?}, and {expected} is better");
+        assert!(took > LEFT_TO_BETTER, "{leading:?} leads after {took:?}, but {expected} is better");
         return None;
     }
     let elected = std::mem::replace(&mut waiting[expected], tokio::spawn(std::future::pending()));
@@ -72,11 +78,15 @@ async fn the_only_candidate_leads(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let election = node.election("timers").unwrap();
     assert_eq!(election.name(), "timers");
-    let leadership = cx.within("leadership", 20, election.campaign()).await.unwrap();
+    let leadership = cx.within("the node is elected", 20, election.campaign()).await.unwrap();
     assert!(leadership.is_valid());
     assert_eq!(*leadership.predecessor(), Predecessor::First);
     let record = leader_entry(&*judge, "timers").await.unwrap();
-    assert_eq!(record.created().as_u64(), leadership.token().as_u64(), "the term is its revision");
+    assert_eq!(
+        record.created().as_u64(),
+        leadership.token().as_u64(),
+        "the term must be the record's revision"
+    );
 }
 
 async fn leaders_never_overlap_and_their_terms_grow(cx: Context) {
@@ -87,7 +97,7 @@ async fn leaders_never_overlap_and_their_terms_grow(cx: Context) {
         let protected = Arc::clone(&protected);
         tasks.spawn(async move { lead(&node, &protected, 10).await });
     }
-    cx.within("everybody led", 40, tasks.join_all()).await;
+    cx.within("all tasks have led", 40, tasks.join_all()).await;
     assert_eq!(protected.uses(), 50);
 }
 
@@ -98,11 +108,11 @@ async fn tasks_of_one_node_lead_one_after_the_other(cx: Context) {
         let (node, protected) = (node.clone(), Arc::clone(&protected));
         tasks.spawn(async move { lead(&node, &protected, 10).await });
     }
-    cx.within("everybody led", 40, tasks.join_all()).await;
+    cx.within("all tasks have led", 40, tasks.join_all()).await;
     assert_eq!(protected.uses(), 50);
 }
 
-/// Leads several times, and lets others run meanwhile.
+/// Leads `times` times, and yields while it leads.
 async fn lead(node: &Coordinator, protected: &Protected, times: usize) {
     let election = node.election("timers").unwrap();
     for round in 0..times {
@@ -123,7 +133,7 @@ async fn a_node_that_leads_again_has_a_larger_term(cx: Context) {
     let election = node.election("timers").unwrap();
     let mut last = None;
     for round in 0..20 {
-        let leadership = cx.within("leadership", 20, election.campaign()).await.unwrap();
+        let leadership = cx.within("the node is elected", 20, election.campaign()).await.unwrap();
         assert!(Some(leadership.token()) > last, "round {round}: {} after {last:?}", leadership.token());
         last = Some(leadership.token());
         drop(leadership);
@@ -143,14 +153,15 @@ async fn the_higher_priority_is_elected_then_the_older_candidate(cx: Context) {
             return;
         }
     }
-    panic!("the store is always late");
+    panic!("the store was too slow in every try, so the case cannot judge it");
 }
 
-/// Whether the store was in time to judge by.
+/// Checks that the best candidate wins each hand-over. Returns `false` if the store was too slow to
+/// judge.
 async fn best_leads_each_time(cx: &Context, nodes: &[Coordinator; 5], election: &str) -> bool {
     let judge = cx.session().await;
     let (first, others) = nodes.split_first().unwrap();
-    let mut leading = cx.within("leadership", 20, campaign_in(first, election, 0)).await.unwrap();
+    let mut leading = cx.within("the node is elected", 20, campaign_in(first, election, 0)).await.unwrap();
     let mut waiting = Vec::new();
     for (node, priority) in others.iter().zip([1, 2, 1, 2]) {
         waiting.push(campaign_in(node, election, priority));
@@ -172,10 +183,10 @@ async fn a_leader_hands_over_to_a_higher_priority(cx: Context) {
     let leading = low.election("timers").unwrap().priority(1).campaign().await.unwrap();
     let better = high.election("timers").unwrap().priority(2);
     let standing = tokio::spawn(async move { better.campaign().await });
-    let reason = cx.within("the leader is told to go", 20, leading.lost()).await;
+    let reason = cx.within("the leader is asked to step down", 20, leading.lost()).await;
     assert_eq!(reason, LossReason::Transferred);
     drop(leading);
-    let leads = cx.within("the better one leads", 20, standing).await.unwrap().unwrap();
+    let leads = cx.within("the better candidate leads", 20, standing).await.unwrap().unwrap();
     assert_eq!(*leads.predecessor(), Predecessor::Released { node: "low".into() });
 }
 
@@ -184,7 +195,7 @@ async fn a_leader_that_is_not_to_be_preempted_stays(cx: Context) {
     let leading = low.election("timers").unwrap().priority(1).preempt(false).campaign().await.unwrap();
     let better = high.election("timers").unwrap().priority(2);
     let patience = cx.ttl() * 3 + Duration::from_millis(600);
-    cx.not_within("the better candidate", patience, better.campaign()).await;
+    cx.not_within("the campaign of the better candidate", patience, better.campaign()).await;
     assert!(leading.is_valid());
 }
 
@@ -204,13 +215,14 @@ async fn a_dropped_leadership_is_resigned(cx: Context) {
     let leadership = first.election("timers").unwrap().campaign().await.unwrap();
     let grant = leadership.grant();
     drop(leadership);
-    assert!(!grant.is_valid(), "it is over before the next line");
+    assert!(!grant.is_valid(), "dropping the leadership must end the grant at once");
     let leads =
-        cx.within("the other leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
+        cx.within("the other node leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
     assert!(leads.token() > grant.token());
 }
 
-/// A resignation is sent, and a campaign begins at once: the record that is still there is not a new grant.
+/// A campaign begins while the resignation is in flight. The leader record that is still stored
+/// must not count as a new grant.
 async fn a_leader_that_resigned_does_not_lead_by_its_old_record(cx: Context) {
     let node = cx.node("node").await;
     let election = node.election("timers").unwrap();
@@ -242,7 +254,7 @@ async fn an_observer_sees_who_leads_and_that_nobody_does(cx: Context) {
     let node = cx.node("node").await;
     let watching = cx.builder("watching").observer().connect().await.unwrap();
     let mut observer = watching.election("timers").unwrap().observe();
-    let mut next = async || cx.within("news", 20, observer.next()).await.unwrap();
+    let mut next = async || cx.within("an observation arrives", 20, observer.next()).await.unwrap();
     let mut known = async || loop {
         match next().await {
             Observation::Unknown => {}
@@ -253,7 +265,7 @@ async fn an_observer_sees_who_leads_and_that_nobody_does(cx: Context) {
     for _ in 0..3 {
         let election = node.election("timers").unwrap().address("10.0.0.1:80");
         let leadership = election.campaign().await.unwrap();
-        let Observation::Leader(leader) = known().await else { panic!("somebody leads") };
+        let Observation::Leader(leader) = known().await else { panic!("the observer must see a leader") };
         assert_eq!((leader.node.as_str(), leader.address.as_deref()), ("node", Some("10.0.0.1:80")));
         assert_eq!(leader.term, leadership.token());
         leadership.resign().await.unwrap();
@@ -288,11 +300,11 @@ async fn an_observer_never_goes_back_and_ends_at_the_newest(cx: Context) {
             }
         }
     };
-    let (_nodes, last) = cx.within("everybody led", 40, reading).await;
+    let (_nodes, last) = cx.within("all tasks have led", 40, reading).await;
     while take(None) != Some(last.token()) {
-        take(cx.within("the newest leader", 20, observer.next()).await);
+        take(cx.within("the observer sees the last leader", 20, observer.next()).await);
     }
-    assert!(terms.is_sorted(), "terms in their order: {terms:?}");
+    assert!(terms.is_sorted(), "terms must come in order: {terms:?}");
 }
 
 async fn a_node_without_the_capability_cannot_stand(cx: Context) {
@@ -302,7 +314,7 @@ async fn a_node_without_the_capability_cannot_stand(cx: Context) {
     let error = refused(election.campaign().await, ErrorKind::Unsupported).to_string();
     assert!(error.contains("timers") && error.contains("other"), "{error}");
     let election = able.election("timers").unwrap().requires("timers").unwrap();
-    assert!(cx.within("leadership", 20, election.campaign()).await.unwrap().is_valid());
+    assert!(cx.within("the node is elected", 20, election.campaign()).await.unwrap().is_valid());
 }
 
 async fn too_long_an_address_is_a_clear_error(cx: Context) {
@@ -319,7 +331,7 @@ async fn elections_of_different_names_have_leaders_of_their_own(cx: Context) {
     let mut leaderships = Vec::new();
     for (at, name) in ["a", "A", "a/b", "candidates", "ä", "\0"].into_iter().enumerate() {
         let election = [&first, &second][at % 2].election(name).unwrap();
-        leaderships.push(cx.within("leadership", 20, election.campaign()).await.unwrap());
+        leaderships.push(cx.within("the node is elected", 20, election.campaign()).await.unwrap());
     }
     assert!(leaderships.iter().all(|leadership| leadership.is_valid()));
 }

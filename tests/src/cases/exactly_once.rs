@@ -1,4 +1,5 @@
-//! Lost requests, lost replies, dropped futures: every commit is applied once or never.
+//! Each commit is applied once or never, even if requests or replies are lost or its future is
+//! dropped.
 
 use std::sync::Arc;
 
@@ -36,7 +37,8 @@ async fn script(cx: &Context, node: &str, faults: &[CommitFault]) {
     cx.inject(Fault::Commits(name(node), faults.to_vec())).await;
 }
 
-/// Commits until the backend has decided: `Unavailable` says that nothing was done, so trying again is safe.
+/// Commits until the backend returns an outcome. `Unavailable` means that nothing was applied, so a
+/// retry is safe.
 async fn decided(cx: &Context, session: &dyn Session, txn: &Txn) -> Outcome {
     for _ in 0..1_000 {
         match session.commit(txn.clone()).await {
@@ -48,13 +50,13 @@ async fn decided(cx: &Context, session: &dyn Session, txn: &Txn) -> Outcome {
         }
         tokio::time::sleep(cx.ttl() / 50).await;
     }
-    panic!("nobody decides about {txn:?}");
+    panic!("the backend stays unavailable for {txn:?}");
 }
 
 async fn done(cx: &Context, session: &dyn Session, txn: Txn) -> Committed {
     match decided(cx, session, &txn).await {
         Outcome::Committed(committed) => committed,
-        other => panic!("own success was taken for somebody else's: {other:?}"),
+        other => panic!("the backend took its own commit for a conflict: {other:?}"),
     }
 }
 
@@ -76,7 +78,7 @@ async fn a_lost_request_is_applied_once_or_reported_as_not_applied(cx: Context) 
             );
             None
         }
-        other => panic!("nobody else was there: {other:?}"),
+        other => panic!("no other session wrote, but the answer is {other:?}"),
     };
     tokio::time::sleep(cx.ttl() / 4).await;
     assert_eq!(reader.read(&key).await.map(|entry| entry.stamp().clone()), stamp);
@@ -88,7 +90,11 @@ async fn a_creation_whose_reply_is_lost_is_no_conflict(cx: Context) {
     for _ in 0..5 {
         script(&cx, "node", &[CommitFault::LoseReply]).await;
         let stamp = only_stamp(done(&cx, &*session, owning(&key).absent(key.clone())).await);
-        assert_eq!(*reader.read(&key).await.unwrap().stamp(), stamp, "it knows its own creation");
+        assert_eq!(
+            *reader.read(&key).await.unwrap().stamp(),
+            stamp,
+            "the commit must return the stored stamp"
+        );
         session.apply(Txn::new().delete(stamp)).await;
     }
 }
@@ -100,7 +106,11 @@ async fn an_update_whose_reply_is_lost_is_applied_once(cx: Context) {
     for _ in 0..5 {
         script(&cx, "node", &[CommitFault::LoseReply]).await;
         stamp = only_stamp(done(&cx, &*session, Txn::new().update(stamp, "new")).await);
-        assert_eq!(*reader.read(&key).await.unwrap().stamp(), stamp, "its state is the last one");
+        assert_eq!(
+            *reader.read(&key).await.unwrap().stamp(),
+            stamp,
+            "the commit must return the stored stamp"
+        );
     }
 }
 
@@ -121,7 +131,7 @@ async fn a_refusal_whose_reply_is_lost_is_still_one(cx: Context) {
     let stamp = other.own(&key, "").await;
     script(&cx, "node", &[CommitFault::LoseReply, CommitFault::LoseRequest]).await;
     let outcome = decided(&cx, &*session, &owning(&key)).await;
-    assert!(matches!(outcome, Outcome::Conflict(_)), "somebody else was first: {outcome:?}");
+    assert!(matches!(outcome, Outcome::Conflict(_)), "the other session was first: {outcome:?}");
     assert_eq!(*other.read(&key).await.unwrap().stamp(), stamp);
 }
 
@@ -157,7 +167,8 @@ async fn increment(cx: &Context, session: &dyn Session, key: &Key) {
     }
 }
 
-/// A creation is under way for long. Its caller gives up, resigns from what it may have created, and nothing comes back later.
+/// The request of a creation is delayed, and its caller gives up. The backend deletes what it may
+/// have created, and no late copy creates the entry again.
 async fn a_request_that_arrives_late_makes_no_ghost(cx: Context) {
     let (session, other) = (cx.session_of("node").await, cx.session().await);
     let key = cx.key("c", "leader");
@@ -165,16 +176,17 @@ async fn a_request_that_arrives_late_makes_no_ghost(cx: Context) {
     script(&cx, "node", &[CommitFault::Delay(delay)]).await;
     drop(tokio::time::timeout(delay / 4, session.commit(owning(&key))).await);
     if let Some(entry) = other.read(&key).await {
-        // It was found out about, and is being deleted by the one who gave up.
+        // The request was applied. The backend of the caller that gave up may be deleting the entry
+        // too.
         drop(other.commit(Txn::new().delete(entry.stamp().clone())).await);
     }
     let mine = other.commit(owning(&key)).await.unwrap();
     if let Outcome::Committed(committed) = mine {
         other.apply(Txn::new().delete(only_stamp(committed))).await;
     }
-    cx.until("it is gone", 4, async || other.read(&key).await.is_none()).await;
+    cx.until("the entry is gone", 4, async || other.read(&key).await.is_none()).await;
     tokio::time::sleep(delay * 2).await;
-    assert!(other.read(&key).await.is_none(), "a late copy has made a ghost");
+    assert!(other.read(&key).await.is_none(), "a late copy of the request created the entry");
 }
 
 async fn a_late_request_of_an_ended_session_is_refused(cx: Context) {
@@ -189,7 +201,7 @@ async fn a_late_request_of_an_ended_session_is_refused(cx: Context) {
     let before = other.read(&cx.key("c", "late")).await;
     let error = late.await.unwrap();
     tokio::time::sleep(delay * 2).await;
-    assert_eq!(other.read(&cx.key("c", "late")).await, before, "nothing of an ended session is applied");
+    assert_eq!(other.read(&cx.key("c", "late")).await, before, "an ended session must not write");
     if before.is_none() {
         assert_eq!(error.unwrap_err().kind(), ErrorKind::SessionLost);
     }
@@ -206,10 +218,10 @@ async fn a_late_request_of_a_closed_session_is_refused(cx: Context) {
     tokio::time::sleep(delay / 4).await;
     session.close().await.unwrap();
     assert_eq!(other.all(&cx.collection("c")).await, []);
-    let error = late.await.unwrap().expect_err("the session was closed before");
+    let error = late.await.unwrap().expect_err("the commit must fail after the close");
     assert!(matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Closed), "{error}");
     tokio::time::sleep(delay).await;
-    assert_eq!(other.all(&cx.collection("c")).await, [], "nothing of a closed session is applied");
+    assert_eq!(other.all(&cx.collection("c")).await, [], "a closed session must not write");
 }
 
 async fn a_commit_that_outlives_its_session_says_what_is_known(cx: Context) {
@@ -224,30 +236,31 @@ async fn a_commit_that_outlives_its_session_says_what_is_known(cx: Context) {
         let mut commit = tokio::spawn(async move { session.commit(txn).await });
         tokio::time::sleep(cx.ttl() / 4).await;
         other.end(&id).await.unwrap();
-        // Some find out by themselves that the session is over, others only once they are connected again.
+        // Some backends notice at once that the session has ended, others only after they
+        // reconnect.
         let early = tokio::time::timeout(cx.ttl(), &mut commit).await;
         cx.inject(Fault::Heal(name(node))).await;
         let answer = match early {
             Ok(answer) => answer.unwrap(),
-            Err(_) => cx.within("an answer", 20, commit).await.unwrap(),
+            Err(_) => cx.within("the call returns", 20, commit).await.unwrap(),
         };
         let applied = other.read(&kept).await.is_some();
         match answer {
             Ok(Outcome::Committed(_)) => {
-                assert_eq!(applied, is_persistent, "it was committed before the end")
+                assert_eq!(applied, is_persistent, "the store must agree with the reported commit")
             }
             Err(error) => {
                 assert_eq!(error.kind(), ErrorKind::SessionLost, "{error}");
                 assert!(
                     !applied || error.effect() == Effect::Unknown,
-                    "it was applied, and the error denies it"
+                    "the commit was applied, but the error denies it"
                 );
                 assert!(
                     is_persistent || error.effect() == Effect::NotApplied,
-                    "nothing can be left: {error:?}"
+                    "an owned entry cannot outlive its session: {error:?}"
                 );
             }
-            other => panic!("nobody else was there: {other:?}"),
+            other => panic!("no other session wrote, but the answer is {other:?}"),
         }
         assert!(other.read(&owned).await.is_none());
     }
@@ -262,19 +275,20 @@ async fn requests_of_a_node_that_is_cut_off_are_done_once(cx: Context) {
         tokio::spawn(async move { session.commit(txn).await })
     };
     tokio::time::sleep(cx.ttl() / 2).await;
-    assert!(other.read(&key).await.is_none(), "nothing arrives");
+    assert!(other.read(&key).await.is_none(), "no request must pass the cut");
     cx.inject(Fault::Heal(name("node"))).await;
-    let applied = match cx.within("an answer", 20, commit).await.unwrap() {
+    let applied = match cx.within("the call returns", 20, commit).await.unwrap() {
         Ok(Outcome::Committed(committed)) => Some(only_stamp(committed)),
         Err(error) if error.kind() == ErrorKind::Unavailable => None,
-        other => panic!("nobody else was there: {other:?}"),
+        other => panic!("no other session wrote, but the answer is {other:?}"),
     };
     let stored = other.read(&key).await.map(|entry| entry.stamp().clone());
     assert_eq!(stored, applied);
     session.apply(Txn::new().held(stored.unwrap_or(session.put(&cx.key("c", "b"), "").await))).await;
 }
 
-/// Drops a commit after each number of polls until one has ended by itself; looks at what each one left.
+/// Drops a commit after 0, 1, 2, … polls, until three commits have finished. Calls `check` after
+/// each one, with the stamp if the commit has finished.
 async fn dropped_everywhere(
     cx: &Context,
     mut txn: impl FnMut(usize) -> Txn,
@@ -286,13 +300,13 @@ async fn dropped_everywhere(
     for polls in 0.. {
         let outcome = abandon_after(polls, session.commit(txn(polls))).await;
         let stamp = outcome.map(|outcome| {
-            let committed = outcome.unwrap().committed().expect("nobody else was there");
+            let committed = outcome.unwrap().committed().expect("no other session wrote");
             committed.stamps.into_iter().flatten().next().unwrap()
         });
         ended += usize::from(stamp.is_some());
         look(polls, stamp).await;
         if ended == 3 {
-            assert!(polls > 3, "a future that never waits cannot be dropped at a point of interest");
+            assert!(polls > 3, "the commit finished too soon to be dropped midway");
             return;
         }
     }
@@ -306,8 +320,10 @@ async fn a_dropped_commit_leaves_no_ghost(cx: Context) {
         |polls| owning(&key(polls)),
         async |polls, stamp| {
             let Some(stamp) = stamp else {
-                cx.until("what it created is gone", 4, async || reader.read(&key(polls)).await.is_none())
-                    .await;
+                cx.until("the created entry is deleted", 4, async || {
+                    reader.read(&key(polls)).await.is_none()
+                })
+                .await;
                 return;
             };
             assert_eq!(*reader.read(&key(polls)).await.unwrap().stamp(), stamp);
@@ -315,7 +331,7 @@ async fn a_dropped_commit_leaves_no_ghost(cx: Context) {
     )
     .await;
     tokio::time::sleep(cx.ttl() / 2).await;
-    assert_eq!(reader.all(&cx.collection("c")).await.len(), 3, "those that ended, and nothing later");
+    assert_eq!(reader.all(&cx.collection("c")).await.len(), 3, "only finished commits must remain");
 }
 
 async fn a_dropped_commit_whose_reply_is_lost_leaves_no_ghost(cx: Context) {
@@ -325,14 +341,14 @@ async fn a_dropped_commit_whose_reply_is_lost_leaves_no_ghost(cx: Context) {
         script(&cx, "node", &[CommitFault::LoseReply]).await;
         let ended = abandon_after(polls, session.commit(owning(&key))).await;
         if ended.is_none() {
-            cx.until("what it created is gone", 4, async || reader.read(&key).await.is_none()).await;
+            cx.until("the created entry is deleted", 4, async || reader.read(&key).await.is_none()).await;
         } else if let Some(entry) = reader.read(&key).await {
             reader.apply(Txn::new().delete(entry.stamp().clone())).await;
         }
     }
-    // The last ones may still be on their way, to be deleted when they have arrived.
+    // The last requests may still be in flight. The backend deletes their entries once they arrive.
     tokio::time::sleep(cx.ttl() / 2).await;
-    cx.until("nothing is left of them", 4, async || reader.read(&key).await.is_none()).await;
+    cx.until("the created entries are deleted", 4, async || reader.read(&key).await.is_none()).await;
 }
 
 async fn a_dropped_commit_is_applied_whole_or_not_at_all(cx: Context) {
@@ -347,9 +363,9 @@ async fn a_dropped_commit_is_applied_whole_or_not_at_all(cx: Context) {
     let entries = reader.all(&cx.collection("c")).await;
     for chunk in entries.chunks(2) {
         assert_eq!(chunk.len(), 2, "half a transaction in {:?}", names(&entries));
-        assert_eq!(chunk[0].created(), chunk[1].created(), "two halves in {:?}", names(&entries));
+        assert_eq!(chunk[0].created(), chunk[1].created(), "two half transactions in {:?}", names(&entries));
     }
-    assert!(entries.len() >= 6, "those that ended are there");
+    assert!(entries.len() >= 6, "the three finished commits must be stored");
 }
 
 async fn a_dropped_commit_blocks_no_later_one(cx: Context) {
@@ -363,7 +379,7 @@ async fn a_dropped_commit_blocks_no_later_one(cx: Context) {
             if let Some(stamp) = stamp.or(holder.take()) {
                 other.apply(Txn::new().delete(stamp)).await;
             }
-            cx.until("the next one can have it", 4, async || {
+            cx.until("another session creates the entry", 4, async || {
                 match other.commit(owning(&key)).await.unwrap() {
                     Outcome::Committed(committed) => {
                         other.apply(Txn::new().delete(only_stamp(committed))).await;

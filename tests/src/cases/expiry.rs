@@ -1,4 +1,4 @@
-//! Sessions that are not renewed: not before the ttl, not much later, and then as a whole.
+//! A session that is not renewed expires as a whole: not before its ttl, and not much later.
 
 use std::time::Duration;
 
@@ -23,9 +23,10 @@ crate::case::cases! {
     a_name_is_free_for_others_after_the_expiry { guarantee: "G27" }
 }
 
-/// Waits until the entry of `session` is gone; how long after the call that began its ttl.
+/// Waits until the entry of the mortal session is gone, and returns the time since `sent`.
 ///
-/// `sent` was started before that call, and is read after the listing: gone then means gone at most that late.
+/// The caller starts `sent` around the call that begins the ttl. The stopwatch is read after the
+/// listing, so the entry was gone at the returned time or earlier.
 async fn gone_after(cx: &Context, witness: &dyn Session, sent: Stopwatch) -> Duration {
     let mut gone = Duration::ZERO;
     let key = cx.key("c", "mortal");
@@ -43,7 +44,7 @@ async fn gone_after(cx: &Context, witness: &dyn Session, sent: Stopwatch) -> Dur
 fn assert_in_time(cx: &Context, session: &dyn Session, gone: Duration) {
     let granted = session.ttl().unwrap();
     let latest = granted + cx.connect().1.capabilities().expiry_slack + cx.margin();
-    assert!(gone <= latest, "it was gone after {gone:?}, with a ttl of {granted:?}");
+    assert!(gone <= latest, "the session ended after {gone:?}, with a ttl of {granted:?}");
 }
 
 async fn a_session_does_not_expire_before_its_ttl(cx: Context) {
@@ -112,7 +113,7 @@ async fn commits_and_listings_do_not_replace_renewals(cx: Context) {
     let stamp = session.own(&cx.key("c", "mortal"), "").await;
     let opened = Stopwatch::start();
     let busy = tokio::spawn(async move {
-        // Ends with the session, at the first error.
+        // The loop ends at the first error, which comes when the session expires.
         while session.commit(Txn::new().held(stamp.clone())).await.is_ok() {
             drop(session.list(stamp.key().collection(), Page::by_name(1)).await);
             tokio::time::sleep(Duration::from_millis(10)).await;
@@ -141,7 +142,7 @@ async fn what_an_expired_session_owned_vanishes_as_a_whole(cx: Context) {
     assert_eq!(names(&witness.all(&collection).await), ["persistent"]);
 }
 
-/// A session that has run out, and one that has not.
+/// Returns a session that has expired, and one that lives.
 async fn expired(cx: &Context) -> (std::sync::Arc<dyn Session>, std::sync::Arc<dyn Session>) {
     let witness = cx.session().await;
     let session = cx.mortal_session().await;

@@ -1,4 +1,5 @@
-//! Mutex and elections on a store that forgot commits: holders that are not there any more give up, nobody is promoted early.
+//! Mutexes and elections after a rollback. A holder whose entry was lost gives up, and no node is
+//! granted anything during the hold.
 
 use std::time::Duration;
 
@@ -32,7 +33,7 @@ async fn forget(cx: &Context, hold: Duration) {
     cx.inject(Fault::Forget(hold)).await;
 }
 
-/// Longer than any lease, as a real hold is, and than what a case needs to look.
+/// A hold that outlasts every short session, as a real hold does, and the checks of a case.
 fn hold(cx: &Context) -> Duration {
     cx.ttl() * 3
 }
@@ -43,13 +44,14 @@ async fn a_holder_that_was_forgotten_gives_up_at_once(cx: Context) {
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let forgotten = Stopwatch::start();
     forget(&cx, hold(&cx)).await;
-    let reason = cx.within("the holder learns it", 5, guard.lost()).await;
+    let reason = cx.within("the loss is reported", 5, guard.lost()).await;
     assert_eq!(reason, LossReason::Forgotten);
-    // Whatever it asks next tells it: nothing but renewals, while it is idle.
-    assert!(forgotten.elapsed() < hold(&cx), "it held on until the hold was nearly over");
+    // The holder learns of the rollback from its next answer. An idle holder sends only renewals.
+    assert!(forgotten.elapsed() < hold(&cx), "the loss must be reported within the hold");
     assert_eq!(places(&*judge, "deploy").await, []);
     drop(guard);
-    let again = cx.within("the lock again", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let again =
+        cx.within("the lock is acquired again", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(again.is_valid());
 }
 
@@ -59,13 +61,16 @@ async fn a_leader_that_was_forgotten_gives_up_at_once(cx: Context) {
     let leading = node.election("timers").unwrap().campaign().await.unwrap();
     let forgotten = Stopwatch::start();
     forget(&cx, hold(&cx)).await;
-    let reason = cx.within("the leader learns it", 5, leading.lost()).await;
+    let reason = cx.within("the loss is reported", 5, leading.lost()).await;
     assert_eq!(reason, LossReason::Forgotten);
-    assert!(forgotten.elapsed() < hold(&cx), "it held on until the hold was nearly over");
+    assert!(forgotten.elapsed() < hold(&cx), "the loss must be reported within the hold");
     let old = leading.token();
     drop(leading);
-    let again = cx.within("leadership again", 20, node.election("timers").unwrap().campaign()).await.unwrap();
-    assert!(again.token() > old, "a token is never given twice");
+    let again = cx
+        .within("the node is elected again", 20, node.election("timers").unwrap().campaign())
+        .await
+        .unwrap();
+    assert!(again.token() > old, "a token must never be reused");
 }
 
 async fn a_holder_that_was_not_forgotten_stays(cx: Context) {
@@ -75,11 +80,11 @@ async fn a_holder_that_was_not_forgotten_stays(cx: Context) {
     let later = other.mutex("forgotten").unwrap().acquire().await.unwrap();
     forget(&cx, cx.ttl()).await;
     tokio::time::sleep(cx.ttl() * 3).await;
-    assert!(guard.is_valid(), "its entry is still there, and it is renewed");
+    assert!(guard.is_valid(), "a holder whose entry survived must stay valid");
     assert!(other.mutex("deploy").unwrap().try_acquire().await.unwrap().is_none());
     drop(later);
     guard.release().await.unwrap();
-    let next = cx.within("the other has it", 20, other.mutex("deploy").unwrap().acquire()).await;
+    let next = cx.within("the other node has the lock", 20, other.mutex("deploy").unwrap().acquire()).await;
     assert!(next.unwrap().is_valid());
 }
 
@@ -89,7 +94,7 @@ async fn a_leader_that_was_not_forgotten_stays(cx: Context) {
     cx.inject(Fault::Record).await;
     forget(&cx, cx.ttl()).await;
     tokio::time::sleep(cx.ttl() * 3).await;
-    assert!(leading.is_valid(), "its record is still there, and it is renewed");
+    assert!(leading.is_valid(), "a leader whose record survived must stay valid");
     let record = leader_entry(&*judge, "timers").await.unwrap();
     assert_eq!(record.created().as_u64(), leading.token().as_u64());
     leading.resign().await.unwrap();
@@ -102,8 +107,9 @@ async fn nobody_has_the_lock_before_the_hold_is_over(cx: Context) {
     let guard = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let forgotten = Stopwatch::start();
     forget(&cx, hold(&cx)).await;
-    let next = cx.within("the next one has it", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
-    assert!(forgotten.elapsed() >= hold(&cx), "it was granted after {:?}", forgotten.elapsed());
+    let next =
+        cx.within("the next node has the lock", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
+    assert!(forgotten.elapsed() >= hold(&cx), "the lock was granted after only {:?}", forgotten.elapsed());
     assert!(!guard.is_valid() && next.token() > guard.token());
 }
 
@@ -114,8 +120,8 @@ async fn nobody_leads_before_the_hold_is_over(cx: Context) {
     let leading = first.election("timers").unwrap().campaign().await.unwrap();
     let forgotten = Stopwatch::start();
     forget(&cx, hold(&cx)).await;
-    let next = cx.within("the next one leads", 20, election.campaign()).await.unwrap();
-    assert!(forgotten.elapsed() >= hold(&cx), "it was elected after {:?}", forgotten.elapsed());
+    let next = cx.within("the next node leads", 20, election.campaign()).await.unwrap();
+    assert!(forgotten.elapsed() >= hold(&cx), "the node was elected after only {:?}", forgotten.elapsed());
     assert!(!leading.is_valid() && next.token() > leading.token());
 }
 
@@ -124,19 +130,24 @@ async fn a_try_during_the_hold_says_so(cx: Context) {
     cx.inject(Fault::Record).await;
     forget(&cx, cx.ttl()).await;
     let mutex = node.mutex("deploy").unwrap();
-    refused(cx.within("an answer", 10, mutex.try_acquire()).await, ErrorKind::Recovering);
-    cx.until("it is over", 5, async || mutex.try_acquire().await.is_ok_and(|guard| guard.is_some())).await;
+    refused(cx.within("the call returns", 10, mutex.try_acquire()).await, ErrorKind::Recovering);
+    cx.until("a try succeeds", 5, async || mutex.try_acquire().await.is_ok_and(|guard| guard.is_some()))
+        .await;
 }
 
-/// A release is forgotten: the place is there again, in a live session whose driver has let go of it.
+/// The rollback loses a release. It restores the queue entry in a live session that no longer
+/// tracks it.
 async fn a_place_that_comes_back_is_given_up(cx: Context) {
     let (first, second, judge) = (cx.mortal_node("first").await, cx.node("second").await, cx.session().await);
     let mutex = first.mutex("deploy").unwrap();
     let guard = mutex.acquire().await.unwrap();
     let token = guard.token();
     roll_back(&cx, &*judge, async { guard.release().await.unwrap() }).await;
-    cx.until("it is given up", 5, async || places(&*judge, "deploy").await.is_empty()).await;
-    let next = cx.within("the other has it", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
+    cx.until("the restored entry is deleted", 5, async || places(&*judge, "deploy").await.is_empty()).await;
+    let next = cx
+        .within("the other node has the lock", 20, second.mutex("deploy").unwrap().acquire())
+        .await
+        .unwrap();
     assert!(next.token() > token);
 }
 
@@ -148,11 +159,12 @@ async fn a_leader_record_that_comes_back_is_given_up(cx: Context) {
     let token = leading.token();
     leading.resign().await.unwrap();
     forget(&cx, cx.ttl()).await;
-    cx.until("nobody leads or stands", 5, async || {
+    cx.until("no node leads or stands", 5, async || {
         leader_entry(&*judge, "timers").await.is_none() && candidates(&*judge, "timers").await.is_empty()
     })
     .await;
-    let next = cx.within("the other leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
+    let next =
+        cx.within("the other node leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
     assert!(next.token() > token);
 }
 
@@ -163,13 +175,13 @@ async fn a_waiter_that_was_forgotten_queues_again(cx: Context) {
     cx.inject(Fault::Record).await;
     let mutex = waiter.mutex("deploy").unwrap();
     let waiting = tokio::spawn(async move { mutex.acquire().await.unwrap() });
-    cx.until("it is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
     forget(&cx, cx.ttl()).await;
-    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the store forgot the waiter");
-    cx.until("it is queued again", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the rollback must lose the waiter");
+    cx.until("the waiter is queued again", 10, async || places(&*judge, "deploy").await.len() == 2).await;
     assert!(held.is_valid() && !waiting.is_finished());
     held.release().await.unwrap();
-    assert!(cx.within("the waiter has it", 20, waiting).await.unwrap().is_valid());
+    assert!(cx.within("the waiter has the lock", 20, waiting).await.unwrap().is_valid());
 }
 
 async fn an_event_tells_of_the_hold(cx: Context) {
@@ -178,7 +190,9 @@ async fn an_event_tells_of_the_hold(cx: Context) {
     cx.inject(Fault::Record).await;
     forget(&cx, hold(&cx)).await;
     let told = loop {
-        if let Event::Discontinuity { hold, .. } = cx.within("the event", 10, events.next()).await.unwrap() {
+        if let Event::Discontinuity { hold, .. } =
+            cx.within("the event arrives", 10, events.next()).await.unwrap()
+        {
             break hold;
         }
     };

@@ -1,4 +1,4 @@
-//! Guards, each way, explicit and implied by an operation.
+//! Each kind of guard, admitted and refused, and the guards that operations imply.
 
 use ha_core::spi::{Guard, Naming, Session, Stamp, Txn};
 
@@ -29,7 +29,7 @@ crate::case::cases! {
     a_conflict_names_the_key_of_an_operation { guarantee: "G4" }
 }
 
-/// A transaction with this guard and one creation, to see whether it was admitted.
+/// A transaction with this guard and one creation. The created entry shows that the guard passed.
 fn behind(cx: &Context, guard: Guard) -> Txn {
     Txn::new().guard(guard).create_persistent(cx.key("witness", "w"), "seen", Naming::Reusable)
 }
@@ -38,7 +38,7 @@ async fn admits(cx: &Context, session: &dyn Session, guard: Guard) {
     session.apply(behind(cx, guard)).await;
     assert!(
         session.read(&cx.key("witness", "w")).await.is_some(),
-        "the operation behind the guard was applied"
+        "the operation behind a passed guard must be applied"
     );
 }
 
@@ -46,7 +46,7 @@ async fn refuses(cx: &Context, session: &dyn Session, guard: Guard) {
     session.refuse(behind(cx, guard)).await;
     assert!(
         session.read(&cx.key("witness", "w")).await.is_none(),
-        "nothing is applied behind a failed guard"
+        "the operation behind a failed guard must not be applied"
     );
 }
 
@@ -107,7 +107,7 @@ async fn unchanged_admits_the_state_that_an_update_returned(cx: Context) {
     let stamp = session.put(&cx.key("c", "a"), "").await;
     let updated = update(&*other, &stamp).await;
     let read = session.read(&cx.key("c", "a")).await.unwrap();
-    assert_eq!(*read.stamp(), updated, "a read and a commit give the same stamp");
+    assert_eq!(*read.stamp(), updated, "a read and a commit must return the same stamp");
     admits(&cx, &*session, Guard::Unchanged(updated)).await;
 }
 
@@ -193,7 +193,7 @@ async fn an_update_refuses_a_deleted_entry(cx: Context) {
     let stamp = session.put(&cx.key("c", "a"), "").await;
     delete(&*other, &stamp).await;
     session.refuse(Txn::new().update(stamp, "late")).await;
-    assert!(session.read(&cx.key("c", "a")).await.is_none(), "an update creates nothing");
+    assert!(session.read(&cx.key("c", "a")).await.is_none(), "an update must not create the entry");
 }
 
 async fn a_deletion_survives_an_update_of_the_entry(cx: Context) {
@@ -226,11 +226,11 @@ async fn a_conflict_names_a_key_whose_guard_failed(cx: Context) {
         let failed = match &guard {
             Guard::Absent(key) | Guard::Present(key) => key.clone(),
             Guard::Unchanged(stamp) | Guard::Held(stamp) => stamp.key().clone(),
-            other => panic!("a guard that the case does not know: {other:?}"),
+            other => panic!("the case does not know this guard: {other:?}"),
         };
         let others = Txn::new().held(kept.clone()).absent(cx.key("c", "never"));
         let conflict = session.refuse(others.guard(guard)).await;
-        assert_eq!(conflict.keys, [failed], "only this guard was not satisfied");
+        assert_eq!(conflict.keys, [failed], "the conflict must name only the failed guard");
     }
 }
 
@@ -246,6 +246,6 @@ async fn a_conflict_names_the_key_of_an_operation(cx: Context) {
         (Txn::new().delete(gone.clone()), "gone"),
     ] {
         let conflict = session.refuse(txn.held(kept.clone())).await;
-        assert_eq!(conflict.keys, [cx.key("c", failed)], "only this operation could not be applied");
+        assert_eq!(conflict.keys, [cx.key("c", failed)], "the conflict must name only the failed operation");
     }
 }

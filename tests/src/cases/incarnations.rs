@@ -1,4 +1,4 @@
-//! Re-created entries are not what they were: a stamp of an earlier incarnation satisfies nothing.
+//! A re-created entry is a new incarnation. A stamp of an earlier incarnation satisfies no guard.
 
 use ha_core::spi::{Guard, Key, Naming, Session, Stamp, Txn};
 
@@ -15,25 +15,25 @@ crate::case::cases! {
     an_entry_deleted_and_created_in_turn_by_two_sessions_is_never_deleted_twice { guarantee: "G5" }
 }
 
-/// An entry with the same key and value as one before it that was deleted; the stamps of both.
+/// Creates an entry, deletes it, and creates it again with the same value. Returns both stamps.
 ///
-/// Both were created with the same number of updates, so that counting them does not tell them apart.
+/// Neither incarnation is updated, so a backend cannot tell them apart by counting updates.
 async fn re_created(session: &dyn Session, key: &Key) -> (Stamp, Stamp) {
     let old = session.put(key, "same").await;
     session.apply(Txn::new().delete(old.clone())).await;
     let new = session.put(key, "same").await;
-    assert_ne!(old, new, "two incarnations have different stamps");
+    assert_ne!(old, new, "two incarnations must have different stamps");
     (old, new)
 }
 
-/// Runs `txn`, which carries a stale stamp, and checks that the entry did not suffer.
+/// Commits `txn` with a stale stamp, and checks that it is refused and changes nothing.
 async fn stale(cx: &Context, txn: impl FnOnce(Stamp) -> Txn) {
     let session = cx.session().await;
     let key = cx.key("c", "a");
     let (old, new) = re_created(&*session, &key).await;
     let conflict = session.refuse(txn(old)).await;
     assert_eq!(conflict.keys.as_slice(), std::slice::from_ref(&key));
-    assert_eq!(*session.read(&key).await.unwrap().stamp(), new, "the new incarnation is untouched");
+    assert_eq!(*session.read(&key).await.unwrap().stamp(), new, "the new incarnation must not change");
 }
 
 async fn an_update_refuses_the_stamp_of_an_earlier_incarnation(cx: Context) {
@@ -58,7 +58,7 @@ async fn a_name_that_changes_its_owner_is_another_incarnation(cx: Context) {
     let old = first.own(&key, "same").await;
     first.close().await.unwrap();
     let new = second.own(&key, "same").await;
-    assert!(new.created() > old.created(), "a later holder has a larger token");
+    assert!(new.created() > old.created(), "a later holder must have a larger token");
     let third = cx.session().await;
     for guard in [Guard::Held(old.clone()), Guard::Unchanged(old.clone())] {
         third.refuse(Txn::new().guard(guard)).await;

@@ -1,4 +1,4 @@
-//! Seeing what there is, and who holds it.
+//! `inspect` shows what exists and who holds it. Also fences as text, and following a document.
 
 use std::time::{Duration, SystemTime};
 
@@ -238,7 +238,7 @@ async fn a_followed_document_yields_values_and_no_outage(cx: Context) {
     assert_ne!(entries.create("d", "rubbish").await.unwrap(), Written::Conflict);
     refused(values.next().await.unwrap(), ErrorKind::Corrupt);
     assert_eq!(b.steer().end_dead_node("a", &session_of(&cx, "a").await).await.unwrap(), Answer::Done);
-    cx.not_within("a new session is no change", cx.ttl(), values.next()).await;
+    cx.not_within("the next value after a mere change of session", cx.ttl(), values.next()).await;
     assert_ne!(
         entries.update(entries.get("d").await.unwrap().unwrap().stamp(), "7").await.unwrap(),
         Written::Conflict

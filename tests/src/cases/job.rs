@@ -1,4 +1,4 @@
-//! Jobs that run once for each time of a schedule.
+//! A job runs once for each time of its schedule, on one of the nodes.
 
 use std::time::Duration;
 
@@ -86,16 +86,16 @@ async fn last_run(node: &Coordinator) -> LastRun {
     node.inspect().job("j").await.unwrap().found.unwrap().last_run.unwrap()
 }
 
-/// Lets the node have the job for a while, in which it must begin no run.
+/// Lets the node hold the job for half a ttl, in which it must not begin a run.
 async fn waits(cx: &Context, node: &Coordinator, interval: Duration) {
     let has_looked = async {
         let holder = async || node.inspect().job("j").await.unwrap().found.and_then(|job| job.holder);
-        cx.until("it has the job", 20, async || holder().await.is_some()).await;
+        cx.until("the node holds the job", 20, async || holder().await.is_some()).await;
         tokio::time::sleep(cx.ttl() / 2).await;
     };
     let job = job(node, interval);
     tokio::select! {
-        run = job.next() => panic!("a run for {}", run.unwrap().due()),
+        run = job.next() => panic!("an unexpected run began for {}", run.unwrap().due()),
         () = has_looked => {}
     }
 }
@@ -106,9 +106,9 @@ async fn an_edited_schedule_makes_up_only_for_its_own_times(cx: Context) {
     job(&node, DAY).next().await.unwrap().finish().await.unwrap();
     clock.advance(HOUR * 15);
     waits(&cx, &node, HOUR * 12).await;
-    // Midnight passes while no node waits, and now the new schedule is in force.
+    // Midnight passes while no node waits. By then the new schedule is in force.
     clock.advance(HOUR * 12);
-    let run = cx.within("it is made up for", 20, job(&node, HOUR * 12).next()).await.unwrap();
+    let run = cx.within("the missed run begins", 20, job(&node, HOUR * 12).next()).await.unwrap();
     assert_eq!(run.due().as_millis(), midnight + DAY.as_secs() * 1_000);
 }
 
@@ -125,7 +125,7 @@ async fn a_record_of_an_earlier_release_tells_its_schedule_by_its_time(cx: Conte
     waits(&cx, &node, HOUR * 12).await;
     let hourly = node.job("hourly", Schedule::every(HOUR).unwrap()).unwrap();
     assert_eq!(
-        cx.within("it is made up for", 20, hourly.next()).await.unwrap().previous().unwrap().node,
+        cx.within("the missed run begins", 20, hourly.next()).await.unwrap().previous().unwrap().node,
         "old"
     );
 }
@@ -135,7 +135,7 @@ async fn a_drain_waits_for_a_run(cx: Context) {
     let run = job(&node, AGES).next().await.unwrap();
     let answer = operator.steer().timeout(cx.ttl()).drain("node").await.unwrap();
     assert!(matches!(answer, Answer::Unknown(_)), "{answer}");
-    cx.until("it knows", 20, async || node.health().drained).await;
+    cx.until("the node knows of the drain", 20, async || node.health().drained).await;
     assert!(run.is_valid());
     run.finish().await.unwrap();
     assert_eq!(operator.steer().drain("node").await.unwrap(), Answer::Done);
@@ -170,7 +170,7 @@ async fn a_shutdown_cuts_a_run_short_before_its_deadline(cx: Context) {
     let (job, (begun, mut has_begun)) = (job(&node, AGES), mpsc::unbounded_channel());
     let running = job.run(|run| {
         begun.send(()).unwrap();
-        // Work that stops because its grant is lost has not finished.
+        // Work that stops because its grant is lost does not count as finished.
         let grant = run.grant();
         async move { grant.cancellation().cancelled().await }
     });

@@ -1,4 +1,5 @@
-//! Running as leader: work that ends before leadership does, transfers, loss and return.
+//! Working as the leader: `run` ends the work before the term, transfers go to a named node, and a
+//! lost leader stands again.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -44,10 +45,10 @@ async fn work_runs_while_it_leads_and_its_output_comes_back(cx: Context) {
     });
     let token = cx.within("the work ends", 20, work).await.unwrap();
     assert!(token.as_u64() > 0);
-    assert_eq!(leader_entry(&*judge, "timers").await, None, "it has resigned");
+    assert_eq!(leader_entry(&*judge, "timers").await, None, "the node must have resigned");
 }
 
-/// Work that must not overlap, and that takes its time to end.
+/// Work that records overlaps, and that is slow to stop.
 #[derive(Debug, Default)]
 struct Work {
     running: AtomicU32,
@@ -95,10 +96,11 @@ async fn work_is_dropped_before_the_next_leader_is_elected(cx: Context) {
         nodes.push(node);
         tasks.spawn(async move { election.run(|grant| Arc::clone(&work).run(grant)).await });
     }
-    cx.until("all stand", 20, async || candidates(&*judge, "timers").await.len() == 3).await;
+    cx.until("all candidates stand", 20, async || candidates(&*judge, "timers").await.len() == 3).await;
     for round in 1..10 {
         cx.until("work has begun", 20, async || work.begun() >= round).await;
-        // Only the leader can hand over, and only to a candidate: whoever led before may not stand again yet.
+        // Only the leader can hand over, and only to a candidate. The previous leader may not stand
+        // again yet, so the case retries.
         let hand_over = async || {
             for (at, node) in nodes.iter().enumerate() {
                 let next = format!("node-{}", (at + 1) % 3);
@@ -108,10 +110,10 @@ async fn work_is_dropped_before_the_next_leader_is_elected(cx: Context) {
             }
             false
         };
-        cx.until("it is handed over", 20, hand_over).await;
+        cx.until("leadership is handed over", 20, hand_over).await;
     }
     cx.until("work has begun", 20, async || work.begun() >= 10).await;
-    assert!(!work.overlapped.load(Ordering::SeqCst), "one works at a time, with growing terms");
+    assert!(!work.overlapped.load(Ordering::SeqCst), "work must not overlap, and terms must grow");
     tasks.shutdown().await;
 }
 
@@ -127,11 +129,11 @@ async fn work_begins_again_with_a_larger_term_after_a_loss(cx: Context) {
         judge.end(&owner).await.unwrap();
     }
     cx.until("work has begun once more", 20, async || work.begun() == 4).await;
-    assert!(!work.overlapped.load(Ordering::SeqCst), "one works at a time, with growing terms");
+    assert!(!work.overlapped.load(Ordering::SeqCst), "work must not overlap, and terms must grow");
     running.abort();
 }
 
-/// Work of `node` that runs in the background, once it does.
+/// Starts work as the leader in a task, and waits until it has begun.
 async fn runs(cx: &Context, node: &ha_core::Coordinator) -> (Arc<Work>, Running) {
     let work = Arc::new(Work::default());
     let (election, running) = (node.election("timers").unwrap(), Arc::clone(&work));
@@ -147,8 +149,8 @@ async fn dropping_the_run_resigns(cx: Context) {
     let (work, running) = runs(&cx, &first).await;
     running.abort();
     let leads =
-        cx.within("the other leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
-    assert_eq!(work.running(), 0, "the work ended before");
+        cx.within("the other node leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
+    assert_eq!(work.running(), 0, "the work must end before the next term");
     assert_eq!(*leads.predecessor(), Predecessor::Released { node: "first".into() });
 }
 
@@ -159,21 +161,21 @@ async fn a_panic_in_the_work_resigns(cx: Context) {
         let work = |_grant| async { panic!("the work fails") };
         election.run::<_, _>(work).await.map(|never: ()| never)
     });
-    let error = cx.within("the panic goes on", 20, running).await.unwrap_err();
+    let error = cx.within("the panic reaches the caller", 20, running).await.unwrap_err();
     assert!(error.is_panic());
     let leads =
-        cx.within("the other leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
+        cx.within("the other node leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
     assert!(leads.is_valid());
 }
 
 async fn a_shutdown_ends_the_work(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let (work, running) = runs(&cx, &first).await;
-    cx.within("the shutdown", 20, first.shutdown(Duration::from_secs(20))).await.unwrap();
-    assert_eq!(work.running(), 0, "the work ended before the shutdown did");
+    cx.within("the shutdown returns", 20, first.shutdown(Duration::from_secs(20))).await.unwrap();
+    assert_eq!(work.running(), 0, "the work must end before the shutdown returns");
     refused(cx.within("the run ends", 20, running).await.unwrap(), ErrorKind::Closed);
     let leads =
-        cx.within("the other leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
+        cx.within("the other node leads", 20, second.election("timers").unwrap().campaign()).await.unwrap();
     assert_eq!(*leads.predecessor(), Predecessor::Released { node: "first".into() });
 }
 
@@ -181,37 +183,37 @@ async fn leadership_is_transferred_to_the_node_that_is_named(cx: Context) {
     let judge = cx.session().await;
     let (first, second, third) = (cx.node("first").await, cx.node("second").await, cx.node("third").await);
     for election in TRIES {
-        let leading = cx.within("leadership", 20, campaign_in(&first, election, 9)).await.unwrap();
+        let leading = cx.within("the node is elected", 20, campaign_in(&first, election, 9)).await.unwrap();
         let mut waiting = [campaign_in(&second, election, 5), campaign_in(&third, election, 1)];
-        cx.until("both stand", 20, async || candidates(&*judge, election).await.len() == 3).await;
+        cx.until("both candidates stand", 20, async || candidates(&*judge, election).await.len() == 3).await;
         let since = Stopwatch::start();
-        cx.within("the transfer", 20, leading.transfer_to("third")).await.unwrap();
+        cx.within("the transfer returns", 20, leading.transfer_to("third")).await.unwrap();
         let Some(leads) = best_leads(&cx, &mut waiting, 1, since).await else { continue };
         assert_eq!(*leads.predecessor(), Predecessor::Released { node: "first".into() });
         leads.resign().await.unwrap();
         let [better, _] = waiting;
-        assert!(cx.within("the next one leads", 20, better).await.unwrap().is_valid());
+        assert!(cx.within("the next node leads", 20, better).await.unwrap().is_valid());
         return;
     }
-    panic!("the store is always late");
+    panic!("the store was too slow in every try, so the case cannot judge it");
 }
 
 async fn a_transfer_to_nobody_changes_nothing(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
-    let mut leading = cx.within("leadership", 20, campaign(&first, 0)).await.unwrap();
+    let mut leading = cx.within("the node is elected", 20, campaign(&first, 0)).await.unwrap();
     let token = leading.token();
     // The second node is connected, but does not stand.
     for target in ["", "nobody", second.node()] {
-        let failed = cx.within("an answer", 20, leading.transfer_to(target)).await.unwrap_err();
+        let failed = cx.within("the call returns", 20, leading.transfer_to(target)).await.unwrap_err();
         assert_eq!(failed.error.kind(), ErrorKind::InvalidInput, "{target:?}: {failed}");
-        leading = failed.leadership.expect("nothing was done");
+        leading = failed.leadership.expect("a refused transfer must return the leadership");
         assert!(leading.is_valid() && leading.token() == token);
     }
     refused(second.election("timers").unwrap().transfer_to("first").await, ErrorKind::InvalidInput);
     assert!(leading.is_valid());
 }
 
-/// A candidate that never acts, of a session that the case has in its hands.
+/// Stores a candidate that never acts. The case controls its session.
 async fn silent_candidate(cx: &Context, node: &'static str) -> (Arc<dyn Session>, ha_core::spi::Stamp) {
     let session = cx.session().await;
     let collection = Collection::parse(&["election", "timers", "candidates"]).unwrap();
@@ -223,23 +225,23 @@ async fn silent_candidate(cx: &Context, node: &'static str) -> (Arc<dyn Session>
 
 async fn a_transfer_to_a_node_that_does_nothing_blocks_nobody(cx: Context) {
     let (first, third) = (cx.node("first").await, cx.node("third").await);
-    let leading = cx.within("leadership", 20, campaign(&first, 0)).await.unwrap();
+    let leading = cx.within("the node is elected", 20, campaign(&first, 0)).await.unwrap();
     let _silent = silent_candidate(&cx, "silent").await;
     let waiting = campaign(&third, 0);
-    cx.within("the transfer", 20, leading.transfer_to("silent")).await.unwrap();
-    assert!(cx.within("somebody leads", 20, waiting).await.unwrap().is_valid());
+    cx.within("the transfer returns", 20, leading.transfer_to("silent")).await.unwrap();
+    assert!(cx.within("a candidate leads", 20, waiting).await.unwrap().is_valid());
 }
 
 async fn a_transfer_to_a_node_that_withdraws_blocks_nobody(cx: Context) {
     let (first, third) = (cx.node("first").await, cx.node("third").await);
-    let leading = cx.within("leadership", 20, campaign(&first, 0)).await.unwrap();
+    let leading = cx.within("the node is elected", 20, campaign(&first, 0)).await.unwrap();
     let (session, stamp) = silent_candidate(&cx, "fickle").await;
-    cx.within("the transfer", 20, leading.transfer_to("fickle")).await.unwrap();
+    cx.within("the transfer returns", 20, leading.transfer_to("fickle")).await.unwrap();
     session.apply(Txn::new().delete(stamp)).await;
-    // Neither one who comes now nor one who comes later waits for it.
-    let leads = cx.within("somebody leads", 20, campaign(&third, 0)).await.unwrap();
+    // Neither the next campaign nor a later one waits for the withdrawn candidate.
+    let leads = cx.within("a candidate leads", 20, campaign(&third, 0)).await.unwrap();
     leads.resign().await.unwrap();
-    assert!(cx.within("somebody leads", 20, campaign(&first, 0)).await.unwrap().is_valid());
+    assert!(cx.within("a candidate leads", 20, campaign(&first, 0)).await.unwrap().is_valid());
 }
 
 async fn a_planned_hand_over_takes_three_requests_at_most(cx: Context) {
@@ -248,50 +250,50 @@ async fn a_planned_hand_over_takes_three_requests_at_most(cx: Context) {
     let first = cx.builder_on(backend, "first").connect().await.unwrap();
     let (backend, to) = Counting::wrap(cx.connect_as("second"));
     let second = cx.builder_on(backend, "second").connect().await.unwrap();
-    let leading = cx.within("leadership", 20, campaign(&first, 0)).await.unwrap();
+    let leading = cx.within("the node is elected", 20, campaign(&first, 0)).await.unwrap();
     let next = campaign(&second, 0);
-    cx.until("the next one stands", 20, async || candidates(&*judge, "timers").await.len() == 2).await;
+    cx.until("the next candidate stands", 20, async || candidates(&*judge, "timers").await.len() == 2).await;
     let requests = || from.commits() + from.listings() + to.commits() + to.listings();
-    let settled = cx.settled("both are quiet", requests).await;
+    let settled = cx.settled("both nodes are idle", requests).await;
     leading.resign().await.unwrap();
-    let leads = cx.within("the next one leads", 20, next).await.unwrap();
-    assert!(requests() - settled <= 3, "{} requests", requests() - settled);
+    let leads = cx.within("the next node leads", 20, next).await.unwrap();
+    assert!(requests() - settled <= 3, "the hand-over took {} requests", requests() - settled);
     assert!(leads.is_valid());
 }
 
 async fn a_leader_whose_record_is_deleted_learns_it(cx: Context) {
     let (judge, first, second) = (cx.session().await, cx.node("first").await, cx.node("second").await);
-    let leading = cx.within("leadership", 20, campaign(&first, 0)).await.unwrap();
+    let leading = cx.within("the node is elected", 20, campaign(&first, 0)).await.unwrap();
     let record = leader_entry(&*judge, "timers").await.unwrap();
     judge.apply(Txn::new().delete(record.stamp().clone())).await;
-    let reason = cx.within("the leader learns it", 20, leading.lost()).await;
+    let reason = cx.within("the loss is reported", 20, leading.lost()).await;
     assert_eq!(reason, LossReason::Removed);
     let token = leading.token();
     drop(leading);
-    let leads = cx.within("somebody leads", 20, campaign(&second, 0)).await.unwrap();
+    let leads = cx.within("a candidate leads", 20, campaign(&second, 0)).await.unwrap();
     assert!(leads.token() > token);
 }
 
 async fn a_leader_whose_session_is_ended_learns_it(cx: Context) {
     let (judge, first, second) = (cx.session().await, cx.mortal_node("first").await, cx.node("second").await);
-    let leading = cx.within("leadership", 20, campaign(&first, 0)).await.unwrap();
+    let leading = cx.within("the node is elected", 20, campaign(&first, 0)).await.unwrap();
     let waiting = campaign(&second, 0);
     let owner = leader_entry(&*judge, "timers").await.unwrap().owner().cloned().unwrap();
     judge.end(&owner).await.unwrap();
-    let reason = cx.within("the leader learns it", 20, leading.lost()).await;
+    let reason = cx.within("the loss is reported", 20, leading.lost()).await;
     assert_eq!(reason, LossReason::SessionLost);
-    let leads = cx.within("the other leads", 20, waiting).await.unwrap();
+    let leads = cx.within("the other node leads", 20, waiting).await.unwrap();
     assert_eq!(*leads.predecessor(), Predecessor::Vanished { node: "first".into() });
     assert!(leads.token() > leading.token());
 }
 
 async fn a_lost_leader_does_not_take_its_old_record_for_a_new_one(cx: Context) {
     let (judge, node) = (cx.session().await, cx.mortal_node("node").await);
-    let mut last = cx.within("leadership", 20, campaign(&node, 0)).await.unwrap();
+    let mut last = cx.within("the node is elected", 20, campaign(&node, 0)).await.unwrap();
     for _ in 0..5 {
         let record = leader_entry(&*judge, "timers").await.unwrap();
         judge.end(record.owner().unwrap()).await.unwrap();
-        let next = cx.within("leadership again", 20, campaign(&node, 0)).await.unwrap();
+        let next = cx.within("the node is elected again", 20, campaign(&node, 0)).await.unwrap();
         assert!(next.token() > last.token() && next.is_valid() && !last.is_valid());
         last = next;
     }

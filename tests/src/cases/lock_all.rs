@@ -1,4 +1,4 @@
-//! Several mutexes at once: all or none, and nobody waits in a circle.
+//! `lock_all` takes several mutexes, all or none, and never deadlocks.
 
 use std::sync::Arc;
 
@@ -54,7 +54,7 @@ async fn callers_with_overlapping_names_never_wait_in_a_circle(cx: Context) {
             }
         });
     }
-    cx.within("everybody had them", 100, tasks.join_all()).await;
+    cx.within("all tasks have had their locks", 100, tasks.join_all()).await;
     assert!(protected.iter().all(|used| used.uses() == 60));
 }
 
@@ -66,10 +66,10 @@ async fn one_that_is_held_keeps_all_of_them(cx: Context) {
     let waiting = tokio::spawn(async move { lock.acquire().await.unwrap() });
     queued(&cx, &*judge, "b", 2).await;
     assert!(!waiting.is_finished());
-    // It takes them by name, so the ones behind are left to others.
+    // The call takes the locks in the order of their names, so "c" is still free.
     assert!(first.mutex("c").unwrap().try_acquire().await.unwrap().is_some());
     held.release().await.unwrap();
-    let all = cx.within("all of them", 20, waiting).await.unwrap();
+    let all = cx.within("all locks are acquired", 20, waiting).await.unwrap();
     assert_eq!(all.grants().map(ha_core::Grant::name).collect::<Vec<_>>(), ["a", "b", "c"]);
     assert!(
         all.is_valid() && all.grant("b").is_some_and(ha_core::Grant::is_valid) && all.grant("d").is_none()
@@ -80,38 +80,41 @@ async fn all_of_them_keep_others_out(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let all = first.lock_all(["a", "b"]).unwrap().acquire().await.unwrap();
     for name in ["a", "b"] {
-        assert!(second.mutex(name).unwrap().try_acquire().await.unwrap().is_none(), "{name} is held");
+        assert!(second.mutex(name).unwrap().try_acquire().await.unwrap().is_none(), "{name} must be held");
     }
     all.release().await.unwrap();
     for name in ["a", "b"] {
-        assert!(second.mutex(name).unwrap().try_acquire().await.unwrap().is_some(), "{name} is free");
+        assert!(second.mutex(name).unwrap().try_acquire().await.unwrap().is_some(), "{name} must be free");
     }
-    let again = cx.within("again", 20, first.lock_all(["b", "a"]).unwrap().acquire()).await.unwrap();
+    let again = cx
+        .within("all locks are acquired again", 20, first.lock_all(["b", "a"]).unwrap().acquire())
+        .await
+        .unwrap();
     drop(again);
-    drop(cx.within("dropped, they are free soon", 20, second.mutex("b").unwrap().acquire()).await.unwrap());
+    drop(cx.within("the dropped locks are free", 20, second.mutex("b").unwrap().acquire()).await.unwrap());
 }
 
 async fn a_timeout_for_one_releases_the_others(cx: Context) {
     let (first, second, judge) = (cx.node("first").await, cx.node("second").await, cx.session().await);
     let held = first.mutex("b").unwrap().acquire().await.unwrap();
     let lock = second.lock_all(["a", "b", "c"]).unwrap();
-    let late = cx.within("the timeout", 20, lock.acquire_timeout(cx.ttl() / 4)).await;
+    let late = cx.within("the call times out", 20, lock.acquire_timeout(cx.ttl() / 4)).await;
     let error = refused(late, ErrorKind::Timeout);
-    assert!(error.to_string().contains("lock/b"), "it says which one it waited for: {error}");
+    assert!(error.to_string().contains("lock/b"), "the error must name the lock that was held: {error}");
     queued(&cx, &*judge, "a", 0).await;
     queued(&cx, &*judge, "b", 1).await;
     held.release().await.unwrap();
-    drop(cx.within("all are free", 20, lock.acquire_timeout(cx.ttl() * 10)).await.unwrap());
+    drop(cx.within("all locks are free", 20, lock.acquire_timeout(cx.ttl() * 10)).await.unwrap());
 }
 
 async fn a_try_takes_all_or_none(cx: Context) {
     let (first, second, judge) = (cx.node("first").await, cx.node("second").await, cx.session().await);
     let lock = second.lock_all(["a", "b"]).unwrap();
     let held = first.mutex("b").unwrap().acquire().await.unwrap();
-    assert!(cx.within("an answer at once", 5, lock.try_acquire()).await.unwrap().is_none());
+    assert!(cx.within("the try returns without waiting", 5, lock.try_acquire()).await.unwrap().is_none());
     queued(&cx, &*judge, "a", 0).await;
     held.release().await.unwrap();
-    let all = lock.try_acquire().await.unwrap().expect("all are free");
+    let all = lock.try_acquire().await.unwrap().expect("all locks must be free");
     assert!(all.is_valid());
     assert!(first.lock_all(["a", "z"]).unwrap().try_acquire().await.unwrap().is_none());
 }
@@ -119,7 +122,7 @@ async fn a_try_takes_all_or_none(cx: Context) {
 async fn assert_free(cx: &Context, nodes: [&Coordinator; 2], polls: usize) {
     for node in nodes {
         let lock = node.lock_all(["a", "b"]).unwrap();
-        let all = cx.within("all are free", 10, lock.acquire()).await.unwrap();
+        let all = cx.within("all locks are free", 10, lock.acquire()).await.unwrap();
         assert!(all.is_valid(), "after {polls} polls");
         all.release().await.unwrap();
     }
@@ -137,10 +140,10 @@ async fn a_call_for_several_dropped_at_any_point_leaves_no_ghost(cx: Context) {
         drop(all.map(Result::unwrap));
         assert_free(&cx, [&quick, &slow], polls).await;
         for name in ["a", "b"] {
-            cx.until("nobody is left", 10, async || places(&*judge, name).await.is_empty()).await;
+            cx.until("the queue is empty", 10, async || places(&*judge, name).await.is_empty()).await;
         }
     }
-    assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} acquired before they were dropped");
+    assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} calls finished before the drop");
 }
 
 async fn names_that_make_no_sense_are_refused_and_twice_counts_once(cx: Context) {
@@ -150,16 +153,17 @@ async fn names_that_make_no_sense_are_refused_and_twice_counts_once(cx: Context)
     let many: Vec<String> = (0..=LockAll::MAX_NAMES).map(|at| format!("lock-{at:03}")).collect();
     refused(node.lock_all(many.iter().map(String::as_str)), ErrorKind::InvalidInput);
     let most = node.lock_all(many.iter().skip(1).map(String::as_str)).unwrap();
-    let all = cx.within("as many as there may be", 20, most.acquire()).await.unwrap();
+    let all = cx.within("`MAX_NAMES` locks are acquired", 20, most.acquire()).await.unwrap();
     assert_eq!(all.grants().count(), LockAll::MAX_NAMES);
     let twice = node.lock_all(["a", "b", "a"]).unwrap();
-    let all = cx.within("it does not wait for itself", 20, twice.acquire()).await.unwrap();
+    let all = cx.within("a repeated name is acquired once", 20, twice.acquire()).await.unwrap();
     assert_eq!(all.grants().count(), 2);
 }
 
-/// The store forgets the last of three.
+/// The rollback loses the queue entry of the last of three locks.
 async fn one_that_is_lost_loses_all(cx: Context) {
-    // The other one learns as soon that its place is there again.
+    // Both nodes have the short ttl, so the other one notices its restored queue entry just as
+    // soon.
     let (node, other, judge) =
         (cx.mortal_node("node").await, cx.mortal_node("other").await, cx.session().await);
     let held = other.mutex("b").unwrap().acquire().await.unwrap();
@@ -171,14 +175,14 @@ async fn one_that_is_lost_loses_all(cx: Context) {
     queued(&cx, &*judge, "b", 2).await;
     cx.inject(Fault::Record).await;
     held.release().await.unwrap();
-    let all = cx.within("all of them", 20, waiting).await.unwrap();
+    let all = cx.within("all locks are acquired", 20, waiting).await.unwrap();
     let grants: Vec<_> = all.grants().cloned().collect();
     cx.inject(Fault::Forget(cx.ttl())).await;
-    assert_eq!(cx.within("it is lost", 10, all.lost()).await, LossReason::Forgotten);
-    cx.until("all of them are", 5, async || grants.iter().all(|grant| !grant.is_valid())).await;
+    assert_eq!(cx.within("the loss is reported", 10, all.lost()).await, LossReason::Forgotten);
+    cx.until("all grants are lost", 5, async || grants.iter().all(|grant| !grant.is_valid())).await;
     assert!(!all.is_valid());
     drop(all);
-    assert!(cx.within("all of them again", 20, lock.acquire()).await.unwrap().is_valid());
+    assert!(cx.within("all locks are acquired again", 20, lock.acquire()).await.unwrap().is_valid());
 }
 
 async fn a_session_that_is_lost_on_the_way_begins_anew(cx: Context) {
@@ -190,10 +194,10 @@ async fn a_session_that_is_lost_on_the_way_begins_anew(cx: Context) {
     let old = places(&*judge, "a").await.remove(0).created();
     judge.end(&holder_session(&*judge, "a").await).await.unwrap();
     let again = async || places(&*judge, "a").await.first().is_some_and(|place| place.created() > old);
-    cx.until("it has the first one again", 20, again).await;
+    cx.until("the first lock is acquired again", 20, again).await;
     queued(&cx, &*judge, "b", 2).await;
     held.release().await.unwrap();
-    let all = cx.within("both", 20, waiting).await.unwrap();
+    let all = cx.within("both locks are acquired", 20, waiting).await.unwrap();
     assert!(all.is_valid());
     assert!(all.grant("a").is_some_and(|grant| grant.token().as_u64() > old.as_u64()));
 }
@@ -203,7 +207,7 @@ async fn the_fence_of_several_asks_for_all_of_them(cx: Context) {
     let all = node.lock_all(["a", "b"]).unwrap().acquire().await.unwrap();
     let write = |entry: &str| Txn::new().create_persistent(cx.key("c", entry), "", Naming::Reusable);
     assert!(judge.commit(all.fence(write("in time"))).await.unwrap().committed().is_some());
-    // An administrator deletes one of them.
+    // An administrator deletes one of the two queue entries.
     let place = places(&*judge, "b").await.remove(0);
     judge.apply(Txn::new().delete(place.stamp().clone())).await;
     assert!(judge.commit(all.fence(write("late"))).await.unwrap().committed().is_none());

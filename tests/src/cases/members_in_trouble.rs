@@ -1,4 +1,4 @@
-//! Groups when nodes die, pause, are cut off or give up, and when the store forgets.
+//! Groups when nodes die, pause, are cut off or drop a call, and when the store rolls back.
 
 use ha_core::group::{Change, Membership, Profile, View};
 use ha_core::spi::{Collection, Session};
@@ -53,20 +53,20 @@ async fn a_dead_member_is_out_of_every_view_within_its_ttl_and_not_before(cx: Co
             until_members(&cx, &group(node), &["other"]).await;
         }
         let (latest, passed) = (granted + doomed.capabilities().expiry_slack + cx.margin(), dead.elapsed());
-        assert!(passed <= latest, "it was there for {passed:?} after its death, {latest:?} are right");
-        // Its latest renewal was sent a third of the validity ago at most, when it lived.
-        assert!(passed >= granted / 2, "it was gone after {passed:?}, with a ttl of {granted:?}");
+        assert!(passed <= latest, "the member stayed for {passed:?}, but the limit is {latest:?}");
+        // The member sent its last renewal at most a third of the validity before it died.
+        assert!(passed >= granted / 2, "the member was gone after {passed:?}, with a ttl of {granted:?}");
     }
 }
 
-/// Told to whoever follows the group: nobody left.
+/// Follows the changes of a group for ever, and fails if a member leaves or restarts.
 async fn assert_nobody_leaves(changes: &mut ha_core::group::Changes) {
     loop {
         match changes.next().await {
-            Some(Change::Left(member)) => panic!("{member:?} is said to have left"),
-            Some(Change::Restarted { member, .. }) => panic!("{member:?} is said to have come again"),
+            Some(Change::Left(member)) => panic!("{member:?} is reported to have left"),
+            Some(Change::Restarted { member, .. }) => panic!("{member:?} is reported to have restarted"),
             Some(_) => {}
-            None => panic!("the changes end"),
+            None => panic!("the changes ended early"),
         }
     }
 }
@@ -97,11 +97,11 @@ async fn a_member_that_renews_stays_for_many_ttl(cx: Context) {
     let membership = join(&member).await;
     until_members(&cx, &group(&watching), &["member"]).await;
     let (before, mut changes) = (membership.incarnation(), group(&watching).changes());
-    cx.not_within("a loss", cx.ttl() * 8, assert_nobody_leaves(&mut changes)).await;
+    cx.not_within("the wait for a member to leave", cx.ttl() * 8, assert_nobody_leaves(&mut changes)).await;
     assert_eq!(membership.incarnation(), before);
 }
 
-/// The session of the member.
+/// The session of the youngest member.
 async fn owner(judge: &dyn Session) -> ha_core::spi::SessionId {
     entries(judge).await.pop().and_then(|entry| entry.owner().cloned()).unwrap()
 }
@@ -115,7 +115,7 @@ async fn a_member_whose_session_was_ended_joins_again(cx: Context) {
         judge.end(&owner(&*judge).await).await.unwrap();
         let again =
             |view: &View| view.get("member").is_some_and(|m| Some(m.incarnation) > before && m.weight == 6);
-        cx.within("it is there again", 20, group(&watching).wait_until(again)).await.unwrap();
+        cx.within("the view shows the member again", 20, group(&watching).wait_until(again)).await.unwrap();
         let told = async {
             let (mut left, mut joined) = (None, None);
             while joined.is_none() {
@@ -127,7 +127,7 @@ async fn a_member_whose_session_was_ended_joins_again(cx: Context) {
             }
             (left, joined)
         };
-        let (left, joined) = cx.within("its events", 20, told).await;
+        let (left, joined) = cx.within("the member reports its return", 20, told).await;
         assert_eq!(left, before.map(|before| (LossReason::SessionLost, before)));
         assert_eq!(joined, membership.incarnation());
     }
@@ -142,9 +142,9 @@ async fn a_member_that_was_cut_off_joins_again_with_what_it_said_meanwhile(cx: C
     assert_eq!(membership.incarnation(), None);
     let saying = membership.update(|profile| profile.weight(8));
     let mut saying = Box::pin(saying);
-    cx.not_within("an update", cx.ttl(), &mut saying).await;
+    cx.not_within("an update while the node is cut off", cx.ttl(), &mut saying).await;
     cx.inject(Fault::Heal(name("member"))).await;
-    cx.within("the update", 20, saying).await.unwrap();
+    cx.within("the update returns", 20, saying).await.unwrap();
     let view = until_members(&cx, &group(&watching), &["member"]).await;
     assert_eq!(view.get("member").unwrap().weight, 8);
 }
@@ -158,12 +158,12 @@ async fn lost_requests_and_replies_lose_no_update(cx: Context) {
         CommitFault::Delay(cx.ttl() / 30),
     ];
     cx.inject(Fault::Commits(name("member"), each.into_iter().cycle().take(60).collect())).await;
-    let membership = cx.within("it joins", 20, join(&member)).await;
+    let membership = cx.within("the node joins", 20, join(&member)).await;
     for weight in 1..=20 {
         let update = membership.update(|profile| profile.weight(weight));
-        cx.within("the update", 20, update).await.unwrap();
+        cx.within("the update returns", 20, update).await.unwrap();
         let written = |view: &View| view.get("member").is_some_and(|member| member.weight == weight);
-        cx.within("it is seen", 20, group(&watching).wait_until(written)).await.unwrap();
+        cx.within("the view shows the update", 20, group(&watching).wait_until(written)).await.unwrap();
     }
     membership.leave().await.unwrap();
     until_members(&cx, &group(&watching), &[]).await;
@@ -179,7 +179,7 @@ async fn a_gap_of_a_watch_is_told_as_the_whole_view(cx: Context) {
     cx.inject(Fault::InterruptWatches(name("watching"))).await;
     first.leave().await.unwrap();
     let _second = join(&nodes[1]).await;
-    // What is told before the gap is told one by one; after it comes everything.
+    // Changes before the gap arrive one by one. After the gap the whole view arrives.
     let told = async {
         loop {
             match changes.next().await.unwrap() {
@@ -190,7 +190,7 @@ async fn a_gap_of_a_watch_is_told_as_the_whole_view(cx: Context) {
             }
         }
     };
-    let view = cx.within("the whole view", 20, told).await;
+    let view = cx.within("the whole view arrives", 20, told).await;
     assert!(view.members().all(|member| ["a", "b"].contains(&member.node.as_str())));
     until_members(&cx, &group(&watching), &["b"]).await;
 }
@@ -200,8 +200,9 @@ async fn an_observer_that_is_cut_off_says_so_and_catches_up(cx: Context) {
     let (first, watched) = (join(&a).await, group(&watching));
     until_members(&cx, &watched, &["a"]).await;
     cx.inject(Fault::Cut(name("watching"))).await;
-    cx.until("it says that it cannot know", 20, async || !watched.view().await.unwrap().is_current()).await;
-    assert!(watched.view().await.unwrap().get("a").is_some(), "what it knew last");
+    cx.until("the view is marked as outdated", 20, async || !watched.view().await.unwrap().is_current())
+        .await;
+    assert!(watched.view().await.unwrap().get("a").is_some(), "the view must keep its last members");
     first.leave().await.unwrap();
     let _second = join(&b).await;
     cx.inject(Fault::Heal(name("watching"))).await;
@@ -217,11 +218,11 @@ async fn an_update_that_was_forgotten_is_written_again(cx: Context) {
     let before = membership.incarnation();
     cx.inject(Fault::Forget(cx.ttl())).await;
     let written = |view: &View| view.get("member").is_some_and(|member| member.weight == 5);
-    cx.until("the store has it again", 20, async || {
+    cx.until("the update is written again", 20, async || {
         group(&watching).view().await.is_ok_and(|view| written(&view) && view.is_current())
     })
     .await;
-    assert_eq!(membership.incarnation(), before, "the incarnation was not forgotten");
+    assert_eq!(membership.incarnation(), before, "the incarnation must survive the rollback");
 }
 
 async fn a_member_that_was_forgotten_joins_again_after_the_hold(cx: Context) {
@@ -232,31 +233,31 @@ async fn a_member_that_was_forgotten_joins_again_after_the_hold(cx: Context) {
     let forgotten = Stopwatch::start();
     cx.inject(Fault::Forget(cx.ttl() * 2)).await;
     let again = |view: &View| view.get("member").is_some_and(|member| Some(member.incarnation) > before);
-    cx.within("it is there again", 20, group(&watching).wait_until(again)).await.unwrap();
-    assert!(forgotten.elapsed() >= cx.ttl() * 2, "it joined again after {:?}", forgotten.elapsed());
-    // Others may hear of it before the member has its answer.
-    cx.until("the member knows it, too", 20, async || membership.incarnation() > before).await;
+    cx.within("the view shows the member again", 20, group(&watching).wait_until(again)).await.unwrap();
+    assert!(forgotten.elapsed() >= cx.ttl() * 2, "the member joined after only {:?}", forgotten.elapsed());
+    // Other nodes may see the entry before the member has the answer to its commit.
+    cx.until("the member knows its incarnation", 20, async || membership.incarnation() > before).await;
 }
 
 async fn a_membership_that_comes_back_is_given_up(cx: Context) {
     let (member, judge) = (cx.mortal_node("member").await, cx.session().await);
     let membership = join(&member).await;
     roll_back(&cx, &*judge, async { membership.leave().await.unwrap() }).await;
-    cx.until("it is given up", 5, async || entries(&*judge).await.is_empty()).await;
-    let again = cx.within("it can join", 20, join(&member)).await;
+    cx.until("the restored entry is deleted", 5, async || entries(&*judge).await.is_empty()).await;
+    let again = cx.within("the node can join", 20, join(&member)).await;
     assert!(again.incarnation().is_some());
 }
 
-/// The most polls after which a future is dropped. What it asked for takes fewer, yields included.
+/// How many poll counts a case tries. A call needs fewer polls than this, yields included.
 const POLLS: usize = 20;
 
-/// Nobody of the node is a member, and the node can be one.
+/// Checks that the node can join and leave, and that no entry of it remains.
 async fn assert_free(cx: &Context, node: &Coordinator, judge: &dyn Session, polls: usize) {
-    let membership = cx.within("it can join", 10, join(node)).await;
+    let membership = cx.within("the node can join", 10, join(node)).await;
     assert!(membership.incarnation().is_some(), "after {polls} polls");
     membership.leave().await.unwrap();
     let ids = Collection::parse(&["group", GROUP, "ids", node.node()]).unwrap();
-    cx.until("nothing is left", 10, async || {
+    cx.until("no entry of the member remains", 10, async || {
         entries(judge).await.is_empty() && judge.all(&ids).await.is_empty()
     })
     .await;
@@ -267,9 +268,9 @@ async fn slow(cx: &Context) -> Coordinator {
     cx.node("slow").await
 }
 
-/// Joins once the membership before, which was dropped, is gone.
+/// Joins, which waits until an earlier membership that was dropped is gone.
 async fn join_again(cx: &Context, node: &Coordinator) -> Membership {
-    cx.within("it joins", 10, join(node)).await
+    cx.within("the node joins", 10, join(node)).await
 }
 
 async fn a_join_dropped_at_any_point_leaves_no_ghost(cx: Context) {
@@ -281,7 +282,7 @@ async fn a_join_dropped_at_any_point_leaves_no_ghost(cx: Context) {
             usize::from(abandon_after(polls_of(polls, POLLS), group.join(Profile::new())).await.is_some());
         assert_free(&cx, &node, &*judge, polls).await;
     }
-    assert!((1..POLLS).contains(&joined), "{joined} of {POLLS} joined before they were dropped");
+    assert!((1..POLLS).contains(&joined), "{joined} of {POLLS} joins finished before the drop");
 }
 
 async fn an_update_dropped_at_any_point_is_made(cx: Context) {
@@ -291,7 +292,7 @@ async fn an_update_dropped_at_any_point_is_made(cx: Context) {
         let weight = u32::try_from(polls).unwrap() + 1;
         let _made = abandon_after(polls, membership.update(|profile| profile.weight(weight))).await;
         let written = |view: &View| view.get("slow").is_some_and(|member| member.weight == weight);
-        cx.within("it is made", 10, group(&watching).wait_until(written)).await.unwrap();
+        cx.within("the view shows the update", 10, group(&watching).wait_until(written)).await.unwrap();
     }
     drop(membership);
     assert_free(&cx, &node, &*judge, POLLS).await;

@@ -1,4 +1,4 @@
-//! Groups: who is here, what they say of themselves, and what operators say of them.
+//! Joining and leaving a group, and the profile that a member publishes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,12 +32,12 @@ crate::case::cases! {
 
 pub(super) const GROUP: &str = "api";
 
-/// The group of a node.
+/// The handle of the group on `node`.
 pub(super) fn group(node: &Coordinator) -> Group {
     node.group(GROUP).unwrap()
 }
 
-/// Joins as a plain member.
+/// Joins the group with an empty profile.
 pub(super) async fn join(node: &Coordinator) -> Membership {
     group(node).join(Profile::new()).await.unwrap()
 }
@@ -75,7 +75,12 @@ async fn a_member_is_in_every_view_with_what_it_says_of_itself(cx: Context) {
     membership.set_ready(true).await.unwrap();
     membership.set_state("serving").await.unwrap();
     let serving = |view: &View| view.available().any(|member| member.state == "serving");
-    assert!(cx.within("it serves", 20, group(&b).wait_until(serving)).await.unwrap().is_current());
+    assert!(
+        cx.within("the view shows the new state", 20, group(&b).wait_until(serving))
+            .await
+            .unwrap()
+            .is_current()
+    );
 }
 
 async fn a_member_that_left_is_in_no_view(cx: Context) {
@@ -85,7 +90,7 @@ async fn a_member_that_left_is_in_no_view(cx: Context) {
     leaving.leave().await.unwrap();
     assert_eq!(entries(&*judge).await.len(), 1);
     until_members(&cx, &group(&b), &["b"]).await;
-    let again = cx.within("it joins again", 20, join(&a)).await;
+    let again = cx.within("the node joins again", 20, join(&a)).await;
     assert!(again.incarnation().is_some());
     until_members(&cx, &group(&b), &["a", "b"]).await;
 }
@@ -95,7 +100,7 @@ async fn a_dropped_membership_is_left(cx: Context) {
     drop(join(&a).await);
     let _staying = join(&b).await;
     until_members(&cx, &group(&b), &["b"]).await;
-    let _again = cx.within("it joins again", 20, join(&a)).await;
+    let _again = cx.within("the node joins again", 20, join(&a)).await;
     until_members(&cx, &group(&b), &["a", "b"]).await;
 }
 
@@ -116,15 +121,15 @@ async fn groups_of_different_names_have_members_of_their_own(cx: Context) {
 async fn a_node_that_comes_again_is_a_larger_incarnation_and_told_as_restarted(cx: Context) {
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let mut changes = group(&b).changes();
-    let first = cx.within("the view", 20, changes.next()).await;
+    let first = cx.within("the first view arrives", 20, changes.next()).await;
     assert!(matches!(first, Some(Change::Resynced(view)) if view.is_empty()));
     let mut last = None;
     for round in 0..5 {
-        let membership = cx.within("it joins", 20, join(&a)).await;
+        let membership = cx.within("the node joins", 20, join(&a)).await;
         let incarnation = membership.incarnation().unwrap();
         assert!(Some(incarnation) > last, "round {round}");
         let member = loop {
-            match cx.within("it is told", 20, changes.next()).await.unwrap() {
+            match cx.within("the join is reported", 20, changes.next()).await.unwrap() {
                 Change::Joined(member) if last.is_none() => break member,
                 Change::Restarted { member, before } if Some(before) == last => break member,
                 Change::Left(_) => {}
@@ -141,10 +146,11 @@ async fn a_second_join_of_one_coordinator_is_refused(cx: Context) {
     let a = cx.node("a").await;
     let membership = join(&a).await;
     refused(group(&a).join(Profile::new()).await, ErrorKind::InvalidInput);
-    assert!(membership.incarnation().is_some(), "the first is not disturbed");
+    assert!(membership.incarnation().is_some(), "the first membership must stay");
 }
 
-/// The entry of an earlier life goes when the later one is there already, as when an expiry is late.
+/// The entry of an earlier incarnation vanishes after the next one has joined, as with a late
+/// expiry.
 async fn the_late_end_of_an_earlier_life_removes_nobody(cx: Context) {
     let (a, b, judge) = (cx.node("a").await, cx.node("b").await, cx.session().await);
     let first = join(&a).await;
@@ -154,13 +160,13 @@ async fn the_late_end_of_an_earlier_life_removes_nobody(cx: Context) {
         judge.apply(Txn::new().create_owned(ghost, old.value().clone(), ha_core::spi::Naming::Unique));
     let ghost = crate::verbs::only_stamp(created.await);
     first.leave().await.unwrap();
-    let second = cx.within("it joins again", 20, join(&a)).await;
+    let second = cx.within("the node joins again", 20, join(&a)).await;
     let seen = |view: &View| view.get("a").map(|member| member.incarnation) == second.incarnation();
-    cx.within("the later life is seen", 20, group(&b).wait_until(seen)).await.unwrap();
+    cx.within("the view shows the new incarnation", 20, group(&b).wait_until(seen)).await.unwrap();
     let mut changes = group(&b).changes();
     assert!(matches!(changes.next().await, Some(Change::Resynced(_))));
     judge.apply(Txn::new().delete(ghost)).await;
-    cx.not_within("a change", cx.ttl(), changes.next()).await;
+    cx.not_within("the next change of the group", cx.ttl(), changes.next()).await;
     assert!(seen(&group(&b).view().await.unwrap()));
 }
 
@@ -171,10 +177,10 @@ async fn the_latest_of_many_updates_stays(cx: Context) {
         membership.update(|profile| profile.weight(weight)).await.unwrap();
     }
     let last = |view: &View| view.get("a").is_some_and(|member| member.weight == 29);
-    let view = cx.within("the last one is seen", 20, group(&b).wait_until(last)).await.unwrap();
+    let view = cx.within("the view shows the last update", 20, group(&b).wait_until(last)).await.unwrap();
     let number = view.number();
     tokio::time::sleep(cx.ttl()).await;
-    assert_eq!(group(&b).view().await.unwrap().number(), number, "nothing is written any more");
+    assert_eq!(group(&b).view().await.unwrap().number(), number, "the view must not change again");
 }
 
 async fn updates_of_several_tasks_lose_nothing(cx: Context) {
@@ -190,12 +196,12 @@ async fn updates_of_several_tasks_lose_nothing(cx: Context) {
             }
         });
     }
-    cx.within("all are written", 20, tasks.join_all()).await;
+    cx.within("all updates return", 20, tasks.join_all()).await;
     let all = |view: &View| {
         let labels = view.get("a").map(|member| &member.labels);
         labels.is_some_and(|labels| labels.len() == 8 && labels.values().all(|value| value == "4"))
     };
-    cx.within("all are seen", 20, group(&b).wait_until(all)).await.unwrap();
+    cx.within("the view shows all updates", 20, group(&b).wait_until(all)).await.unwrap();
 }
 
 async fn a_record_that_was_changed_by_hand_is_written_again(cx: Context) {
@@ -204,9 +210,9 @@ async fn a_record_that_was_changed_by_hand_is_written_again(cx: Context) {
     let entry = entries(&*judge).await.remove(0);
     judge.apply(Txn::new().update(entry.stamp().clone(), "by hand")).await;
     until_members(&cx, &group(&b), &[]).await;
-    cx.within("the update", 20, membership.update(|profile| profile.weight(7))).await.unwrap();
+    cx.within("the update returns", 20, membership.update(|profile| profile.weight(7))).await.unwrap();
     let again = |view: &View| view.get("a").is_some_and(|member| member.weight == 7);
-    cx.within("it is there again", 20, group(&b).wait_until(again)).await.unwrap();
+    cx.within("the view shows the member again", 20, group(&b).wait_until(again)).await.unwrap();
 }
 
 async fn a_member_whose_entry_is_deleted_joins_again(cx: Context) {
@@ -216,11 +222,11 @@ async fn a_member_whose_entry_is_deleted_joins_again(cx: Context) {
     let entry = entries(&*judge).await.remove(0);
     judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     let again = |view: &View| view.get("a").is_some_and(|member| member.incarnation > before);
-    let view = cx.within("it is there again", 20, group(&b).wait_until(again)).await.unwrap();
+    let view = cx.within("the view shows the member again", 20, group(&b).wait_until(again)).await.unwrap();
     assert_eq!(view.get("a").unwrap().weight, 4);
-    // Others can see an entry before the answer has reached its own node.
+    // Other nodes may see the entry before the member has the answer to its commit.
     let seen = view.get("a").map(|member| member.incarnation);
-    cx.until("its own node knows it too", 5, async || membership.incarnation() == seen).await;
+    cx.until("the member knows its incarnation", 5, async || membership.incarnation() == seen).await;
 }
 
 async fn a_member_whose_health_check_fails_is_not_ready(cx: Context) {
@@ -234,7 +240,7 @@ async fn a_member_whose_health_check_fails_is_not_ready(cx: Context) {
     let ready = |ready| move |view: &View| view.get("a").is_some_and(|member| member.ready == ready);
     for round in [true, false, true] {
         healthy.store(round, std::sync::atomic::Ordering::SeqCst);
-        cx.within("its readiness is seen", 20, group(&b).wait_until(ready(round))).await.unwrap();
+        cx.within("the view shows the readiness", 20, group(&b).wait_until(ready(round))).await.unwrap();
     }
     assert!(membership.incarnation().is_some() && membership.profile() == Profile::new());
 }
@@ -256,7 +262,7 @@ async fn what_is_wrong_with_a_profile_is_a_clear_error(cx: Context) {
         many(Profile::ROLES, |profile, name| profile.role(name)),
         many(Profile::LABELS, |profile, name| profile.label(name, "")),
         (0..60).fold(Profile::new(), |profile, at| profile.label(format!("n{at}"), long(1_000))),
-        // Few characters, which take six each when they are stored.
+        // These labels are short, but each character takes six bytes when it is stored.
         (0..3).fold(Profile::new(), |profile, at| profile.label(format!("n{at}"), "\0".repeat(1_024))),
     ];
     let invalid = ["", "_ha", &long(201)]
@@ -268,7 +274,7 @@ async fn what_is_wrong_with_a_profile_is_a_clear_error(cx: Context) {
     for (profile, kind) in cases {
         assert!(refused(other.join(profile.clone()).await, kind).to_string().len() < 400);
         refused(membership.update(|_| profile.clone()).await, kind);
-        assert_eq!(membership.profile(), Profile::new(), "a refused change changes nothing");
+        assert_eq!(membership.profile(), Profile::new(), "a refused update must change nothing");
     }
     assert_eq!(entries(&*judge).await.len(), 1);
     let largest = many(Profile::ROLES - 1, |profile, name| profile.role(name));
@@ -285,9 +291,9 @@ async fn a_shutdown_leaves_the_group_and_answers_who_waits(cx: Context) {
         let group = group(&a);
         async move { group.wait_for(100).await }
     });
-    cx.within("the shutdown", 20, a.shutdown(cx.ttl() * 10)).await.unwrap();
+    cx.within("the shutdown returns", 20, a.shutdown(cx.ttl() * 10)).await.unwrap();
     until_members(&cx, &group(&b), &[]).await;
-    refused(cx.within("whoever waits is told", 20, waiting).await.unwrap(), ErrorKind::Closed);
+    refused(cx.within("the waiting call returns", 20, waiting).await.unwrap(), ErrorKind::Closed);
     let end = async { while changes.next().await.is_some() {} };
     cx.within("the changes end", 20, end).await;
     refused(group(&a).join(Profile::new()).await, ErrorKind::Closed);
@@ -300,7 +306,7 @@ async fn a_shutdown_leaves_the_group_and_answers_who_waits(cx: Context) {
             }
         }
     };
-    assert_eq!(cx.within("the event", 20, told).await, ha_core::LossReason::Shutdown);
+    assert_eq!(cx.within("the event arrives", 20, told).await, ha_core::LossReason::Shutdown);
 }
 
 async fn a_join_an_update_and_a_leave_cost_one_commit_each(cx: Context) {
@@ -310,7 +316,7 @@ async fn a_join_an_update_and_a_leave_cost_one_commit_each(cx: Context) {
     let mut before = counts.commits();
     let mut cost = |what: &str| {
         let now = counts.commits();
-        assert_eq!(now - std::mem::replace(&mut before, now), 1, "{what}");
+        assert_eq!(now - std::mem::replace(&mut before, now), 1, "{what} must cost one commit");
     };
     let membership = group.join(Profile::new()).await.unwrap();
     cost("a join");
@@ -319,8 +325,8 @@ async fn a_join_an_update_and_a_leave_cost_one_commit_each(cx: Context) {
     let listings = counts.listings();
     let quiet = counts.others();
     tokio::time::sleep(cx.ttl() * 2).await;
-    assert!(counts.others() - quiet <= 1, "a member that is idle asks for nothing");
+    assert!(counts.others() - quiet <= 1, "an idle member must send only renewals");
     membership.leave().await.unwrap();
-    cost("leaving");
+    cost("a leave");
     assert_eq!(counts.listings(), listings);
 }

@@ -1,4 +1,4 @@
-//! The mutex: one holder, larger tokens, first come first served, nothing left behind.
+//! The mutex has one holder at a time, growing tokens and a fair queue, and leaves nothing behind.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -62,7 +62,7 @@ async fn tasks_of_one_node_never_overlap_and_their_tokens_grow(cx: Context) {
     assert_eq!(protected.uses(), 200);
 }
 
-/// Takes the lock several times, and lets others run while it is held.
+/// Acquires the lock `times` times, and yields while it holds it.
 async fn use_lock(node: &Coordinator, protected: &Protected, times: usize) {
     let mutex = node.mutex("deploy").unwrap();
     for round in 0..times {
@@ -82,9 +82,11 @@ async fn locks_of_different_names_are_held_at_once(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let mut guards = Vec::new();
     for lock in ["a", "A", "a/b", "a b", "ä", "\0"] {
-        guards.push(cx.within("a free lock", 20, first.mutex(lock).unwrap().acquire()).await.unwrap());
+        guards.push(
+            cx.within("the free lock is acquired", 20, first.mutex(lock).unwrap().acquire()).await.unwrap(),
+        );
         let twice = second.mutex(lock).unwrap().try_acquire().await.unwrap();
-        assert!(twice.is_none(), "{lock:?} is held by the other node");
+        assert!(twice.is_none(), "the other node must hold {lock:?}");
     }
 }
 
@@ -92,7 +94,7 @@ async fn a_lock_and_its_twin_in_another_namespace_are_held_at_once(cx: Context) 
     let here = cx.node("node").await;
     let there = cx.builder("node").namespace(format!("{}-other", cx.namespace())).connect().await.unwrap();
     let _guard = here.mutex("deploy").unwrap().acquire().await.unwrap();
-    drop(cx.within("its twin", 20, there.mutex("deploy").unwrap().acquire()).await.unwrap());
+    drop(cx.within("the twin is acquired", 20, there.mutex("deploy").unwrap().acquire()).await.unwrap());
 }
 
 async fn the_token_grows_when_a_node_takes_the_lock_again(cx: Context) {
@@ -100,7 +102,7 @@ async fn the_token_grows_when_a_node_takes_the_lock_again(cx: Context) {
     let mutex = node.mutex("deploy").unwrap();
     let mut last = None;
     for round in 0..20 {
-        let guard = cx.within("the lock", 20, mutex.acquire()).await.unwrap();
+        let guard = cx.within("the lock is acquired", 20, mutex.acquire()).await.unwrap();
         assert!(Some(guard.token()) > last, "round {round}: {} after {last:?}", guard.token());
         last = Some(guard.token());
         drop(guard);
@@ -124,11 +126,12 @@ async fn waiters_are_served_in_the_order_in_which_they_queued(cx: Context) {
         cx.until("the waiter is queued", 20, async || places(&*judge, "deploy").await.len() == at + 2).await;
     }
     held.release().await.unwrap();
-    cx.within("everybody was served", 20, tasks.join_all()).await;
+    cx.within("all waiters were served", 20, tasks.join_all()).await;
     assert_eq!(*served.lock().unwrap(), (0..count).collect::<Vec<_>>());
 }
 
-/// Two callers of one process, neither of which is ever woken in time: the earlier one is granted the lock, and does not see it.
+/// Two callers of one process wait, and neither is polled in time. The first is granted the lock,
+/// but the session ends before it sees the grant.
 async fn a_caller_that_has_not_seen_its_grant_when_the_session_ends_keeps_its_turn(cx: Context) {
     let (node, judge) = (cx.mortal_node("node").await, cx.session().await);
     let (mutex, mut events) = (node.mutex("deploy").unwrap(), node.events());
@@ -139,29 +142,29 @@ async fn a_caller_that_has_not_seen_its_grant_when_the_session_ends_keeps_its_tu
     let mut granted = async |what: &str| {
         while !matches!(cx.within(what, 10, events.next()).await, Some(Event::Granted { .. })) {}
     };
-    granted("the lock").await;
-    granted("the lock once more, for the first").await;
+    granted("the holder is granted the lock").await;
+    granted("the first caller is granted the lock").await;
     judge.end(&holder_session(&*judge, "deploy").await).await.unwrap();
-    granted("the lock again, in a new session").await;
-    assert!(poll_once(second.as_mut()).await.is_none(), "whoever asked first still waits");
-    let again = cx.within("the lock, in its turn", 10, first).await.unwrap();
+    granted("the lock is granted in a new session").await;
+    assert!(poll_once(second.as_mut()).await.is_none(), "the second caller must not overtake");
+    let again = cx.within("the first caller has the lock", 10, first).await.unwrap();
     assert!(again.is_valid());
     again.release().await.unwrap();
-    assert!(cx.within("the lock after that", 10, second).await.unwrap().is_valid());
+    assert!(cx.within("the second caller has the lock", 10, second).await.unwrap().is_valid());
 }
 
 async fn a_try_takes_a_free_lock_and_no_other(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let mutex = second.mutex("deploy").unwrap();
-    let held = first.mutex("deploy").unwrap().try_acquire().await.unwrap().expect("the lock is free");
+    let held = first.mutex("deploy").unwrap().try_acquire().await.unwrap().expect("the lock must be free");
     for _ in 0..5 {
-        let refused = cx.within("an answer at once", 5, mutex.try_acquire()).await.unwrap();
-        assert!(refused.is_none(), "it is held");
+        let refused = cx.within("the try returns without waiting", 5, mutex.try_acquire()).await.unwrap();
+        assert!(refused.is_none(), "a try must fail while the lock is held");
     }
     let twice = first.mutex("deploy").unwrap().try_acquire().await.unwrap();
-    assert!(twice.is_none(), "it is held by this very node");
+    assert!(twice.is_none(), "a try of the holder's own node must fail too");
     held.release().await.unwrap();
-    assert!(mutex.try_acquire().await.unwrap().is_some(), "it is free, and no try has left anything behind");
+    assert!(mutex.try_acquire().await.unwrap().is_some(), "failed tries must leave the lock free");
 }
 
 async fn a_try_does_not_overtake_a_waiter(cx: Context) {
@@ -173,8 +176,8 @@ async fn a_try_does_not_overtake_a_waiter(cx: Context) {
     let trying = third.mutex("deploy").unwrap();
     assert!(trying.try_acquire().await.unwrap().is_none());
     held.release().await.unwrap();
-    assert!(trying.try_acquire().await.unwrap().is_none(), "the waiter has it now");
-    drop(cx.within("the waiter has it", 20, waiting).await.unwrap().unwrap());
+    assert!(trying.try_acquire().await.unwrap().is_none(), "the lock must go to the waiter");
+    drop(cx.within("the waiter has the lock", 20, waiting).await.unwrap().unwrap());
 }
 
 async fn a_timeout_is_an_error_and_leaves_nothing_behind(cx: Context) {
@@ -182,32 +185,40 @@ async fn a_timeout_is_an_error_and_leaves_nothing_behind(cx: Context) {
     let judge = cx.session().await;
     let held = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let timeout = cx.ttl() / 4;
-    let late = cx.within("the timeout", 20, second.mutex("deploy").unwrap().acquire_timeout(timeout)).await;
+    let late =
+        cx.within("the call times out", 20, second.mutex("deploy").unwrap().acquire_timeout(timeout)).await;
     let error = refused(late, ErrorKind::Timeout);
-    assert!(error.to_string().contains("deploy"), "it says which lock: {error}");
-    cx.until("its place is gone", 20, async || places(&*judge, "deploy").await.len() == 1).await;
+    assert!(error.to_string().contains("deploy"), "the error must name the lock: {error}");
+    cx.until("the queue entry is gone", 20, async || places(&*judge, "deploy").await.len() == 1).await;
     assert!(held.is_valid());
     held.release().await.unwrap();
-    assert_eq!(places(&*judge, "deploy").await, [], "nobody is left in the queue");
+    assert_eq!(places(&*judge, "deploy").await, [], "the queue must be empty");
 }
 
 async fn a_timeout_of_zero_takes_a_lock_or_says_timeout(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let held = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let mutex = second.mutex("deploy").unwrap();
-    refused(cx.within("an answer", 20, mutex.acquire_timeout(Duration::ZERO)).await, ErrorKind::Timeout);
+    refused(
+        cx.within("the call returns", 20, mutex.acquire_timeout(Duration::ZERO)).await,
+        ErrorKind::Timeout,
+    );
     held.release().await.unwrap();
-    drop(cx.within("a free lock", 20, mutex.acquire_timeout(Duration::from_secs(3600))).await.unwrap());
+    drop(
+        cx.within("the free lock is acquired", 20, mutex.acquire_timeout(Duration::from_secs(3600)))
+            .await
+            .unwrap(),
+    );
 }
 
 async fn a_released_lock_is_free_at_once(cx: Context) {
     let nodes = [cx.node("first").await, cx.node("second").await];
     for round in 0..20 {
         let mutex = nodes[round % 2].mutex("deploy").unwrap();
-        let guard = mutex.try_acquire().await.unwrap().expect("the one before was released");
+        let guard = mutex.try_acquire().await.unwrap().expect("the released lock must be free");
         let grant = guard.grant();
         guard.release().await.unwrap();
-        assert!(!grant.is_valid(), "a released grant is over");
+        assert!(!grant.is_valid(), "a released grant must be invalid");
         grant.lost().await;
     }
 }
@@ -216,19 +227,20 @@ async fn a_dropped_guard_frees_the_lock(cx: Context) {
     let nodes = [cx.node("first").await, cx.node("second").await];
     for round in 0..20 {
         let mutex = nodes[round % 2].mutex("deploy").unwrap();
-        let guard = cx.within("the lock", 20, mutex.acquire()).await.unwrap();
+        let guard = cx.within("the lock is acquired", 20, mutex.acquire()).await.unwrap();
         let grant = guard.grant();
         drop(guard);
-        assert!(!grant.is_valid(), "a dropped guard is over before the next line");
+        assert!(!grant.is_valid(), "dropping the guard must end the grant at once");
     }
 }
 
 async fn a_guard_is_released_from_another_task(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let guard = first.mutex("deploy").unwrap().acquire().await.unwrap();
-    // Also from a thread that no runtime runs on.
+    // The guard is dropped on a thread without a runtime.
     std::thread::spawn(move || drop(guard)).join().unwrap();
-    let guard = cx.within("the lock", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let guard =
+        cx.within("the lock is acquired", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
     tokio::spawn(guard.release()).await.unwrap().unwrap();
     assert!(first.mutex("deploy").unwrap().try_acquire().await.unwrap().is_some());
 }
@@ -240,7 +252,7 @@ async fn a_panic_frees_the_lock(cx: Context) {
         panic!("the guarded work fails");
     });
     assert!(panicked.await.is_err());
-    drop(cx.within("the lock", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap());
+    drop(cx.within("the lock is acquired", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap());
 }
 
 async fn a_handle_may_be_dropped_before_its_guard(cx: Context) {
@@ -249,7 +261,8 @@ async fn a_handle_may_be_dropped_before_its_guard(cx: Context) {
     assert!(first.mutex("deploy").unwrap().try_acquire().await.unwrap().is_none());
     assert!(second.mutex("deploy").unwrap().try_acquire().await.unwrap().is_none());
     drop(guard);
-    let guard = cx.within("the lock", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let guard =
+        cx.within("the lock is acquired", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(guard.is_valid());
 }
 
@@ -277,12 +290,12 @@ async fn many_waiters_of_one_node_take_two_places_at_most(cx: Context) {
             guard.release().await.unwrap();
         });
     }
-    cx.until("they queue", 20, async || places(&*judge, "deploy").await.len() > 1).await;
-    assert_eq!(places(&*judge, "deploy").await.len(), 2, "the holder, and one for all who wait");
+    cx.until("the waiters are queued", 20, async || places(&*judge, "deploy").await.len() > 1).await;
+    assert_eq!(places(&*judge, "deploy").await.len(), 2, "all waiters must share one queue entry");
     held.release().await.unwrap();
     while !tasks.is_empty() {
         let places = places(&*judge, "deploy").await.len();
-        assert!(places <= 2, "{places} places in the queue for one node");
+        assert!(places <= 2, "one node has {places} queue entries");
         while tasks.try_join_next().is_some() {}
         tokio::task::yield_now().await;
     }
@@ -304,11 +317,11 @@ async fn a_release_wakes_one_waiter(cx: Context) {
     }
     while !waiting.is_empty() {
         let asked = || waiting.iter().map(|(counts, _)| counts.others()).collect::<Vec<_>>();
-        let before = cx.settled("they are quiet", asked).await;
+        let before = cx.settled("the waiters are idle", asked).await;
         held.release().await.unwrap();
-        cx.until("the first one has it", 20, async || waiting[0].1.is_finished()).await;
-        let after = cx.settled("they are quiet", asked).await;
-        assert_eq!(after[1..], before[1..], "those behind the first one are not concerned");
+        cx.until("the first waiter is served", 20, async || waiting[0].1.is_finished()).await;
+        let after = cx.settled("the waiters are idle", asked).await;
+        assert_eq!(after[1..], before[1..], "only the first waiter must send requests");
         assert!(after[0] - before[0] <= 2, "{} requests to take a free lock", after[0] - before[0]);
         held = waiting.remove(0).1.await.unwrap();
     }
@@ -318,12 +331,12 @@ async fn asking_twice_waits(cx: Context) {
     let node = cx.node("node").await;
     let mutex = node.mutex("deploy").unwrap();
     let held = mutex.acquire().await.unwrap();
-    cx.not_within("a second guard of the same task", cx.ttl(), mutex.acquire()).await;
+    cx.not_within("a second acquire of the same task", cx.ttl(), mutex.acquire()).await;
     held.release().await.unwrap();
     drop(cx.within("the lock is free again", 20, mutex.acquire()).await.unwrap());
 }
 
-/// Puts something into the queue of a lock that no mutex puts there.
+/// Puts an entry that no mutex wrote into the queue of the lock, and connects a node.
 async fn foreign_place(cx: &Context, value: &'static str) -> Coordinator {
     let session = cx.session().await;
     let queue = Collection::parse(&["lock", "deploy"]).unwrap();
@@ -335,16 +348,17 @@ async fn foreign_place(cx: &Context, value: &'static str) -> Coordinator {
 async fn a_lock_used_as_another_kind_is_a_clear_error(cx: Context) {
     let (node, other) = (cx.node("node").await, cx.node("other").await);
     let _held = other.semaphore("deploy", 3).unwrap().acquire().await.unwrap();
-    let error = cx.within("an answer", 20, node.mutex("deploy").unwrap().acquire()).await;
+    let error = cx.within("the call returns", 20, node.mutex("deploy").unwrap().acquire()).await;
     let error = refused(error, ErrorKind::TypeMismatch);
     let text = error.to_string();
     assert!(text.contains("deploy") && text.contains("other") && text.contains("semaphore"), "{text}");
     let judge = cx.session().await;
-    cx.until("its own place is gone", 20, async || places(&*judge, "deploy").await.len() == 1).await;
+    cx.until("the refused queue entry is gone", 20, async || places(&*judge, "deploy").await.len() == 1)
+        .await;
 }
 
 async fn an_entry_that_is_no_place_is_a_clear_error(cx: Context) {
     let node = foreign_place(&cx, "by hand").await;
-    let error = cx.within("an answer", 20, node.mutex("deploy").unwrap().acquire()).await;
+    let error = cx.within("the call returns", 20, node.mutex("deploy").unwrap().acquire()).await;
     assert!(refused(error, ErrorKind::Corrupt).to_string().contains("deploy"));
 }

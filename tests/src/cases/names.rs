@@ -1,4 +1,4 @@
-//! Names and values are kept byte by byte.
+//! A backend keeps names and values byte for byte.
 
 use bytes::Bytes;
 use ha_core::spi::{Capabilities, Collection, Name, Naming, Page, Txn, WatchTarget};
@@ -23,7 +23,7 @@ crate::case::cases! {
     a_value_beyond_the_capabilities_is_refused_before_sending { guarantee: "G11" }
 }
 
-/// Texts that engines are known to mistake for something else, or for each other.
+/// Texts that stores are known to treat as special, or to confuse with each other.
 pub(super) const AWKWARD: &[&str] = &[
     "a",
     "A",
@@ -107,7 +107,7 @@ async fn any_text_is_a_name_of_its_own(cx: Context) {
     let mut expected = AWKWARD.to_vec();
     expected.sort_unstable();
     let entries = session.all(&collection).await;
-    assert_eq!(names(&entries), expected, "each is there, once, in byte order");
+    assert_eq!(names(&entries), expected, "each name must be listed once, in byte order");
     for entry in entries {
         assert_eq!(entry.value(), entry.key().name().as_str());
         session.apply(Txn::new().delete(entry.stamp().clone())).await;
@@ -135,7 +135,7 @@ async fn any_text_is_a_namespace_of_its_own(cx: Context) {
     let ttl = cx.calm_ttl(&*backend);
     let mut sessions = Vec::new();
     for text in AWKWARD.iter().step_by(5) {
-        // Below the namespace of the case, which nobody else uses.
+        // The namespace of the case is the prefix, so no other case uses this one.
         let mut request = cx.request("node");
         request.namespace = name(&format!("{}{text}", cx.namespace()));
         let session = cx.open(&*backend, request.with_ttl(ttl)).await;
@@ -167,7 +167,7 @@ async fn names_of_the_greatest_length_are_kept_apart_by_their_last_byte(cx: Cont
     assert!(entries.iter().all(|entry| entry.value() == entry.key().name().as_str()));
 }
 
-/// Collections whose names begin with, or could be joined into, each other's.
+/// Collections whose names are prefixes of each other, or are equal once their segments are joined.
 const NESTED: &[&[&str]] = &[
     &["q"],
     &["q", "a"],
@@ -222,7 +222,8 @@ async fn a_watch_sees_no_entries_of_collections_with_similar_names(cx: Context) 
     }
     for (collection, mirror) in &mut mirrors {
         let last = collection.key(name("last"));
-        cx.within("the last entry", 20, mirror.until(|mirror| mirror.entry(&last).is_some())).await;
+        cx.within("the watch shows the last entry", 20, mirror.until(|mirror| mirror.entry(&last).is_some()))
+            .await;
         let entries = mirror.entries();
         assert_eq!(names(&entries), ["a", "last"], "in {collection}");
         assert!(entries.iter().all(|entry| entry.key().collection() == collection), "{entries:?}");
@@ -236,7 +237,7 @@ async fn a_watch_of_an_entry_sees_no_entries_with_similar_names(cx: Context) {
         session.put(&cx.key("c", other), "").await;
     }
     let stamp = session.put(&cx.key("c", "a/b"), "").await;
-    cx.within("the entry", 20, mirror.until(|mirror| !mirror.entries().is_empty())).await;
+    cx.within("the watch shows the entry", 20, mirror.until(|mirror| !mirror.entries().is_empty())).await;
     let entries = mirror.entries();
     assert_eq!(entries.iter().map(|entry| entry.stamp()).collect::<Vec<_>>(), [&stamp]);
 }
@@ -274,14 +275,17 @@ fn of_bytes(count: usize) -> Bytes {
 async fn values_of_the_greatest_size_are_stored(cx: Context) {
     let session = cx.session().await;
     let most = cx.connect().1.capabilities().value_bytes_max;
-    assert!(most >= Capabilities::VALUE_BYTES, "every backend stores 64 KiB, this one {most} bytes");
+    assert!(
+        most >= Capabilities::VALUE_BYTES,
+        "a backend must store 64 KiB, but this one stores {most} bytes"
+    );
     let value = of_bytes(most.min(1 << 20));
     let key = cx.key("c", "a");
     let created =
         session.apply(Txn::new().create_persistent(key.clone(), value.clone(), Naming::Unique)).await;
-    assert!(*session.read(&key).await.unwrap().value() == value, "it comes back whole");
+    assert!(*session.read(&key).await.unwrap().value() == value, "the value must come back whole");
     session.apply(Txn::new().update(only_stamp(created), value.slice(1..))).await;
-    assert!(*session.read(&key).await.unwrap().value() == value.slice(1..), "it comes back whole");
+    assert!(*session.read(&key).await.unwrap().value() == value.slice(1..), "the value must come back whole");
 }
 
 async fn a_value_beyond_the_capabilities_is_refused_before_sending(cx: Context) {

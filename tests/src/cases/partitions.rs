@@ -1,4 +1,4 @@
-//! Partitions: each runs on one member, evenly, and moves as little as it can.
+//! Each partition runs on one member. Shares are even, and as few partitions move as possible.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,12 +38,12 @@ crate::case::cases! {
 
 pub(super) const NAME: &str = "sensors";
 
-/// The partitions of a node.
+/// The handle of the partitions on `node`.
 pub(super) fn partitions(node: &Coordinator, count: u32) -> Partitions {
     node.partitions(NAME, count).unwrap()
 }
 
-/// A node that runs whatever it gets.
+/// Starts a member that runs each partition until it is revoked.
 pub(super) fn work(floor: &Arc<Floor>, node: &Coordinator, count: u32) -> Worker {
     Worker::start(floor, node, partitions(node, count))
 }
@@ -73,7 +73,7 @@ async fn partitions_of_different_names_have_owners_of_their_own(cx: Context) {
         workers.push(Worker::start(floor, &b, b.partitions(name, 3).unwrap()));
     }
     for floor in &floors {
-        cx.until("each has all of its own", 30, async || floor.owners().len() == 3).await;
+        cx.until("all partitions run", 30, async || floor.owners().len() == 3).await;
     }
 }
 
@@ -124,10 +124,10 @@ async fn a_change_of_weight_moves_what_it_must(cx: Context) {
     cx.until("b has its share", 30, async || floor.counts(["a"]) == [6]).await;
     let membership = owned.membership().unwrap();
     membership.update(|profile| profile.weight(2)).await.unwrap();
-    cx.until("b gets more", 30, async || floor.counts(["a"]) == [4]).await;
+    cx.until("b has a larger share", 30, async || floor.counts(["a"]) == [4]).await;
     let mut kept = Vec::new();
     for _ in 0..8 {
-        kept.push(cx.within("b is given what it gets", 30, owned.next()).await.unwrap());
+        kept.push(cx.within("b receives a partition", 30, owned.next()).await.unwrap());
     }
     assert!(kept.iter().all(|owned| owned.is_valid()));
 }
@@ -139,7 +139,7 @@ async fn nothing_is_begun_before_enough_members_are_here(cx: Context) {
     assert!(floor.owners().is_empty());
     let _b = Worker::start(&floor, &b, partitions(&b, 4).min_members(2));
     floor.until(&cx, ["a", "b"], [2, 2]).await;
-    assert_eq!(floor.starts(), 4, "nothing has moved");
+    assert_eq!(floor.starts(), 4, "no partition must have moved");
 }
 
 async fn a_drained_member_gives_everything_up(cx: Context) {
@@ -158,7 +158,7 @@ async fn a_member_that_is_not_ready_owns_nothing(cx: Context) {
     let mut owned = partitions(&b, 6).profile(Profile::new().ready(false)).join().await.unwrap();
     floor.until(&cx, ["a"], [6]).await;
     owned.membership().unwrap().set_ready(true).await.unwrap();
-    let first = cx.within("it is ready", 30, owned.next()).await.unwrap();
+    let first = cx.within("the ready member gets a partition", 30, owned.next()).await.unwrap();
     assert!(first.is_valid());
     floor.until(&cx, ["a"], [3]).await;
 }
@@ -169,7 +169,7 @@ async fn a_required_label_keeps_partitions_where_it_is(cx: Context) {
     let plain = partitions(&a, 8).planner(planner());
     let with = partitions(&b, 8).planner(planner()).profile(Profile::new().label("runner", "yes"));
     let _a = Worker::start(&floor, &a, plain);
-    cx.until("a has the rest", 30, async || floor.counts(["a"]) == [4]).await;
+    cx.until("a has the unrestricted partitions", 30, async || floor.counts(["a"]) == [4]).await;
     let _b = Worker::start(&floor, &b, with);
     floor.until(&cx, ["a", "b"], [4, 4]).await;
     assert!((0..4).all(|partition| floor.owners()[&partition] == "b"));
@@ -188,7 +188,7 @@ async fn a_planner_of_ones_own_decides(cx: Context) {
     let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
     let last = |problem: &Problem| {
         let seat = problem.seats().len().checked_sub(1).and_then(|seat| u32::try_from(seat).ok());
-        // The last one is wrong: it does not exist.
+        // The plan gives the last partition to a seat that does not exist.
         let owners = (0..problem.partitions()).map(|partition| if partition == 3 { Some(99) } else { seat });
         Plan::new(owners.collect())
     };
@@ -207,7 +207,7 @@ async fn a_map_made_by_hand_leaves_the_partitions_of_a_missing_node(cx: Context)
     second.stop().await;
     floor.until(&cx, ["a", "b"], [2, 0]).await;
     tokio::time::sleep(Duration::from_millis(100)).await;
-    assert_eq!(floor.counts(["a", "b"]), [2, 0], "nobody takes over");
+    assert_eq!(floor.counts(["a", "b"]), [2, 0], "no other member must take over");
     let _again = Worker::start(&floor, &b, partitions(&b, 4).planner(map()));
     floor.until(&cx, ["a", "b"], [2, 2]).await;
 }
@@ -230,7 +230,7 @@ async fn standbys_are_told_and_take_over(cx: Context) {
     let mut second = in_zone(&b, "y").join().await.unwrap();
     let one = cx.within("b gets its share", 30, second.next()).await.unwrap();
     let other = 1 - one.id();
-    cx.until("b stands by for the other one", 30, async || second.standbys() == [other]).await;
+    cx.until("b is the standby of the other partition", 30, async || second.standbys() == [other]).await;
     drop(first);
     let taken = cx.within("b takes over", 30, second.next()).await.unwrap();
     assert_eq!(taken.id(), other);
@@ -242,7 +242,7 @@ async fn nothing_is_written_while_nothing_changes(cx: Context) {
     let b = cx.node("b").await;
     let (_a, _b) = (work(&floor, &a, 50), work(&floor, &b, 50));
     floor.until(&cx, ["a", "b"], [25, 25]).await;
-    let settled = cx.settled("nothing is written any more", || counted.commits()).await;
+    let settled = cx.settled("the commits stop", || counted.commits()).await;
     tokio::time::sleep(cx.ttl()).await;
     assert_eq!(counted.commits(), settled);
 }
@@ -283,7 +283,7 @@ async fn partitions_are_added_while_they_run(cx: Context) {
         kept.push(cx.within("b gets its share of the new ones", 30, owned.next()).await.unwrap());
     }
     assert!(kept.iter().all(|owned| owned.is_valid() && !owned.partition().is_revoked()));
-    assert_eq!(floor.starts(), before + 3, "what ran goes on");
+    assert_eq!(floor.starts(), before + 3, "running partitions must not restart");
 }
 
 async fn fewer_partitions_than_there_are_are_refused(cx: Context) {
@@ -292,7 +292,7 @@ async fn fewer_partitions_than_there_are_are_refused(cx: Context) {
     floor.until(&cx, ["a"], [8]).await;
     let error = refused(partitions(&b, 7).join().await, ErrorKind::InvalidInput);
     assert!(error.to_string().contains('8'), "{error}");
-    // More are more: a new release of a service may want some.
+    // A larger count is accepted, because a new release of a service may add partitions.
     let _b = work(&floor, &b, 10);
     floor.until(&cx, ["a", "b"], [5, 5]).await;
 }

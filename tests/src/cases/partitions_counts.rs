@@ -1,4 +1,4 @@
-//! Partitions among members whose counts differ.
+//! Members that disagree about the number of partitions, as during a rolling upgrade.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -51,7 +51,7 @@ async fn no_planner_hands_a_member_numbers_beyond_its_count(cx: Context) {
     let _old = Worker::start(&floor, &old, partitions(&old, 4).planner(Rendezvous::new()));
     floor.until(&cx, ["old"], [4]).await;
     let _new = Worker::start(&floor, &new, partitions(&new, 40).planner(Rendezvous::new()));
-    cx.until("all run", 30, async || floor.owners().len() == 40).await;
+    cx.until("all partitions run", 30, async || floor.owners().len() == 40).await;
     assert!(knows_all_that_it_runs(&floor, "old", 4));
 }
 
@@ -81,7 +81,7 @@ async fn a_growth_is_taken_back_by_members_that_say_so(cx: Context) {
 
 async fn a_shutdown_that_meets_the_join_waits_for_nothing(cx: Context) {
     let node = cx.node("node").await;
-    // It holds the shutdown open until the join has had its turn.
+    // The guard keeps the shutdown open until the join has been polled again.
     let guard = node.mutex("clean-up").unwrap().acquire().await.unwrap();
     let shards = partitions(&node, 4);
     let mut run = pin!(shards.run(|partition, _| async move { partition.revoked().await }));

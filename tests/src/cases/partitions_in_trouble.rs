@@ -1,4 +1,5 @@
-//! Partitions when something goes wrong, and as others see them.
+//! Partitions when members die or leave, entries are deleted, or the store rolls back. Also their
+//! limits, and what observers see.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -36,7 +37,7 @@ crate::case::cases! {
     a_key_is_routed_to_the_same_member_by_everybody { guarantee: "G181" }
 }
 
-/// The entries of one of the collections.
+/// The entries of one collection of the partitions.
 async fn entries(session: &dyn Session, part: &str) -> Vec<ha_core::spi::Entry> {
     session.all(&Collection::parse(&["partition", NAME, part]).unwrap()).await
 }
@@ -67,14 +68,14 @@ async fn a_member_that_lost_its_session_owns_again_with_larger_tokens(cx: Contex
     floor.until(&cx, ["a"], [3]).await;
     let (token, member) = (floor.token(0), entries(&*judge, "members").await.remove(0));
     cx.inject(Fault::Expire(member.owner().unwrap().clone())).await;
-    cx.until("all run again", 30, async || floor.starts() == 6 && floor.owners().len() == 3).await;
+    cx.until("all partitions run again", 30, async || floor.starts() == 6 && floor.owners().len() == 3).await;
     assert!(floor.token(0) > token);
 }
 
 async fn the_death_of_the_assignor_stops_no_owner_and_another_goes_on(cx: Context) {
     let floor = Floor::new();
     let (a, thread) = cx.doomed_node("a").await;
-    // The first one to stand assigns.
+    // The first member becomes the assignor.
     let _a = work(&floor, &a, 6);
     floor.until(&cx, ["a"], [6]).await;
     let (b, c) = (cx.node("b").await, cx.node("c").await);
@@ -85,7 +86,7 @@ async fn the_death_of_the_assignor_stops_no_owner_and_another_goes_on(cx: Contex
     floor.until(&cx, ["b", "c"], [3, 3]).await;
     let now = floor.owners();
     assert!(before.iter().all(|(partition, owner)| owner == "a" || now[partition] == *owner));
-    assert_eq!(floor.starts(), starts + 2, "what the others had went on");
+    assert_eq!(floor.starts(), starts + 2, "the partitions of the survivors must not restart");
     drop(a);
 }
 
@@ -106,25 +107,25 @@ async fn a_shutdown_ends_all_work_and_gives_everything_away(cx: Context) {
     let (first, _b) = (work(&floor, &a, 6), work(&floor, &b, 6));
     floor.until(&cx, ["a", "b"], [3, 3]).await;
     a.shutdown(Duration::from_secs(5)).await.unwrap();
-    assert_eq!(cx.within("it ends", 30, first.ended()).await.kind(), ErrorKind::Closed);
+    assert_eq!(cx.within("the run ends", 30, first.ended()).await.kind(), ErrorKind::Closed);
     floor.until(&cx, ["a", "b"], [0, 6]).await;
 }
 
 async fn leaving_ends_once_all_work_has_ended(cx: Context) {
     let (floor, a, b, judge) = (Floor::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
     let mut owned = partitions(&a, 2).join().await.unwrap();
-    let one = cx.within("a has one", 30, owned.next()).await.unwrap();
-    let two = cx.within("a has both", 30, owned.next()).await.unwrap();
+    let one = cx.within("a has one partition", 30, owned.next()).await.unwrap();
+    let two = cx.within("a has both partitions", 30, owned.next()).await.unwrap();
     let leaving = tokio::spawn(owned.leave());
-    cx.within("it is revoked", 30, one.revoked()).await;
+    cx.within("the partition is revoked", 30, one.revoked()).await;
     let _b = work(&floor, &b, 2);
     drop(one);
-    cx.until("the other one moves first", 30, async || floor.owners().len() == 1).await;
+    cx.until("the released partition moves", 30, async || floor.owners().len() == 1).await;
     assert!(!leaving.is_finished() && two.is_valid());
     drop(two);
-    cx.within("it has left", 30, leaving).await.unwrap().unwrap();
+    cx.within("the leave returns", 30, leaving).await.unwrap().unwrap();
     floor.until(&cx, ["b"], [2]).await;
-    cx.until("nothing of it is left", 30, async || {
+    cx.until("no entry of a remains", 30, async || {
         entries(&*judge, "acks").await.len() == 1 && entries(&*judge, "assigned").await.len() == 1
     })
     .await;
@@ -143,7 +144,8 @@ async fn a_join_that_is_dropped_leaves_no_member(cx: Context) {
         drop(abandon_after(polls, partitions(&a, 2).join()).await);
         nobody_is_left().await;
     }
-    // The first join of a process, of which nothing is kept, and whose answer comes at that moment.
+    // Now each join is the first of its process, which has no state yet. It is dropped as its
+    // answer arrives.
     for round in 0..40 {
         let node = cx.node(&format!("n{round}")).await;
         drop(abandon_after(2 + round % 2, partitions(&node, 2).join()).await);
@@ -155,9 +157,10 @@ async fn a_member_joins_again_after_it_has_left(cx: Context) {
     let (floor, a) = (Floor::new(), cx.node("a").await);
     for round in 1..=5 {
         let worker = work(&floor, &a, 3);
-        cx.until("it runs all of them", 30, async || floor.counts(["a"]) == [3]).await;
+        cx.until("the member runs all partitions", 30, async || floor.counts(["a"]) == [3]).await;
         assert_eq!(floor.starts(), 3 * round);
-        // Whoever joins while the one before has not even left yet is refused.
+        // A join is refused until the earlier member has begun to leave, so the case waits for the
+        // stop.
         worker.stop().await;
         assert_eq!(floor.owners().len(), 0);
     }
@@ -171,7 +174,7 @@ async fn more_members_than_fit_into_one_step_are_served(cx: Context) {
         let worker = work(&floor, &node, 220);
         nodes.push((node, worker));
     }
-    cx.until("each has its share", 200, async || {
+    cx.until("each member has its share", 200, async || {
         let owners = floor.owners();
         let nodes: BTreeSet<&String> = owners.values().collect();
         owners.len() == 220 && nodes.len() == 110
@@ -182,9 +185,10 @@ async fn more_members_than_fit_into_one_step_are_served(cx: Context) {
 async fn a_hundred_thousand_partitions_fit_on_one_member(cx: Context) {
     let (a, judge) = (cx.node("a").await, cx.session().await);
     let owned = partitions(&a, 100_000).join().await.unwrap();
-    cx.until("they are assigned", 100, async || entries(&*judge, "assigned").await.len() == 1).await;
+    cx.until("the partitions are assigned", 100, async || entries(&*judge, "assigned").await.len() == 1)
+        .await;
     let bytes = entries(&*judge, "assigned").await[0].value().len();
-    assert!(bytes <= 1_024, "{bytes} bytes");
+    assert!(bytes <= 1_024, "the assignment takes {bytes} bytes");
     let layout = partitions(&a, 100_000).layout().await.unwrap();
     assert_eq!(layout.counts()["a"], 100_000);
     drop(owned);
@@ -196,21 +200,23 @@ async fn an_entry_that_an_administrator_deletes_lets_nobody_run_twice(cx: Contex
     for part in ["members", "acks"] {
         floor.until(&cx, ["a", "b"], [2, 2]).await;
         let mut found = entries(&*judge, part).await;
-        // The oldest acknowledgement may go at any moment, with the member that was deleted.
+        // The oldest acknowledgement may vanish at any moment, together with the deleted member.
         let entry = if part == "acks" { found.pop().unwrap() } else { found.remove(0) };
         cx.inject(Fault::Delete(cx.namespace().clone(), entry.key().clone())).await;
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    // Whoever lost its member's entry joins again; whoever lost the other one is asked for it, and writes it anew.
+    // A member whose entry was deleted joins again. A member whose acknowledgement was deleted
+    // writes it again when it is asked for it.
     drop(_b);
     floor.until(&cx, ["a"], [4]).await;
     let known: Vec<_> = entries(&*judge, "acks").await.iter().map(|ack| ack.key().clone()).collect();
     let c = cx.node("c").await;
     let mut owned = partitions(&c, 4).join().await.unwrap();
-    let held = cx.within("c has one", 30, owned.next()).await.unwrap();
+    let held = cx.within("c has a partition", 30, owned.next()).await.unwrap();
     let acks = entries(&*judge, "acks").await;
     let ack = acks.iter().find(|ack| !known.contains(ack.key())).unwrap();
-    // It leaves before it has heard of the deletion, and goes on for a while.
+    // The member leaves before it notices the deletion, and keeps running its partition for a
+    // while.
     cx.inject(Fault::Delete(cx.namespace().clone(), ack.key().clone())).await;
     drop(owned);
     tokio::time::sleep(Duration::from_millis(200)).await;
@@ -226,7 +232,7 @@ async fn what_an_administrator_takes_away_is_stopped_and_granted_anew(cx: Contex
     let starts = floor.starts();
     let record = entries(&*judge, "assigned").await.remove(0);
     cx.inject(Fault::Delete(cx.namespace().clone(), record.key().clone())).await;
-    cx.until("it runs again", 30, async || floor.starts() >= starts + 2).await;
+    cx.until("the partitions run again", 30, async || floor.starts() >= starts + 2).await;
     floor.until(&cx, ["a", "b"], [2, 2]).await;
 }
 
@@ -239,7 +245,7 @@ async fn a_member_whose_acknowledgement_was_deleted_still_gets_its_share(cx: Con
     for ack in entries(&*judge, "acks").await {
         cx.inject(Fault::Delete(cx.namespace().clone(), ack.key().clone())).await;
     }
-    cx.until("they are written again", 30, async || entries(&*judge, "acks").await.len() == 2).await;
+    cx.until("the deleted entries are back", 30, async || entries(&*judge, "acks").await.len() == 2).await;
     drop(first);
     floor.until(&cx, ["a", "b"], [0, 1]).await;
 }
@@ -253,7 +259,7 @@ async fn what_a_store_forgot_is_stopped_and_assigned_again(cx: Context) {
     floor.until(&cx, ["a", "b"], [2, 2]).await;
     let before: Vec<u64> = (0..4).map(|partition| floor.token(partition)).collect();
     cx.inject(Fault::Forget(Duration::from_millis(100))).await;
-    cx.until("they are shared again", 60, async || {
+    cx.until("the partitions are shared again", 60, async || {
         let moved = (0..4).filter(|partition| floor.token(*partition) > before[*partition as usize]).count();
         floor.counts(["a", "b"]) == [2, 2] && moved >= 2
     })
@@ -264,12 +270,12 @@ async fn anybody_sees_who_owns_what_and_how_often_it_moved(cx: Context) {
     let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
     let observer = cx.builder("watcher").observer().connect().await.unwrap();
     let mut layouts = partitions(&observer, 4).layouts();
-    let empty = cx.within("there is nothing", 30, layouts.next()).await.unwrap();
+    let empty = cx.within("the empty layout arrives", 30, layouts.next()).await.unwrap();
     assert_eq!((empty.partitions(), empty.owner_of(0)), (0, None));
     let _a = Worker::start(&floor, &a, partitions(&a, 4).profile(Profile::new().address("10.0.0.1:1")));
     let mut number = empty.number();
     let mut until = async |wanted: &dyn Fn(&ha_core::partition::Layout) -> bool| loop {
-        let layout = cx.within("it is told", 30, layouts.next()).await.unwrap();
+        let layout = cx.within("the next layout arrives", 30, layouts.next()).await.unwrap();
         assert!(layout.number() > number);
         number = layout.number();
         if wanted(&layout) {
@@ -284,7 +290,7 @@ async fn anybody_sees_who_owns_what_and_how_often_it_moved(cx: Context) {
     let second = until(&|layout| layout.counts().get("b") == Some(&2)).await;
     assert_eq!((second.moves(), second.unowned()), (2, vec![]));
     let asked = partitions(&observer, 4).owner_of(0).await.unwrap().unwrap();
-    cx.until("it runs there", 30, async || floor.owners().get(&0) == Some(&asked.node)).await;
+    cx.until("the reported owner runs it", 30, async || floor.owners().get(&0) == Some(&asked.node)).await;
 }
 
 async fn a_key_is_routed_to_the_same_member_by_everybody(cx: Context) {
@@ -308,6 +314,6 @@ async fn a_key_is_routed_to_the_same_member_by_everybody(cx: Context) {
     here.group().wait_until(|view| view.len() == 2).await.unwrap();
     for (key, before) in (0..100_u32).zip(routes) {
         let now = here.route(&key.to_be_bytes()).await.unwrap().unwrap().node;
-        assert!(now == before || before == "c", "only the keys of the one that left move");
+        assert!(now == before || before == "c", "only the keys of the member that left must move");
     }
 }

@@ -1,4 +1,4 @@
-//! Partitions on the move: revoked, drained, forced, kept for a restart, handed to a successor.
+//! Partitions that move: revoked, drained, forced, kept for a restart, or handed to a successor.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -32,7 +32,7 @@ crate::case::cases! {
     a_planned_move_leaves_a_short_gap { guarantee: "G185" }
 }
 
-/// Takes so many partitions.
+/// Waits for the next `N` partitions of a member.
 async fn take<const N: usize>(
     cx: &Context,
     owned: &mut ha_core::partition::Ownership,
@@ -55,10 +55,10 @@ async fn a_partition_moves_once_its_work_has_ended(cx: Context) {
             () = two.revoked() => two.id(),
         }
     };
-    let revoked = cx.within("one of them is revoked", 30, both).await;
+    let revoked = cx.within("one partition is revoked", 30, both).await;
     let (going, staying) = if one.id() == revoked { (one, two) } else { (two, one) };
-    assert!(going.is_valid() && going.partition().is_revoked(), "it is still its owner's");
-    cx.not_within("it is not given up", cx.ttl() / 2, second.next()).await;
+    assert!(going.is_valid() && going.partition().is_revoked(), "a revoked partition must stay valid");
+    cx.not_within("the move of a partition in use", cx.ttl() / 2, second.next()).await;
     let token = going.token();
     drop(going);
     let [moved] = take(&cx, &mut second).await;
@@ -75,7 +75,7 @@ async fn work_that_ends_late_is_dropped_after_its_time(cx: Context) {
     let watch = Stopwatch::start();
     let _b = work(&floor, &b, 4);
     floor.until(&cx, ["a", "b"], [2, 2]).await;
-    assert!(watch.elapsed() >= drain, "it had its time: {:?}", watch.elapsed());
+    assert!(watch.elapsed() >= drain, "the work was dropped after only {:?}", watch.elapsed());
 }
 
 async fn a_partition_that_is_not_given_up_waits_for_its_owner(cx: Context) {
@@ -84,8 +84,8 @@ async fn a_partition_that_is_not_given_up_waits_for_its_owner(cx: Context) {
     let mut first = hurried.join().await.unwrap();
     let [held] = take(&cx, &mut first).await;
     let mut second = partitions(&b, 1).replaces("a").unwrap().join().await.unwrap();
-    cx.within("it is revoked", 30, held.revoked()).await;
-    cx.not_within("it is not given up", cx.ttl(), second.next()).await;
+    cx.within("the partition is revoked", 30, held.revoked()).await;
+    cx.not_within("the move of a partition in use", cx.ttl(), second.next()).await;
     assert!(held.is_valid());
     drop(held);
     let [_moved] = take(&cx, &mut second).await;
@@ -97,7 +97,7 @@ async fn one_that_hangs_holds_up_no_other(cx: Context) {
     let held: [OwnedPartition; 6] = take(&cx, &mut first).await;
     let mut second = partitions(&b, 6).replaces("a").unwrap().join().await.unwrap();
     for owned in &held {
-        cx.within("everything is revoked", 30, owned.revoked()).await;
+        cx.within("each partition is revoked", 30, owned.revoked()).await;
     }
     let [hanging, others @ ..] = held;
     drop(others);
@@ -115,7 +115,7 @@ async fn a_member_that_gives_nothing_up_is_evicted(cx: Context) {
     let held: [OwnedPartition; 3] = take(&cx, &mut first).await;
     let mut second = strict(&b).replaces("a").unwrap().join().await.unwrap();
     for owned in &held {
-        assert_eq!(cx.within("it is evicted", 30, owned.lost()).await, LossReason::Removed);
+        assert_eq!(cx.within("the owner is evicted", 30, owned.lost()).await, LossReason::Removed);
     }
     let moved: [OwnedPartition; 3] = take(&cx, &mut second).await;
     for owned in &held {
@@ -134,7 +134,7 @@ async fn a_partition_of_a_fenced_resource_moves_by_force(cx: Context) {
     let mut second = forced(&b).replaces("a").unwrap().join().await.unwrap();
     let [moved] = take(&cx, &mut second).await;
     assert!(moved.token() > held.token());
-    assert_eq!(cx.within("it learns that", 30, held.lost()).await, LossReason::Transferred);
+    assert_eq!(cx.within("the loss is reported", 30, held.lost()).await, LossReason::Transferred);
 }
 
 async fn callbacks_are_called_in_turn(cx: Context) {
@@ -153,7 +153,7 @@ async fn callbacks_are_called_in_turn(cx: Context) {
         };
         drop(first.each(begin, end).await);
     });
-    cx.until("all are assigned", 30, async || assigned.load(Ordering::SeqCst) == 4).await;
+    cx.until("all partitions are assigned", 30, async || assigned.load(Ordering::SeqCst) == 4).await;
     let mut second = partitions(&b, 4).join().await.unwrap();
     let _moved: [OwnedPartition; 2] = take(&cx, &mut second).await;
     assert_eq!((assigned.load(Ordering::SeqCst), revoked.load(Ordering::SeqCst)), (4, 2));
@@ -164,12 +164,12 @@ async fn a_stream_of_partitions_is_taken_one_by_one(cx: Context) {
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let mut first = partitions(&a, 4).join().await.unwrap();
     let [_kept] = take(&cx, &mut first).await;
-    // What nobody has taken yet moves without being handed out.
+    // A partition that the service has not taken yet moves without ever being handed out.
     let mut second = partitions(&b, 4).join().await.unwrap();
     let moved: [OwnedPartition; 2] = take(&cx, &mut second).await;
     let [rest] = take(&cx, &mut first).await;
     assert!(moved.iter().all(|moved| moved.id() != rest.id()) && rest.is_valid());
-    cx.not_within("there is nothing more", cx.ttl() / 4, first.next()).await;
+    cx.not_within("the wait for another partition", cx.ttl() / 4, first.next()).await;
 }
 
 async fn work_that_ends_by_itself_is_not_called_again(cx: Context) {
@@ -179,7 +179,7 @@ async fn work_that_ends_by_itself_is_not_called_again(cx: Context) {
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert_eq!(floor.starts(), 3);
     let layout = partitions(&a, 3).layout().await.unwrap();
-    assert!(layout.unowned().is_empty(), "they are still its own");
+    assert!(layout.unowned().is_empty(), "the partitions must keep their owner");
 }
 
 async fn an_announced_restart_moves_nothing(cx: Context) {
@@ -190,12 +190,12 @@ async fn an_announced_restart_moves_nothing(cx: Context) {
     let held: [OwnedPartition; 3] = take(&cx, &mut owned).await;
     floor.until(&cx, ["a"], [3]).await;
     let kept: Vec<u32> = held.iter().map(OwnedPartition::id).collect();
-    cx.within("it is announced", 30, owned.announce_restart(Duration::from_secs(60))).await.unwrap();
+    cx.within("the restart is announced", 30, owned.announce_restart(Duration::from_secs(60))).await.unwrap();
     drop(held);
     drop(owned);
     b.shutdown(Duration::from_secs(5)).await.unwrap();
     tokio::time::sleep(Duration::from_millis(100)).await;
-    assert_eq!((floor.counts(["a"]), floor.starts()), ([3], 6), "nothing moves");
+    assert_eq!((floor.counts(["a"]), floor.starts()), ([3], 6), "no partition must move");
     let b = cx.node("b").await;
     let mut again = partitions(&b, 6).join().await.unwrap();
     let mut back: [OwnedPartition; 3] = take(&cx, &mut again).await;
@@ -227,10 +227,10 @@ async fn a_rolling_restart_with_kept_partitions_moves_nothing(cx: Context) {
         floor.until(&cx, ["a", "b", "c"], [3, 3, 3]).await;
     }
     assert_eq!(floor.owners(), before);
-    assert_eq!(floor.starts(), 18, "each was started twice: at first, and after its own restart");
+    assert_eq!(floor.starts(), 18, "each must start at first and after its owner's restart");
 }
 
-/// Three members that run whatever they get, three partitions each.
+/// Starts three members, and waits until each runs three partitions.
 async fn three(cx: &Context, floor: &Arc<Floor>) -> Vec<(&'static str, Coordinator, Worker)> {
     let mut members = Vec::new();
     for name in ["a", "b", "c"] {
@@ -251,7 +251,7 @@ async fn a_rolling_restart_that_each_member_announces_moves_nothing(cx: Context)
     for (name, node, worker) in members {
         let announced = partitions(&node, 9);
         let announcing = announced.announce_restart(Duration::from_secs(60));
-        cx.within("it is announced", 30, announcing).await.unwrap();
+        cx.within("the restart is announced", 30, announcing).await.unwrap();
         node.shutdown(Duration::from_secs(5)).await.unwrap();
         drop(worker);
         let node = cx.node(name).await;
@@ -260,7 +260,7 @@ async fn a_rolling_restart_that_each_member_announces_moves_nothing(cx: Context)
         restarted.push((node, worker));
     }
     assert_eq!(floor.owners(), before);
-    assert_eq!(floor.starts(), 18, "each was started twice: at first, and after its own restart");
+    assert_eq!(floor.starts(), 18, "each must start at first and after its owner's restart");
     let layout = partitions(&restarted[2].0, 9).layout().await.unwrap();
     assert_eq!(layout.moves(), moves);
 }
@@ -285,7 +285,7 @@ async fn successors_of_all_members_move_each_partition_once(cx: Context) {
     }
     floor.until(&cx, ["d", "e", "f"], [3, 3, 3]).await;
     assert!(floor.owners().iter().all(|(partition, owner)| owner == next(&before[partition])));
-    assert_eq!(floor.starts(), 18, "each moved once");
+    assert_eq!(floor.starts(), 18, "each partition must move once");
     drop(successors);
 }
 
@@ -317,7 +317,7 @@ async fn a_successor_takes_the_place_of_a_node(cx: Context) {
     tokio::time::sleep(Duration::from_millis(50)).await;
     let now = floor.owners();
     assert!(before.iter().all(|(partition, owner)| owner == "b" || now[partition] == "a"));
-    assert_eq!(floor.starts(), starts + 4, "each moved once, and nothing else did");
+    assert_eq!(floor.starts(), starts + 4, "only the partitions of b must move, once each");
 }
 
 async fn a_planned_move_leaves_a_short_gap(cx: Context) {
@@ -326,11 +326,11 @@ async fn a_planned_move_leaves_a_short_gap(cx: Context) {
     let [held] = take(&cx, &mut first).await;
     let running = Arc::new(AtomicBool::new(true));
     let mut second = partitions(&b, 1).replaces("a").unwrap().join().await.unwrap();
-    cx.within("it is revoked", 30, held.revoked()).await;
+    cx.within("the partition is revoked", 30, held.revoked()).await;
     let watch = Stopwatch::start();
     running.store(false, Ordering::SeqCst);
     drop(held);
     let [_moved] = take(&cx, &mut second).await;
-    // Two commits and two watches: far from a ttl, on any store.
+    // A move takes two commits and two watch events, which is far less than a ttl on any store.
     assert!(watch.elapsed() < cx.margin() + cx.ttl() / 2, "{:?}", watch.elapsed());
 }

@@ -1,4 +1,4 @@
-//! What a service answers when it is asked how it is and who leads.
+//! The answers of the health probe and the leader probe.
 
 use std::time::Duration;
 
@@ -22,13 +22,13 @@ async fn a_node_is_healthy_suspect_lost_and_healthy_again(cx: Context) {
     let state = || (probe::health(&node).status(), probe::health(&node).body().state);
     assert_eq!(state(), (200, "healthy"));
     cx.inject(Fault::FailRenewals(name("node"))).await;
-    cx.until("it is suspect", 10, async || state() == (200, "suspect")).await;
+    cx.until("the node is suspect", 10, async || state() == (200, "suspect")).await;
     let remaining = probe::health(&node).body().remaining_ms;
     assert!(remaining.is_none_or(|left| u128::from(left) < cx.ttl().as_millis()), "{remaining:?}");
     cx.inject(Fault::Cut(name("node"))).await;
-    cx.until("it has no session", 10, async || state() == (503, "lost")).await;
+    cx.until("the node has no session", 10, async || state() == (503, "lost")).await;
     cx.inject(Fault::Heal(name("node"))).await;
-    cx.until("it has one again", 20, async || state() == (200, "healthy")).await;
+    cx.until("the node is healthy again", 20, async || state() == (200, "healthy")).await;
 }
 
 async fn a_node_that_shuts_down_says_so(cx: Context) {
@@ -43,7 +43,7 @@ async fn a_store_that_recovers_is_told(cx: Context) {
     let node = cx.node("node").await;
     cx.inject(Fault::Record).await;
     cx.inject(Fault::Forget(cx.ttl() * 100)).await;
-    // Whatever is asked for next hears of it.
+    // The node learns of the rollback from its next answer.
     drop(node.store().collection("c").unwrap().get("a").await.unwrap());
     let answer = probe::health(&node);
     assert_eq!((answer.status(), answer.body().state), (200, "recovering"));
@@ -58,14 +58,14 @@ async fn the_leader_answers_200_and_the_others_say_who_it_is(cx: Context) {
             (answer.status(), answer.body().state, answer.body().leader.clone().map(|leader| leader.node))
         })
     };
-    cx.until("both know that nobody leads", 20, async || {
+    cx.until("both nodes report a vacancy", 20, async || {
         answers() == [(503, "vacant", None), (503, "vacant", None)]
     })
     .await;
     let election = first.election("timers").unwrap().address("10.0.0.1:80");
     let leading = election.campaign().await.unwrap();
     let by_first = |status, state| (status, state, Some("first".to_owned()));
-    cx.until("both know the leader", 20, async || {
+    cx.until("both nodes report the leader", 20, async || {
         answers() == [by_first(200, "leads"), by_first(503, "follows")]
     })
     .await;
@@ -76,7 +76,7 @@ async fn the_leader_answers_200_and_the_others_say_who_it_is(cx: Context) {
     );
     assert_eq!(body, expected);
     leading.resign().await.unwrap();
-    cx.until("both know that nobody leads", 20, async || {
+    cx.until("both nodes report a vacancy", 20, async || {
         answers() == [(503, "vacant", None), (503, "vacant", None)]
     })
     .await;
@@ -88,11 +88,12 @@ async fn a_leader_that_lost_its_session_does_not_say_that_it_leads(cx: Context) 
     let observer = election.observe();
     let leading = election.campaign().await.unwrap();
     let status = || probe::leader(&node, &observer).status();
-    cx.until("it says that it leads", 20, async || status() == 200).await;
+    cx.until("the probe reports the leader", 20, async || status() == 200).await;
     cx.inject(Fault::FailRenewals(name("node"))).await;
-    cx.within("it loses", 10, leading.lost()).await;
-    assert_eq!(status(), 503, "its record may still be there, and it may have a new session already");
-    // The guard is not dropped, so it cannot stand again: whatever its record says, it does not lead.
+    cx.within("the loss is reported", 10, leading.lost()).await;
+    assert_eq!(status(), 503, "a lost leader must not answer 200, even if its record remains");
+    // The leadership is not dropped, so the node cannot stand again. It does not lead, even with a
+    // new session or a stored record.
     for _ in 0..20 {
         assert_eq!(status(), 503);
         tokio::time::sleep(cx.ttl() / 10).await;

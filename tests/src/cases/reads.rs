@@ -1,4 +1,4 @@
-//! Listings and read-backs: orders, pages, and how fresh they are.
+//! Listings and read-backs: their order, their pages, and how fresh they are.
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ crate::case::cases! {
     read_backs_come_in_the_order_in_which_they_were_asked_for { guarantee: "G7" }
 }
 
-/// Creates persistent entries one after the other, so that they have different ages.
+/// Creates persistent entries in separate commits, so that their ages differ.
 async fn create(cx: &Context, session: &dyn Session, entries: &[&str]) {
     for entry in entries {
         session.put(&cx.key("c", entry), "").await;
@@ -91,11 +91,11 @@ async fn a_page_begins_behind_a_name_that_does_not_exist(cx: Context) {
         [("A", &["a", "ab", "b"][..]), ("a", &["ab", "b"]), ("aa", &["ab", "b"]), ("ac", &["b"]), ("b", &[])]
     {
         let listing = list(&cx, &*session, Page::after(name(after), 10)).await;
-        assert_eq!(names(listing.entries()), expected, "behind {after:?}");
+        assert_eq!(names(listing.entries()), expected, "after {after:?}");
     }
 }
 
-/// Three pairs, each created by one transaction, the later names first.
+/// Creates three pairs of entries, one transaction for each pair, in descending order of names.
 async fn pairs(cx: &Context, session: &dyn Session) -> Vec<ha_core::spi::Revision> {
     let mut revisions = Vec::new();
     for pair in [["y", "x"], ["n", "m"], ["b", "a"]] {
@@ -216,7 +216,7 @@ async fn a_listing_shows_what_another_session_committed(cx: Context) {
     }
 }
 
-/// An entry that somebody else updates until the task is finished.
+/// Creates an entry, and starts a task in which another session updates it 200 times.
 async fn updated_for_a_while(cx: &Context) -> tokio::task::JoinHandle<()> {
     let writer = cx.session().await;
     let mut stamp = writer.put(&cx.key("c", "a"), "").await;
@@ -261,13 +261,15 @@ async fn a_relaxed_page_shows_what_this_session_committed(cx: Context) {
 async fn a_relaxed_page_shows_what_this_session_was_told(cx: Context) {
     let (writer, reader) = (cx.session().await, cx.session().await);
     for round in 0..30 {
-        // As somebody who waits for the one ahead: told that it is gone, it looks who is left.
+        // The reader acts like a waiter for a lock. It sees its predecessor go, and lists who is
+        // left.
         let (ahead, behind) = (cx.key("c", &format!("a{round}")), cx.key("c", &format!("b{round}")));
         let stamp = writer.own(&ahead, "").await;
         let own = reader.own(&behind, "").await;
         let mut mirror = Mirror::open(&*reader, WatchTarget::Entry(ahead)).await;
         writer.apply(Txn::new().delete(stamp)).await;
-        cx.within("the deletion is told", 20, mirror.until(|mirror| mirror.entries().is_empty())).await;
+        cx.within("the watch shows the removal", 20, mirror.until(|mirror| mirror.entries().is_empty()))
+            .await;
         let page = Page::newest_up_to(own.created(), 2).relaxed();
         let listing = list(&cx, &*reader, page).await;
         let shown: Vec<_> = listing.entries().iter().map(Entry::stamp).collect();
@@ -308,11 +310,16 @@ async fn a_read_back_shows_the_writes_of_its_own_transaction(cx: Context) {
     assert_eq!(names(entries), ["created", "updated"]);
     assert_eq!((entries[0].value().as_ref(), entries[1].value().as_ref()), (&b"new"[..], &b"after"[..]));
     let written: Vec<_> = committed.stamps.iter().flatten().collect();
-    assert_eq!([entries[1].stamp(), entries[0].stamp()], written[..], "with the stamps of the commit");
+    assert_eq!(
+        [entries[1].stamp(), entries[0].stamp()],
+        written[..],
+        "the stamps must be those of the commit"
+    );
     assert_eq!(entries[0].owner(), Some(session.id()));
 }
 
-/// Every contender creates a place and reads back who is there: of any two, at least one sees the other.
+/// Each contender creates a queue entry and reads the queue back. Of any two contenders, at least
+/// one sees the other.
 async fn a_read_back_is_never_older_than_its_commit(cx: Context) {
     for round in 0..20 {
         let collection = cx.collection(&format!("queue-{round}"));
@@ -331,11 +338,8 @@ async fn a_read_back_is_never_older_than_its_commit(cx: Context) {
         let mut seen = tasks.join_all().await;
         seen.sort_by_key(|(created, ..)| *created);
         for (earlier, (created, count, read)) in seen.iter().enumerate() {
-            assert!(*count > earlier, "{created} was committed behind {earlier} others, but saw {read:?}");
-            assert!(
-                read.revision() >= *created,
-                "the listing says that it is older than the commit: {read:?}"
-            );
+            assert!(*count > earlier, "{created} was committed after {earlier} others, but saw {read:?}");
+            assert!(read.revision() >= *created, "the read-back is older than its commit: {read:?}");
         }
     }
 }
@@ -363,9 +367,9 @@ async fn the_newest_of_a_read_back_begin_with_what_the_commit_created(cx: Contex
                 let txn = Txn::new().create_owned(key.clone(), "", Naming::Unique);
                 let committed = session.apply(txn.read_back(cx.collection("c"), Page::newest(2))).await;
                 let read = committed.reads[0].entries();
-                assert_eq!(*read[0].key(), key, "whatever others created meanwhile");
+                assert_eq!(*read[0].key(), key, "the newest entry must be the one of this commit");
                 let ahead = read.get(1).map(Entry::created);
-                assert!(ahead < Some(committed.revision), "the second one is older: {read:?}");
+                assert!(ahead < Some(committed.revision), "the second entry must be older: {read:?}");
             }
         });
     }

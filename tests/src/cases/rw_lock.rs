@@ -1,4 +1,4 @@
-//! The read-write lock: a writer alone or readers together, in the order in which they queued.
+//! The read-write lock admits one writer or many readers, in the order in which they queued.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ crate::case::cases! {
     a_lock_used_as_a_mutex_is_a_clear_error { guarantee: "G78" }
 }
 
-/// More than all readers of a case.
+/// The weight of a writer: more than all readers of a case together.
 const ALL: u64 = 1_000;
 
 async fn a_writer_is_alone_and_readers_are_together(cx: Context) {
@@ -57,18 +57,18 @@ async fn a_writer_is_alone_and_readers_are_together(cx: Context) {
             }
         });
     }
-    cx.within("everybody had it", 100, tasks.join_all()).await;
+    cx.within("all tasks have had the lock", 100, tasks.join_all()).await;
     assert_eq!((shares.uses(), shares.busiest()), (180, ALL));
 }
 
-/// Reads as often as it says, all at once.
+/// Acquires `count` read guards concurrently.
 async fn read_all(cx: &Context, lock: &RwLock, count: usize) -> Vec<ReadGuard> {
     let mut tasks = tokio::task::JoinSet::new();
     for _ in 0..count {
         let lock = lock.clone();
         tasks.spawn(async move { lock.read().await.unwrap() });
     }
-    cx.within("all of them read", 20, tasks.join_all()).await
+    cx.within("all readers have the lock", 20, tasks.join_all()).await
 }
 
 async fn readers_of_one_node_and_of_others_hold_at_once(cx: Context) {
@@ -85,19 +85,19 @@ async fn readers_of_one_node_and_of_others_hold_at_once(cx: Context) {
     assert_eq!(shares.busiest(), 9);
 }
 
-/// More than a first look at the queue shows.
+/// The queue is longer than the first page that a waiter reads.
 async fn a_hundred_readers_of_one_node_hold_at_once(cx: Context) {
     let (node, other, judge) = (cx.node("node").await, cx.node("other").await, cx.session().await);
     let guards = read_all(&cx, &node.rw_lock("config").unwrap(), 100).await;
     let lock = other.rw_lock("config").unwrap();
-    let another = cx.within("it reads as well", 20, lock.read()).await.unwrap();
+    let another = cx.within("another reader gets in", 20, lock.read()).await.unwrap();
     assert!(another.is_valid() && guards.iter().all(|guard| guard.is_valid()));
     assert!(lock.try_write().await.unwrap().is_none());
     drop(another);
     for guard in guards {
         guard.release().await.unwrap();
     }
-    drop(cx.within("it is free", 20, lock.write()).await.unwrap());
+    drop(cx.within("the lock is free", 20, lock.write()).await.unwrap());
     queued(&cx, &*judge, "config", 0).await;
 }
 
@@ -107,17 +107,17 @@ async fn a_writer_has_a_larger_token_than_the_readers_before(cx: Context) {
     for node in [&first, &second, &first] {
         let lock = node.rw_lock("config").unwrap();
         let readers = read_all(&cx, &lock, 3).await;
-        assert!(readers.iter().all(|reader| Some(reader.token()) > last), "larger than the writer before");
+        assert!(readers.iter().all(|reader| Some(reader.token()) > last), "tokens must grow after a writer");
         let largest = readers.iter().map(|reader| reader.token()).max();
         drop(readers);
-        let writer = cx.within("it writes", 20, lock.write()).await.unwrap();
+        let writer = cx.within("the writer has the lock", 20, lock.write()).await.unwrap();
         assert!(Some(writer.token()) > largest);
         last = Some(writer.token());
         writer.release().await.unwrap();
     }
 }
 
-/// Waits for the lock in a task, and tells when that is queued as one of `count`.
+/// Starts a writer in a task, and waits until the queue has `count` entries.
 async fn wait_to_write(cx: &Context, node: &Coordinator, count: usize) -> tokio::task::JoinHandle<()> {
     let lock = node.rw_lock("config").unwrap();
     let judge = cx.session().await;
@@ -130,14 +130,16 @@ async fn a_reader_waits_behind_a_writer_that_waits(cx: Context) {
     let (reader, writer, late) = (cx.node("reader").await, cx.node("writer").await, cx.node("late").await);
     let reading = reader.rw_lock("config").unwrap().read().await.unwrap();
     let waiting = wait_to_write(&cx, &writer, 2).await;
-    // Also one of the node that reads already.
+    // A new reader waits even if its node already reads.
     for node in [&late, &reader] {
         let lock = node.rw_lock("config").unwrap();
         cx.not_within("a reader behind a writer", cx.ttl() / 4, lock.read()).await;
     }
     reading.release().await.unwrap();
-    cx.within("the writer had it", 20, waiting).await.unwrap();
-    drop(cx.within("the late one reads", 20, late.rw_lock("config").unwrap().read()).await.unwrap());
+    cx.within("the writer gets the lock", 20, waiting).await.unwrap();
+    drop(
+        cx.within("the late reader has the lock", 20, late.rw_lock("config").unwrap().read()).await.unwrap(),
+    );
 }
 
 async fn readers_and_writers_are_served_in_the_order_in_which_they_queued(cx: Context) {
@@ -164,9 +166,9 @@ async fn readers_and_writers_are_served_in_the_order_in_which_they_queued(cx: Co
         queued(&cx, &*judge, "config", at + 2).await;
     }
     held.release().await.unwrap();
-    cx.within("everybody was served", 20, tasks.join_all()).await;
+    cx.within("all waiters were served", 20, tasks.join_all()).await;
     let mut order = served.lock().unwrap().clone();
-    // The first two read at the same time.
+    // The first two readers hold the lock together, so their order is open.
     order[..2].sort_unstable();
     assert_eq!(order, plan);
 }
@@ -179,13 +181,14 @@ async fn a_stream_of_readers_starves_no_writer(cx: Context) {
         let lock = nodes[at].rw_lock("config").unwrap();
         let stop = Arc::clone(&stop);
         readers.spawn(async move {
-            // There is always one that reads, because the next one begins before the last one ends.
+            // The task takes its next guard before it drops the last one, so the lock always has a
+            // reader.
             let mut last = lock.read().await.unwrap();
             while !stop.load(std::sync::atomic::Ordering::SeqCst) {
                 let next = lock.read_timeout(std::time::Duration::from_millis(5)).await;
                 last = match next {
                     Ok(next) => next,
-                    // Behind the writer, who waits for this very task.
+                    // The read waits behind the writer, and the writer waits for this task's guard.
                     Err(_) => {
                         drop(last);
                         lock.read().await.unwrap()
@@ -198,7 +201,7 @@ async fn a_stream_of_readers_starves_no_writer(cx: Context) {
     let writer = cx.node("writer").await;
     let lock = writer.rw_lock("config").unwrap();
     for _ in 0..5 {
-        cx.within("the writer has it", 20, lock.write()).await.unwrap().release().await.unwrap();
+        cx.within("the writer has the lock", 20, lock.write()).await.unwrap().release().await.unwrap();
     }
     stop.store(true, std::sync::atomic::Ordering::SeqCst);
     cx.within("the readers end", 20, readers.join_all()).await;
@@ -207,19 +210,22 @@ async fn a_stream_of_readers_starves_no_writer(cx: Context) {
 async fn a_try_to_read_succeeds_beside_readers_only(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let (lock, other) = (first.rw_lock("config").unwrap(), second.rw_lock("config").unwrap());
-    let reading = lock.try_read().await.unwrap().expect("the lock is free");
-    let beside = other.try_read().await.unwrap().expect("others read");
-    let third = lock.try_read().await.unwrap().expect("this very node reads");
+    let reading = lock.try_read().await.unwrap().expect("the lock must be free");
+    let beside = other.try_read().await.unwrap().expect("a reader must get in beside another node");
+    let third = lock.try_read().await.unwrap().expect("a reader must get in beside its own node");
     for guard in [reading, beside, third] {
         guard.release().await.unwrap();
     }
     let writing = lock.write().await.unwrap();
     for _ in 0..3 {
-        assert!(cx.within("an answer", 5, other.try_read()).await.unwrap().is_none(), "it is written");
-        assert!(lock.try_read().await.unwrap().is_none(), "it is written here");
+        assert!(
+            cx.within("the call returns", 5, other.try_read()).await.unwrap().is_none(),
+            "a writer holds the lock"
+        );
+        assert!(lock.try_read().await.unwrap().is_none(), "a writer of this node holds the lock");
     }
     writing.release().await.unwrap();
-    assert!(other.try_read().await.unwrap().is_some(), "it is free again");
+    assert!(other.try_read().await.unwrap().is_some(), "the lock must be free again");
 }
 
 async fn tries_to_read_at_once_all_succeed(cx: Context) {
@@ -232,7 +238,7 @@ async fn tries_to_read_at_once_all_succeed(cx: Context) {
             tasks.spawn(async move { lock.try_read().await.unwrap() });
         }
         let guards = tasks.join_all().await;
-        assert!(guards.iter().all(Option::is_some), "nobody writes");
+        assert!(guards.iter().all(Option::is_some), "all tries must succeed without a writer");
     }
 }
 
@@ -240,11 +246,11 @@ async fn a_try_to_write_takes_a_free_lock_and_no_other(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let (lock, other) = (first.rw_lock("config").unwrap(), second.rw_lock("config").unwrap());
     let reading = lock.read().await.unwrap();
-    assert!(other.try_write().await.unwrap().is_none(), "it is read");
-    assert!(lock.try_write().await.unwrap().is_none(), "it is read by this very node");
+    assert!(other.try_write().await.unwrap().is_none(), "a reader holds the lock");
+    assert!(lock.try_write().await.unwrap().is_none(), "a reader of this node holds the lock");
     reading.release().await.unwrap();
-    let writing = other.try_write().await.unwrap().expect("it is free, and no try has left anything behind");
-    assert!(lock.try_write().await.unwrap().is_none(), "it is written");
+    let writing = other.try_write().await.unwrap().expect("failed tries must leave the lock free");
+    assert!(lock.try_write().await.unwrap().is_none(), "a writer holds the lock");
     writing.release().await.unwrap();
     assert!(lock.try_write().await.unwrap().is_some());
 }
@@ -255,23 +261,23 @@ async fn a_try_to_read_does_not_overtake_a_writer_that_waits(cx: Context) {
     let waiting = wait_to_write(&cx, &writer, 2).await;
     for node in [&reader, &writer] {
         let tried = node.rw_lock("config").unwrap().try_read().await.unwrap();
-        assert!(tried.is_none(), "a writer waits before it");
+        assert!(tried.is_none(), "a try must not overtake a waiting writer");
     }
     reading.release().await.unwrap();
-    cx.within("the writer had it", 20, waiting).await.unwrap();
+    cx.within("the writer gets the lock", 20, waiting).await.unwrap();
 }
 
 async fn a_timeout_of_reader_or_writer_leaves_nothing_behind(cx: Context) {
     let (first, second, judge) = (cx.node("first").await, cx.node("second").await, cx.session().await);
     let lock = second.rw_lock("config").unwrap();
     let held = first.rw_lock("config").unwrap().write().await.unwrap();
-    let late = cx.within("the timeout", 20, lock.read_timeout(cx.ttl() / 5)).await;
+    let late = cx.within("the call times out", 20, lock.read_timeout(cx.ttl() / 5)).await;
     assert!(refused(late, ErrorKind::Timeout).to_string().contains("config"));
-    refused(cx.within("the timeout", 20, lock.write_timeout(cx.ttl() / 5)).await, ErrorKind::Timeout);
+    refused(cx.within("the call times out", 20, lock.write_timeout(cx.ttl() / 5)).await, ErrorKind::Timeout);
     queued(&cx, &*judge, "config", 1).await;
     held.release().await.unwrap();
-    drop(cx.within("it is free", 20, lock.read_timeout(cx.ttl() * 5)).await.unwrap());
-    drop(cx.within("it is free", 20, lock.write_timeout(cx.ttl() * 5)).await.unwrap());
+    drop(cx.within("the lock is free", 20, lock.read_timeout(cx.ttl() * 5)).await.unwrap());
+    drop(cx.within("the lock is free", 20, lock.write_timeout(cx.ttl() * 5)).await.unwrap());
     queued(&cx, &*judge, "config", 0).await;
 }
 
@@ -292,14 +298,15 @@ async fn a_release_of_a_writer_wakes_the_readers_behind_it_and_nobody_else(cx: C
         queued(&cx, &*judge, "config", at + 2).await;
     }
     let asked = || counts.iter().map(|count| count.others()).collect::<Vec<_>>();
-    let before = cx.settled("they are quiet", asked).await;
+    let before = cx.settled("the waiters are idle", asked).await;
     held.release().await.unwrap();
-    cx.until("both read", 20, async || waiting[..2].iter().all(|task| task.is_finished())).await;
-    let after = cx.settled("they are quiet", asked).await;
-    assert_eq!(after[2..], before[2..], "the writer and who waits behind it are not concerned");
+    cx.until("both readers have the lock", 20, async || waiting[..2].iter().all(|task| task.is_finished()))
+        .await;
+    let after = cx.settled("the waiters are idle", asked).await;
+    assert_eq!(after[2..], before[2..], "the writer and the late reader must send no request");
     for at in 0..2 {
         let asked = after[at] - before[at];
-        assert!(asked <= 2, "reader {at} asked {asked} times to read what is free");
+        assert!(asked <= 2, "reader {at} sent {asked} requests to take a free lock");
     }
     assert!(!waiting[2].is_finished() && !waiting[3].is_finished());
     waiting.into_iter().for_each(|task| task.abort());
@@ -309,22 +316,22 @@ async fn an_uncontended_lock_costs_one_request_to_take_and_one_to_release(cx: Co
     let (backend, counts) = Counting::wrap(cx.connect_as("node"));
     let node = cx.builder_on(backend, "node").connect().await.unwrap();
     let (lock, semaphore) = (node.rw_lock("config").unwrap(), node.semaphore("runs", 3).unwrap());
-    let mut last = cx.settled("it is quiet", || counts.others()).await;
+    let mut last = cx.settled("the node is idle", || counts.others()).await;
     let mut cost = |what: &str| {
         let now = counts.others();
-        assert_eq!(now - last, 1, "{what}");
+        assert_eq!(now - last, 1, "{what} must cost one request");
         last = now;
     };
     let guard = lock.read().await.unwrap();
-    cost("to read");
+    cost("a read");
     guard.release().await.unwrap();
-    cost("to release a reader");
+    cost("the release of a reader");
     let guard = lock.write().await.unwrap();
-    cost("to write");
+    cost("a write");
     let guard = guard.downgrade().await.unwrap();
-    cost("to go on as a reader");
+    cost("a downgrade");
     guard.release().await.unwrap();
-    cost("to release it");
+    cost("the release after a downgrade");
     let guards = [semaphore.acquire().await.unwrap(), {
         cost("one permit");
         semaphore.acquire_many(2).await.unwrap()
@@ -332,7 +339,7 @@ async fn an_uncontended_lock_costs_one_request_to_take_and_one_to_release(cx: Co
     cost("two permits");
     for guard in guards {
         guard.release().await.unwrap();
-        cost("to give permits back");
+        cost("the release of permits");
     }
 }
 
@@ -346,11 +353,12 @@ async fn a_lock_used_as_a_mutex_is_a_clear_error(cx: Context) {
         assert!(text.contains("config") && text.contains("other") && text.contains("mutex"), "{text}");
     }
     queued(&cx, &*judge, "config", 1).await;
-    // Once nobody uses it the name can be another kind, also in a process that used it before.
+    // An unused name can serve another kind of lock, even in a process that used it before.
     held.release().await.unwrap();
-    let reading = cx.within("it is free", 20, lock.read()).await.unwrap();
-    // A guard that is dropped is released soon, but perhaps behind what its node asks for next.
+    let reading = cx.within("the lock is free", 20, lock.read()).await.unwrap();
+    // A dropped guard is released in the background, perhaps after the next request of its node. So
+    // this one is released explicitly.
     reading.release().await.unwrap();
-    drop(cx.within("it is free", 20, node.mutex("config").unwrap().acquire()).await.unwrap());
-    cx.until("it is free", 20, async || places(&*judge, "config").await.is_empty()).await;
+    drop(cx.within("the lock is free", 20, node.mutex("config").unwrap().acquire()).await.unwrap());
+    cx.until("the queue is empty", 20, async || places(&*judge, "config").await.is_empty()).await;
 }

@@ -1,4 +1,4 @@
-//! A threshold of concurrent executions, kept by schedulers that are killed.
+//! A scenario: schedulers limit concurrent executions with a semaphore, and are killed one by one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,7 +23,7 @@ const REQUESTS: u32 = 500;
 /// How many requests are executed between two kills.
 const KILL_EVERY: usize = 80;
 
-/// The requests, and who works on which.
+/// The state of each request, and which schedulers are dead.
 #[derive(Debug, Default)]
 struct Desk {
     waiting: BTreeSet<u32>,
@@ -53,7 +53,7 @@ impl Site {
         Some(request)
     }
 
-    /// Others go on with what the dead one had.
+    /// Marks a scheduler as dead, and puts its requests back for the others.
     fn bury(&self, scheduler: usize) {
         let mut desk = self.desk();
         desk.dead.insert(scheduler);
@@ -64,11 +64,12 @@ impl Site {
         desk.waiting.extend(dead.into_keys());
     }
 
-    /// A request whose permit was lost on the way is executed again.
+    /// Records the end of an execution. A request whose permit was lost meanwhile is executed
+    /// again.
     fn executed(&self, scheduler: usize, request: u32, valid: bool) {
         let mut desk = self.desk();
         if desk.dead.contains(&scheduler) {
-            // Others have gone on with it.
+            // The request was put back when the scheduler died.
             return;
         }
         desk.running.remove(&request);
@@ -84,7 +85,7 @@ impl Site {
     }
 }
 
-/// A scheduler; of a dead one nothing runs any more, but what it held is still in its memory.
+/// One scheduler process. A killed one stops running, but its guards are never dropped.
 struct Scheduler {
     id: usize,
     dead: Arc<AtomicBool>,
@@ -133,7 +134,7 @@ async fn work(id: usize, semaphore: Semaphore, site: Arc<Site>, dead: Arc<Atomic
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
         if gone() {
-            // Nobody tells the store, and nobody ends the grant but its own clock.
+            // A dead process releases nothing. Only the clock ends its grant.
             std::future::pending::<()>().await;
         }
         let valid = guard.is_valid();
@@ -154,7 +155,10 @@ async fn a_threshold_holds_and_no_permit_is_lost_while_schedulers_are_killed(cx:
     let mut kills = 0;
     while !site.is_over() {
         let until = KILL_EVERY * (kills + 1);
-        cx.until("they go on", 50, async || site.desk().done.len() >= until || site.is_over()).await;
+        cx.until("the schedulers make progress", 50, async || {
+            site.desk().done.len() >= until || site.is_over()
+        })
+        .await;
         if site.is_over() {
             break;
         }
@@ -163,15 +167,15 @@ async fn a_threshold_holds_and_no_permit_is_lost_while_schedulers_are_killed(cx:
         schedulers.push(Scheduler::start(&cx, next, &site).await);
         kills += 1;
     }
-    assert!(kills >= 5, "{kills} kills show little");
+    assert!(kills >= 5, "{kills} kills are too few to judge by");
     assert_eq!(site.shares.busiest(), u64::from(THRESHOLD));
-    // Every permit is free again, soon: nobody who was killed took one along.
+    // No killed scheduler keeps a permit, so all permits are free again soon.
     let (node, judge) = (cx.node("auditor").await, cx.session().await);
     let semaphore = node.semaphore("policy", THRESHOLD).unwrap();
-    let all = cx.within("all permits", 20, semaphore.acquire_many(THRESHOLD)).await.unwrap();
+    let all = cx.within("all permits are free", 20, semaphore.acquire_many(THRESHOLD)).await.unwrap();
     assert!(all.is_valid());
     all.release().await.unwrap();
-    cx.until("nobody is left", 20, async || places(&*judge, "policy").await.is_empty()).await;
+    cx.until("the queue is empty", 20, async || places(&*judge, "policy").await.is_empty()).await;
     for mut scheduler in schedulers {
         scheduler.tasks.abort_all();
         while let Some(ended) = scheduler.tasks.join_next().await {

@@ -1,4 +1,5 @@
-//! The semaphore: never more permits than there are, in the order in which callers queued, and none is lost.
+//! The semaphore never grants more permits than it has, serves callers in order, and loses no
+//! permit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,7 +41,7 @@ async fn semaphore(cx: &Context, node: &str, permits: u32) -> (Coordinator, Sema
     (node, semaphore)
 }
 
-/// Takes permits several times, and lets others run while they are held.
+/// Acquires each of `weights` in turn, and yields while it holds the permits.
 async fn use_permits(semaphore: Semaphore, shares: Arc<Shares>, weights: Vec<u32>) {
     for (round, weight) in weights.into_iter().enumerate() {
         let guard = semaphore.acquire_many(weight).await.unwrap();
@@ -65,7 +66,7 @@ async fn holders_never_have_more_permits_than_there_are(cx: Context) {
         tasks.spawn(use_permits(semaphore, Arc::clone(&shares), weights));
         nodes.push(node);
     }
-    cx.within("everybody had some", 100, tasks.join_all()).await;
+    cx.within("all tasks have had permits", 100, tasks.join_all()).await;
     assert_eq!((shares.uses(), shares.busiest()), (180, 4));
     queued(&cx, &*cx.session().await, "runs", 0).await;
 }
@@ -75,15 +76,15 @@ async fn as_many_hold_at_once_as_there_are_permits(cx: Context) {
     let (_second, there) = semaphore(&cx, "second", 3).await;
     let held = [here.acquire().await.unwrap(), there.acquire().await.unwrap(), here.acquire().await.unwrap()];
     assert!(held.iter().all(|guard| guard.is_valid()));
-    cx.not_within("a fourth one", cx.ttl() / 4, there.acquire()).await;
+    cx.not_within("an acquire of a fourth permit", cx.ttl() / 4, there.acquire()).await;
     drop(held);
-    drop(cx.within("all of them", 20, there.acquire_many(3)).await.unwrap());
+    drop(cx.within("all permits are acquired", 20, there.acquire_many(3)).await.unwrap());
 }
 
 async fn tasks_of_one_node_share_the_permits(cx: Context) {
     let (_node, semaphore) = semaphore(&cx, "node", 3).await;
     let shares = Arc::new(Shares::new(3));
-    // All permits at once, however long it takes to get one.
+    // Holding all permits once makes `busiest` reach 3, however slow the store is.
     let mut held = Vec::new();
     for _ in 0..3 {
         let guard = semaphore.acquire().await.unwrap();
@@ -96,7 +97,7 @@ async fn tasks_of_one_node_share_the_permits(cx: Context) {
     for _ in 0..20 {
         tasks.spawn(use_permits(semaphore.clone(), Arc::clone(&shares), vec![1; 10]));
     }
-    cx.within("everybody had one", 100, tasks.join_all()).await;
+    cx.within("all tasks have had a permit", 100, tasks.join_all()).await;
     assert_eq!((shares.uses(), shares.busiest()), (203, 3));
 }
 
@@ -107,7 +108,7 @@ async fn every_grant_has_a_token_of_its_own(cx: Context) {
     for _ in 0..10 {
         let (one, other) = (here.acquire().await.unwrap(), there.acquire().await.unwrap());
         assert_ne!(one.token(), other.token());
-        assert!(Some(one.token()) > ended && Some(other.token()) > ended, "larger than those before");
+        assert!(Some(one.token()) > ended && Some(other.token()) > ended, "tokens must grow");
         ended = Some(one.token().max(other.token()));
         one.release().await.unwrap();
         other.release().await.unwrap();
@@ -122,20 +123,20 @@ async fn a_hundred_permits_are_counted(cx: Context) {
         let semaphore = [&here, &there][at % 2].clone();
         tasks.spawn(async move { semaphore.acquire().await.unwrap() });
     }
-    let mut held = cx.within("all of them", 50, tasks.join_all()).await;
-    assert!(there.try_acquire_many(2).await.unwrap().is_none(), "one is left");
-    held.push(there.try_acquire().await.unwrap().expect("one is left"));
-    // Of a node that gives none back: only its watch tells it.
+    let mut held = cx.within("all tasks have a permit", 50, tasks.join_all()).await;
+    assert!(there.try_acquire_many(2).await.unwrap().is_none(), "only one permit is left");
+    held.push(there.try_acquire().await.unwrap().expect("the last permit must be free"));
+    // The waiter's node releases nothing itself, so it can learn of releases only from its watch.
     let (_third, elsewhere) = semaphore(&cx, "third", 101).await;
     let mut waiting = tokio::spawn(async move { elsewhere.acquire_many(3).await.unwrap() });
     queued(&cx, &*cx.session().await, "runs", 102).await;
-    // By then it watches: what vanishes later is news.
-    cx.not_within("three permits", Duration::from_millis(200), &mut waiting).await;
+    // After this pause the watch is open, so later releases arrive as changes.
+    cx.not_within("an acquire of three permits", Duration::from_millis(200), &mut waiting).await;
     for left in [2, 1, 0] {
-        assert!(!waiting.is_finished(), "three are asked for");
+        assert!(!waiting.is_finished(), "the waiter must wait for all three permits");
         held.swap_remove(left * 7).release().await.unwrap();
     }
-    assert_eq!(cx.within("three are free", 20, waiting).await.unwrap().weight(), 3);
+    assert_eq!(cx.within("the waiter has three permits", 20, waiting).await.unwrap().weight(), 3);
 }
 
 async fn many_permits_are_not_starved_by_few(cx: Context) {
@@ -153,7 +154,7 @@ async fn many_permits_are_not_starved_by_few(cx: Context) {
     }
     let (_node, semaphore) = semaphore(&cx, "large", 3).await;
     for _ in 0..10 {
-        let all = cx.within("all three", 20, semaphore.acquire_many(3)).await.unwrap();
+        let all = cx.within("all permits are acquired", 20, semaphore.acquire_many(3)).await.unwrap();
         shares.enter(&all, 3);
         tokio::task::yield_now().await;
         shares.leave(&all);
@@ -168,7 +169,7 @@ async fn callers_are_served_in_the_order_in_which_they_queued(cx: Context) {
     let held = holder.acquire_many(3).await.unwrap();
     let served = Arc::new(std::sync::Mutex::new(Vec::new()));
     let (mut nodes, mut tasks) = (Vec::new(), tokio::task::JoinSet::new());
-    // Of two that follow each other at most one can hold.
+    // Any two neighbours need more than three permits, so they are served one by one.
     let plan = [(0, 2), (1, 3), (2, 2), (3, 2), (4, 3)];
     for (at, weight) in plan {
         let (node, semaphore) = semaphore(&cx, &format!("node-{at}"), 3).await;
@@ -182,7 +183,7 @@ async fn callers_are_served_in_the_order_in_which_they_queued(cx: Context) {
         queued(&cx, &*judge, "runs", nodes.len() + 1).await;
     }
     held.release().await.unwrap();
-    cx.within("everybody was served", 20, tasks.join_all()).await;
+    cx.within("all waiters were served", 20, tasks.join_all()).await;
     assert_eq!(*served.lock().unwrap(), plan);
 }
 
@@ -193,11 +194,11 @@ async fn nobody_is_let_past_somebody_who_waits(cx: Context) {
     let held = [here.acquire().await.unwrap(), here.acquire().await.unwrap()];
     let large = tokio::spawn(async move { there.acquire_many(2).await.unwrap() });
     queued(&cx, &*judge, "runs", 3).await;
-    assert!(here.try_acquire().await.unwrap().is_none(), "one is free, but somebody waits");
-    cx.not_within("one that is free", cx.ttl() / 4, here.acquire()).await;
+    assert!(here.try_acquire().await.unwrap().is_none(), "a try must not overtake a waiter");
+    cx.not_within("an acquire behind a waiter", cx.ttl() / 4, here.acquire()).await;
     let [one, _other] = held;
     one.release().await.unwrap();
-    assert!(cx.within("two are free", 20, large).await.unwrap().is_valid());
+    assert!(cx.within("the waiter has two permits", 20, large).await.unwrap().is_valid());
 }
 
 async fn numbers_that_make_no_sense_are_refused(cx: Context) {
@@ -211,7 +212,11 @@ async fn numbers_that_make_no_sense_are_refused(cx: Context) {
     }
     let semaphore = node.semaphore("runs", Semaphore::MAX_PERMITS).unwrap();
     assert_eq!((semaphore.name(), semaphore.permits()), ("runs", Semaphore::MAX_PERMITS));
-    drop(cx.within("all of them", 20, semaphore.acquire_many(Semaphore::MAX_PERMITS)).await.unwrap());
+    drop(
+        cx.within("all permits are acquired", 20, semaphore.acquire_many(Semaphore::MAX_PERMITS))
+            .await
+            .unwrap(),
+    );
     let three = node.semaphore("three", 3).unwrap();
     for weight in [0, 4, u32::MAX] {
         refused(three.acquire_many(weight).await, ErrorKind::InvalidInput);
@@ -244,23 +249,23 @@ async fn permits_that_disagree_are_a_clear_error(cx: Context) {
     };
     check(four.acquire().await);
     check(four.acquire_many(4).await);
-    // What was refused is withdrawn in the background, and a try does not wait for that.
+    // A refused queue entry is deleted in the background, and a try does not wait for that.
     let judge = cx.session().await;
     queued(&cx, &*judge, "runs", 1).await;
     check(four.try_acquire().await.map(Option::unwrap));
     assert!(held.is_valid());
     queued(&cx, &*judge, "runs", 1).await;
-    drop(cx.within("those who agree go on", 20, three.acquire_many(2)).await.unwrap());
+    drop(cx.within("callers that agree are served", 20, three.acquire_many(2)).await.unwrap());
 }
 
 async fn the_number_of_permits_can_change_once_nobody_uses_them(cx: Context) {
     let (node, three) = semaphore(&cx, "node", 3).await;
     three.acquire_many(3).await.unwrap().release().await.unwrap();
     let five = node.semaphore("runs", 5).unwrap();
-    let all = cx.within("five are free", 20, five.acquire_many(5)).await.unwrap();
+    let all = cx.within("five permits are acquired", 20, five.acquire_many(5)).await.unwrap();
     refused(three.acquire().await, ErrorKind::TypeMismatch);
     all.release().await.unwrap();
-    drop(cx.within("or three again", 20, three.acquire_many(3)).await.unwrap());
+    drop(cx.within("three permits are acquired", 20, three.acquire_many(3)).await.unwrap());
 }
 
 async fn two_numbers_of_permits_in_one_process_do_not_mix(cx: Context) {
@@ -276,16 +281,18 @@ async fn two_numbers_of_permits_in_one_process_do_not_mix(cx: Context) {
 async fn a_try_takes_permits_that_are_free_and_no_others(cx: Context) {
     let (_first, here) = semaphore(&cx, "first", 3).await;
     let (_second, there) = semaphore(&cx, "second", 3).await;
-    let two = here.try_acquire_many(2).await.unwrap().expect("all are free");
-    let one = there.try_acquire().await.unwrap().expect("one is free");
+    let two = here.try_acquire_many(2).await.unwrap().expect("all permits must be free");
+    let one = there.try_acquire().await.unwrap().expect("one permit must be free");
     for _ in 0..5 {
-        assert!(cx.within("an answer at once", 5, there.try_acquire()).await.unwrap().is_none());
+        assert!(
+            cx.within("the try returns without waiting", 5, there.try_acquire()).await.unwrap().is_none()
+        );
         assert!(here.try_acquire().await.unwrap().is_none());
     }
     two.release().await.unwrap();
-    assert!(there.try_acquire_many(3).await.unwrap().is_none(), "one is held");
+    assert!(there.try_acquire_many(3).await.unwrap().is_none(), "one permit is still held");
     let again = there.try_acquire_many(2).await.unwrap();
-    assert!(again.is_some(), "two are free, and no try has left anything behind");
+    assert!(again.is_some(), "failed tries must leave two permits free");
     drop(one);
 }
 
@@ -298,7 +305,7 @@ async fn tries_at_once_take_as_many_permits_as_there_are(cx: Context) {
             tasks.spawn(async move { semaphore.try_acquire().await.unwrap() });
         }
         let guards: Vec<_> = tasks.join_all().await.into_iter().flatten().collect();
-        assert_eq!(guards.len(), 3, "of one node all that are free are taken");
+        assert_eq!(guards.len(), 3, "the tries of one node must take all free permits");
         for guard in guards {
             guard.release().await.unwrap();
         }
@@ -310,11 +317,12 @@ async fn a_timeout_for_permits_leaves_nothing_behind(cx: Context) {
     let (_second, there) = semaphore(&cx, "second", 3).await;
     let judge = cx.session().await;
     let held = here.acquire_many(2).await.unwrap();
-    let late = cx.within("the timeout", 20, there.acquire_many_timeout(2, cx.ttl() / 4)).await;
+    let late = cx.within("the call times out", 20, there.acquire_many_timeout(2, cx.ttl() / 4)).await;
     assert!(refused(late, ErrorKind::Timeout).to_string().contains("runs"));
     queued(&cx, &*judge, "runs", 1).await;
     refused(there.acquire_many_timeout(2, Duration::ZERO).await, ErrorKind::Timeout);
-    let one = cx.within("one is free", 20, there.acquire_timeout(cx.ttl() * 10)).await.unwrap();
+    let one =
+        cx.within("the free permit is acquired", 20, there.acquire_timeout(cx.ttl() * 10)).await.unwrap();
     one.release().await.unwrap();
     held.release().await.unwrap();
     queued(&cx, &*judge, "runs", 0).await;
@@ -324,7 +332,8 @@ async fn permits_given_back_are_free_at_once(cx: Context) {
     let (_first, here) = semaphore(&cx, "first", 3).await;
     let (_second, there) = semaphore(&cx, "second", 3).await;
     for round in 0..20 {
-        let guard = [&here, &there][round % 2].try_acquire_many(3).await.unwrap().expect("all are free");
+        let guard =
+            [&here, &there][round % 2].try_acquire_many(3).await.unwrap().expect("all permits must be free");
         let grant = guard.grant();
         guard.release().await.unwrap();
         assert!(!grant.is_valid());
@@ -339,7 +348,7 @@ async fn a_panic_gives_permits_back(cx: Context) {
         panic!("the guarded work fails");
     });
     assert!(panicked.await.is_err());
-    drop(cx.within("they are free", 20, there.acquire_many(3)).await.unwrap());
+    drop(cx.within("the permits are free", 20, there.acquire_many(3)).await.unwrap());
 }
 
 async fn many_waiters_of_one_node_take_few_places(cx: Context) {
@@ -351,14 +360,14 @@ async fn many_waiters_of_one_node_take_few_places(cx: Context) {
     for _ in 0..300 {
         tasks.spawn(use_permits(here.clone(), Arc::clone(&shares), vec![1]));
     }
-    cx.until("they queue", 20, async || places(&*judge, "runs").await.len() > 1).await;
-    let places_of_waiters = cx.settled("they are quiet", || tasks.len()).await;
+    cx.until("the waiters are queued", 20, async || places(&*judge, "runs").await.len() > 1).await;
+    let places_of_waiters = cx.settled("the waiters are idle", || tasks.len()).await;
     assert_eq!(places_of_waiters, 300);
-    assert!(places(&*judge, "runs").await.len() <= 4, "the holder, and no more than there are permits");
+    assert!(places(&*judge, "runs").await.len() <= 4, "waiters must have at most one entry per permit");
     held.release().await.unwrap();
     while !tasks.is_empty() {
         let count = places(&*judge, "runs").await.len();
-        assert!(count <= 6, "{count} places in the queue for one node, of three permits");
+        assert!(count <= 6, "one node has {count} queue entries for three permits");
         while tasks.try_join_next().is_some() {}
         tokio::task::yield_now().await;
     }
@@ -381,13 +390,13 @@ async fn permits_given_back_wake_whom_they_may_admit(cx: Context) {
     }
     while !waiting.is_empty() {
         let asked = || waiting.iter().map(|(counts, _)| counts.others()).collect::<Vec<_>>();
-        let before = cx.settled("they are quiet", asked).await;
+        let before = cx.settled("the waiters are idle", asked).await;
         held.remove(0).release().await.unwrap();
-        cx.until("the first one has it", 20, async || waiting[0].1.is_finished()).await;
-        let after = cx.settled("they are quiet", asked).await;
-        // The second one waits for two of those before it, one of which is gone.
+        cx.until("the first waiter is served", 20, async || waiting[0].1.is_finished()).await;
+        let after = cx.settled("the waiters are idle", asked).await;
+        // The second waiter watches the two entries ahead of it, so the release may wake it too.
         let idle = after.len().min(2);
-        assert_eq!(after[idle..], before[idle..], "those behind are not concerned");
+        assert_eq!(after[idle..], before[idle..], "later waiters must send no request");
         held.push(waiting.remove(0).1.await.unwrap());
     }
 }

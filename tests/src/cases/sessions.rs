@@ -1,4 +1,4 @@
-//! Sessions: what they own, how they are closed and ended, and what observers may do.
+//! Sessions: which entries they own, how they are closed and ended, and what observers may do.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -65,7 +65,10 @@ async fn a_ttl_beyond_the_capabilities_is_refused(cx: Context) {
     let capabilities = backend.capabilities();
     let tiny = std::time::Duration::from_nanos(1);
     for ttl in [std::time::Duration::ZERO, capabilities.ttl_min - tiny, capabilities.ttl_max + tiny] {
-        let error = backend.open_session(cx.request("node").with_ttl(ttl)).await.expect_err("no session");
+        let error = backend
+            .open_session(cx.request("node").with_ttl(ttl))
+            .await
+            .expect_err("the ttl must be refused");
         assert!(matches!(error.kind(), ErrorKind::InvalidInput | ErrorKind::Unsupported), "{ttl:?}: {error}");
     }
 }
@@ -98,7 +101,7 @@ async fn what_a_session_owns_vanishes_at_once_and_as_a_whole(cx: Context) {
             if count == 0 {
                 break;
             }
-            assert!(!closed, "the session is closed, and its entries are there");
+            assert!(!closed, "the session is closed, but its entries remain");
             tokio::task::yield_now().await;
         }
         closing.await.unwrap().unwrap();
@@ -130,7 +133,7 @@ async fn closing_twice_is_fine(cx: Context) {
     session.close().await.unwrap();
 }
 
-/// Tries everything that a session could leave behind, after it is over.
+/// Tries each kind of write on a session that has ended, and checks that none is applied.
 async fn write_after_the_end(cx: &Context, ended: &dyn Session, kept: ha_core::spi::Stamp) {
     for txn in [
         Txn::new().create_owned(cx.key("c", "ghost"), "", Naming::Unique),
@@ -141,7 +144,7 @@ async fn write_after_the_end(cx: &Context, ended: &dyn Session, kept: ha_core::s
     ] {
         let error = ended.fail(txn).await;
         assert!(matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Closed), "{error}");
-        assert_eq!(error.effect(), Effect::NotApplied, "nothing was sent into the dark: {error}");
+        assert_eq!(error.effect(), Effect::NotApplied, "the effect must be known: {error}");
     }
     let reader = cx.session().await;
     let entries = reader.all(&cx.collection("c")).await;
@@ -159,9 +162,10 @@ async fn a_closed_session_is_renewed_by_nobody(cx: Context) {
     let session = cx.session().await;
     session.renew().await.unwrap();
     session.close().await.unwrap();
-    let error = session.renew().await.expect_err("the session is over");
+    let error = session.renew().await.expect_err("a closed session must fail");
     assert!(matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Closed), "{error}");
-    let error = session.list(&cx.collection("c"), Page::by_name(1)).await.expect_err("the session is over");
+    let error =
+        session.list(&cx.collection("c"), Page::by_name(1)).await.expect_err("a closed session must fail");
     assert!(matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Closed), "{error}");
 }
 
@@ -209,7 +213,7 @@ async fn without_the_capability_no_session_is_ended(cx: Context) {
     dead.own(&cx.key("c", "a"), "").await;
     if cx.connect().1.capabilities().ends_sessions {
         living.end(dead.id()).await.unwrap();
-        assert!(living.all(&cx.collection("c")).await.is_empty(), "it can, so it does");
+        assert!(living.all(&cx.collection("c")).await.is_empty(), "the session must be ended");
     } else {
         refused(living.end(dead.id()).await, ErrorKind::Unsupported);
         assert_eq!(names(&living.all(&cx.collection("c")).await), ["a"]);
@@ -223,9 +227,9 @@ async fn an_observer_reads_and_watches(cx: Context) {
             .await;
     let key = cx.key("c", "a");
     let stamp = session.own(&key, "").await;
-    cx.within("the entry on the watch", 20, mirror.until(|mirror| mirror.entry(&key).is_some())).await;
+    cx.within("the watch shows the entry", 20, mirror.until(|mirror| mirror.entry(&key).is_some())).await;
     assert_eq!(mirror.entry(&key).map(|entry| entry.stamp()), Some(&stamp));
-    cx.until("the entry in a listing", 20, async || observer.read(&key).await.is_some()).await;
+    cx.until("a listing shows the entry", 20, async || observer.read(&key).await.is_some()).await;
     observer.close().await.unwrap();
 }
 

@@ -1,4 +1,4 @@
-//! Read-write locks and semaphores when callers give up, nodes die, and stores forget.
+//! Read-write locks and semaphores when callers give up, nodes die, or the store rolls back.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,16 +37,17 @@ crate::case::cases! {
     permits_that_come_back_are_given_up { guarantee: "G46", needs: [FORGET] }
 }
 
-/// The most polls after which a future is dropped. What it asked for takes fewer, yields included.
+/// How many poll counts a case tries. A call needs fewer polls than this, yields included.
 const POLLS: usize = 24;
 
-/// A node whose commits are pending several times before and after their effect, and one whose are not.
+/// Connects a node whose commits yield before and after their effect, and a normal node.
 async fn slow_and_quick(cx: &Context) -> (Coordinator, Coordinator) {
     cx.inject(Fault::YieldAlways(name("slow"))).await;
     (cx.node("slow").await, cx.node("quick").await)
 }
 
-/// All permits of both kinds are free for everybody, and nothing is left.
+/// Checks that both nodes can take the write lock and all permits, and that both queues are then
+/// empty.
 async fn assert_free(cx: &Context, nodes: [&Coordinator; 2], judge: &dyn Session, polls: usize) {
     for node in nodes {
         let (lock, semaphore) = (node.rw_lock("config").unwrap(), node.semaphore("runs", 3).unwrap());
@@ -75,7 +76,7 @@ async fn a_read_dropped_at_any_point_leaves_no_ghost(cx: Context) {
         drop(beside);
         assert_free(&cx, [&quick, &slow], &*judge, polls).await;
     }
-    assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} acquired before they were dropped");
+    assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} calls finished before the drop");
 }
 
 async fn a_write_dropped_at_any_point_lets_the_readers_behind_it_in(cx: Context) {
@@ -87,13 +88,13 @@ async fn a_write_dropped_at_any_point_lets_the_readers_behind_it_in(cx: Context)
         let mut writing = Box::pin(lock.write());
         let never = abandon_after(polls, &mut writing).await;
         assert!(never.is_none());
-        // Perhaps it queues behind the writer, which then gives up.
+        // This reader may queue behind the writer, which then gives up.
         let behind = third.rw_lock("config").unwrap();
         let behind = tokio::spawn(async move { behind.read().await.unwrap() });
         tokio::task::yield_now().await;
         drop(writing);
         assert!(
-            cx.within("the reader behind it", 10, behind).await.unwrap().is_valid() && reading.is_valid()
+            cx.within("the reader has the lock", 10, behind).await.unwrap().is_valid() && reading.is_valid()
         );
         reading.release().await.unwrap();
         assert_free(&cx, [&quick, &slow], &*judge, polls).await;
@@ -113,12 +114,12 @@ async fn permits_dropped_at_any_point_are_not_lost(cx: Context) {
             assert!(guard.unwrap().is_valid());
         }
         drop(abandon_after(polls, one).await);
-        // This one never has them.
+        // This call cannot succeed, because one permit is held.
         assert!(abandon_after(polls, semaphore.acquire_many(3)).await.is_none());
         held.release().await.unwrap();
         assert_free(&cx, [&quick, &slow], &*judge, polls).await;
     }
-    assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} acquired before they were dropped");
+    assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} calls finished before the drop");
 }
 
 async fn permits_whose_reply_is_lost_and_that_are_dropped_are_not_lost(cx: Context) {
@@ -132,7 +133,7 @@ async fn permits_whose_reply_is_lost_and_that_are_dropped_are_not_lost(cx: Conte
     }
 }
 
-/// Permits are given back while the one who is next gives up.
+/// The holder releases its permits while the next waiter gives up.
 async fn permits_given_to_a_caller_that_gives_up_go_to_the_next(cx: Context) {
     let (slow, quick) = slow_and_quick(&cx).await;
     let (third, judge) = (cx.node("third").await, cx.session().await);
@@ -147,7 +148,7 @@ async fn permits_given_to_a_caller_that_gives_up_go_to_the_next(cx: Context) {
         let _released = abandon_after(polls, held.release()).await;
         fickle.abort();
         drop(fickle);
-        let all = cx.within("the patient one has them", 10, patient).await.unwrap();
+        let all = cx.within("the last waiter has the permits", 10, patient).await.unwrap();
         assert!(all.is_valid(), "after {polls} polls");
         drop(all);
         assert_free(&cx, [&quick, &slow], &*judge, polls).await;
@@ -191,7 +192,7 @@ async fn lost_requests_and_replies_give_nobody_too_much(cx: Context) {
             }
         });
     }
-    cx.within("everybody had them", 100, tasks.join_all()).await;
+    cx.within("all tasks have had their turns", 100, tasks.join_all()).await;
     assert_eq!((permits.uses(), readers.uses()), (32, 64));
 }
 
@@ -203,11 +204,11 @@ async fn the_permits_of_a_dead_node_are_free_within_its_ttl(cx: Context) {
     let dead = Stopwatch::start();
     thread.stop();
     let semaphore = survivor.semaphore("runs", 3).unwrap();
-    let one = semaphore.try_acquire().await.unwrap().expect("one is free all the time");
-    let two = cx.within("the others as well", 10, semaphore.acquire_many(2)).await.unwrap();
+    let one = semaphore.try_acquire().await.unwrap().expect("one permit must be free");
+    let two = cx.within("the dead node's permits are free", 10, semaphore.acquire_many(2)).await.unwrap();
     let ttl = cx.ttl().max(doomed.granted_ttl().unwrap_or_default());
     let latest = ttl + doomed.capabilities().expiry_slack + cx.margin();
-    assert!(dead.elapsed() <= latest, "after {:?}, at the latest {latest:?} are right", dead.elapsed());
+    assert!(dead.elapsed() <= latest, "the takeover took {:?}, but the limit is {latest:?}", dead.elapsed());
     assert!(held.iter().all(|guard| !guard.is_valid()) && one.is_valid() && two.is_valid());
 }
 
@@ -217,8 +218,11 @@ async fn a_frozen_reader_is_not_valid_when_a_writer_has_the_lock(cx: Context) {
     let reading = frozen.rw_lock("config").unwrap().read().await.unwrap();
     thread.stop();
     let writing =
-        cx.within("the writer has it", 10, writer.rw_lock("config").unwrap().write()).await.unwrap();
-    assert!(!reading.is_valid() && reading.remaining() == Duration::ZERO, "it reads what is written");
+        cx.within("the writer has the lock", 10, writer.rw_lock("config").unwrap().write()).await.unwrap();
+    assert!(
+        !reading.is_valid() && reading.remaining() == Duration::ZERO,
+        "a reader is valid beside a writer"
+    );
     assert!(writing.token() > reading.token());
 }
 
@@ -235,10 +239,10 @@ async fn a_reader_that_dies_in_the_queue_promotes_nobody(cx: Context) {
     let place = places(&*judge, "config").await.remove(1);
     dying.abort();
     judge.end(place.owner().unwrap()).await.unwrap();
-    cx.not_within("whoever waited behind the dead one", cx.ttl(), &mut waiting).await;
+    cx.not_within("the waiter behind the dead node", cx.ttl(), &mut waiting).await;
     assert!(held.is_valid());
     held.release().await.unwrap();
-    assert!(cx.within("the next one has it", 10, waiting).await.unwrap().is_valid());
+    assert!(cx.within("the next waiter has the lock", 10, waiting).await.unwrap().is_valid());
 }
 
 async fn a_waiter_for_permits_whose_place_is_deleted_queues_again(cx: Context) {
@@ -250,9 +254,13 @@ async fn a_waiter_for_permits_whose_place_is_deleted_queues_again(cx: Context) {
     let place = places(&*judge, "runs").await.remove(1);
     judge.apply(Txn::new().delete(place.stamp().clone())).await;
     held.release().await.unwrap();
-    let guard = cx.within("the waiter has it", 10, waiting).await.unwrap();
+    let guard = cx.within("the waiter has the permit", 10, waiting).await.unwrap();
     let head = places(&*judge, "runs").await.remove(0);
-    assert_eq!(head.created().as_u64(), guard.token().as_u64(), "the token is that of a place which exists");
+    assert_eq!(
+        head.created().as_u64(),
+        guard.token().as_u64(),
+        "the token must belong to the new queue entry"
+    );
 }
 
 async fn permits_released_through_a_broken_connection_are_free_later(cx: Context) {
@@ -266,7 +274,7 @@ async fn permits_released_through_a_broken_connection_are_free_later(cx: Context
     tokio::time::sleep(cx.ttl() / 4).await;
     cx.inject(Fault::Heal(name("first"))).await;
     let semaphore = second.semaphore("runs", 3).unwrap();
-    drop(cx.within("all are free", 10, semaphore.acquire_many(3)).await.unwrap());
+    drop(cx.within("all permits are free", 10, semaphore.acquire_many(3)).await.unwrap());
     cx.within("the release returns", 10, released).await.unwrap().unwrap();
 }
 
@@ -282,12 +290,12 @@ async fn a_lost_session_loses_all_its_shares_and_its_waiters_go_on(cx: Context) 
     let place = places(&*judge, "runs").await.remove(0);
     judge.end(place.owner().unwrap()).await.unwrap();
     for guard in &held {
-        cx.within("it is lost", 10, guard.lost()).await;
+        cx.within("the loss is reported", 10, guard.lost()).await;
         assert!(!guard.is_valid());
     }
-    let again = cx.within("the waiter has them", 20, waiting).await.unwrap();
+    let again = cx.within("the waiter has the permits", 20, waiting).await.unwrap();
     assert!(again.is_valid() && held.iter().all(|guard| again.token() > guard.token()));
-    // What is left of the old session takes nothing away from the new one.
+    // Dropping the guards of the old session must not affect the new session.
     drop(held);
     again.release().await.unwrap();
     queued(&cx, &*judge, "runs", 0).await;
@@ -303,12 +311,12 @@ async fn readers_that_were_forgotten_give_up_at_once(cx: Context) {
     let watch = Stopwatch::start();
     cx.inject(Fault::Forget(hold)).await;
     for guard in &forgotten {
-        assert_eq!(cx.within("it learns it", 5, guard.lost()).await, LossReason::Forgotten);
+        assert_eq!(cx.within("the loss is reported", 5, guard.lost()).await, LossReason::Forgotten);
     }
-    assert!(watch.elapsed() < hold, "they held on until the hold was nearly over");
-    assert!(kept.is_valid(), "its entry is still there");
+    assert!(watch.elapsed() < hold, "the loss must be reported within the hold");
+    assert!(kept.is_valid(), "the reader whose entry survived must stay valid");
     drop(forgotten);
-    assert!(cx.within("again", 20, lock.read()).await.unwrap().is_valid() && kept.is_valid());
+    assert!(cx.within("a new reader gets in", 20, lock.read()).await.unwrap().is_valid() && kept.is_valid());
     drop(kept);
     queued(&cx, &*judge, "config", 0).await;
 }
@@ -321,12 +329,12 @@ async fn no_writer_has_the_lock_before_the_hold_is_over(cx: Context) {
     let forgotten = Stopwatch::start();
     cx.inject(Fault::Forget(hold)).await;
     let writing =
-        cx.within("the writer has it", 20, writer.rw_lock("config").unwrap().write()).await.unwrap();
-    assert!(forgotten.elapsed() >= hold, "it was granted after {:?}", forgotten.elapsed());
+        cx.within("the writer has the lock", 20, writer.rw_lock("config").unwrap().write()).await.unwrap();
+    assert!(forgotten.elapsed() >= hold, "the lock was granted after only {:?}", forgotten.elapsed());
     assert!(!reading.is_valid() && writing.token() > reading.token());
 }
 
-/// Releases are forgotten: the places are there again, more than are asked for on one page.
+/// The rollback loses releases. It restores more queue entries than fit on one page.
 async fn permits_that_come_back_are_given_up(cx: Context) {
     let (node, other, judge) = (cx.mortal_node("node").await, cx.node("other").await, cx.session().await);
     let semaphore = node.semaphore("runs", 30).unwrap();
@@ -342,7 +350,9 @@ async fn permits_that_come_back_are_given_up(cx: Context) {
     };
     roll_back(&cx, &*judge, releases).await;
     queued(&cx, &*judge, "runs", 5).await;
-    assert!(kept.iter().all(|guard| guard.is_valid()), "those are held");
-    let rest = cx.within("the rest is free", 20, other.semaphore("runs", 30).unwrap().acquire_many(25)).await;
+    assert!(kept.iter().all(|guard| guard.is_valid()), "the permits that were not released must stay valid");
+    let rest = cx
+        .within("the other permits are free", 20, other.semaphore("runs", 30).unwrap().acquire_many(25))
+        .await;
     assert!(rest.unwrap().is_valid());
 }

@@ -1,4 +1,4 @@
-//! Slots: one of so many configurations for each process.
+//! Slots give each process one of a fixed number of ordinals, such as one of three configurations.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -50,14 +50,14 @@ async fn each_slot_has_one_holder_and_the_others_wait(cx: Context) {
     }
     let mut held: Vec<Slot> = Vec::new();
     for node in &nodes[..3] {
-        held.push(cx.within("there is one", 10, slots(node).acquire()).await.unwrap());
+        held.push(cx.within("a slot is acquired", 10, slots(node).acquire()).await.unwrap());
     }
     let ordinals: BTreeSet<_> = held.iter().map(Slot::ordinal).collect();
     assert_eq!(ordinals, BTreeSet::from([0, 1, 2]));
     let (fourth, fifth) = (slots(&nodes[3]), slots(&nodes[4]));
     let mut waiting = [Box::pin(fourth.acquire()), Box::pin(fifth.acquire())];
     for waiting in &mut waiting {
-        cx.not_within("all are held", Duration::from_millis(50), waiting).await;
+        cx.not_within("an acquire while all slots are held", Duration::from_millis(50), waiting).await;
     }
     let [fourth, fifth] = waiting;
     drop(held.remove(1));
@@ -72,9 +72,9 @@ async fn a_slot_that_is_given_back_is_issued_again_with_a_larger_token(cx: Conte
     let one = node.slots("one", 1).unwrap();
     let mut last = None;
     for _ in 0..10 {
-        let slot = cx.within("it is free", 10, one.acquire()).await.unwrap();
+        let slot = cx.within("the slot is free", 10, one.acquire()).await.unwrap();
         assert!(slot.is_valid() && slot.ordinal() == 0);
-        assert!(Some(slot.token()) > last, "the token grows");
+        assert!(Some(slot.token()) > last, "the token must grow");
         last = Some(slot.token());
     }
 }
@@ -86,7 +86,7 @@ async fn the_slot_of_a_dead_holder_is_issued_again(cx: Context) {
     let _others = [slots(&heir).acquire().await.unwrap(), slots(&heir).acquire().await.unwrap()];
     let dead = Stopwatch::start();
     thread.stop();
-    let slot = cx.within("it is free", 10, slots(&heir).acquire()).await.unwrap();
+    let slot = cx.within("the dead node's slot is free", 10, slots(&heir).acquire()).await.unwrap();
     let latest = cx.ttl().max(dying.granted_ttl().unwrap_or_default())
         + heir.capabilities().expiry_slack
         + cx.margin();
@@ -103,8 +103,8 @@ async fn a_try_says_that_there_is_none(cx: Context) {
     }
     assert!(slots(&b).try_acquire().await.unwrap().is_none());
     drop(held.pop());
-    cx.until("it is free again", 10, async || slots(&b).try_acquire().await.unwrap().is_some()).await;
-    // One that says fewer uses the first ones only.
+    cx.until("a slot is free again", 10, async || slots(&b).try_acquire().await.unwrap().is_some()).await;
+    // A handle with a smaller count uses only the first slots.
     assert!(b.slots("configs", 1).unwrap().try_acquire().await.unwrap().is_none());
 }
 
@@ -113,10 +113,10 @@ async fn whoever_waits_for_one_of_fewer_slots_is_in_nobodys_way(cx: Context) {
     let first = slots(&a).acquire().await.unwrap();
     let fewer = b.slots("configs", 1).unwrap();
     let mut waiting = std::pin::pin!(fewer.acquire());
-    cx.not_within("the only one is taken", Duration::from_millis(50), waiting.as_mut()).await;
+    cx.not_within("an acquire of the only slot", Duration::from_millis(50), waiting.as_mut()).await;
     assert!(slots(&b).try_acquire().await.unwrap().is_some());
     first.release().await.unwrap();
-    assert_eq!(cx.within("it is free", 10, waiting).await.unwrap().ordinal(), 0);
+    assert_eq!(cx.within("the slot is free", 10, waiting).await.unwrap().ordinal(), 0);
 }
 
 async fn a_slot_dropped_at_any_point_is_free(cx: Context) {
@@ -127,10 +127,10 @@ async fn a_slot_dropped_at_any_point_is_free(cx: Context) {
         drop(abandon_after(polls, one.acquire()).await);
         drop(abandon_after(polls, one.try_acquire()).await);
         let other = quick.slots("configs", 1).unwrap();
-        let slot = cx.within("it is free", 10, other.acquire()).await.unwrap();
+        let slot = cx.within("the slot is free", 10, other.acquire()).await.unwrap();
         assert!(slot.is_valid(), "after {polls} polls");
     }
-    cx.until("all are free", 10, async || taken(&cx).await == 0).await;
+    cx.until("all slots are free", 10, async || taken(&cx).await == 0).await;
 }
 
 async fn lost_requests_and_replies_leave_no_slot_behind(cx: Context) {
@@ -139,11 +139,11 @@ async fn lost_requests_and_replies_leave_no_slot_behind(cx: Context) {
         [CommitFault::LoseReply, CommitFault::LoseRequest, CommitFault::Pass, CommitFault::LoseReply];
     for _ in 0..5 {
         cx.inject(Fault::Commits(name("node"), faults.to_vec())).await;
-        let slot = cx.within("there is one", 20, slots(&node).acquire()).await.unwrap();
+        let slot = cx.within("a slot is acquired", 20, slots(&node).acquire()).await.unwrap();
         assert!(slot.is_valid());
         assert_eq!(taken(&cx).await, 1);
         drop(slot);
-        cx.until("it is free", 20, async || taken(&cx).await == 0).await;
+        cx.until("the slot is free", 20, async || taken(&cx).await == 0).await;
     }
 }
 
@@ -152,8 +152,8 @@ async fn a_holder_whose_slot_is_deleted_learns_it(cx: Context) {
     let slot = slots(&node).acquire().await.unwrap();
     let key = Collection::parse(&["slot", "configs"]).unwrap().key(name("0"));
     cx.inject(Fault::Delete(cx.namespace().clone(), key)).await;
-    assert_eq!(cx.within("it learns it", 10, slot.lost()).await, LossReason::Removed);
-    let again = cx.within("it is free", 10, slots(&node).acquire()).await.unwrap();
+    assert_eq!(cx.within("the loss is reported", 10, slot.lost()).await, LossReason::Removed);
+    let again = cx.within("the slot is free", 10, slots(&node).acquire()).await.unwrap();
     assert!(again.token() > slot.token());
 }
 
@@ -165,13 +165,13 @@ async fn a_slot_that_was_forgotten_is_lost_at_once(cx: Context) {
     let hold = cx.ttl() * 3;
     let since = Stopwatch::start();
     cx.inject(Fault::Forget(hold)).await;
-    assert_eq!(cx.within("it learns it", 5, forgotten.lost()).await, LossReason::Forgotten);
+    assert_eq!(cx.within("the loss is reported", 5, forgotten.lost()).await, LossReason::Forgotten);
     assert!(since.elapsed() < hold && kept.is_valid());
     refused(slots(&node).try_acquire().await, ErrorKind::Recovering);
-    let again = cx.within("after the hold", 20, slots(&node).acquire()).await.unwrap();
+    let again = cx.within("a slot is acquired after the hold", 20, slots(&node).acquire()).await.unwrap();
     assert!(since.elapsed() >= hold && again.token() > forgotten.token());
     drop((kept, forgotten, again));
-    cx.until("all are free", 20, async || taken(&cx).await == 0).await;
+    cx.until("all slots are free", 20, async || taken(&cx).await == 0).await;
 }
 
 async fn a_shutdown_gives_slots_back(cx: Context) {
@@ -191,7 +191,7 @@ async fn a_shutdown_gives_slots_back(cx: Context) {
     down.unwrap();
     assert_eq!(lost, LossReason::Shutdown);
     refused(waiting, ErrorKind::Closed);
-    assert!(cx.within("it is free at once", 1, one.1.acquire()).await.unwrap().is_valid());
+    assert!(cx.within("the slot is free at once", 1, one.1.acquire()).await.unwrap().is_valid());
 }
 
 async fn bad_numbers_of_slots_are_refused(cx: Context) {

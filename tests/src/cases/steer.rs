@@ -1,4 +1,4 @@
-//! The wishes of operators.
+//! Operator commands: hand over, let go, drain, pause, and end a dead node.
 
 use std::time::Duration;
 
@@ -50,7 +50,7 @@ async fn a_leader_hands_over_to_the_named_node_or_the_next_once_its_work_has_end
     for (to, mut successor) in [(Some("c"), named), (None, next)] {
         let holder = async {
             assert_eq!(leading.lost().await, LossReason::Transferred);
-            cx.not_within("the work has not ended", cx.ttl() / 4, &mut successor).await;
+            cx.not_within("the successor while the work goes on", cx.ttl() / 4, &mut successor).await;
             assert!(leading.valid_until().is_none() && leading.reserved_until().is_some());
             drop(leading);
         };
@@ -72,7 +72,7 @@ async fn holders_of_locks_and_slots_let_go_and_nothing_is_taken_by_force(cx: Con
     assert_eq!(asked.lost().await, LossReason::Requested);
     assert!(other.is_valid());
     other.release().await.unwrap();
-    assert!(b.rw_lock("l").unwrap().try_write().await.unwrap().is_none(), "unsafe: its work goes on");
+    assert!(b.rw_lock("l").unwrap().try_write().await.unwrap().is_none(), "unsafe: a reader still works");
 
     let writer = a.rw_lock("w").unwrap().write().await.unwrap();
     let wish = steering.let_go(Kind::Lock, "w", writer.token());
@@ -92,13 +92,13 @@ async fn a_caller_that_is_asked_to_let_go_before_it_has_woken_up_queues_again(cx
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let (first, mutex) = (b.mutex("m").unwrap().acquire().await.unwrap(), a.mutex("m").unwrap());
     let mut call = Box::pin(mutex.acquire());
-    cx.not_within("it is held", cx.ttl() / 4, &mut call).await;
+    cx.not_within("an acquire of the held lock", cx.ttl() / 4, &mut call).await;
     first.release().await.unwrap();
     let look = async || b.inspect().lock("m").await.unwrap().found;
-    cx.until("it has its turn", 20, async || look().await.is_some()).await;
+    cx.until("the caller has its turn", 20, async || look().await.is_some()).await;
     let token = look().await.unwrap().holders[0].holder.token;
     says(b.steer().timeout(cx.ttl() * 2).let_go(Kind::Lock, "m", token).await, "unknown", "not let go");
-    assert!(cx.within("it is served again", 10, call).await.unwrap().token() > token);
+    assert!(cx.within("the caller is served again", 10, call).await.unwrap().token() > token);
 }
 
 async fn a_wish_that_cannot_be_fulfilled_is_refused_and_writes_nothing(cx: Context) {
@@ -126,14 +126,14 @@ async fn a_wish_is_visible_while_it_is_pending_and_is_not_obeyed_once_it_is_with
     let (steering, token) = (b.steer(), guard.token());
     cx.inject(Fault::Cut(name("a"))).await;
     let call = tokio::spawn(async move { steering.let_go(Kind::Lock, "m", token).await });
-    cx.until("it is pending", 20, async || wishes(&b).await == 1).await;
+    cx.until("the command is pending", 20, async || wishes(&b).await == 1).await;
     let wish = b.inspect().lock("m").await.unwrap().wishes.remove(0);
     assert_eq!((wish.action, wish.by.as_str(), wish.of.as_deref()), (Action::LetGo, "b", Some("a")));
     call.abort();
-    cx.until("it goes with its caller", 20, async || wishes(&b).await == 0).await;
+    cx.until("the command is withdrawn", 20, async || wishes(&b).await == 0).await;
     says(b.steer().timeout(Duration::ZERO).let_go(Kind::Lock, "m", token).await, "refused", "did not accept");
     cx.inject(Fault::Heal(name("a"))).await;
-    cx.not_within("both were withdrawn", cx.ttl(), guard.lost()).await;
+    cx.not_within("the loss by a withdrawn command", cx.ttl(), guard.lost()).await;
 }
 
 async fn a_drain_is_done_when_the_node_has_given_up_all_its_work(cx: Context) {
@@ -162,7 +162,7 @@ async fn a_drain_is_done_when_the_node_has_given_up_all_its_work(cx: Context) {
     assert_eq!((a.health().drained, b.health().drained), (true, false));
     assert!(b.inspect().node("box/a").await.unwrap().found.unwrap().drained);
     assert_eq!(b.group("g").unwrap().read().await.unwrap().get("box/a").unwrap().status, Status::Drained);
-    assert!(a.mutex("m").unwrap().try_acquire().await.unwrap().is_some(), "locks are not affected");
+    assert!(a.mutex("m").unwrap().try_acquire().await.unwrap().is_some(), "a drain must not affect locks");
     says(b.steer().undrain("box/a").await, "refused", "a part of \"box\"");
 }
 
@@ -181,7 +181,7 @@ async fn a_drained_node_gets_nothing_after_a_restart_until_it_is_undrained(cx: C
     assert!(a.work_set::<u8>("w").unwrap().claim(1).await.unwrap().is_empty());
     assert!(a.job("j", Schedule::every(cx.ttl()).unwrap()).unwrap().begin_if_due().await.unwrap().is_none());
     let mut campaign = Box::pin(election.campaign());
-    cx.not_within("it is drained", cx.ttl() / 2, &mut campaign).await;
+    cx.not_within("the campaign of a drained node", cx.ttl() / 2, &mut campaign).await;
 
     assert_eq!(b.steer().undrain(&long).await.unwrap(), Answer::Done);
     assert!(campaign.await.unwrap().is_valid());
@@ -204,7 +204,7 @@ async fn a_paused_work_set_takes_items_and_hands_none_out(cx: Context) {
     let newcomer = cx.node("b").await;
     let work = newcomer.work_set::<u8>("w").unwrap();
     let mut waiting = Box::pin(work.next(1));
-    cx.not_within("it is paused", cx.ttl() / 2, &mut waiting).await;
+    cx.not_within("a claim of a paused work-set", cx.ttl() / 2, &mut waiting).await;
     assert_eq!(operator.steer().resume("w").await.unwrap(), Answer::Done);
     assert_eq!(waiting.await.unwrap()[0].id(), "later");
 }
@@ -227,7 +227,7 @@ async fn a_node_pays_one_watch_and_a_backend_that_can_do_less_says_so(cx: Contex
     let (a, b) = (cx.builder_on(backend, "a").connect().await.unwrap(), cx.node("b").await);
     let before = counts.others();
     assert_eq!(b.steer().even_if_absent().pause("w").await.unwrap(), Answer::Done);
-    assert_eq!((cx.settled("it is idle", || counts.others()).await, counts.watches()), (before, 1));
+    assert_eq!((cx.settled("the node is idle", || counts.others()).await, counts.watches()), (before, 1));
 
     refused(a.inspect().names(Kind::Lock).next().await, ErrorKind::Unsupported);
     says(a.steer().end_dead_node("b", &session_of(&cx, "b").await).await, "refused", "cannot end sessions");

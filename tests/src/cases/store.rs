@@ -1,4 +1,4 @@
-//! The store of the service itself: reading, writing by stamp, and what is kept apart.
+//! The entries of a service: reading, writing by stamp, isolation from recipes, and JSON documents.
 
 use std::time::Duration;
 
@@ -30,12 +30,12 @@ crate::case::cases! {
     a_document_that_is_none_is_corrupt { guarantee: "G108" }
 }
 
-/// The entries that the cases of the store write.
+/// The handle of the collection that these cases write to.
 pub(super) fn entries(node: &Coordinator) -> Entries {
     node.store().collection("c").unwrap()
 }
 
-/// The key of an entry of [`entries`], for a judge.
+/// The key of an entry of [`entries`], for a session that reads it directly.
 pub(super) fn key(entry: &str) -> Key {
     Collection::parse(&["store", "c"]).unwrap().key(name(entry))
 }
@@ -55,7 +55,11 @@ async fn an_entry_is_created_read_updated_and_deleted(cx: Context) {
     let updated = theirs.update(read.stamp(), "2").await.unwrap().done().unwrap();
     assert_eq!((updated.created(), updated.key()), (created.created(), &mine.key("a").unwrap()));
     assert_eq!(mine.get("a").await.unwrap().unwrap().value(), "2");
-    assert_eq!(mine.delete(&created).await.unwrap(), Written::Done(()), "the same incarnation");
+    assert_eq!(
+        mine.delete(&created).await.unwrap(),
+        Written::Done(()),
+        "any stamp of the incarnation must do"
+    );
     assert_eq!(theirs.get("a").await.unwrap(), None);
 }
 
@@ -95,7 +99,7 @@ async fn a_stale_stamp_changes_nothing(cx: Context) {
     theirs.delete(&newer).await.unwrap().done().unwrap();
     let again = theirs.create("a", "again").await.unwrap().done().unwrap();
     assert_eq!(mine.update(&newer, "late").await.unwrap(), Written::Conflict);
-    assert_eq!(mine.delete(&newer).await.unwrap(), Written::Conflict, "it is another incarnation");
+    assert_eq!(mine.delete(&newer).await.unwrap(), Written::Conflict, "the stamp is of an old incarnation");
     assert_eq!(*mine.get("a").await.unwrap().unwrap().stamp(), again);
 }
 
@@ -128,13 +132,13 @@ async fn a_transaction_is_applied_as_a_whole(cx: Context) {
     let moving = |stamp| Txn::new().delete(stamp).create(to.key("a").unwrap(), "10");
     let reading = moving(stamp.clone()).read_back(to.collection().clone(), Page::by_name(10));
     let Outcome::Committed(committed) = node.store().commit(reading).await.unwrap() else {
-        panic!("nothing was in the way")
+        panic!("the move must be committed")
     };
     assert_eq!(values(&committed.reads[0]), [("a".into(), "10".into())]);
-    assert_eq!(committed.stamps[0], None, "a deletion leaves no stamp");
+    assert_eq!(committed.stamps[0], None, "a deletion must return no stamp");
     assert_eq!(from.get("a").await.unwrap(), None);
     let Outcome::Conflict(conflict) = node.store().commit(moving(stamp)).await.unwrap() else {
-        panic!("it was moved already")
+        panic!("a second move must conflict")
     };
     assert!(!conflict.keys.is_empty());
     assert!(node.store().commit(Txn::new().present(to.key("a").unwrap())).await.unwrap().is_committed());
@@ -155,7 +159,7 @@ async fn a_collection_of_the_name_of_a_lock_is_another_one(cx: Context) {
         assert_eq!(all.list(Page::by_name(10)).await.unwrap().entries(), [], "{collection}");
         assert!(all.create("deploy", "mine").await.unwrap().is_done());
     }
-    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the queue of the lock is what it was");
+    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the queue of the lock must not change");
 }
 
 async fn records_of_recipes_are_out_of_reach(cx: Context) {
@@ -242,7 +246,7 @@ async fn an_observer_reads_and_writes_nothing(cx: Context) {
     assert_eq!(*entry.stamp(), stamp);
     assert_eq!(all.list(Page::by_name(10)).await.unwrap().entries(), [entry]);
     let mut watch = all.watch();
-    assert!(cx.within("a snapshot", 20, watch.next()).await.is_some());
+    assert!(cx.within("a snapshot arrives", 20, watch.next()).await.is_some());
     refused(all.create("b", "").await, ErrorKind::Unsupported);
     refused(all.update(&stamp, "").await, ErrorKind::Unsupported);
     refused(all.delete(&stamp).await, ErrorKind::Unsupported);

@@ -1,4 +1,5 @@
-//! Writes of the service itself whose answers are lost, late or waited for by nobody.
+//! Writes of a service when requests or replies are lost or late, calls are dropped, or the store
+//! rolls back.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,7 +40,8 @@ async fn script(cx: &Context, faults: &[CommitFault]) {
     cx.inject(Fault::Commits(name("node"), faults.to_vec())).await;
 }
 
-/// What became of a write once the backend could be reached: `Unavailable` says that nothing was done.
+/// Repeats a call until it has an outcome. `Unavailable` means that nothing was applied, so a retry
+/// is safe.
 async fn decided<T>(cx: &Context, mut write: impl AsyncFnMut() -> Result<T, Error>) -> T {
     for _ in 0..1_000 {
         match write().await {
@@ -48,7 +50,7 @@ async fn decided<T>(cx: &Context, mut write: impl AsyncFnMut() -> Result<T, Erro
         }
         tokio::time::sleep(cx.ttl() / 50).await;
     }
-    panic!("nobody decides about it");
+    panic!("the backend stays unavailable");
 }
 
 fn assert_not_applied(error: &Error) {
@@ -78,7 +80,11 @@ async fn a_creation_whose_reply_is_lost_is_no_conflict(cx: Context) {
     for _ in 0..5 {
         script(&cx, &[CommitFault::LoseReply]).await;
         let stamp = decided(&cx, || all.create("a", "1")).await.done().unwrap();
-        assert_eq!(*judge.read(&key("a")).await.unwrap().stamp(), stamp, "it knows its own creation");
+        assert_eq!(
+            *judge.read(&key("a")).await.unwrap().stamp(),
+            stamp,
+            "the commit must return the stored stamp"
+        );
         script(&cx, &[CommitFault::LoseReply]).await;
         let stamp = decided(&cx, || all.update(&stamp, "2")).await.done().unwrap();
         script(&cx, &[CommitFault::LoseReply]).await;
@@ -130,20 +136,20 @@ async fn a_write_that_outlives_its_session_says_what_is_known(cx: Context) {
     cx.inject(Fault::CutReplies(name("node"))).await;
     let (write, again) = (all.clone(), all.clone());
     let writing = tokio::spawn(async move { write.create("a", "1").await });
-    cx.until("it is applied", 10, async || judge.read(&key("a")).await.is_some()).await;
-    assert!(!writing.is_finished(), "nobody knows yet");
+    cx.until("the write is applied", 10, async || judge.read(&key("a")).await.is_some()).await;
+    assert!(!writing.is_finished(), "the write must wait for its reply");
     judge.end(&session).await.unwrap();
     tokio::time::sleep(cx.ttl()).await;
     cx.inject(Fault::Heal(name("node"))).await;
-    // Who cannot find out says that it is unknown; who can says that it was done.
-    match cx.within("an answer", 20, writing).await.unwrap() {
+    // A backend that can still find out reports success. Any other reports an unknown effect.
+    match cx.within("the call returns", 20, writing).await.unwrap() {
         Ok(written) => assert!(written.is_done()),
         Err(error) => {
             let expected = (ErrorKind::SessionLost, Effect::Unknown);
             assert_eq!((error.kind(), error.effect()), expected, "{error}");
         }
     }
-    // What the guide says to do then: read again.
+    // After an unknown effect, the guide tells the caller to read again.
     let found = decided(&cx, || again.get("a")).await.unwrap();
     assert_eq!(found.value(), "1");
 }
@@ -157,9 +163,9 @@ async fn a_late_write_of_an_ended_session_changes_nothing(cx: Context) {
     tokio::time::sleep(delay / 4).await;
     judge.end(&session).await.unwrap();
     let before = judge.read(&key("late")).await;
-    let answer = cx.within("an answer", 20, writing).await.unwrap();
+    let answer = cx.within("the call returns", 20, writing).await.unwrap();
     tokio::time::sleep(delay * 2).await;
-    assert_eq!(judge.read(&key("late")).await, before, "nothing of an ended session is applied");
+    assert_eq!(judge.read(&key("late")).await, before, "an ended session must not write");
     if before.is_none() {
         refused(answer, ErrorKind::SessionLost);
     }
@@ -183,7 +189,7 @@ async fn a_write_goes_on_with_the_next_session(cx: Context) {
             }
         }
     };
-    assert_eq!(*judge.read(&key("a")).await.unwrap().stamp(), updated, "stamps outlive the session");
+    assert_eq!(*judge.read(&key("a")).await.unwrap().stamp(), updated, "stamps must outlive the session");
 }
 
 async fn a_read_that_outlives_its_session_says_to_try_again(cx: Context) {
@@ -201,7 +207,7 @@ async fn a_read_that_outlives_its_session_says_to_try_again(cx: Context) {
         tokio::time::sleep(cx.ttl() / 2).await;
         cx.inject(Fault::Heal(name("node"))).await;
     };
-    cx.within("an answer of the next session", 30, async { tokio::join!(reading, outage) }).await;
+    cx.within("the next session answers", 30, async { tokio::join!(reading, outage) }).await;
 }
 
 async fn a_write_dropped_at_any_point_is_applied_whole_or_not_at_all(cx: Context) {
@@ -215,19 +221,20 @@ async fn a_write_dropped_at_any_point_is_applied_whole_or_not_at_all(cx: Context
         let txn = pair.iter().fold(Txn::new(), |txn, side| txn.create(all.key(side).unwrap(), "node"));
         let answer = abandon_after(polls_of(polls, POLLS), node.store().commit(txn)).await;
         answered += usize::from(answer.is_some());
-        // A commit that was begun ends by itself: whoever comes next finds both or neither, and goes on.
+        // A commit that has begun finishes by itself. The next reader finds both entries or
+        // neither, and can write.
         let mut seen = both(&theirs, &pair).await;
-        cx.until("it no longer changes", 20, async || {
+        cx.until("the entries stop changing", 20, async || {
             tokio::time::sleep(Duration::from_millis(5)).await;
             let before = std::mem::replace(&mut seen, both(&theirs, &pair).await);
             before == seen
         })
         .await;
         assert_eq!(seen[0], seen[1], "after {polls} polls");
-        assert!(seen[0] || answer.is_none() && polls < POLLS, "what was answered is there");
+        assert!(seen[0] || answer.is_none() && polls < POLLS, "an answered commit must be stored");
         assert!(theirs.create(&format!("next{polls}"), "").await.unwrap().is_done());
     }
-    assert!((1..POLLS).contains(&answered), "{answered} of {POLLS} were answered before they were dropped");
+    assert!((1..POLLS).contains(&answered), "{answered} of {POLLS} commits finished before the drop");
 }
 
 async fn both(all: &Entries, pair: &[String; 2]) -> [bool; 2] {
@@ -241,22 +248,23 @@ async fn a_dropped_write_whose_reply_is_lost_blocks_nobody(cx: Context) {
     for polls in 0..8 {
         script(&cx, &[CommitFault::LoseReply]).await;
         drop(abandon_after(polls, all.create("a", "node")).await);
-        // It may come yet; whoever deletes what is there goes on.
-        cx.until("the other has written", 20, async || {
+        // The dropped write may still arrive. The other node deletes any entry that it finds, and
+        // tries again.
+        cx.until("the other node has written", 20, async || {
             if let Some(entry) = theirs.get("a").await.unwrap() {
                 drop(theirs.delete(entry.stamp()).await.unwrap());
             }
             theirs.create("a", "other").await.unwrap().is_done()
         })
         .await;
-        let entry = cx.within("it stays", 20, theirs.get("a")).await.unwrap().unwrap();
+        let entry = cx.within("the read returns", 20, theirs.get("a")).await.unwrap().unwrap();
         assert_eq!(
             (&entry.value()[..], theirs.delete(entry.stamp()).await.unwrap().is_done()),
             (&b"other"[..], true)
         );
         script(&cx, &[]).await;
     }
-    assert!(decided(&cx, || all.create("last", "")).await.is_done(), "later writes of the node work");
+    assert!(decided(&cx, || all.create("last", "")).await.is_done(), "later writes must succeed");
 }
 
 async fn a_shutdown_waits_for_a_write_under_way(cx: Context) {
@@ -265,13 +273,13 @@ async fn a_shutdown_waits_for_a_write_under_way(cx: Context) {
     script(&cx, &[CommitFault::Delay(cx.ttl())]).await;
     let writing = tokio::spawn(async move { all.create("a", "1").await });
     tokio::time::sleep(cx.ttl() / 4).await;
-    cx.within("the shutdown", 20, node.shutdown(Duration::from_secs(60))).await.unwrap();
-    match cx.within("an answer", 10, writing).await.unwrap() {
+    cx.within("the shutdown returns", 20, node.shutdown(Duration::from_secs(60))).await.unwrap();
+    match cx.within("the call returns", 10, writing).await.unwrap() {
         Ok(written) => {
             assert!(written.is_done());
             assert_eq!(judge.read(&key("a")).await.unwrap().value(), "1");
         }
-        // A backend may have taken the late request for lost: then it was not applied.
+        // A backend may give the late request up as lost. Then it must not be applied.
         Err(error) => {
             assert_not_applied(&error);
             assert_eq!(judge.read(&key("a")).await, None);
@@ -284,10 +292,10 @@ async fn a_blocked_runtime_does_not_hold_up_a_write(cx: Context) {
     script(&cx, &[CommitFault::Delay(cx.ttl() / 4)]).await;
     let mut writing = Box::pin(async { entries(&node).create("a", "1").await });
     assert!(crate::nodes::poll_once(writing.as_mut()).await.is_none());
-    // Nobody polls it, and this thread does nothing else: the commit goes on without us.
+    // The future is not polled, and this thread is blocked. The commit must finish anyway.
     std::thread::sleep(cx.ttl() * 2);
     assert!(judge.read(&key("a")).await.is_some());
-    assert!(cx.within("an answer", 10, writing).await.unwrap().is_done());
+    assert!(cx.within("the call returns", 10, writing).await.unwrap().is_done());
 }
 
 async fn the_hold_refuses_only_what_is_marked_as_granting(cx: Context) {
@@ -303,7 +311,7 @@ async fn the_hold_refuses_only_what_is_marked_as_granting(cx: Context) {
     assert!(all.update(&stamp, "swept").await.unwrap().is_done());
     let stamp = all.create("other", "").await.unwrap().done().unwrap();
     assert!(all.delete(&stamp).await.unwrap().is_done());
-    cx.until("the coordinator has heard of it", 20, async || node.health().recovering).await;
+    cx.until("the coordinator reports the hold", 20, async || node.health().recovering).await;
 }
 
 async fn a_forgotten_write_satisfies_no_stamp(cx: Context) {
@@ -318,5 +326,5 @@ async fn a_forgotten_write_satisfies_no_stamp(cx: Context) {
     assert_eq!(all.delete(&gone).await.unwrap(), Written::Conflict);
     assert_eq!(all.get("a").await.unwrap().unwrap().value(), "kept");
     let newer = all.update(&kept, "new").await.unwrap().done().unwrap();
-    assert!(newer.modified() > forgotten.modified(), "revisions go on above the forgotten ones");
+    assert!(newer.modified() > forgotten.modified(), "revisions must go on above the lost ones");
 }

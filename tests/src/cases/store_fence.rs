@@ -1,4 +1,4 @@
-//! Writes guarded by a grant: applied while it is held, refused as soon as somebody else may hold it.
+//! Fenced writes are applied while the grant is held, and refused once another node may hold it.
 
 use std::time::Duration;
 
@@ -43,23 +43,23 @@ fn token(grant: &Grant) -> String {
     grant.token().to_string()
 }
 
-/// Whose write stands.
+/// The token of the last write that was applied.
 async fn written_by(judge: &dyn Session) -> Option<String> {
     let entry = judge.read(&key("a")).await?;
     Some(String::from_utf8(entry.value().to_vec()).unwrap())
 }
 
-/// The new holder has written, and the old one cannot any more.
+/// Checks that the new holder can write, and that the old holder cannot, before or after that.
 async fn refuses(judge: &dyn Session, old: (&Coordinator, &Grant), new: (&Coordinator, &Grant)) {
     assert!(new.1.token() > old.1.token());
-    assert!(!writes(old.0, old.1).await, "somebody else has it");
+    assert!(!writes(old.0, old.1).await, "the old holder must be refused");
     assert!(writes(new.0, new.1).await);
-    assert!(!writes(old.0, old.1).await, "somebody else has written");
+    assert!(!writes(old.0, old.1).await, "the old holder must stay refused");
     assert_eq!(written_by(judge).await, Some(token(new.1)));
 }
 
 async fn next_holder(cx: &Context, node: &Coordinator) -> ha_core::lock::MutexGuard {
-    cx.within("the next one has it", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap()
+    cx.within("the next node has the lock", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap()
 }
 
 async fn the_holder_writes(cx: Context) {
@@ -69,7 +69,10 @@ async fn the_holder_writes(cx: Context) {
         assert!(writes(&node, &guard).await);
     }
     assert_eq!(written_by(&*judge).await, Some(token(&guard)));
-    assert!(node.store().commit(guard.fence(Txn::new())).await.unwrap().is_committed(), "it only asks");
+    assert!(
+        node.store().commit(guard.fence(Txn::new())).await.unwrap().is_committed(),
+        "a fence without a write must pass"
+    );
 }
 
 async fn a_leader_writes_while_it_leads(cx: Context) {
@@ -82,7 +85,8 @@ async fn a_leader_writes_while_it_leads(cx: Context) {
     refuses(&*judge, (&node, &old), (&other, &next)).await;
 }
 
-/// The process is stopped with a write on its way, which arrives when others have gone on.
+/// The holder freezes with a write in flight. The write arrives after the next holder has taken
+/// over.
 async fn a_frozen_holder_whose_write_arrives_late_is_refused(cx: Context) {
     let (node, other, judge) = (cx.node("node").await, cx.node("other").await, cx.session().await);
     let frozen = node.mutex("deploy").unwrap().acquire().await.unwrap();
@@ -97,7 +101,7 @@ async fn a_frozen_holder_whose_write_arrives_late_is_refused(cx: Context) {
     judge.end(&holder_session(&*judge, "deploy").await).await.unwrap();
     let next = next_holder(&cx, &other).await;
     let was_in_time = written_by(&*judge).await.as_deref() == Some("late");
-    match cx.within("an answer", 20, writing).await.unwrap() {
+    match cx.within("the call returns", 20, writing).await.unwrap() {
         Ok(outcome) => assert_eq!(outcome.is_committed(), was_in_time),
         Err(error) => {
             assert_eq!(error.kind(), ErrorKind::SessionLost, "{error}");
@@ -106,17 +110,19 @@ async fn a_frozen_holder_whose_write_arrives_late_is_refused(cx: Context) {
     }
     assert!(writes(&other, &next).await);
     tokio::time::sleep(delay * 2).await;
-    assert_eq!(written_by(&*judge).await, Some(token(&next)), "the late write changes nothing");
+    assert_eq!(written_by(&*judge).await, Some(token(&next)), "the late write must change nothing");
 }
 
-/// Its loop has not looked at the grant since; the coordinator has another session by now.
+/// The service has not checked its grant since the loss, and the coordinator already has a new
+/// session.
 async fn a_holder_that_does_not_know_of_its_loss_is_refused(cx: Context) {
     let (node, other, judge) = (cx.node("node").await, cx.node("other").await, cx.session().await);
     let unaware = node.mutex("deploy").unwrap().acquire().await.unwrap();
     assert!(writes(&node, &unaware).await);
     judge.end(&holder_session(&*judge, "deploy").await).await.unwrap();
     let next = next_holder(&cx, &other).await;
-    cx.until("it has a session again", 20, async || entries(&node).create("up", "").await.is_ok()).await;
+    cx.until("the node has a session again", 20, async || entries(&node).create("up", "").await.is_ok())
+        .await;
     refuses(&*judge, (&node, &unaware), (&other, &next)).await;
 }
 
@@ -127,8 +133,9 @@ async fn a_holder_whose_session_expired_is_refused_in_the_next_session_too(cx: C
     cx.inject(Fault::FailRenewals(name("node"))).await;
     let next = next_holder(&cx, &other).await;
     cx.inject(Fault::Heal(name("node"))).await;
-    cx.within("it has lost", 10, expired.lost()).await;
-    cx.until("it has a session again", 20, async || entries(&node).create("up", "").await.is_ok()).await;
+    cx.within("the loss is reported", 10, expired.lost()).await;
+    cx.until("the node has a session again", 20, async || entries(&node).create("up", "").await.is_ok())
+        .await;
     refuses(&*judge, (&node, &expired), (&other, &next)).await;
 }
 
@@ -137,7 +144,7 @@ async fn a_holder_that_released_is_refused(cx: Context) {
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let old = guard.grant();
     guard.release().await.unwrap();
-    assert!(!writes(&node, &old).await, "nobody has it, but it was given back");
+    assert!(!writes(&node, &old).await, "a released grant must be refused even if the lock is free");
     let again = node.mutex("deploy").unwrap().acquire().await.unwrap();
     refuses(&*judge, (&node, &old), (&node, &again)).await;
 }
@@ -148,10 +155,12 @@ async fn a_leader_that_handed_over_is_refused(cx: Context) {
     let old = leading.grant();
     let election = other.election("timers").unwrap();
     let standing = tokio::spawn(async move { election.campaign().await.unwrap() });
-    cx.until("the other stands", 20, async || crate::nodes::candidates(&*judge, "timers").await.len() == 2)
-        .await;
+    cx.until("the other node stands", 20, async || {
+        crate::nodes::candidates(&*judge, "timers").await.len() == 2
+    })
+    .await;
     leading.transfer_to("other").await.unwrap();
-    let next = cx.within("the other leads", 20, standing).await.unwrap();
+    let next = cx.within("the other node leads", 20, standing).await.unwrap();
     refuses(&*judge, (&node, &old), (&other, &next)).await;
 }
 
@@ -160,7 +169,7 @@ async fn a_leader_whose_record_was_deleted_is_refused(cx: Context) {
     let leading = node.election("timers").unwrap().campaign().await.unwrap();
     let record = leader_entry(&*judge, "timers").await.unwrap();
     cx.inject(Fault::Delete(cx.namespace().clone(), record.key().clone())).await;
-    assert!(!writes(&node, &leading).await, "it may not have noticed yet; the store has");
+    assert!(!writes(&node, &leading).await, "the store must refuse even an unaware leader");
     assert_eq!(written_by(&*judge).await, None);
 }
 
@@ -185,11 +194,11 @@ async fn several_fences_count_each(cx: Context) {
     assert!(node.store().commit(both("a")).await.unwrap().is_committed());
     let late = both("b");
     guard.release().await.unwrap();
-    assert!(!node.store().commit(late).await.unwrap().is_committed(), "one of two is not enough");
+    assert!(!node.store().commit(late).await.unwrap().is_committed(), "one void fence must refuse the write");
     node.shutdown(Duration::ZERO).await.ok();
 }
 
-/// A resource outside the store: it sees nothing but tokens.
+/// The gate stands for a resource outside the store, which sees only tokens.
 async fn a_gate_refuses_the_token_of_an_earlier_holder(cx: Context) {
     let (node, other) = (cx.node("node").await, cx.node("other").await);
     let gate = FencingGate::new();
@@ -197,8 +206,8 @@ async fn a_gate_refuses_the_token_of_an_earlier_holder(cx: Context) {
     for round in 0..6 {
         let holder = if round % 2 == 0 { &node } else { &other };
         let guard = next_holder(&cx, holder).await;
-        assert!(gate.enter(guard.token()).is_ok(), "the present holder");
-        assert!(gate.enter(guard.token()).is_ok(), "comes more than once");
+        assert!(gate.enter(guard.token()).is_ok(), "the present holder must be admitted");
+        assert!(gate.enter(guard.token()).is_ok(), "the present holder must be admitted again");
         for token in &late {
             assert!(gate.enter(*token).is_err(), "{token} after {}", guard.token());
         }

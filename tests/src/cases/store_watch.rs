@@ -1,4 +1,4 @@
-//! Following the store of the service itself, through gaps, losses of the session and discontinuities.
+//! Watches on the entries of a service go on through gaps, lost sessions and rollbacks.
 
 use ha_core::spi::{Change, WatchEvent, WatchStream};
 use ha_core::store::Watch;
@@ -26,9 +26,10 @@ fn mirror(watch: Watch) -> Mirror {
     Mirror::follow(WatchStream::new(watch))
 }
 
-/// Reads until the names are these.
+/// Reads the watch until it shows exactly these names.
 async fn shows(cx: &Context, mirror: &mut Mirror, wanted: &[&str]) {
-    cx.within("the watch tells it", 20, mirror.until(|mirror| names(&mirror.entries()) == wanted)).await;
+    cx.within("the watch shows the names", 20, mirror.until(|mirror| names(&mirror.entries()) == wanted))
+        .await;
 }
 
 async fn a_watch_shows_the_present_state_and_every_later_one(cx: Context) {
@@ -43,7 +44,7 @@ async fn a_watch_shows_the_present_state_and_every_later_one(cx: Context) {
     shows(&cx, &mut watch, &["b"]).await;
     let again = theirs.create("a", "2").await.unwrap().done().unwrap();
     cx.within(
-        "the new incarnation",
+        "the watch shows the new incarnation",
         20,
         watch.until(|watch| watch.entries().iter().any(|entry| *entry.stamp() == again)),
     )
@@ -83,10 +84,11 @@ async fn a_watch_goes_on_with_the_next_session(cx: Context) {
     let mut watch = mirror(all.watch());
     shows(&cx, &mut watch, &[]).await;
     for round in 0..3 {
-        let guard = cx.within("the lock", 20, node.mutex("session").unwrap().acquire()).await.unwrap();
+        let guard =
+            cx.within("the lock is acquired", 20, node.mutex("session").unwrap().acquire()).await.unwrap();
         judge.end(&holder_session(&*judge, "session").await).await.unwrap();
         drop(guard);
-        // Written while the node has no session, or just got one.
+        // At this write the node has no session, or has only just opened one.
         assert!(theirs.create(&format!("n{round}"), "").await.unwrap().is_done());
         let wanted: Vec<_> = (0..=round).map(|at| format!("n{at}")).collect();
         let wanted: Vec<_> = wanted.iter().map(String::as_str).collect();
@@ -98,7 +100,7 @@ async fn a_reader_that_does_not_read_ends_at_the_last_state(cx: Context) {
     const WRITES: u32 = 3_000;
     let (node, other) = (cx.node("node").await, cx.node("other").await);
     let mut watch = entries(&node).watch();
-    cx.within("the first item", 20, watch.next()).await.unwrap();
+    cx.within("the first event arrives", 20, watch.next()).await.unwrap();
     let theirs = entries(&other);
     let mut stamp = theirs.create("a", "0").await.unwrap().done().unwrap();
     for value in 1..=WRITES {
@@ -106,22 +108,22 @@ async fn a_reader_that_does_not_read_ends_at_the_last_state(cx: Context) {
     }
     let mut items = 0;
     let mut last = None;
-    cx.within("the last state", 20, async {
+    cx.within("the watch shows the last state", 20, async {
         while last.as_deref() != Some(WRITES.to_string().as_str()) {
             items += 1;
             let value = match watch.next().await.unwrap() {
                 WatchEvent::Snapshot { entries, .. } => entries.first().map(|entry| entry.value().to_vec()),
                 WatchEvent::Changed { changes, .. } => match &changes[..] {
                     [Change::Put(entry)] => Some(entry.value().to_vec()),
-                    other => panic!("one entry was written: {other:?}"),
+                    other => panic!("expected the change of one entry: {other:?}"),
                 },
-                other => panic!("nothing was interrupted: {other:?}"),
+                other => panic!("expected a snapshot or a change: {other:?}"),
             };
             last = value.map(|value| String::from_utf8(value).unwrap());
         }
     })
     .await;
-    assert!(items <= 1_001, "{items} items waited for a reader that does not read");
+    assert!(items <= 1_001, "{items} events were buffered for an idle reader");
 }
 
 async fn a_watch_tells_of_a_discontinuity_and_shows_the_new_history(cx: Context) {
@@ -145,11 +147,11 @@ async fn a_dropped_read_of_a_watch_loses_nothing(cx: Context) {
     let mut seen = 0_u32;
     for value in 1..=20 {
         assert!(all.create(&format!("n{value}"), "").await.unwrap().is_done());
-        // Given up before or after it was woken, as it happens.
+        // The read is dropped before or after its wake-up, as timing has it.
         let read = crate::nodes::abandon_after(value % 3, watch.next()).await;
         seen = seen.max(read.flatten().map_or(0, |event| shown(&event)));
     }
-    let deadline = cx.until("all of them were seen", 20, async || {
+    let deadline = cx.until("the watch shows all entries", 20, async || {
         let read = crate::nodes::abandon_after(3, watch.next()).await;
         seen = seen.max(read.flatten().map_or(0, |event| shown(&event)));
         seen == 20
@@ -158,7 +160,7 @@ async fn a_dropped_read_of_a_watch_loses_nothing(cx: Context) {
     assert_eq!(all.key("n1").unwrap(), key("n1"));
 }
 
-/// The largest number that an item shows.
+/// The largest number in the names of an event.
 fn shown(event: &WatchEvent) -> u32 {
     let number = |entry: &ha_core::spi::Entry| entry.key().name().as_str()[1..].parse().unwrap();
     match event {
@@ -166,7 +168,7 @@ fn shown(event: &WatchEvent) -> u32 {
         WatchEvent::Changed { changes, .. } => {
             let put = |change: &Change| match change {
                 Change::Put(entry) => number(entry),
-                other => panic!("nothing was deleted: {other:?}"),
+                other => panic!("no entry was deleted, but the watch reports {other:?}"),
             };
             changes.iter().map(put).max().unwrap_or(0)
         }

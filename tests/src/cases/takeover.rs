@@ -1,4 +1,4 @@
-//! The name of a node: taken over from the dead, refused to a second one that lives.
+//! The name of a node is taken over from a dead process, and refused to a duplicate of a live one.
 
 use std::sync::Arc;
 
@@ -42,12 +42,13 @@ crate::case::cases! {
 
 const NODE: &str = "box-1";
 
-/// A process of the node seen by `processes`, whose session does not run out within the case.
+/// A builder for the node, which sees the machine through `processes`. Its session outlasts the
+/// case.
 fn process(cx: &Context, processes: Arc<dyn Processes>) -> CoordinatorBuilder {
     cx.builder(NODE).processes(processes)
 }
 
-/// A process of the node on `processes` and on a thread that can be stopped. With the short ttl if it is `mortal`.
+/// Connects the node on a thread that the case can stop. A `mortal` node has the short ttl.
 async fn doomed(cx: &Context, processes: Arc<dyn Processes>, mortal: bool) -> (Coordinator, IoThread) {
     let thread = IoThread::start().unwrap();
     let builder = process(cx, processes).runtime(Arc::new(thread.runtime()));
@@ -55,13 +56,13 @@ async fn doomed(cx: &Context, processes: Arc<dyn Processes>, mortal: bool) -> (C
     (builder.connect().await.unwrap(), thread)
 }
 
-/// The entry of the name.
+/// The entry that registers the name of the node.
 async fn identity(session: &dyn Session) -> Option<Entry> {
     let collection = Collection::parse(&["_ha", "nodes", NODE]).unwrap();
     session.all(&collection).await.into_iter().next()
 }
 
-/// So many short ttl are short, compared with one that does not run out within the case.
+/// A wait, in short ttls, that ends long before a session with the long ttl could expire.
 const SOON: u32 = 20;
 
 async fn a_node_whose_predecessor_is_proven_dead_is_back_at_once(cx: Context) {
@@ -74,16 +75,20 @@ async fn a_node_whose_predecessor_is_proven_dead_is_back_at_once(cx: Context) {
     thread.stop();
     first.kill();
     let new = process(&cx, machine.process()).connect();
-    let new = cx.within("it has its name", SOON, new).await.unwrap();
-    let leads = cx.within("it leads", SOON, new.election("timers").unwrap().campaign()).await.unwrap();
-    let holds = cx.within("it holds", SOON, new.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let new = cx.within("the node registers its name", SOON, new).await.unwrap();
+    let leads =
+        cx.within("the new process leads", SOON, new.election("timers").unwrap().campaign()).await.unwrap();
+    let holds = cx
+        .within("the new process has the lock", SOON, new.mutex("deploy").unwrap().acquire())
+        .await
+        .unwrap();
     let group = new.group("api").unwrap();
-    let joined = cx.within("it is a member", SOON, group.join(Profile::new())).await.unwrap();
+    let joined = cx.within("the new process joins", SOON, group.join(Profile::new())).await.unwrap();
     assert!(leads.token() > leading.token() && holds.token() > held.token());
     assert!(joined.incarnation() > member.incarnation());
 }
 
-/// Counted in requests, each of which waits for the one before it at most.
+/// The case counts requests. Each request adds at most one round trip.
 async fn a_restarted_node_is_member_and_leader_within_three_round_trips(cx: Context) {
     let machine = Machine::started();
     let first = machine.process();
@@ -94,16 +99,17 @@ async fn a_restarted_node_is_member_and_leader_within_three_round_trips(cx: Cont
     first.kill();
     let (backend, counts) = Counting::wrap(cx.connect_as(NODE));
     let new = cx.builder_on(backend, NODE).processes(machine.process()).connect();
-    let new = cx.within("it has its name", SOON, new).await.unwrap();
-    // It reads the namespace and who has the name, then ends that session and takes the name: once more, should one overtake the other.
+    let new = cx.within("the node registers its name", SOON, new).await.unwrap();
+    // The node reads the namespace and the registration, then ends the old session and registers.
+    // It repeats that step if one request overtakes the other.
     let (listings, commits) = (counts.listings(), counts.commits());
     assert!(listings <= 3 && commits <= 2, "{listings} listings and {commits} commits to connect");
     let (group, election) = (new.group("api").unwrap(), new.election("timers").unwrap());
     let both = async { tokio::join!(group.join(Profile::new()), election.campaign()) };
-    let (member, leader) = cx.within("it is back", SOON, both).await;
+    let (member, leader) = cx.within("the new process joins and leads", SOON, both).await;
     let back = (counts.listings() - listings, counts.commits() - commits);
     assert!(member.unwrap().incarnation().is_some() && leader.unwrap().is_valid());
-    assert_eq!(back, (0, 2), "a commit to be a member; a look and a commit to lead");
+    assert_eq!(back, (0, 2), "joining and leading must cost one commit each, and no listing");
 }
 
 async fn nothing_of_the_dead_is_left(cx: Context) {
@@ -116,7 +122,10 @@ async fn nothing_of_the_dead_is_left(cx: Context) {
     let dead = identity(&*judge).await.unwrap().owner().cloned().unwrap();
     thread.stop();
     first.kill();
-    let new = cx.within("it has its name", 20, process(&cx, machine.process()).connect()).await.unwrap();
+    let new = cx
+        .within("the node registers its name", 20, process(&cx, machine.process()).connect())
+        .await
+        .unwrap();
     let alive = identity(&*judge).await.unwrap().owner().cloned();
     assert!(alive.is_some() && alive != Some(dead));
     for collection in [
@@ -138,10 +147,10 @@ async fn a_predecessor_that_dies_while_it_is_waited_for_is_taken_over(cx: Contex
     let (_old, thread) = doomed(&cx, first.clone(), false).await;
     let new = process(&cx, machine.process()).connect();
     let mut new = Box::pin(new);
-    cx.not_within("the name", cx.ttl(), &mut new).await;
+    cx.not_within("a connect beside the live process", cx.ttl(), &mut new).await;
     thread.stop();
     first.kill();
-    assert!(cx.within("it has its name", 20, new).await.unwrap().health().session.is_some());
+    assert!(cx.within("the node registers its name", 20, new).await.unwrap().health().session.is_some());
 }
 
 async fn lost_requests_and_replies_make_no_second_owner(cx: Context) {
@@ -158,21 +167,25 @@ async fn lost_requests_and_replies_make_no_second_owner(cx: Context) {
         thread.stop();
         first.kill();
         cx.inject(Fault::Commits(name(NODE), faults)).await;
-        let new = cx.within("it has its name", 20, process(&cx, machine.process()).connect()).await.unwrap();
+        let new = cx
+            .within("the node registers its name", 20, process(&cx, machine.process()).connect())
+            .await
+            .unwrap();
         assert!(identity(&*judge).await.unwrap().created() > before.created());
         new.shutdown(cx.ttl() * 10).await.unwrap();
         assert_eq!(identity(&*judge).await, None);
     }
 }
 
-/// Waits for the predecessor, which runs no more but may be frozen only, and sees to it that it has lost before anything is granted.
+/// Stops the predecessor without proof of its death, so it may only be frozen. Checks that it loses
+/// its grants before the new process connects.
 async fn waits_for_the_unproven(cx: &Context, old: Arc<dyn Processes>, new: CoordinatorBuilder) {
     let (old, thread) = doomed(cx, old, true).await;
     let held = old.mutex("deploy").unwrap().acquire().await.unwrap();
     thread.stop();
-    let new = cx.within("it has its name", 20, new.connect()).await.unwrap();
-    assert!(!held.is_valid(), "the predecessor still believes in its grants");
-    let next = cx.within("the lock", 20, new.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let new = cx.within("the node registers its name", 20, new.connect()).await.unwrap();
+    assert!(!held.is_valid(), "the predecessor must lose its grants first");
+    let next = cx.within("the lock is acquired", 20, new.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(next.token() > held.token());
 }
 
@@ -182,7 +195,8 @@ async fn a_frozen_predecessor_is_waited_for(cx: Context) {
 }
 
 async fn a_process_of_another_machine_is_waited_for(cx: Context) {
-    // It is gone there, for all that anybody knows here: its ids mean something else here.
+    // Both machines report the process id as dead. That proves nothing, because the ids of another
+    // machine mean something else here.
     let here = Machine::started();
     let there = here.restarted().process();
     there.kill();
@@ -195,10 +209,10 @@ async fn a_live_duplicate_is_refused_and_disturbs_nobody(cx: Context) {
     let held = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let mut events = first.events();
     let watch = Stopwatch::start();
-    // As the operating system sees it both are this very process.
+    // For the operating system, the node and its duplicate are both this process.
     let duplicate = cx.builder(NODE).ttl(cx.ttl()).connect_timeout(cx.ttl()).connect();
-    let error = refused(cx.within("it is refused", 20, duplicate).await, ErrorKind::DuplicateNode);
-    assert!(watch.elapsed() >= cx.ttl(), "a dead one would have been there for as long");
+    let error = refused(cx.within("the duplicate is refused", 20, duplicate).await, ErrorKind::DuplicateNode);
+    assert!(watch.elapsed() >= cx.ttl(), "the duplicate must wait as long as a dead session lasts");
     let text = error.to_string();
     assert!(
         text.contains(NODE) && text.contains("live process") && text.contains("late to expire"),
@@ -210,7 +224,7 @@ async fn a_live_duplicate_is_refused_and_disturbs_nobody(cx: Context) {
             assert!(!matches!(event, Event::SessionLost(_)), "{event:?}");
         }
     };
-    cx.not_within("the end of its events", cx.ttl() / 2, quiet).await;
+    cx.not_within("the event stream of the first node", cx.ttl() / 2, quiet).await;
 }
 
 async fn of_two_that_start_at_once_one_has_the_name(cx: Context) {
@@ -220,7 +234,7 @@ async fn of_two_that_start_at_once_one_has_the_name(cx: Context) {
         starting.spawn(process(&cx, machine.process()).ttl(cx.ttl()).connect());
     }
     let (mut connected, mut refusals) = (Vec::new(), 0);
-    for result in cx.within("all have an answer", 20, starting.join_all()).await {
+    for result in cx.within("all connects return", 20, starting.join_all()).await {
         match result {
             Ok(node) => connected.push(node),
             Err(error) => {
@@ -235,7 +249,7 @@ async fn of_two_that_start_at_once_one_has_the_name(cx: Context) {
 async fn an_observer_needs_no_name_of_its_own(cx: Context) {
     let node = cx.node(NODE).await;
     let watching = cx.builder(NODE).observer().connect();
-    let watching = cx.within("at once", 20, watching).await.unwrap();
+    let watching = cx.within("the observer connects", 20, watching).await.unwrap();
     assert!(watching.health().session.is_some() && node.health().session.is_some());
 }
 
@@ -252,27 +266,33 @@ async fn a_coordinator_that_lost_its_session_goes_on_at_once(cx: Context) {
                 }
             }
         };
-        // It hears of it with the next answer that it gets.
-        drop(cx.within("an answer", 20, node.mutex("any").unwrap().try_acquire()).await);
-        cx.within("the next session", 20, opened).await;
+        // The node learns of the loss from its next answer.
+        drop(cx.within("the call returns", 20, node.mutex("any").unwrap().try_acquire()).await);
+        cx.within("the next session opens", 20, opened).await;
         assert!(identity(&*judge).await.unwrap().created() > before.created());
     }
-    // The session that the store still has is its own: it need not wait for its end.
+    // Here the store still has the old session. The node knows it as its own, and need not wait for
+    // its expiry.
     let mortal = cx.mortal_node("mortal").await;
     let held = mortal.mutex("deploy").unwrap().acquire().await.unwrap();
     let mut events = mortal.events();
     cx.inject(Fault::FailRenewals(name("mortal"))).await;
-    cx.within("the loss", 20, held.lost()).await;
+    cx.within("the loss is reported", 20, held.lost()).await;
     cx.inject(Fault::Heal(name("mortal"))).await;
     let opened = async { while !matches!(events.next().await, Some(Event::SessionOpened { .. })) {} };
-    cx.within("the next session", 20, opened).await;
-    assert!(cx.within("the lock", 20, mortal.mutex("deploy").unwrap().acquire()).await.unwrap().is_valid());
+    cx.within("the next session opens", 20, opened).await;
+    assert!(
+        cx.within("the lock is acquired", 20, mortal.mutex("deploy").unwrap().acquire())
+            .await
+            .unwrap()
+            .is_valid()
+    );
 }
 
 async fn the_name_is_free_after_a_shutdown(cx: Context) {
     let judge = cx.session().await;
     for _ in 0..3 {
-        let node = cx.within("it has its name", 20, cx.builder(NODE).connect()).await.unwrap();
+        let node = cx.within("the node registers its name", 20, cx.builder(NODE).connect()).await.unwrap();
         assert!(identity(&*judge).await.is_some());
         node.shutdown(cx.ttl() * 10).await.unwrap();
         assert_eq!(identity(&*judge).await, None);
@@ -281,11 +301,11 @@ async fn the_name_is_free_after_a_shutdown(cx: Context) {
 
 async fn the_name_is_free_when_a_waiting_connect_is_dropped(cx: Context) {
     let (first, judge) = (cx.node(NODE).await, cx.session().await);
-    cx.not_within("the second", cx.ttl(), cx.builder(NODE).connect()).await;
+    cx.not_within("a connect beside the live process", cx.ttl(), cx.builder(NODE).connect()).await;
     assert!(first.health().session.is_some());
     first.shutdown(cx.ttl() * 10).await.unwrap();
-    cx.until("nobody has the name", 20, async || identity(&*judge).await.is_none()).await;
-    assert!(cx.within("the third", 20, cx.builder(NODE).connect()).await.is_ok());
+    cx.until("the name is free", 20, async || identity(&*judge).await.is_none()).await;
+    assert!(cx.within("a third process connects", 20, cx.builder(NODE).connect()).await.is_ok());
 }
 
 async fn another_boot_proves_death_only_where_machine_ids_are_unique(cx: Context) {
@@ -299,10 +319,10 @@ async fn another_boot_proves_death_only_where_machine_ids_are_unique(cx: Context
         let _old = old.connect().await.unwrap();
         thread.stop();
         if declared {
-            let new = cx.within("it has its name", 20, new.connect()).await.unwrap();
+            let new = cx.within("the node registers its name", 20, new.connect()).await.unwrap();
             new.shutdown(cx.ttl() * 10).await.unwrap();
         } else {
-            cx.not_within("the name", cx.ttl() * 3, new.connect()).await;
+            cx.not_within("a connect without proof of death", cx.ttl() * 3, new.connect()).await;
         }
     }
 }
@@ -311,13 +331,14 @@ async fn an_exclusive_identity_is_taken_over_from_a_process_that_lives(cx: Conte
     let first = process(&cx, Machine::started().process()).connect().await.unwrap();
     let held = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let second = process(&cx, Machine::started().restarted().process()).exclusive_identity();
-    let second = cx.within("it has its name", 20, second.connect()).await.unwrap();
-    let next = cx.within("the lock", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
+    let second = cx.within("the node registers its name", 20, second.connect()).await.unwrap();
+    let next =
+        cx.within("the lock is acquired", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(next.token() > held.token());
-    // Nobody but the store can tell the first one, with the next answer that it gets.
+    // The first process can learn of the loss only from the store, with its next answer.
     let asks = first.mutex("other").unwrap();
-    drop(cx.within("an answer", 20, asks.try_acquire()).await);
-    assert_eq!(cx.within("it learns the loss", 20, held.lost()).await, LossReason::SessionLost);
+    drop(cx.within("the call returns", 20, asks.try_acquire()).await);
+    assert_eq!(cx.within("the loss is reported", 20, held.lost()).await, LossReason::SessionLost);
 }
 
 async fn a_name_that_was_forgotten_is_taken_again(cx: Context) {
@@ -326,7 +347,7 @@ async fn a_name_that_was_forgotten_is_taken_again(cx: Context) {
     judge.apply(Txn::new().delete(identity(&*judge).await.unwrap().stamp().clone())).await;
     cx.inject(Fault::Record).await;
     cx.inject(Fault::Forget(cx.ttl())).await;
-    cx.until("the name is taken again", 20, async || identity(&*judge).await.is_some()).await;
-    assert_eq!(identity(&*judge).await.unwrap().owner().cloned(), session, "by the session that had it");
+    cx.until("the name is registered again", 20, async || identity(&*judge).await.is_some()).await;
+    assert_eq!(identity(&*judge).await.unwrap().owner().cloned(), session, "the session must be the same");
     assert!(node.health().session.is_some());
 }

@@ -1,4 +1,4 @@
-//! Transactions as a whole: atomic, one revision, growing revisions, limits.
+//! Transactions are atomic, have one revision each, and keep to the limits of the backend.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -87,7 +87,7 @@ async fn a_page_never_shows_half_a_transaction(cx: Context) {
     let mut pages = 0;
     while pages < 500 || (moves.load(Ordering::Relaxed) < 200 && !moving.is_finished()) {
         let listing = reader.list(&collection, Page::by_name(10)).await.unwrap();
-        assert_eq!(listing.entries().len(), 1, "the entry is moved in one step: {listing:?}");
+        assert_eq!(listing.entries().len(), 1, "the move must be atomic: {listing:?}");
         tokio::task::yield_now().await;
         pages += 1;
     }
@@ -95,7 +95,7 @@ async fn a_page_never_shows_half_a_transaction(cx: Context) {
     moving.await.unwrap();
 }
 
-/// Adds `times` to a counter by reading and writing it under the guard of what was read.
+/// Increments a counter `times` times by compare-and-swap.
 async fn count(cx: &Context, session: &dyn Session, times: u32) {
     let key = cx.key("c", "counter");
     for _ in 0..times {
@@ -141,7 +141,7 @@ async fn one_of_many_concurrent_creations_wins(cx: Context) {
         }
         let won: Vec<_> = tasks.join_all().await.into_iter().flatten().collect();
         let entry = sessions[0].read(&key).await.unwrap();
-        let [(winner, stamp)] = &won[..] else { panic!("one creation is committed, not {won:?}") };
+        let [(winner, stamp)] = &won[..] else { panic!("exactly one creation must win: {won:?}") };
         assert_eq!((entry.owner(), entry.stamp()), (Some(winner), stamp));
     }
 }
@@ -151,7 +151,7 @@ async fn a_transaction_without_operations_only_checks(cx: Context) {
     let stamp = session.put(&cx.key("c", "a"), "").await;
     let checked = session.apply(Txn::new().held(stamp.clone()).absent(cx.key("c", "b"))).await;
     assert!(checked.stamps.is_empty());
-    assert!(checked.revision >= stamp.created(), "its revision is not older than what was committed before");
+    assert!(checked.revision >= stamp.created(), "the revision must not precede earlier commits");
     session.apply(Txn::new()).await;
     session.refuse(Txn::new().absent(cx.key("c", "a"))).await;
     assert_eq!(*session.read(&cx.key("c", "a")).await.unwrap().stamp(), stamp);
@@ -169,13 +169,17 @@ async fn entries_of_one_transaction_share_its_revision(cx: Context) {
     let stamps: Vec<Stamp> = committed.stamps.into_iter().map(Option::unwrap).collect();
     assert!(stamps.iter().all(|stamp| stamp.modified() == committed.revision), "{stamps:?}");
     assert!(stamps[..3].iter().all(|stamp| stamp.created() == committed.revision), "{stamps:?}");
-    assert_eq!(stamps[3].created(), updated.created(), "an update is no creation");
+    assert_eq!(stamps[3].created(), updated.created(), "an update must keep the creation revision");
     for stamp in stamps {
-        assert_eq!(*session.read(stamp.key()).await.unwrap().stamp(), stamp, "a read gives the same stamp");
+        assert_eq!(
+            *session.read(stamp.key()).await.unwrap().stamp(),
+            stamp,
+            "a read must return the same stamp"
+        );
     }
 }
 
-/// Backends do not tell many changes one by one.
+/// A backend may report a large transaction in another way than change by change.
 async fn many_changes_of_one_transaction_reach_whoever_watches(cx: Context) {
     let (watcher, writer) = (cx.session().await, cx.session().await);
     let (collection, one) = (cx.collection("c"), cx.key("c", "07"));
@@ -188,9 +192,14 @@ async fn many_changes_of_one_transaction_reach_whoever_watches(cx: Context) {
     };
     let mut told = async || {
         let stored = writer.all(&collection).await;
-        cx.within("the collection", 20, all.until(|all| all.entries() == stored)).await;
+        cx.within("the watch shows the collection", 20, all.until(|all| all.entries() == stored)).await;
         let entry = stored.into_iter().find(|entry| *entry.key() == one);
-        cx.within("the one entry", 20, single.until(|single| single.entry(&one) == entry.as_ref())).await;
+        cx.within(
+            "the watch shows the entry",
+            20,
+            single.until(|single| single.entry(&one) == entry.as_ref()),
+        )
+        .await;
     };
     told().await;
     let changes = created.stamps.into_iter().flatten().enumerate().fold(Txn::new(), change);
@@ -222,7 +231,7 @@ async fn an_update_keeps_the_incarnation_and_the_owner(cx: Context) {
     let entry = other.read(&key).await.unwrap();
     assert_eq!((entry.owner(), entry.value().as_ref()), (Some(owner.id()), &b"2"[..]));
     owner.close().await.unwrap();
-    assert!(other.read(&key).await.is_none(), "it still vanishes with its owner");
+    assert!(other.read(&key).await.is_none(), "the entry must still vanish with its owner");
 }
 
 async fn revisions_grow_with_every_commit_of_any_session(cx: Context) {
@@ -247,7 +256,7 @@ async fn revisions_grow_across_re_creation_and_the_end_of_sessions(cx: Context) 
             let stamp = session.own(&key, "").await;
             assert!(Some(stamp.created()) > last, "{stamp:?} after {last:?}");
             let deleted = session.apply(Txn::new().delete(stamp.clone())).await;
-            assert!(deleted.revision > stamp.created(), "a deletion is a commit as well");
+            assert!(deleted.revision > stamp.created(), "a deletion must raise the revision too");
             last = Some(deleted.revision);
         }
         let stamp = session.own(&key, "").await;

@@ -1,4 +1,4 @@
-//! Views of a group: what observers are told, and what operators say of nodes.
+//! The views and changes that observers of a group receive, and the status that operators set.
 
 use ha_core::ErrorKind;
 use ha_core::group::{Change, Profile, Status, View};
@@ -25,19 +25,20 @@ async fn a_status_is_set_by_somebody_who_is_no_member(cx: Context) {
     let of = |status| move |view: &View| view.get("a").is_some_and(|member| member.status == status);
     for status in [Status::Drained, Status::Drained, Status::Active, Status::Active, Status::Drained] {
         group(&operator).set_status("a", status).await.unwrap();
-        let view = cx.within("it is seen", 20, group(&a).wait_until(of(status))).await.unwrap();
+        let view =
+            cx.within("the view shows the status", 20, group(&a).wait_until(of(status))).await.unwrap();
         assert_eq!(view.available().count(), usize::from(status == Status::Active));
     }
     membership.update(|profile| profile.weight(9)).await.unwrap();
     let both = |view: &View| view.get("a").is_some_and(|a| a.weight == 9 && a.status == Status::Drained);
-    cx.within("an update leaves the status", 20, group(&operator).wait_until(both)).await.unwrap();
+    cx.within("the update keeps the status", 20, group(&operator).wait_until(both)).await.unwrap();
 }
 
 async fn a_status_is_kept_for_a_node_that_is_not_there(cx: Context) {
     let (a, operator) = (cx.node("a").await, cx.node("operator").await);
     group(&operator).set_status("a", Status::Drained).await.unwrap();
     for _ in 0..2 {
-        let membership = cx.within("it joins", 20, join(&a)).await;
+        let membership = cx.within("the node joins", 20, join(&a)).await;
         let view = until_members(&cx, &group(&operator), &["a"]).await;
         assert_eq!(view.get("a").unwrap().status, Status::Drained);
         membership.leave().await.unwrap();
@@ -54,15 +55,15 @@ async fn operators_at_the_same_time_leave_one_of_their_statuses(cx: Context) {
         let status = [Status::Drained, Status::Active][at / 2 % 2];
         tasks.spawn(async move { group.set_status("a", status).await });
     }
-    for result in cx.within("all have set it", 20, tasks.join_all()).await {
+    for result in cx.within("all calls return", 20, tasks.join_all()).await {
         result.unwrap();
     }
     group(&b).set_status("a", Status::Drained).await.unwrap();
     let drained = |view: &View| view.get("a").is_some_and(|member| member.status == Status::Drained);
-    cx.within("the last one stays", 20, group(&a).wait_until(drained)).await.unwrap();
+    cx.within("the view shows the last status", 20, group(&a).wait_until(drained)).await.unwrap();
 }
 
-/// What a reader has who applies every change.
+/// Applies a change to a reader's copy of the view, and checks that the change fits it.
 fn apply(view: &mut std::collections::BTreeMap<String, ha_core::Token>, change: Change) {
     match change {
         Change::Resynced(all) => {
@@ -70,7 +71,7 @@ fn apply(view: &mut std::collections::BTreeMap<String, ha_core::Token>, change: 
         }
         Change::Left(member) => assert_eq!(view.remove(&member.node), Some(member.incarnation)),
         Change::Joined(member) => {
-            assert_eq!(view.insert(member.node.clone(), member.incarnation), None, "{member:?} is new");
+            assert_eq!(view.insert(member.node.clone(), member.incarnation), None, "{member:?} must be new");
         }
         Change::Updated(member) => {
             assert_eq!(view.insert(member.node.clone(), member.incarnation), Some(member.incarnation));
@@ -79,7 +80,7 @@ fn apply(view: &mut std::collections::BTreeMap<String, ha_core::Token>, change: 
             assert!(member.incarnation > before);
             view.insert(member.node.clone(), member.incarnation);
         }
-        other => panic!("an unknown change: {other:?}"),
+        other => panic!("the case does not know this change: {other:?}"),
     }
 }
 
@@ -110,10 +111,10 @@ async fn whoever_applies_all_changes_has_the_view(cx: Context) {
             }
         }
     };
-    let all = cx.within("all are there", 20, group(&watching).wait_for(4)).await.unwrap();
+    let all = cx.within("all members have joined", 20, group(&watching).wait_for(4)).await.unwrap();
     let expected = all.members().map(|member| (member.node.clone(), member.incarnation)).collect();
     while view != expected {
-        apply(&mut view, cx.within("the rest of the changes", 20, changes.next()).await.unwrap());
+        apply(&mut view, cx.within("the next change arrives", 20, changes.next()).await.unwrap());
         count += 1;
     }
     assert!(count <= all.number(), "{count} changes led to view {}", all.number());
@@ -130,9 +131,10 @@ async fn a_reader_that_is_late_is_given_the_whole_view(cx: Context) {
         membership.update(|profile| profile.weight(weight)).await.unwrap();
     }
     let last = |view: &View| view.get("a").is_some_and(|member| member.weight == 399);
-    let view = cx.within("the last is seen", 20, group(&watching).wait_until(last)).await.unwrap();
-    match cx.within("a change", 20, changes.next()).await.unwrap() {
-        // A store may have shown few of the states in between.
+    let view =
+        cx.within("the view shows the last update", 20, group(&watching).wait_until(last)).await.unwrap();
+    match cx.within("a change arrives", 20, changes.next()).await.unwrap() {
+        // A store may coalesce updates, so that the reader has not fallen far behind.
         Change::Updated(_) if view.number() <= 257 => {}
         Change::Resynced(all) => assert_eq!(all.get("a").unwrap().weight, 399),
         other => panic!("{other:?} after {} views", view.number()),
@@ -150,14 +152,17 @@ async fn a_wait_for_members_ends_with_the_last_of_them(cx: Context) {
     until_members(&cx, &group(&nodes[2]), &["a", "b"]).await;
     assert!(!waiting.is_finished());
     let _c = join(&nodes[2]).await;
-    let view = cx.within("all are there", 20, waiting).await.unwrap().unwrap();
+    let view = cx.within("all members have joined", 20, waiting).await.unwrap().unwrap();
     assert_eq!(view.len(), 3);
-    assert_eq!(cx.within("at once", 20, group(&nodes[0]).wait_for(0)).await.unwrap().len(), 3);
+    assert_eq!(
+        cx.within("a wait for none returns", 20, group(&nodes[0]).wait_for(0)).await.unwrap().len(),
+        3
+    );
 }
 
 async fn an_observer_without_a_lease_sees_members(cx: Context) {
     let watching = cx.builder("watching").observer().connect().await.unwrap();
-    let view = cx.within("a view", 20, group(&watching).view()).await.unwrap();
+    let view = cx.within("a view arrives", 20, group(&watching).view()).await.unwrap();
     assert!(view.is_empty() && view.is_current());
     let a = cx.node("a").await;
     let membership = join(&a).await;

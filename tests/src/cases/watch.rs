@@ -1,4 +1,4 @@
-//! Watches: a snapshot first, then every state or a later one, and never back.
+//! A watch begins with a snapshot, then reports each state or a later one, and never goes back.
 
 use std::time::Duration;
 
@@ -48,15 +48,11 @@ async fn delete(session: &dyn Session, stamp: &Stamp) {
     session.apply(Txn::new().delete(stamp.clone())).await;
 }
 
-/// Reads the watch until it tells what a listing tells.
+/// Reads the watch until it shows the same entries as a listing.
 async fn converges(cx: &Context, mirror: &mut Mirror, session: &dyn Session) {
     let expected = session.all(&cx.collection("c")).await;
-    cx.within(
-        "the watch tells what a listing tells",
-        20,
-        mirror.until(|mirror| mirror.entries() == expected),
-    )
-    .await;
+    cx.within("the watch agrees with a listing", 20, mirror.until(|mirror| mirror.entries() == expected))
+        .await;
 }
 
 async fn a_snapshot_comes_first(cx: Context) {
@@ -65,12 +61,16 @@ async fn a_snapshot_comes_first(cx: Context) {
     session.own(&cx.key("c", "b"), "2").await;
     for target in [collection(&cx), WatchTarget::Entry(cx.key("c", "b"))] {
         let mut stream = session.watch(target.clone());
-        let first = cx.within("the first item", 20, stream.next()).await.unwrap();
+        let first = cx.within("the first event arrives", 20, stream.next()).await.unwrap();
         let first = match first {
-            WatchEvent::Interrupted => cx.within("the second item", 20, stream.next()).await.unwrap(),
+            WatchEvent::Interrupted => {
+                cx.within("the second event arrives", 20, stream.next()).await.unwrap()
+            }
             first => first,
         };
-        let WatchEvent::Snapshot { mut entries, .. } = first else { panic!("not a snapshot: {first:?}") };
+        let WatchEvent::Snapshot { mut entries, .. } = first else {
+            panic!("a watch must begin with a snapshot: {first:?}")
+        };
         entries.sort_by(|a, b| a.key().cmp(b.key()));
         let mut expected = session.all(&cx.collection("c")).await;
         expected.retain(|entry| target == collection(&cx) || entry.key().name().as_str() == "b");
@@ -80,7 +80,7 @@ async fn a_snapshot_comes_first(cx: Context) {
 
 async fn a_snapshot_of_a_collection_that_was_never_written_is_empty(cx: Context) {
     let session = cx.session().await;
-    let mirror = cx.within("a snapshot", 20, Mirror::open(&*session, collection(&cx))).await;
+    let mirror = cx.within("a snapshot arrives", 20, Mirror::open(&*session, collection(&cx))).await;
     assert_eq!(mirror.entries(), []);
 }
 
@@ -92,9 +92,10 @@ async fn a_watch_of_an_absent_entry_begins_empty_and_sees_it_come(cx: Context) {
     for _ in 0..3 {
         let stamp = writer.own(&key, "").await;
         let came = mirror.until(|mirror| mirror.entry(&key).map(|entry| entry.stamp()) == Some(&stamp));
-        cx.within("the entry came", 20, came).await;
+        cx.within("the watch shows the entry", 20, came).await;
         delete(&*writer, &stamp).await;
-        cx.within("the entry went", 20, mirror.until(|mirror| mirror.entry(&key).is_none())).await;
+        cx.within("the watch shows the removal", 20, mirror.until(|mirror| mirror.entry(&key).is_none()))
+            .await;
     }
 }
 
@@ -117,12 +118,16 @@ async fn a_removed_entry_is_named_by_its_incarnation(cx: Context) {
     let key = cx.key("c", "a");
     for _ in 0..10 {
         let stamp = writer.put(&key, "").await;
-        cx.within("it came", 20, mirror.until(|mirror| mirror.entry(&key).is_some())).await;
+        cx.within("the watch shows the entry", 20, mirror.until(|mirror| mirror.entry(&key).is_some())).await;
         let updated = update(&*writer, &stamp, "later").await;
         delete(&*writer, &updated).await;
-        cx.within("it went", 20, mirror.until(|mirror| mirror.entry(&key).is_none())).await;
-        // After a gap in the watch a snapshot shows the removal instead, by not showing the entry.
-        assert!(mirror.removed(&key).is_none_or(|removed| removed == stamp.created()), "not {stamp:?}");
+        cx.within("the watch shows the removal", 20, mirror.until(|mirror| mirror.entry(&key).is_none()))
+            .await;
+        // After a gap the watch sends a snapshot without the entry, and no removal.
+        assert!(
+            mirror.removed(&key).is_none_or(|removed| removed == stamp.created()),
+            "the removal must name {stamp:?}"
+        );
     }
 }
 
@@ -132,20 +137,21 @@ async fn the_end_of_a_session_is_delivered(cx: Context) {
     for entry in ["a", "b", "c"] {
         owner.own(&cx.key("c", entry), "").await;
     }
-    cx.within("they came", 20, mirror.until(|mirror| mirror.entries().len() == 3)).await;
+    cx.within("the watch shows the entries", 20, mirror.until(|mirror| mirror.entries().len() == 3)).await;
     owner.close().await.unwrap();
-    cx.within("they went", 20, mirror.until(|mirror| mirror.entries().is_empty())).await;
+    cx.within("the watch shows their removal", 20, mirror.until(|mirror| mirror.entries().is_empty())).await;
 }
 
 async fn the_expiry_of_a_session_is_delivered(cx: Context) {
     let (watcher, owner) = (cx.session().await, cx.mortal_session().await);
     let mut mirror = Mirror::open(&*watcher, collection(&cx)).await;
     owner.own(&cx.key("c", "a"), "").await;
-    cx.within("it came", 20, mirror.until(|mirror| !mirror.entries().is_empty())).await;
-    cx.within("it went", 20, mirror.until(|mirror| mirror.entries().is_empty())).await;
+    cx.within("the watch shows the entry", 20, mirror.until(|mirror| !mirror.entries().is_empty())).await;
+    cx.within("the watch shows the removal", 20, mirror.until(|mirror| mirror.entries().is_empty())).await;
 }
 
-/// Creates, updates and deletes five entries of its own, `rounds` times.
+/// Makes `rounds` writes that create, update and delete five entries whose names begin with
+/// `prefix`.
 async fn churn(cx: &Context, session: &dyn Session, prefix: &str, rounds: usize) {
     for round in 0..rounds {
         let key = cx.key("c", &format!("{prefix}{}", round % 5));
@@ -191,7 +197,8 @@ async fn several_watches_see_the_same(cx: Context) {
     }
 }
 
-/// Deletes and re-creates `leader` while nobody reads the watch; the last incarnation has to be told as a new one.
+/// Deletes and re-creates `leader` while the watch is not read. The watch must then report the last
+/// incarnation as a new one.
 async fn re_created_unseen(cx: &Context, target: WatchTarget) {
     let (watcher, writer) = (cx.session().await, cx.session().await);
     let key = cx.key("c", "leader");
@@ -203,10 +210,10 @@ async fn re_created_unseen(cx: &Context, target: WatchTarget) {
         last = writer.own(&key, "same").await;
     }
     let told = mirror.until(|mirror| mirror.entry(&key).map(|entry| entry.created()) == Some(last.created()));
-    cx.within("the last incarnation", 20, told).await;
+    cx.within("the watch shows the last incarnation", 20, told).await;
     let shown = mirror.incarnations(&key);
     assert_eq!(shown.first(), Some(&first.created()));
-    assert!(shown.is_sorted(), "incarnations in their order: {shown:?}");
+    assert!(shown.is_sorted(), "incarnations must come in order: {shown:?}");
 }
 
 async fn a_re_creation_is_not_hidden(cx: Context) {
@@ -221,16 +228,16 @@ async fn an_interruption_ends_in_a_snapshot(cx: Context) {
     let (watcher, writer) = (cx.session_of("watcher").await, cx.session().await);
     let stamp = writer.put(&cx.key("c", "a"), "1").await;
     let mut stream = watcher.watch(collection(&cx));
-    let first = cx.within("a snapshot", 20, stream.next()).await.unwrap();
+    let first = cx.within("a snapshot arrives", 20, stream.next()).await.unwrap();
     assert!(matches!(first, WatchEvent::Snapshot { .. }), "{first:?}");
     cx.inject(Fault::InterruptWatches(name("watcher"))).await;
     update(&*writer, &stamp, "2").await;
-    let item = cx.within("an interruption or a snapshot", 20, stream.next()).await.unwrap();
+    let item = cx.within("an interruption or a snapshot arrives", 20, stream.next()).await.unwrap();
     let item = match item {
-        WatchEvent::Interrupted => cx.within("a snapshot", 20, stream.next()).await.unwrap(),
+        WatchEvent::Interrupted => cx.within("a snapshot arrives", 20, stream.next()).await.unwrap(),
         item => item,
     };
-    assert!(matches!(item, WatchEvent::Snapshot { .. }), "a gap ends in a snapshot: {item:?}");
+    assert!(matches!(item, WatchEvent::Snapshot { .. }), "a gap must end in a snapshot: {item:?}");
 }
 
 async fn nothing_missed_in_an_interruption_stays_missed(cx: Context) {
@@ -254,27 +261,27 @@ async fn a_watch_is_never_older_than_what_its_session_committed(cx: Context) {
         let key = cx.key("c", &round.to_string());
         let stamp = session.own(&key, "").await;
         for target in [collection(&cx), WatchTarget::Entry(key.clone())] {
-            let mirror = cx.within("a snapshot", 20, Mirror::open(&*session, target)).await;
+            let mirror = cx.within("a snapshot arrives", 20, Mirror::open(&*session, target)).await;
             assert_eq!(mirror.entry(&key).map(|entry| entry.stamp()), Some(&stamp), "round {round}");
         }
         delete(&*session, &stamp).await;
-        let mirror = cx.within("a snapshot", 20, Mirror::open(&*session, collection(&cx))).await;
+        let mirror = cx.within("a snapshot arrives", 20, Mirror::open(&*session, collection(&cx))).await;
         assert_eq!(mirror.entry(&key), None, "round {round}");
     }
 }
 
-/// A backend that looks at the store for all of its watches at once is often in the middle of a look when one is opened, which then has to wait for the
-/// next.
+/// A backend may poll the store once for all of its watches. A new watch then often opens in the
+/// middle of a poll, and must wait for the next one.
 async fn a_watch_is_not_older_either_while_others_write(cx: Context) {
     let session = cx.session().await;
     let others = [cx.session().await, cx.session().await];
-    // They make each look longer.
+    // These watches make each poll take longer.
     let _watches: Vec<Mirror> = (0..8).map(|_| Mirror::unread(&*session, collection(&cx))).collect();
     let watching = async {
         for round in 0..200 {
             let key = cx.key("c", &format!("own-{round}"));
             let stamp = session.own(&key, "").await;
-            let mirror = cx.within("a snapshot", 20, Mirror::open(&*session, collection(&cx))).await;
+            let mirror = cx.within("a snapshot arrives", 20, Mirror::open(&*session, collection(&cx))).await;
             assert_eq!(mirror.entry(&key).map(|entry| entry.stamp()), Some(&stamp), "round {round}");
             delete(&*session, &stamp).await;
         }
@@ -285,13 +292,13 @@ async fn a_watch_is_not_older_either_while_others_write(cx: Context) {
 async fn a_watch_never_goes_back(cx: Context) {
     let (watcher, writer) = (cx.session().await, cx.session().await);
     let mut stamp = writer.put(&cx.key("c", "a"), "").await;
-    // The mirror refuses every item that is older than the one before.
+    // The mirror fails on an event that is older than the one before it.
     let mut mirrors =
         [Mirror::open(&*watcher, collection(&cx)).await, Mirror::unread(&*watcher, collection(&cx))];
     for round in 0..100 {
         stamp = update(&*writer, &stamp, &round.to_string()).await;
         if round % 10 == 0 {
-            assert!(cx.within("a change", 20, mirrors[0].step()).await);
+            assert!(cx.within("a change arrives", 20, mirrors[0].step()).await);
         }
     }
     for mirror in &mut mirrors {
@@ -299,7 +306,7 @@ async fn a_watch_never_goes_back(cx: Context) {
     }
 }
 
-/// Reads the rest of a watch, which has to end.
+/// Reads a watch to its end, which must come.
 async fn ends(cx: &Context, mut mirror: Mirror) {
     let rest = async { while mirror.step().await {} };
     cx.within("the watch ends", 20, rest).await;
@@ -325,7 +332,7 @@ async fn a_watch_that_begins_while_its_session_is_ended_ends(cx: Context) {
     let judge = cx.session().await;
     for _ in 0..40 {
         let session = cx.session().await;
-        // The first one of a session: that is when most has to be made.
+        // This is the first watch of the session, for which the backend has most to set up.
         let (ended, mirror) = tokio::join!(judge.end(session.id()), async {
             tokio::task::yield_now().await;
             Mirror::unread(&*session, collection(&cx))
@@ -374,7 +381,7 @@ async fn a_burst_of_changes_converges_with_a_slow_consumer(cx: Context) {
             done = &mut burst => break done.unwrap(),
             goes_on = mirror.step() => assert!(goes_on),
         }
-        // A consumer that is slower than the writer.
+        // The consumer is slower than the writer.
         tokio::time::sleep(Duration::from_millis(2)).await;
     };
     converges(&cx, &mut mirror, &*writer).await;
@@ -393,5 +400,5 @@ async fn a_consumer_that_does_not_read_holds_up_nobody(cx: Context) {
     writer.apply(created).await;
     converges(&cx, &mut awake, &*writer).await;
     converges(&cx, &mut asleep, &*writer).await;
-    assert!(asleep.items() < rounds, "{} items were kept for a consumer that did not read", asleep.items());
+    assert!(asleep.items() < rounds, "{} events were buffered for an idle consumer", asleep.items());
 }

@@ -1,4 +1,4 @@
-//! Work-sets: what is added is claimed in its order, and completed once.
+//! An item is added once, claimed in its order, and completed once.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -29,18 +29,18 @@ crate::case::cases! {
 
 pub(super) const NAME: &str = "executions";
 
-/// The work-set of a node.
+/// The handle of the work-set on `node`.
 pub(super) fn work(node: &Coordinator) -> WorkSet<u32> {
     node.work_set(NAME).unwrap()
 }
 
-/// Adds the items `0 .. count`, each under its number.
+/// Adds the payloads `0..count` under the ids `i-00000`, `i-00001` and so on.
 pub(super) async fn add(work: &WorkSet<u32>, count: u32) {
     let items = (0..count).map(|at| Item::new(format!("i-{at:05}"), at));
     assert!(work.add_all(items).await.unwrap().iter().all(Added::is_new));
 }
 
-/// Claims one item that is there.
+/// Claims one item, which must be ready.
 pub(super) async fn take(work: &WorkSet<u32>) -> Claim<u32> {
     work.claim(1).await.unwrap().pop().unwrap()
 }
@@ -50,7 +50,7 @@ pub(super) fn ids(claims: &[Claim<u32>]) -> Vec<String> {
     claims.iter().map(|claim| claim.id().to_owned()).collect()
 }
 
-/// The entries of one part of a work-set.
+/// The entries of one collection of the work-set.
 pub(super) async fn part(cx: &Context, part: &str) -> Vec<Entry> {
     use crate::verbs::Verbs;
     let collection = Collection::parse(&["work", NAME, part]).unwrap();
@@ -65,7 +65,7 @@ async fn an_item_is_claimed_and_completed_once(cx: Context) {
     assert!(claim.is_valid() && work(&a).claim(9).await.unwrap().is_empty());
     assert_eq!(claim.complete("fine").await.unwrap(), Settled::Applied);
     assert!(!claim.is_valid());
-    // Saying so again changes nothing, and tells what was said first.
+    // A second completion changes nothing, and returns the first result.
     let again = claim.complete("better").await.unwrap();
     let Settled::AlreadyDone(result) = again else { panic!("{again:?}") };
     assert_eq!(result.decode::<String>().unwrap(), "fine");
@@ -100,7 +100,7 @@ async fn a_thousand_items_are_each_done_once_by_workers_that_start_at_once(cx: C
     };
     let mut done = [a, b, c, d].concat();
     done.sort_unstable();
-    assert_eq!(done, (0..1_000).collect::<Vec<_>>(), "nothing is executed twice, nothing is left out");
+    assert_eq!(done, (0..1_000).collect::<Vec<_>>(), "each item must be done exactly once");
     let stats = work(&adder).stats().await.unwrap();
     assert_eq!((stats.ready, stats.claimed, stats.done, stats.dead), (0, 0, 1_000, 0));
     let seen = work(&adder).get("i-00777").await.unwrap().unwrap();
@@ -114,10 +114,12 @@ async fn an_id_is_added_once_whatever_its_state(cx: Context) {
     assert!(work.add("e", &1).await.unwrap().is_new());
     assert_eq!(other.add("e", &2).await.unwrap(), Added::Known(Status::Ready));
     let claim = take(&work).await;
-    assert_eq!(*claim.item(), 1, "the first payload stays");
+    assert_eq!(*claim.item(), 1, "the first payload must stay");
     assert_eq!(other.add("e", &3).await.unwrap(), Added::Known(Status::Claimed));
     assert!(claim.complete(&4).await.unwrap().is_applied());
-    let Added::Known(Status::Done(result)) = other.add("e", &5).await.unwrap() else { panic!() };
+    let Added::Known(Status::Done(result)) = other.add("e", &5).await.unwrap() else {
+        panic!("the item must be done")
+    };
     assert_eq!(result.decode::<u32>().unwrap(), 4);
     assert!(other.add("f", &6).await.unwrap().is_new());
     assert!(take(&other).await.bury("no").await.unwrap().is_applied());
@@ -200,7 +202,7 @@ async fn a_claim_takes_no_more_than_its_limit(cx: Context) {
         let claims = work.claim(limit).await.unwrap();
         assert_eq!(claims.len(), limit);
         for claim in &claims {
-            assert!(claimed.insert(claim.id().to_owned()), "{} twice", claim.id());
+            assert!(claimed.insert(claim.id().to_owned()), "{} was claimed twice", claim.id());
         }
         for settled in work.complete_all(claims.iter().map(|claim| (claim, ()))).await {
             assert!(settled.unwrap().is_applied());
@@ -221,10 +223,10 @@ async fn each_claim_has_a_larger_token_and_its_fence(cx: Context) {
     };
     assert!(write("one").await.unwrap().is_committed());
     assert!(first.release().await.unwrap().is_applied());
-    assert!(!write("two").await.unwrap().is_committed(), "it is given back");
+    assert!(!write("two").await.unwrap().is_committed(), "a released claim must be refused");
     let second = take(&work(&b)).await;
     assert!(second.token() > grant.token() && second.attempt() == 2);
-    assert!(!write("three").await.unwrap().is_committed(), "another has it");
+    assert!(!write("three").await.unwrap().is_committed(), "an old claim must be refused");
     assert!(second.complete(&()).await.unwrap().is_applied());
 }
 
@@ -274,14 +276,14 @@ async fn a_shutdown_answers_whoever_waits_and_gives_back(cx: Context) {
     });
     let holder = async {
         assert_eq!(held.lost().await, ha_core::LossReason::Shutdown);
-        // It ends its work and lets go, in time.
+        // The worker stops and drops its claims before the deadline of the shutdown.
         drop(held);
         drop(other);
     };
     let (down, ()) = tokio::join!(a.shutdown(Duration::from_secs(20)), holder);
     down.unwrap();
-    refused(cx.within("the waiter is answered", 10, waiter).await.unwrap(), ErrorKind::Closed);
+    refused(cx.within("the waiting call returns", 10, waiter).await.unwrap(), ErrorKind::Closed);
     refused(waiting.add("late", &1).await, ErrorKind::Closed);
     refused(waiting.claim(1).await, ErrorKind::Closed);
-    assert_eq!(work(&b).claim(9).await.unwrap().len(), 2, "what it held is there at once");
+    assert_eq!(work(&b).claim(9).await.unwrap().len(), 2, "the items must be ready at once");
 }

@@ -1,4 +1,4 @@
-//! Work-sets on a store that forgot commits.
+//! Work-sets after a rollback of the store.
 
 use ha_core::spi::Txn;
 use ha_core::work_set::{Claim, Settled};
@@ -32,13 +32,13 @@ async fn claims_that_were_forgotten_are_lost_at_once(cx: Context) {
     let since = Stopwatch::start();
     cx.inject(Fault::Forget(cx.ttl() * 3)).await;
     for claim in &forgotten {
-        assert_eq!(cx.within("it learns it", 5, claim.lost()).await, LossReason::Forgotten);
+        assert_eq!(cx.within("the loss is reported", 5, claim.lost()).await, LossReason::Forgotten);
     }
-    assert!(since.elapsed() < cx.ttl() * 3, "it held on until the hold was nearly over");
-    assert!(kept.is_valid(), "this one is still there");
+    assert!(since.elapsed() < cx.ttl() * 3, "the loss must be reported within the hold");
+    assert!(kept.is_valid(), "the claim that survived must stay valid");
     let mut again = Vec::new();
     while again.len() < 2 {
-        again.extend(cx.within("they come again", 20, work.next(2)).await.unwrap());
+        again.extend(cx.within("the items are claimed again", 20, work.next(2)).await.unwrap());
     }
     assert!(again.iter().all(|claim| forgotten.iter().all(|old| claim.token() > old.token())));
     assert_eq!(forgotten[0].complete(&()).await.unwrap(), Settled::Stale);
@@ -51,14 +51,14 @@ async fn the_fence_of_a_claim_that_was_forgotten_does_not_hold(cx: Context) {
     let kept = take(&work(&node)).await;
     cx.inject(Fault::Record).await;
     let forgotten = take(&work(&node)).await;
-    // The item was not changed by the claim, and is what it was.
+    // The claim did not change the item, so the item looks the same after the rollback.
     cx.inject(Fault::Forget(cx.ttl())).await;
     let store = other.store();
     let write = |claim: &Claim<u32>| {
         let key = store.collection("results").unwrap().key(claim.id()).unwrap();
         store.commit(claim.fence(Txn::new().create(key, "done")))
     };
-    assert!(!write(&forgotten).await.unwrap().is_committed(), "somebody else may have claimed it");
+    assert!(!write(&forgotten).await.unwrap().is_committed(), "a lost claim must be refused");
     assert!(write(&kept).await.unwrap().is_committed());
 }
 
@@ -71,11 +71,11 @@ async fn claims_that_were_not_forgotten_stay(cx: Context) {
     cx.inject(Fault::Forget(cx.ttl())).await;
     tokio::time::sleep(cx.ttl() * 3).await;
     assert!(claims.iter().all(|claim| claim.is_valid()));
-    assert!(cx.within("others find nothing", 20, work(&other).claim(3)).await.unwrap().is_empty());
+    assert!(cx.within("the other node's claim returns", 20, work(&other).claim(3)).await.unwrap().is_empty());
     for settled in work(&node).complete_all(claims.iter().map(|claim| (claim, ()))).await {
         assert!(settled.unwrap().is_applied());
     }
-    assert!(work(&other).add("forgotten", &1).await.unwrap().is_new(), "it was forgotten, and is new");
+    assert!(work(&other).add("forgotten", &1).await.unwrap().is_new(), "the lost item must be new again");
 }
 
 async fn a_completion_that_was_forgotten_is_made_again(cx: Context) {
@@ -85,8 +85,10 @@ async fn a_completion_that_was_forgotten_is_made_again(cx: Context) {
     cx.inject(Fault::Record).await;
     assert!(claims[0].complete("first").await.unwrap().is_applied());
     cx.inject(Fault::Forget(cx.ttl())).await;
-    // The store has brought back a claim that nobody has: it is given back, and done again.
-    let again = cx.within("it comes back", 30, work(&other).next(1)).await.unwrap().pop().unwrap();
+    // The rollback restores a claim that no worker holds. The node releases it, and the item is
+    // done again.
+    let again =
+        cx.within("the item is claimed again", 30, work(&other).next(1)).await.unwrap().pop().unwrap();
     assert_eq!(again.id(), claims[0].id());
     assert!(again.token() > claims[0].token());
     assert!(again.complete("second").await.unwrap().is_applied());
@@ -102,8 +104,8 @@ async fn nothing_is_claimed_before_the_hold_is_over(cx: Context) {
     let hold = cx.ttl() * 3;
     let since = Stopwatch::start();
     cx.inject(Fault::Forget(hold)).await;
-    refused(cx.within("a try says so", 5, work.claim(1)).await, ErrorKind::Recovering);
-    let claims = cx.within("it claims after the hold", 20, work.next(1)).await.unwrap();
+    refused(cx.within("a try returns", 5, work.claim(1)).await, ErrorKind::Recovering);
+    let claims = cx.within("an item is claimed after the hold", 20, work.next(1)).await.unwrap();
     assert!(since.elapsed() >= hold, "after {:?} of {hold:?}", since.elapsed());
     assert!(claims[0].is_valid());
 }

@@ -1,4 +1,4 @@
-//! Work-sets when workers die, replies are lost and futures are dropped.
+//! Work-sets when workers die, connections break, replies are lost, or calls are dropped.
 
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ crate::case::cases! {
 fn assert_in_time(cx: &Context, node: &Coordinator, passed: Duration) {
     let latest =
         cx.ttl().max(node.granted_ttl().unwrap_or_default()) + node.capabilities().expiry_slack + cx.margin();
-    assert!(passed <= latest, "it passed after {passed:?}, at the latest {latest:?} are right");
+    assert!(passed <= latest, "the takeover took {passed:?}, but the limit is {latest:?}");
 }
 
 async fn claims_of_a_dead_worker_are_there_again_in_time(cx: Context) {
@@ -54,7 +54,7 @@ async fn claims_of_a_dead_worker_are_there_again_in_time(cx: Context) {
     thread.stop();
     let mut again = Vec::new();
     while again.len() < 10 {
-        again.extend(cx.within("the heir has them", 10, work(&heir).next(10)).await.unwrap());
+        again.extend(cx.within("the successor has the items", 10, work(&heir).next(10)).await.unwrap());
     }
     assert_in_time(&cx, &dying, dead.elapsed());
     let smallest = held.iter().map(|claim| claim.token()).max();
@@ -78,11 +78,11 @@ async fn thousands_of_claims_of_a_dead_worker_are_taken_back(cx: Context) {
     thread.stop();
     let mut again = Vec::new();
     while again.len() < 2_000 {
-        again.extend(cx.within("the heir has them", 30, work(&heir).next(500)).await.unwrap());
+        again.extend(cx.within("the successor has the items", 30, work(&heir).next(500)).await.unwrap());
     }
     let done = work(&heir).complete_all(again.iter().map(|claim| (claim, ()))).await;
     assert!(done.into_iter().all(|settled| settled.unwrap().is_applied()));
-    cx.until("no list is left", 20, async || part(&cx, "claim").await.is_empty()).await;
+    cx.until("no claim list remains", 20, async || part(&cx, "claim").await.is_empty()).await;
 }
 
 async fn what_workers_die_of_is_a_dead_letter(cx: Context) {
@@ -92,7 +92,7 @@ async fn what_workers_die_of_is_a_dead_letter(cx: Context) {
     add(&work(&heir), 1).await;
     for round in 0..2 {
         let (dying, thread) = cx.doomed_node(&format!("dying-{round}")).await;
-        let claims = cx.within("it is there", 20, work(&dying).retry(retry).next(1)).await.unwrap();
+        let claims = cx.within("the item is claimed", 20, work(&dying).retry(retry).next(1)).await.unwrap();
         assert_eq!(claims[0].abandonments(), round);
         std::mem::forget(claims);
         thread.stop();
@@ -100,7 +100,7 @@ async fn what_workers_die_of_is_a_dead_letter(cx: Context) {
     let waiting = work(&heir).retry(retry);
     let mut next = std::pin::pin!(waiting.next(1));
     let looking = work(&heir);
-    cx.until("it is put aside", 20, async || {
+    cx.until("the item is a dead letter", 20, async || {
         drop(abandon_after(3, next.as_mut()).await);
         looking.stats().await.unwrap().dead == 1
     })
@@ -114,16 +114,16 @@ async fn a_worker_that_comes_first_takes_back_what_was_left(cx: Context) {
     add(&work(&dying), 3).await;
     std::mem::forget(work(&dying).claim(2).await.unwrap());
     thread.stop();
-    // Nobody is there while it dies.
+    // No other worker runs when this one dies.
     let judge = cx.session().await;
-    cx.until("it is gone", 10, async || part(&cx, "worker").await.is_empty()).await;
+    cx.until("the worker's entry is gone", 10, async || part(&cx, "worker").await.is_empty()).await;
     drop(judge);
     let first = cx.node("first").await;
     let mut claims = Vec::new();
     while claims.len() < 3 {
-        // It does not wait, and looks for them all the same.
+        // Even a claim that does not wait finds the items of the dead worker.
         let more = work(&first).claim(3).await.unwrap();
-        assert!(!more.is_empty(), "only {} are there", claims.len());
+        assert!(!more.is_empty(), "only {} of 3 items were found", claims.len());
         claims.extend(more);
     }
     assert_eq!(claims.iter().map(|claim| claim.abandonments()).sum::<u32>(), 2);
@@ -140,7 +140,7 @@ async fn numbers_of_dead_workers_are_kept(cx: Context) {
     }
     let waiting = work(&heir);
     let mut next = std::pin::pin!(waiting.next(1));
-    cx.until("their numbers are in one place", 20, async || {
+    cx.until("the tallies are merged", 20, async || {
         drop(abandon_after(3, next.as_mut()).await);
         part(&cx, "tally").await.len() <= 1
     })
@@ -149,7 +149,7 @@ async fn numbers_of_dead_workers_are_kept(cx: Context) {
     assert_eq!((stats.ready, stats.claimed, stats.done, stats.dead), (0, 0, 5, 0));
 }
 
-/// The session that owns the only worker's entry.
+/// Expires the session of the only worker.
 async fn expire_worker(cx: &Context) {
     let worker = part(cx, "worker").await.pop().unwrap();
     cx.inject(Fault::Expire(worker.owner().cloned().unwrap())).await;
@@ -162,12 +162,12 @@ async fn a_worker_that_lost_its_session_is_stale(cx: Context) {
     let claims = work.claim(4).await.unwrap();
     expire_worker(&cx).await;
     for claim in &claims {
-        cx.within("it is lost", 10, claim.lost()).await;
+        cx.within("the loss is reported", 10, claim.lost()).await;
     }
-    // The same process has them again, in its next session, with larger tokens.
+    // The same process claims the items again in its next session, with larger tokens.
     let mut again = Vec::new();
     while again.len() < 4 {
-        again.extend(cx.within("they come again", 20, work.next(4)).await.unwrap());
+        again.extend(cx.within("the items are claimed again", 20, work.next(4)).await.unwrap());
     }
     assert!(again.iter().all(|new| claims.iter().all(|old| new.token() > old.token())));
     assert_eq!(claims[0].complete(&0).await.unwrap(), Settled::Stale);
@@ -187,18 +187,19 @@ async fn a_worker_that_was_cut_off_is_stale(cx: Context) {
     cx.inject(Fault::Cut(name("cut"))).await;
     let mut again = Vec::new();
     while again.len() < 2 {
-        again.extend(cx.within("the heir has them", 20, work(&heir).next(2)).await.unwrap());
-        assert!(old.iter().all(|claim| !claim.is_valid()), "the loser knows it first");
+        again.extend(cx.within("the successor has the items", 20, work(&heir).next(2)).await.unwrap());
+        assert!(old.iter().all(|claim| !claim.is_valid()), "the old claims must be lost first");
     }
     let (done, kept) = (&again[0], &again[1]);
     assert!(done.complete("heir").await.unwrap().is_applied());
     cx.inject(Fault::Heal(name("cut"))).await;
-    // Until it has a session again it says `Stale` without asking anybody.
+    // Without a session the node answers `Stale` without reading the store. So the case waits for
+    // the next session.
     let set = work(&cut);
     let later = set.add_all([Item::new("later", 9)]);
-    assert!(cx.within("it is back", 20, later).await.unwrap().iter().all(Added::is_new));
+    assert!(cx.within("the node has a session again", 20, later).await.unwrap().iter().all(Added::is_new));
     for claim in &old {
-        let settled = cx.within("it is answered", 20, claim.complete("cut")).await.unwrap();
+        let settled = cx.within("the completion returns", 20, claim.complete("cut")).await.unwrap();
         match claim.id() == done.id() {
             true => assert!(matches!(settled, Settled::AlreadyDone(_)), "{settled:?}"),
             false => assert_eq!(settled, Settled::Stale),
@@ -213,14 +214,14 @@ async fn a_worker_whose_entry_is_deleted_learns_it(cx: Context) {
     let held = take(&work(&node)).await;
     let entry = part(&cx, "worker").await.pop().unwrap();
     cx.inject(Fault::Delete(cx.namespace().clone(), entry.key().clone())).await;
-    assert_eq!(cx.within("it learns it", 10, held.lost()).await, LossReason::Removed);
+    assert_eq!(cx.within("the loss is reported", 10, held.lost()).await, LossReason::Removed);
     let mut claims = Vec::new();
     while claims.len() < 2 {
-        claims.extend(cx.within("both are there", 20, work(&heir).next(2)).await.unwrap());
+        claims.extend(cx.within("both items are claimed", 20, work(&heir).next(2)).await.unwrap());
     }
     drop(claims);
-    // It goes on under another name.
-    assert!(!cx.within("it claims again", 20, work(&node).next(1)).await.unwrap().is_empty());
+    // The node goes on under a new worker id.
+    assert!(!cx.within("the node claims again", 20, work(&node).next(1)).await.unwrap().is_empty());
 }
 
 async fn lost_requests_and_replies_complete_nothing_twice(cx: Context) {
@@ -231,7 +232,7 @@ async fn lost_requests_and_replies_complete_nothing_twice(cx: Context) {
     let (mut applied, mut rounds) = (0, 0);
     while applied < 12 {
         rounds += 1;
-        assert!(rounds < 200, "it does not get on");
+        assert!(rounds < 200, "the worker makes no progress");
         cx.inject(Fault::Commits(name("node"), faults.repeat(2))).await;
         let claims = match work(&node).claim(3).await {
             Ok(claims) => claims,
@@ -241,13 +242,13 @@ async fn lost_requests_and_replies_complete_nothing_twice(cx: Context) {
             }
         };
         for claim in &claims {
-            // An error says that nothing was done: it is tried again.
+            // An error means that nothing was applied, so the case retries.
             let settled = loop {
                 match claim.complete(claim.id()).await {
                     Ok(settled) => break settled,
                     Err(error) => assert_eq!(error.kind(), ErrorKind::Unavailable),
                 }
-                assert!(claim.is_valid(), "it is still held");
+                assert!(claim.is_valid(), "the claim must survive the error");
             };
             assert_eq!(settled, Settled::Applied);
             applied += 1;
@@ -263,7 +264,7 @@ async fn an_add_whose_reply_is_lost_adds_once(cx: Context) {
     for round in 0..6_u32 {
         cx.inject(Fault::Commits(name("node"), vec![CommitFault::LoseReply; 3])).await;
         let id = format!("e-{round}");
-        assert!(work(&node).add(&id, &round).await.unwrap().is_new(), "it was added, by this very call");
+        assert!(work(&node).add(&id, &round).await.unwrap().is_new(), "this call must count as the adder");
         assert!(!work(&other).add(&id, &round).await.unwrap().is_new());
     }
     assert_eq!(work(&other).stats().await.unwrap().ready, 7);
@@ -273,7 +274,7 @@ async fn a_claim_whose_reply_is_lost_is_found_again(cx: Context) {
     let (node, other) = (cx.node("node").await, cx.node("other").await);
     add(&work(&other), 5).await;
     cx.inject(Fault::Commits(name("node"), vec![CommitFault::LoseReply; 12])).await;
-    let claims = cx.within("it has them", 20, work(&node).next(5)).await.unwrap();
+    let claims = cx.within("the worker has the items", 20, work(&node).next(5)).await.unwrap();
     assert_eq!(claims.len(), 5);
     assert!(work(&other).claim(5).await.unwrap().is_empty());
     for claim in &claims {
@@ -291,7 +292,7 @@ async fn a_claim_dropped_at_any_point_leaves_none(cx: Context) {
         drop(abandon_after(polls, claiming.next(2)).await);
         let mut claims = Vec::new();
         while claims.len() < 3 {
-            claims.extend(cx.within("all are there", 10, work(&quick).next(3)).await.unwrap());
+            claims.extend(cx.within("all items are claimed", 10, work(&quick).next(3)).await.unwrap());
         }
         for claim in claims {
             assert!(claim.release().await.unwrap().is_applied(), "after {polls} polls");
@@ -307,14 +308,15 @@ async fn a_completion_dropped_at_any_point_is_made_or_not(cx: Context) {
     for polls in 0..12_u32 {
         let id = format!("e-{polls}");
         assert!(work(&quick).add(&id, &polls).await.unwrap().is_new());
-        let claim = cx.within("it is there", 10, work(&slow).next(1)).await.unwrap().pop().unwrap();
+        let claim = cx.within("the item is claimed", 10, work(&slow).next(1)).await.unwrap().pop().unwrap();
         drop(abandon_after(polls as usize, claim.complete(&polls)).await);
         drop(claim);
-        // Whichever came first counts; nothing is left in between.
-        cx.until("it is decided", 10, async || work(&quick).stats().await.unwrap().claimed == 0).await;
+        // Either the completion or the release wins. The item does not stay claimed.
+        cx.until("the claim ends", 10, async || work(&quick).stats().await.unwrap().claimed == 0).await;
         let status = work(&quick).get(&id).await.unwrap().unwrap().status();
         if status == Status::Ready {
-            let again = cx.within("it is there", 10, work(&quick).next(1)).await.unwrap().pop().unwrap();
+            let again =
+                cx.within("the item is claimed", 10, work(&quick).next(1)).await.unwrap().pop().unwrap();
             assert!(again.complete(&()).await.unwrap().is_applied());
         } else {
             assert!(matches!(status, Status::Done(_)), "{status:?}");
@@ -331,7 +333,7 @@ async fn an_add_dropped_at_any_point_adds_all_or_nothing(cx: Context) {
         let added = work(&quick).add_all(items()).await.unwrap();
         let new = added.iter().filter(|added| added.is_new()).count();
         assert!(new == 0 || new == 3, "{added:?} after {polls} polls");
-        let again = cx.within("it is decided", 10, work(&slow).add_all(items())).await.unwrap();
+        let again = cx.within("the addition returns", 10, work(&slow).add_all(items())).await.unwrap();
         assert!(again.iter().all(|added| !added.is_new()));
     }
     assert_eq!(work(&quick).stats().await.unwrap().ready, 36);
@@ -345,12 +347,12 @@ async fn a_release_that_meets_a_broken_connection_is_made_later(cx: Context) {
     let (dropped, released) = (claims.pop().unwrap(), claims.pop().unwrap());
     drop(dropped);
     let mut releasing = std::pin::pin!(released.release());
-    cx.not_within("nothing reaches the store", Duration::from_millis(50), releasing.as_mut()).await;
+    cx.not_within("a release while the node is cut off", Duration::from_millis(50), releasing.as_mut()).await;
     cx.inject(Fault::Heal(name("node"))).await;
-    assert!(cx.within("it is made", 20, releasing).await.unwrap().is_applied());
+    assert!(cx.within("the release returns", 20, releasing).await.unwrap().is_applied());
     let mut again = Vec::new();
     while again.len() < 2 {
-        again.extend(cx.within("both are free", 20, work(&other).next(2)).await.unwrap());
+        again.extend(cx.within("both items are claimed", 20, work(&other).next(2)).await.unwrap());
     }
 }
 
@@ -359,11 +361,11 @@ async fn a_dead_letter_that_was_left_behind_is_in_nobodys_way(cx: Context) {
     let (node, hand) = (cx.node("node").await, cx.session().await);
     add(&work(&node), 1).await;
     let claim = take(&work(&node)).await;
-    // As if somebody had deleted the dead item by hand, and not its letter.
+    // The store looks as if an administrator had deleted a dead item, but not its dead letter.
     let letters = ha_core::spi::Collection::parse(&["work", super::work_set::NAME, "dead"]).unwrap();
     hand.put(&letters.key(ha_core::spi::Name::parse(claim.id()).unwrap()), "of another life").await;
     let id = claim.id().to_owned();
-    let buried = cx.within("it is buried", 10, claim.bury("never")).await.unwrap();
+    let buried = cx.within("the item is buried", 10, claim.bury("never")).await.unwrap();
     assert_eq!(buried, Settled::Applied);
     let letters = work(&node).dead_letters(None, 9).await.unwrap();
     assert_eq!(

@@ -1,4 +1,4 @@
-//! Work-sets and bad input: it is refused, or means the nearest thing that has a meaning, and it stops nobody.
+//! Bad input to a work-set is refused or clamped to the nearest valid value, and blocks no worker.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -37,11 +37,11 @@ async fn bad_input_is_refused_and_changes_nothing(cx: Context) {
     let long = "i".repeat(201);
     refused(texts.add(&long, &String::new()).await, ErrorKind::InvalidInput);
     refused(texts.get("").await, ErrorKind::InvalidInput);
-    assert_eq!(texts.stats().await.unwrap().ready, 1, "only the first was added");
+    assert_eq!(texts.stats().await.unwrap().ready, 1, "only the first item must be stored");
     let claims = texts.claim(9).await.unwrap();
     let result = refused(claims[0].complete(&format!("{most}x")).await, ErrorKind::TooLarge).to_string();
     assert!(result.contains("at most"), "{result}");
-    assert!(claims[0].is_valid(), "nothing was done");
+    assert!(claims[0].is_valid(), "a refused completion must keep the claim");
     let maps = BTreeMap::from([((1, 2), 3)]);
     refused(claims[0].complete(&maps).await, ErrorKind::InvalidInput);
     let name = "n".repeat(200);
@@ -75,17 +75,19 @@ async fn empty_batches_are_answered(cx: Context) {
     let node = cx.node("node").await;
     let work = work(&node);
     let none: [&Claim<u32>; 0] = [];
-    assert!(cx.within("adding none", 10, work.add_all([])).await.unwrap().is_empty());
+    assert!(cx.within("an empty add returns", 10, work.add_all([])).await.unwrap().is_empty());
     assert!(
-        cx.within("completing none", 10, work.complete_all(none.map(|claim| (claim, 1)))).await.is_empty()
+        cx.within("an empty completion returns", 10, work.complete_all(none.map(|claim| (claim, 1))))
+            .await
+            .is_empty()
     );
     let extended = work.extend_all(none, Duration::from_secs(1));
-    assert!(cx.within("extending none", 10, extended).await.unwrap().is_empty());
-    assert!(cx.within("removing none", 10, work.remove([])).await.unwrap().is_empty());
-    assert!(cx.within("redriving none", 10, work.redrive([])).await.unwrap().is_empty());
-    assert!(cx.within("claiming none", 10, work.claim(0)).await.unwrap().is_empty());
-    // Nor is there anything to wait for.
-    assert!(cx.within("waiting for none", 10, work.next(0)).await.unwrap().is_empty());
+    assert!(cx.within("an empty extension returns", 10, extended).await.unwrap().is_empty());
+    assert!(cx.within("an empty removal returns", 10, work.remove([])).await.unwrap().is_empty());
+    assert!(cx.within("an empty redrive returns", 10, work.redrive([])).await.unwrap().is_empty());
+    assert!(cx.within("a claim of none returns", 10, work.claim(0)).await.unwrap().is_empty());
+    // A wait for zero items has nothing to wait for.
+    assert!(cx.within("a wait for none returns", 10, work.next(0)).await.unwrap().is_empty());
 }
 
 async fn ids_that_are_named_twice_are_changed_once(cx: Context) {
@@ -96,7 +98,7 @@ async fn ids_that_are_named_twice_are_changed_once(cx: Context) {
     let dead = buried.id().to_owned();
     assert!(buried.bury("never").await.unwrap().is_applied());
     assert_eq!(work.redrive([&*dead, &dead]).await.unwrap(), [true, false]);
-    // So many that they do not fit into one request.
+    // These ids do not fit into one request.
     let all: Vec<_> = (0..80).map(|at| format!("i-{at:05}")).collect();
     let removed = work.remove(all.iter().chain(&all).map(String::as_str)).await.unwrap();
     assert!(removed[..80].iter().all(|removed| *removed) && !removed[80..].contains(&true), "{removed:?}");
@@ -134,10 +136,10 @@ async fn a_stream_of_none_holds_one(cx: Context) {
     let work = work(&node);
     add(&work, 2).await;
     let mut stream = work.stream(0);
-    let first = cx.within("it holds one", 10, stream.next()).await.unwrap();
-    cx.not_within("one is held", Duration::from_millis(100), stream.next()).await;
+    let first = cx.within("the stream yields a claim", 10, stream.next()).await.unwrap();
+    cx.not_within("a stream that holds one claim", Duration::from_millis(100), stream.next()).await;
     drop(first.into_claim());
-    drop(cx.within("there is room", 10, stream.next()).await.unwrap());
+    drop(cx.within("the stream yields again", 10, stream.next()).await.unwrap());
     drop(stream);
     let mut all = work.stream(usize::MAX);
     let both = [all.next().await.unwrap(), all.next().await.unwrap()];
@@ -156,8 +158,8 @@ async fn options_beyond_reason_mean_the_nearest_that_has_one(cx: Context) {
     let hasty = once.clone().deadline(Duration::ZERO);
     assert!(hasty.add("hasty", &1).await.unwrap().is_new());
     let late = take(&hasty).await;
-    cx.within("it has no time", 10, late.lost()).await;
-    cx.until("it is dead", 10, async || hasty.stats().await.unwrap().dead == 2).await;
+    cx.within("the claim is overdue", 10, late.lost()).await;
+    cx.until("the item is a dead letter", 10, async || hasty.stats().await.unwrap().dead == 2).await;
 
     (retry.max_failures, retry.max_abandons) = (u32::MAX, u32::MAX);
     (retry.backoff, retry.backoff_max) = (Duration::MAX, Duration::MAX);
@@ -171,10 +173,10 @@ async fn options_beyond_reason_mean_the_nearest_that_has_one(cx: Context) {
     assert!(claim.is_valid());
     assert!(claim.fail("not in this life").await.unwrap().is_applied());
     assert_eq!(patient.get("patient").await.unwrap().unwrap().status(), Status::Ready);
-    assert!(patient.claim(9).await.unwrap().is_empty(), "both wait for the end of time");
+    assert!(patient.claim(9).await.unwrap().is_empty(), "neither item must ever be due");
     assert!(patient.add("kept", &3).await.unwrap().is_new());
     assert!(take(&patient).await.complete(&()).await.unwrap().is_applied());
-    assert!(!patient.add("kept", &3).await.unwrap().is_new(), "it is remembered for ever");
+    assert!(!patient.add("kept", &3).await.unwrap().is_new(), "the id must be retained for ever");
 }
 
 async fn entries_that_nobody_can_read_are_in_nobodys_way(cx: Context) {
@@ -187,23 +189,24 @@ async fn entries_that_nobody_can_read_are_in_nobodys_way(cx: Context) {
         }
     }
     hand.put(&key("item", "odd"), "no record").await;
-    // A list that names it, and what is not there.
+    // This ready list names the unreadable item, and one that does not exist.
     hand.put(&key("ready", "000-000000000000-nobody.00000002"), "\u{1}\0\u{2}\u{3}odd\u{4}none").await;
     let work = work(&node);
     add(&work, 3).await;
-    let claims = cx.within("the others are claimed", 10, work.claim(9)).await.unwrap();
+    let claims = cx.within("the readable items are claimed", 10, work.claim(9)).await.unwrap();
     assert_eq!(ids(&claims), ["i-00000", "i-00001", "i-00002"]);
     for settled in work.complete_all(claims.iter().map(|claim| (claim, ()))).await {
         assert!(settled.unwrap().is_applied());
     }
     let Status::Dead(reason) = work.get("odd").await.unwrap().unwrap().status() else {
-        panic!("nobody can do it")
+        panic!("the unreadable item must be a dead letter")
     };
     assert!(reason.contains("read"), "{reason}");
-    // What it says is no payload either: having another chance does not help, and it does not come for ever.
+    // The stored value is not a valid payload either. So a redrive buries the item again, and it
+    // does not loop for ever.
     assert_eq!(work.redrive(["odd"]).await.unwrap(), [true]);
     assert!(work.claim(9).await.unwrap().is_empty());
-    cx.until("it is dead again", 10, async || {
+    cx.until("the item is a dead letter again", 10, async || {
         let status = work.get("odd").await.unwrap().unwrap().status();
         matches!(status, Status::Dead(reason) if reason.contains("payload"))
     })

@@ -1,5 +1,7 @@
-//! A work-set beside a plain model of a queue: seeded steps, under backlog, with handles whose options
-//! differ. The wall clock belongs to the case, so the model knows the age of each item.
+//! Compares a work-set with a model of a plain queue, in seeded random steps.
+//!
+//! The steps build up a backlog and use handles with different options. The case owns the wall
+//! clock, so the model knows the age of each item.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,7 +19,7 @@ crate::case::cases! {
     a_work_set_does_what_a_plain_queue_does { guarantee: "G207" }
 }
 
-/// How many seeds run, from 0 on. Default: 2.
+/// The variable that sets how many seeds run, counted from 0. The default is 2.
 const SEEDS: &str = "HA_MODEL_SEEDS";
 const STEPS: usize = 120;
 
@@ -42,10 +44,10 @@ struct Modelled {
 struct Scene {
     random: Random,
     clock: Arc<WallClock>,
-    /// A process that only adds and edits, without options.
+    /// The handle of a process that only adds and edits. It has no options.
     producer: WorkSet<u32>,
     handles: [WorkSet<u32>; 2],
-    /// Each with the handle that made it.
+    /// The open claims, each with the index of the handle that made it.
     held: Vec<(Claim<u32>, usize)>,
     model: BTreeMap<String, Modelled>,
 }
@@ -102,7 +104,8 @@ impl Scene {
         assert!(self.producer.add_all(items).await.unwrap().iter().all(|added| added.is_new()));
     }
 
-    /// Adds an id that is done, which is new only after the retention of the handle that did it.
+    /// Adds an id that is done. The id is new only after the retention of the handle that claimed
+    /// it.
     async fn add_again(&mut self) {
         let Some((id, item)) = self.pick(|state| matches!(state, State::Done { .. })) else { return };
         let since = self.clock.millis();
@@ -125,7 +128,7 @@ impl Scene {
         }
     }
 
-    /// Claims some items, which have to be the first of all that are due.
+    /// Claims some items, which must be the first of all items that are due.
     async fn claim(&mut self) {
         let (handle, limit) = (self.random.below(2) as usize, [1, 1, 2, 6][self.random.below(4) as usize]);
         let now = self.clock.millis();
@@ -156,7 +159,7 @@ impl Scene {
             2..=5 => {
                 item.failures += 1;
                 let settled = claim.fail("not now").await;
-                // The back-off varies by item, so the model is told.
+                // The back-off varies by item, so the model reads the due time from the work-set.
                 let due = self.producer.get(&id).await.unwrap().unwrap().due().map(|due| due.as_millis());
                 assert_eq!(due.is_some_and(|due| due > now), item.failures < max_failures, "{self:?}");
                 (settled, due.map_or(State::Dead, |since| State::Waiting { since }))

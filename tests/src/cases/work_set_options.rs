@@ -1,4 +1,5 @@
-//! Work-sets: what a worker has decided, and what a user has stored, stays as it is.
+//! The options of the worker that claimed an item stay in force, and stored payloads come back
+//! unchanged.
 
 use std::time::Duration;
 
@@ -26,7 +27,7 @@ async fn a_process_with_a_shorter_retention_forgets_nothing_early(cx: Context) {
     let (worker, other) = (clock.node(&cx, "worker").await, clock.node(&cx, "other").await);
     let paying = work(&worker).retention(Retention::default().time(DAY * 30));
     assert!(paying.add("paid", &1).await.unwrap().is_new());
-    // Not even the handle that completes it has a say.
+    // The retention of the claiming handle counts, even if another handle completes the item.
     assert!(work(&worker).complete_all([(&take(&paying).await, ())]).await.remove(0).unwrap().is_applied());
     clock.advance(DAY * 2);
     let hasty = work(&other).retention(Retention::default().time(HOUR).count(0));
@@ -38,12 +39,13 @@ async fn a_process_with_a_shorter_retention_forgets_nothing_early(cx: Context) {
     clock.advance(DAY * 29);
     let late = clock.node(&cx, "late").await;
     assert!(work(&late).add("late", &3).await.unwrap().is_new());
-    cx.until("it is forgotten in its time", 20, async || paying.get("paid").await.unwrap().is_none()).await;
+    cx.until("the item is deleted after 30 days", 20, async || paying.get("paid").await.unwrap().is_none())
+        .await;
 }
 
 async fn a_process_that_only_adds_forgets_nothing_of_an_earlier_release(cx: Context) {
     let (hand, producer, worker) = (cx.session().await, cx.node("producer").await, cx.node("worker").await);
-    // An item that was done in 1970, and its list, without a word on their retention.
+    // An item that was done in 1970, and its list. Neither states a retention.
     let key = |of, name| Collection::parse(&["work", NAME, of]).unwrap().key(name);
     let entries: [(_, _, &[u8]); 2] = [
         ("item", "old", b"\x01\x01\x00\x01\x00\x00\x01\x01\x00\x00null"),
@@ -58,7 +60,7 @@ async fn a_process_that_only_adds_forgets_nothing_of_an_earlier_release(cx: Cont
     tokio::time::sleep(Duration::from_millis(200)).await;
     assert!(matches!(adding.get("old").await.unwrap().unwrap().status(), Status::Done(_)));
     assert!(take(&work).await.complete(&()).await.unwrap().is_applied());
-    cx.until("a worker forgets it", 20, async || work.get("old").await.unwrap().is_none()).await;
+    cx.until("a worker deletes the old item", 20, async || work.get("old").await.unwrap().is_none()).await;
     assert_eq!(part(&cx, "done").await.len(), 1);
 }
 
@@ -79,7 +81,7 @@ async fn a_long_retention_keeps_no_later_item_from_being_forgotten(cx: Context) 
         do_one(&few, &format!("brief-{at}")).await;
     }
     let is_there = async |id| few.get(id).await.unwrap().is_some();
-    cx.until("the first ones are forgotten", 20, async || !is_there("brief-9").await).await;
+    cx.until("the oldest brief items are deleted", 20, async || !is_there("brief-9").await).await;
     assert!(is_there("kept-0").await && is_there("kept-9").await && is_there("brief-15").await);
 }
 
@@ -89,7 +91,7 @@ async fn a_process_with_fewer_attempts_buries_nothing_early(cx: Context) {
     let _held = take(&work(&doomed)).await;
     thread.stop();
     let strict = work(&other).retry(Retry::default().max_abandons(1));
-    let claims = cx.within("it comes back", 20, strict.next(1)).await.unwrap();
+    let claims = cx.within("the item is claimed again", 20, strict.next(1)).await.unwrap();
     assert_eq!(claims[0].abandonments(), 1);
 }
 
@@ -108,7 +110,9 @@ async fn numbers_and_the_text_of_json_come_back_as_they_were(cx: Context) {
     refused(claim.complete(&Some(f32::NAN)).await, ErrorKind::InvalidInput);
     refused(documents.create("endless", &endless).await, ErrorKind::InvalidInput);
     assert!(claim.complete(&sent).await.unwrap().is_applied());
-    let Status::Done(result) = work.get("r").await.unwrap().unwrap().status() else { panic!("it is done") };
+    let Status::Done(result) = work.get("r").await.unwrap().unwrap().status() else {
+        panic!("the item must be done")
+    };
     assert!(is_same(&result.decode().unwrap()));
     drop(documents.create("r", &sent).await.unwrap());
     assert!(is_same(documents.get("r").await.unwrap().unwrap().value()));

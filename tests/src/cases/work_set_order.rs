@@ -1,4 +1,4 @@
-//! Work-sets under backlog: no item starves, and none takes another one with it.
+//! Work-sets with a backlog: no item starves, and a poison item buries no other item.
 
 use std::collections::BTreeSet;
 use std::future::poll_fn;
@@ -32,7 +32,7 @@ async fn complete(claim: Claim<u32>) -> String {
     claim.id().to_owned()
 }
 
-/// Items that are due one after the other, so that each has a list of its own.
+/// Items that are due one after the other, so that each gets a list of its own.
 fn delayed(count: u32, priority: fn(u32) -> i8) -> impl Iterator<Item = Item<u32>> {
     (0..count)
         .map(move |at| Item::new(format!("due-{at}"), at).priority(priority(at)).after(MILLI * (at + 1)))
@@ -58,7 +58,7 @@ async fn an_urgent_item_comes_first_among_hundreds_that_are_due(cx: Context) {
     let work = work(&worker);
     assert_eq!(complete(take(&work).await).await, "due-200");
     assert_eq!(complete(take(&work).await).await, "due-0");
-    assert!(part(&cx, "ready").await.is_empty(), "what was in its order has not been moved");
+    assert!(part(&cx, "ready").await.is_empty(), "lists that are in order must not be moved");
 }
 
 async fn workers_that_sort_one_backlog_at_once_claim_each_item_once(cx: Context) {
@@ -110,14 +110,15 @@ async fn the_share_of_a_worker_that_claims_no_more_is_not_left_lying(cx: Context
     for work in &workers {
         assert!(work.claim(1).await.unwrap().is_empty());
     }
-    // Both in turn, because where a worker begins depends on its place among the workers.
+    // Both workers take a turn, because a worker's position among the workers decides where it
+    // begins.
     for (round, work) in workers.iter().enumerate() {
         let mut old: BTreeSet<String> = (0..12).map(|at| format!("old-{round}-{at}")).collect();
         for id in &old {
             work.add_all([Item::new(id, 0).priority(round as i8)]).await.unwrap();
         }
         for at in 0.. {
-            assert!(at < 120, "{old:?} are still there");
+            assert!(at < 120, "{old:?} are starving");
             work.add_all([Item::new(format!("young-{round}-{at}"), 0).priority(round as i8)]).await.unwrap();
             old.remove(&complete(take(work).await).await);
             if old.is_empty() {
@@ -131,13 +132,13 @@ async fn an_item_that_kills_its_workers_takes_no_other_with_it(cx: Context) {
     let producer = cx.node("producer").await;
     let all = work(&producer);
     add(&all, 6).await;
-    // A process that dies drops nothing.
+    // A process that dies drops nothing, so the case keeps its node and its claims.
     let mut corpses = Vec::new();
     for life in 0..2 {
         let (node, thread) = cx.doomed_node(&format!("worker-{life}")).await;
         let work = work(&node).retry(Retry::default().max_abandons(2));
         loop {
-            let claims = cx.within("items come back", 20, work.next(10)).await.unwrap();
+            let claims = cx.within("items are claimed", 20, work.next(10)).await.unwrap();
             if claims.iter().any(|claim| *claim.item() == 3) {
                 thread.stop();
                 corpses.push((node, claims));
@@ -168,14 +169,15 @@ async fn suspects_that_wait_keep_no_other_item_out(cx: Context) {
         held.push(take(&dying).await);
     }
     thread.stop();
-    let first = cx.within("a suspect comes", 20, work.next(12)).await.unwrap();
+    let first = cx.within("a suspect item is claimed", 20, work.next(12)).await.unwrap();
     assert_eq!(first.len(), 1);
-    cx.until("all are back", 20, async || work.stats().await.unwrap().ready == 11).await;
-    assert!(work.claim(12).await.unwrap().is_empty(), "one suspect at a time");
+    cx.until("all items are ready again", 20, async || work.stats().await.unwrap().ready == 11).await;
+    assert!(work.claim(12).await.unwrap().is_empty(), "a worker must hold one suspect at a time");
     assert!(work.add("fresh", &0).await.unwrap().is_new());
     assert_eq!(ids(&work.claim(1).await.unwrap()), ["fresh"]);
     assert!(work.remove(["fresh"]).await.unwrap()[0]);
-    let (next, _) = tokio::join!(cx.within("the next one comes", 20, work.next(12)), first[0].complete(&()));
+    let (next, _) =
+        tokio::join!(cx.within("the next suspect comes", 20, work.next(12)), first[0].complete(&()));
     assert_eq!(next.unwrap().len(), 1);
 }
 

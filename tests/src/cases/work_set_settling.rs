@@ -1,4 +1,4 @@
-//! Work-sets: how claims end, and what comes of what did not work.
+//! How claims end: completed, failed, buried, released or overdue. Also dead letters and retention.
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ crate::case::cases! {
     of_what_was_done_the_latest_are_remembered { guarantee: "G202" }
 }
 
-/// A work-set whose items are tried again at once, so often.
+/// A handle with a back-off of 1 ms, which buries an item after `failures` failures.
 fn quick(node: &Coordinator, failures: u32) -> WorkSet<u32> {
     let mut retry = Retry::default();
     retry.backoff = Duration::from_millis(1);
@@ -50,10 +50,10 @@ async fn what_fails_comes_again_after_its_time(cx: Context) {
     let claim = take(&work).await;
     assert_eq!(claim.failures(), 0);
     assert!(claim.fail("no route to host").await.unwrap().is_applied());
-    assert!(work.claim(1).await.unwrap().is_empty(), "not before its time");
+    assert!(work.claim(1).await.unwrap().is_empty(), "the item must wait for its back-off");
     let seen = work.get("e").await.unwrap().unwrap();
     assert_eq!((seen.status(), seen.reason(), seen.failures()), (Status::Ready, "no route to host", 1));
-    let again = cx.within("it comes again", 20, work.next(1)).await.unwrap().pop().unwrap();
+    let again = cx.within("the item is claimed again", 20, work.next(1)).await.unwrap().pop().unwrap();
     assert_eq!((again.failures(), again.attempt(), again.abandonments()), (1, 2, 0));
     assert!(again.complete(&()).await.unwrap().is_applied());
 }
@@ -63,12 +63,12 @@ async fn what_fails_too_often_is_a_dead_letter_with_its_reason(cx: Context) {
     let work = quick(&node, 3);
     assert!(work.add("e", &1).await.unwrap().is_new());
     for attempt in 1..=3 {
-        let claim = cx.within("it comes", 20, work.next(1)).await.unwrap().pop().unwrap();
+        let claim = cx.within("the item is claimed", 20, work.next(1)).await.unwrap().pop().unwrap();
         assert_eq!(claim.attempt(), attempt);
         assert!(claim.fail(format!("attempt {attempt}")).await.unwrap().is_applied());
     }
     assert_eq!(work.get("e").await.unwrap().unwrap().status(), Status::Dead("attempt 3".into()));
-    cx.not_within("it is put aside", Duration::from_millis(50), work.next(1)).await;
+    cx.not_within("a claim of the dead letter", Duration::from_millis(50), work.next(1)).await;
     let stats = work.stats().await.unwrap();
     assert!(stats.is_drained() && stats.dead == 1, "{stats:?}");
 }
@@ -80,7 +80,7 @@ async fn what_is_buried_is_a_dead_letter_at_once(cx: Context) {
     let reason = "ü".repeat(9_000);
     assert!(take(&work).await.bury(&reason).await.unwrap().is_applied());
     let letters = work.dead_letters(None, 10).await.unwrap();
-    assert!(letters.len() == 1 && reason.starts_with(letters[0].reason()), "as much of it as fits");
+    assert!(letters.len() == 1 && reason.starts_with(letters[0].reason()), "the reason must be truncated");
     assert!(!letters[0].reason().is_empty());
 }
 
@@ -130,16 +130,16 @@ async fn a_claim_that_is_dropped_is_given_back(cx: Context) {
     let claims = work(&a).claim(5).await.unwrap();
     let grants: Vec<_> = claims.iter().map(|claim| claim.grant()).collect();
     drop(claims);
-    assert!(grants.iter().all(|grant| !grant.is_valid()), "they are over before anybody else has them");
+    assert!(grants.iter().all(|grant| !grant.is_valid()), "dropping a claim must end its grant at once");
     let mut again = Vec::new();
     while again.len() < 5 {
-        again.extend(cx.within("they come back", 10, work(&b).next(5)).await.unwrap());
+        again.extend(cx.within("the items are claimed again", 10, work(&b).next(5)).await.unwrap());
     }
     assert!(again.iter().all(|claim| claim.attempt() == 2 && claim.failures() == 0));
     for settled in work(&b).complete_all(again.iter().map(|claim| (claim, ()))).await {
         assert!(settled.unwrap().is_applied());
     }
-    cx.until("no list is left behind", 10, async || part(&cx, "claim").await.is_empty()).await;
+    cx.until("no claim list remains", 10, async || part(&cx, "claim").await.is_empty()).await;
 }
 
 async fn claims_of_a_batch_end_each_in_its_own_way(cx: Context) {
@@ -160,7 +160,7 @@ async fn claims_of_a_batch_end_each_in_its_own_way(cx: Context) {
     let done: Vec<_> = done.into_iter().map(Result::unwrap).collect();
     assert_eq!(done[..2], [Settled::Applied, Settled::Applied]);
     let Settled::AlreadyDone(result) = &done[2] else { panic!("{done:?}") };
-    assert_eq!(result.decode::<u32>().unwrap(), 1, "the first word counts");
+    assert_eq!(result.decode::<u32>().unwrap(), 1, "the first completion must count");
     let stats = work.stats().await.unwrap();
     assert_eq!((stats.ready, stats.claimed, stats.done, stats.dead), (2, 0, 3, 1));
 }
@@ -170,17 +170,23 @@ async fn a_claim_that_ended_is_stale(cx: Context) {
     let work = work(&a).deadline(Duration::from_millis(20));
     assert!(work.add("e", &1).await.unwrap().is_new());
     let late = take(&work).await;
-    cx.within("it took too long", 10, late.lost()).await;
-    let again =
-        cx.within("it comes again", 10, super::work_set::work(&b).next(1)).await.unwrap().pop().unwrap();
+    cx.within("the claim is overdue", 10, late.lost()).await;
+    let again = cx
+        .within("the item is claimed again", 10, super::work_set::work(&b).next(1))
+        .await
+        .unwrap()
+        .pop()
+        .unwrap();
     assert!(again.token() > late.token());
     assert_eq!(late.extend(Duration::from_secs(9)).await.unwrap(), Settled::Stale);
     assert_eq!(late.complete(&1).await.unwrap(), Settled::Stale);
-    assert!(again.is_valid(), "nothing of that touched it");
+    assert!(again.is_valid(), "the stale calls must not affect the new claim");
     assert!(again.complete("mine").await.unwrap().is_applied());
-    let Settled::AlreadyDone(result) = late.complete(&2).await.unwrap() else { panic!("it is done") };
+    let Settled::AlreadyDone(result) = late.complete(&2).await.unwrap() else {
+        panic!("the item must be done")
+    };
     assert_eq!(result.json().as_ref(), b"\"mine\"");
-    let Settled::AlreadyDone(_) = late.fail("late").await.unwrap() else { panic!("it is done") };
+    let Settled::AlreadyDone(_) = late.fail("late").await.unwrap() else { panic!("the item must be done") };
     assert!(matches!(work.get("e").await.unwrap().unwrap().status(), Status::Done(_)));
 }
 
@@ -206,11 +212,11 @@ async fn a_claim_that_takes_too_long_is_given_back(cx: Context) {
     add(&work(&a), 2).await;
     let patient = take(&work(&a)).await;
     let hanging = take(&work(&a).deadline(Duration::from_millis(50))).await;
-    let reason = cx.within("the holder is told", 10, hanging.lost()).await;
+    let reason = cx.within("the claim is overdue", 10, hanging.lost()).await;
     assert_eq!(reason, LossReason::Overdue);
-    let again = cx.within("another has it", 10, work(&b).next(1)).await.unwrap().pop().unwrap();
+    let again = cx.within("another node claims the item", 10, work(&b).next(1)).await.unwrap().pop().unwrap();
     assert_eq!((again.id(), again.abandonments(), again.failures()), (hanging.id(), 1, 0));
-    assert!(patient.is_valid(), "without a deadline it has as long as the session");
+    assert!(patient.is_valid(), "a claim without a deadline must last as long as the session");
 }
 
 async fn claims_that_take_too_long_too_often_are_dead_letters(cx: Context) {
@@ -220,11 +226,11 @@ async fn claims_that_take_too_long_too_often_are_dead_letters(cx: Context) {
     let work = work(&node).retry(retry).deadline(Duration::from_millis(20));
     add(&work, 1).await;
     for abandons in 0..3 {
-        let claim = cx.within("it comes", 10, work.next(1)).await.unwrap().pop().unwrap();
+        let claim = cx.within("the item is claimed", 10, work.next(1)).await.unwrap().pop().unwrap();
         assert_eq!(claim.abandonments(), abandons);
-        cx.within("it takes too long", 10, claim.lost()).await;
+        cx.within("the claim is overdue", 10, claim.lost()).await;
     }
-    cx.until("it is a dead letter", 10, async || work.stats().await.unwrap().dead == 1).await;
+    cx.until("the item is a dead letter", 10, async || work.stats().await.unwrap().dead == 1).await;
     let seen = work.get("i-00000").await.unwrap().unwrap();
     assert!(seen.reason().contains("not settled in time") && seen.abandonments() == 3, "{seen:?}");
 }
@@ -236,12 +242,12 @@ async fn a_claim_that_is_extended_has_its_time(cx: Context) {
     add(&work, 3).await;
     let claims = work.claim(3).await.unwrap();
     assert_eq!(work.extend_all(&claims[..2], calm).await.unwrap(), [Settled::Applied, Settled::Applied]);
-    cx.within("one was not extended", 20, claims[2].lost()).await;
+    cx.within("the unextended claim is overdue", 20, claims[2].lost()).await;
     assert!(claims[0].is_valid() && claims[1].is_valid());
     let token = claims[0].token();
     assert_eq!(claims[0].extend(Duration::from_millis(20)).await.unwrap(), Settled::Applied);
     assert_eq!(claims[0].token(), token);
-    cx.within("its time was made shorter", 20, claims[0].lost()).await;
+    cx.within("the shortened claim is overdue", 20, claims[0].lost()).await;
     assert!(claims[1].complete(&()).await.unwrap().is_applied());
 }
 
@@ -264,12 +270,13 @@ async fn extending_says_which_claims_are_stale(cx: Context) {
 async fn the_deadline_is_that_of_the_handle_that_claims(cx: Context) {
     let node = cx.node("node").await;
     let strict = work(&node).deadline(Duration::from_millis(50));
-    let waiting = async { cx.within("it is claimed", 20, strict.next(1)).await.unwrap().pop().unwrap() };
-    // Another handle, which knows no deadline, is used meanwhile.
+    let waiting =
+        async { cx.within("the item is claimed", 20, strict.next(1)).await.unwrap().pop().unwrap() };
+    // Meanwhile the node uses another handle, which has no deadline.
     let adding = async { work(&node).add("e", &1).await.unwrap() };
     let (claim, added) = tokio::join!(waiting, adding);
     assert!(added.is_new());
-    assert_eq!(cx.within("its time is over", 20, claim.lost()).await, LossReason::Overdue);
+    assert_eq!(cx.within("the claim is overdue", 20, claim.lost()).await, LossReason::Overdue);
 }
 
 async fn a_handler_that_panics_has_failed(cx: Context) {
@@ -279,16 +286,17 @@ async fn a_handler_that_panics_has_failed(cx: Context) {
     let handler = |claims: Vec<Claim<u32>>, begins: bool| {
         let handler = std::panic::AssertUnwindSafe(move || {
             assert!(!begins || *claims[0].item() == 1);
-            // As any panic, but that it is not printed.
+            // This unwinds like a panic, but prints nothing.
             std::panic::resume_unwind(Box::new("it cannot be done"));
         });
         assert!(std::panic::catch_unwind(handler).is_err());
     };
-    // The first one has not looked at it: it is given back.
+    // The first handler panics before it reads the item. That counts as a release, not as a
+    // failure.
     for begins in [false, true, true] {
-        handler(cx.within("it comes", 20, work.next(1)).await.unwrap(), begins);
+        handler(cx.within("the item is claimed", 20, work.next(1)).await.unwrap(), begins);
     }
-    cx.until("it is put aside", 20, async || work.stats().await.unwrap().dead == 1).await;
+    cx.until("the item is a dead letter", 20, async || work.stats().await.unwrap().dead == 1).await;
     let seen = work.get("e").await.unwrap().unwrap();
     assert_eq!((seen.reason(), seen.failures()), ("its handler has panicked", 2));
 }
@@ -298,17 +306,17 @@ async fn what_cannot_be_read_is_a_dead_letter(cx: Context) {
     let texts = node.work_set::<String>(NAME).unwrap();
     assert!(texts.add_all([Item::new("text", "seven".into())]).await.unwrap()[0].is_new());
     assert!(work(&node).add("number", &7).await.unwrap().is_new());
-    // Also for who does not wait, and wants no more than the text.
+    // A claim of one item that does not wait also skips the text, and gets the number.
     let claims = work(&node).claim(1).await.unwrap();
     assert_eq!(ids(&claims), ["number"]);
-    cx.until("the text is put aside", 10, async || work(&node).stats().await.unwrap().dead == 1).await;
+    cx.until("the text is a dead letter", 10, async || work(&node).stats().await.unwrap().dead == 1).await;
     let Status::Dead(reason) = texts.get("text").await.unwrap().unwrap().status() else {
-        panic!("it is dead")
+        panic!("the text must be a dead letter")
     };
     assert!(reason.contains("cannot be read") && reason.contains("expected u32"), "{reason}");
-    // Whoever can read it may have it redriven.
+    // A handle that can read the payload can redrive it.
     assert_eq!(texts.redrive(["text"]).await.unwrap(), [true]);
-    let again = cx.within("it is there again", 10, texts.next(1)).await.unwrap().pop().unwrap();
+    let again = cx.within("the text is claimed", 10, texts.next(1)).await.unwrap().pop().unwrap();
     assert_eq!(again.item(), "seven");
 }
 
@@ -316,7 +324,7 @@ async fn a_removed_item_can_be_added_again(cx: Context) {
     let node = cx.node("node").await;
     let work = work(&node);
     add(&work, 2).await;
-    // The lists still name what is gone, and soon name it twice.
+    // The ready lists still name the removed items, and name them twice after the next addition.
     assert_eq!(work.remove(["i-00000", "i-00001"]).await.unwrap(), [true, true]);
     assert!(work.claim(9).await.unwrap().is_empty());
     add(&work, 2).await;
@@ -325,7 +333,7 @@ async fn a_removed_item_can_be_added_again(cx: Context) {
     let claims = work.claim(9).await.unwrap();
     let mut both = ids(&claims);
     both.sort_unstable();
-    assert_eq!(both, ["i-00000", "i-00001"], "each once, however many lists name it");
+    assert_eq!(both, ["i-00000", "i-00001"], "each item must be claimed once, however many lists name it");
     assert!(work.claim(9).await.unwrap().is_empty());
 }
 
@@ -337,15 +345,15 @@ async fn what_was_done_is_forgotten_after_its_time(cx: Context) {
     assert!(work.add("e", &1).await.unwrap().is_new());
     let first = take(&work).await;
     assert!(first.complete(&1).await.unwrap().is_applied());
-    cx.until("it can be done again", 20, async || work.add("e", &2).await.unwrap().is_new()).await;
+    cx.until("the id can be added again", 20, async || work.add("e", &2).await.unwrap().is_new()).await;
     let again = take(&work).await;
-    assert_eq!((*again.item(), again.attempt()), (2, 1), "it is another life of the id");
+    assert_eq!((*again.item(), again.attempt()), (2, 1), "the id must start a new incarnation");
     assert!(again.token() > first.token());
-    // What the first life's worker says late is about something else.
+    // A late completion of the first incarnation does not count for the second.
     assert_eq!(first.complete(&3).await.unwrap(), Settled::Stale);
     assert!(again.complete(&()).await.unwrap().is_applied());
     let mut round = 0;
-    cx.until("what is done is swept away by what goes on", 20, async || {
+    cx.until("later additions delete the done item", 20, async || {
         round += 1;
         assert!(work.add(&format!("f-{round}"), &1).await.unwrap().is_new());
         work.get("e").await.unwrap().is_none()
@@ -368,10 +376,10 @@ async fn of_what_was_done_the_latest_are_remembered(cx: Context) {
         done += claims.len();
         latest = ids(&claims);
     }
-    // Forgetting goes on meanwhile: what is counted and what is there agree once it rests.
-    cx.until("the older ones are forgotten", 30, async || {
+    // Retention runs meanwhile. The count and the stored items agree once it is idle.
+    cx.until("the older items are deleted", 30, async || {
         let done = work.stats().await.unwrap().done;
-        assert!(done >= 20, "{done} are remembered");
+        assert!(done >= 20, "only {done} items are retained");
         done <= 60 && part(&cx, "item").await.len() as u64 == done
     })
     .await;
@@ -379,6 +387,6 @@ async fn of_what_was_done_the_latest_are_remembered(cx: Context) {
     let last = latest.iter().map(|id| Item::new(id.clone(), 1));
     assert!(
         work.add_all(last).await.unwrap().iter().all(|added| !added.is_new()),
-        "the latest are forgotten"
+        "the latest items must be retained"
     );
 }

@@ -1,4 +1,4 @@
-//! Work-sets: what is taken when, by whomever it is chosen.
+//! Which items a claim takes. The result is the same whether the store or the worker chooses them.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ crate::case::cases! {
     a_claim_takes_one_request_or_two { guarantee: "G206" }
 }
 
-/// Puts lists back as they were: a store that went back does that.
+/// Restores lists to an earlier state, as a rollback does.
 async fn bring_back(cx: &Context, lists: Vec<Entry>) {
     let hand = cx.session().await;
     for list in lists {
@@ -43,7 +43,7 @@ async fn what_an_older_list_names_is_not_taken_from_who_has_it(cx: Context) {
     bring_back(&cx, first_life).await;
     let after_it = Item::new("other", 3).after(Duration::from_millis(200));
     assert!(holder.add_all([after_it]).await.unwrap()[0].is_new());
-    let claims = cx.within("the other one is due", 20, other.next(9)).await.unwrap();
+    let claims = cx.within("the other item is due", 20, other.next(9)).await.unwrap();
     assert_eq!(ids(&claims), ["other"]);
     assert!(held.complete(&()).await.unwrap().is_applied());
 }
@@ -68,8 +68,8 @@ async fn what_has_become_due_takes_its_place_by_its_priority(cx: Context) {
     let urgent = Item::new("urgent", 1).priority(5).after(soon);
     let idle = Item::new("idle", 2).priority(-5).after(soon);
     assert!(work.add_all([urgent, idle]).await.unwrap().iter().all(ha_core::work_set::Added::is_new));
-    // Whoever waits is woken when both are due, and there is more by then.
-    let mut next = cx.within("one is due", 20, work.next(1)).await.unwrap();
+    // The worker wakes up when both items are due. A plain item is added before it claims again.
+    let mut next = cx.within("an item is due", 20, work.next(1)).await.unwrap();
     assert!(work.add("plain", &3).await.unwrap().is_new());
     next.extend(work.claim(1).await.unwrap());
     next.extend(work.claim(1).await.unwrap());
@@ -84,11 +84,11 @@ async fn a_claim_takes_of_many_lists_what_it_wants(cx: Context) {
         assert!(work.add(&format!("i-{at:05}"), &at).await.unwrap().is_new());
     }
     let claims = work.claim(20).await.unwrap();
-    assert!((5..=20).contains(&claims.len()), "{} of 25 that are ready", claims.len());
+    assert!((5..=20).contains(&claims.len()), "the claim took {} of 25 ready items", claims.len());
     let mut rest = work.claim(100).await.unwrap();
     while claims.len() + rest.len() < 25 {
         let more = work.claim(100).await.unwrap();
-        assert!(!more.is_empty(), "{} and {} of 25 were there", claims.len(), rest.len());
+        assert!(!more.is_empty(), "only {} and {} of 25 items were found", claims.len(), rest.len());
         rest.extend(more);
     }
     assert_eq!(claims.len() + rest.len(), 25);
@@ -100,11 +100,11 @@ async fn a_claim_takes_one_request_or_two(cx: Context) {
     let node = cx.builder_on(backend, "node").connect().await.unwrap();
     let work = work(&node);
     add(&work, 50).await;
-    // The first one makes itself known, and looks for what others may have left.
+    // The first claim registers the worker and scans for dead workers, so it is not counted.
     for claim in work.claim(10).await.unwrap() {
         assert!(claim.complete(&()).await.unwrap().is_applied());
     }
-    cx.settled("it has looked", || counts.others()).await;
+    cx.settled("the worker is idle", || counts.others()).await;
     let before = counts.others();
     let claims = work.claim(10).await.unwrap();
     assert_eq!((claims.len() as u64, counts.others() - before), (10, requests));

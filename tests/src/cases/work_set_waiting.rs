@@ -1,4 +1,4 @@
-//! Work-sets: whoever waits is woken by what concerns it, and asks for nothing until then.
+//! An idle worker sends no requests, and wakes up when there is an item for it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -27,21 +27,22 @@ async fn whoever_waits_is_woken_when_something_put_off_is_due(cx: Context) {
     let (waiter, adder) = (cx.node("waiter").await, cx.node("adder").await);
     let waiting = work(&waiter);
     let later = async {
-        // Some of it is put off while the other waits, the earlier one last.
+        // Two delayed items are added while the worker waits. The one that is due first is added
+        // last.
         let items = [Item::new("later", 1).after(Duration::from_secs(3_600))];
         assert!(work(&adder).add_all(items).await.unwrap()[0].is_new());
         tokio::time::sleep(Duration::from_millis(50)).await;
         let items = [Item::new("soon", 2).after(Duration::from_millis(100))];
         assert!(work(&adder).add_all(items).await.unwrap()[0].is_new());
     };
-    let (claims, ()) = tokio::join!(cx.within("it is woken", 20, waiting.next(9)), later);
+    let (claims, ()) = tokio::join!(cx.within("the worker wakes up", 20, waiting.next(9)), later);
     assert_eq!(ids(&claims.unwrap()), ["soon"]);
 }
 
 async fn an_item_that_was_put_off_since_is_not_claimed_before_its_time(cx: Context) {
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let (adder, worker) = (work(&a), work(&b));
-    // The list that says of its first life that it can be claimed is still there.
+    // The ready list of the first incarnation still names the item.
     assert!(adder.add("twice", &1).await.unwrap().is_new());
     assert_eq!(adder.remove(["twice"]).await.unwrap(), [true]);
     let later = Item::new("twice", 2).after(Duration::from_secs(3_600));
@@ -57,7 +58,7 @@ async fn whoever_waits_is_woken_by_what_is_added(cx: Context) {
     for round in 0..20_u32 {
         let id = format!("e-{round}");
         let (claims, added) =
-            tokio::join!(cx.within("it is woken", 10, waiting.next(5)), adder.add(&id, &round));
+            tokio::join!(cx.within("the worker wakes up", 10, waiting.next(5)), adder.add(&id, &round));
         assert!(added.unwrap().is_new());
         let claims = claims.unwrap();
         assert_eq!(ids(&claims), [id]);
@@ -74,7 +75,7 @@ async fn one_item_wakes_one_of_many_that_wait(cx: Context) {
         waiters.spawn(async move {
             let claims = work(&node).next(1).await.unwrap();
             sender.send(claims[0].id().to_owned()).unwrap();
-            // It is held until the others have theirs.
+            // The worker keeps its claim until the others have theirs.
             std::future::pending::<()>().await;
             drop((claims, node));
         });
@@ -82,8 +83,8 @@ async fn one_item_wakes_one_of_many_that_wait(cx: Context) {
     let mut seen = BTreeSet::new();
     for at in 0..5_u32 {
         assert!(work(&adder).add(&format!("e-{at}"), &at).await.unwrap().is_new());
-        seen.insert(cx.within("one has it", 10, claimed.recv()).await.unwrap());
-        assert!(claimed.try_recv().is_err(), "one item, one worker");
+        seen.insert(cx.within("a worker claims the item", 10, claimed.recv()).await.unwrap());
+        assert!(claimed.try_recv().is_err(), "one item must go to one worker");
     }
     assert_eq!(seen.len(), 5);
 }
@@ -107,14 +108,15 @@ async fn one_item_leaves_most_of_a_large_fleet_asleep(cx: Context) {
     }
     let adder = cx.node("adder").await;
     let requests = || counts.iter().map(|count| count.others()).collect::<Vec<_>>();
-    // Lookouts have to volunteer first, and a slow claim has another sleeper woken.
+    // Dispatchers have to volunteer first, and a slow claim wakes another idle worker. So the case
+    // tries up to 30 items.
     let mut asked = Vec::new();
     while asked.last().is_none_or(|workers| *workers > 2) {
-        assert!(asked.len() < 30, "so many of {WORKERS} workers sent requests for one item: {asked:?}");
-        let before = cx.settled("all wait", requests).await;
+        assert!(asked.len() < 30, "too many of {WORKERS} workers sent requests for each item: {asked:?}");
+        let before = cx.settled("all workers are idle", requests).await;
         assert!(work(&adder).add(&format!("e-{}", asked.len()), &1).await.unwrap().is_new());
-        assert!(cx.within("one completes it", 10, completed.recv()).await.unwrap().is_applied());
-        let after = cx.settled("all wait again", requests).await;
+        assert!(cx.within("a worker completes the item", 10, completed.recv()).await.unwrap().is_applied());
+        let after = cx.settled("all workers are idle again", requests).await;
         asked.push(before.iter().zip(after).filter(|(before, after)| **before != *after).count());
     }
 }
@@ -126,10 +128,10 @@ async fn workers_that_wait_ask_for_nothing(cx: Context) {
     add(&waiting, 10).await;
     let claims = waiting.claim(10).await.unwrap();
     let mut next = std::pin::pin!(waiting.next(1));
-    cx.not_within("there is nothing more", Duration::from_millis(200), next.as_mut()).await;
-    let before = cx.settled("it has looked", || counts.others()).await;
-    cx.not_within("there is nothing more", cx.ttl() * 3, next.as_mut()).await;
-    assert_eq!(counts.others(), before, "it asked while nothing happened");
+    cx.not_within("a claim while no item is ready", Duration::from_millis(200), next.as_mut()).await;
+    let before = cx.settled("the worker is idle", || counts.others()).await;
+    cx.not_within("a claim while no item is ready", cx.ttl() * 3, next.as_mut()).await;
+    assert_eq!(counts.others(), before, "an idle worker must send no requests");
     assert_eq!(claims.len(), 10);
 }
 
@@ -141,21 +143,21 @@ async fn a_stream_holds_no_more_than_it_may(cx: Context) {
     let mut held = std::collections::VecDeque::new();
     let mut seen = BTreeSet::new();
     for _ in 0..3 {
-        held.push_back(cx.within("there is one", 10, stream.next()).await.unwrap());
+        held.push_back(cx.within("the stream yields a claim", 10, stream.next()).await.unwrap());
     }
-    cx.not_within("three are held", Duration::from_millis(100), stream.next()).await;
+    cx.not_within("a stream that holds three claims", Duration::from_millis(100), stream.next()).await;
     for _ in 0..9 {
         let claim = held.pop_front().unwrap();
         assert!(claim.complete(&()).await.unwrap().is_applied());
         seen.insert(*claim.item());
         drop(claim);
-        held.push_back(cx.within("there is room", 10, stream.next()).await.unwrap());
+        held.push_back(cx.within("the stream yields again", 10, stream.next()).await.unwrap());
     }
     for claim in held {
         seen.insert(*claim.item());
         assert!(claim.into_claim().fail("once").await.unwrap().is_applied());
     }
-    assert_eq!(seen.len(), 12, "each came once");
+    assert_eq!(seen.len(), 12, "each item must come once");
 }
 
 async fn the_deadline_of_a_claim_begins_when_a_stream_hands_it_out(cx: Context) {
@@ -164,32 +166,34 @@ async fn the_deadline_of_a_claim_begins_when_a_stream_hands_it_out(cx: Context) 
     add(&work(&node), 4).await;
     let mut stream = work(&node).deadline(deadline).stream(4);
     for _ in 0..3 {
-        let claim = cx.within("there is one", 10, stream.next()).await.unwrap();
+        let claim = cx.within("the stream yields a claim", 10, stream.next()).await.unwrap();
         assert!(claim.is_valid() && claim.abandonments() == 0);
-        // The others wait for longer than each may take.
+        // In sum, the later claims wait in the stream for longer than the deadline.
         tokio::time::sleep(deadline / 2).await;
         assert!(claim.complete(&()).await.unwrap().is_applied());
     }
-    let last = cx.within("there is one more", 10, stream.next()).await.unwrap();
+    let last = cx.within("the stream yields the last claim", 10, stream.next()).await.unwrap();
     assert_eq!(last.abandonments(), 0);
-    let lost = cx.within("it takes too long", 20, last.lost()).await;
+    let lost = cx.within("the claim is overdue", 20, last.lost()).await;
     assert_eq!(lost, LossReason::Overdue);
 }
 
 async fn waiting_for_the_end_ends_when_all_is_done(cx: Context) {
     let (node, watcher) = (cx.node("node").await, cx.node("watcher").await);
     let (work, watching) = (work(&node), work(&watcher));
-    assert!(cx.within("nothing is there", 10, watching.wait_drained()).await.unwrap().is_drained());
+    assert!(
+        cx.within("an empty work-set is drained", 10, watching.wait_drained()).await.unwrap().is_drained()
+    );
     add(&work, 4).await;
     let mut drained = std::pin::pin!(watching.wait_drained());
     let claims = work.claim(4).await.unwrap();
-    cx.not_within("it is claimed only", Duration::from_millis(50), drained.as_mut()).await;
+    cx.not_within("the wait while items are claimed", Duration::from_millis(50), drained.as_mut()).await;
     for claim in claims {
         match *claim.item() {
             0 => assert!(claim.bury("no").await.unwrap().is_applied()),
             _ => assert!(claim.complete(&()).await.unwrap().is_applied()),
         }
     }
-    let stats = cx.within("all is done", 10, drained).await.unwrap();
+    let stats = cx.within("the work-set is drained", 10, drained).await.unwrap();
     assert_eq!((stats.done, stats.dead), (3, 1));
 }
