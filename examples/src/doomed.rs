@@ -1,4 +1,4 @@
-//! Nodes for tests, which can be killed and frozen with all that runs on them.
+//! A cluster for unit tests. Its nodes can be killed and frozen together with their tasks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,10 +10,10 @@ use ha::runtime::{BoxFuture, Runtime, TokioRuntime};
 
 use crate::stand_in::StandIn;
 
-/// How long others wait for a node that died.
+/// How long the other nodes wait for a dead node.
 const TTL: Duration = Duration::from_millis(300);
 
-/// Some nodes on one store, and two connections that survive.
+/// Several nodes on one store, with a writer and an observer that never fail.
 pub(crate) struct Platform {
     nodes: Vec<Node>,
     writer: Coordinator,
@@ -51,12 +51,12 @@ impl Platform {
         &self.observer
     }
 
-    /// Who leads, and in which term, as soon as somebody does.
+    /// Waits for a leader, and returns its name and its term.
     pub(crate) async fn leader(&self, election: &str) -> (String, u64) {
         self.next_leader(election, &(String::new(), 0)).await
     }
 
-    /// Who leads after that one: within a ttl and a second.
+    /// Waits at most a ttl and a second for a leader with a later term than `before`.
     pub(crate) async fn next_leader(&self, election: &str, before: &(String, u64)) -> (String, u64) {
         let mut observer = self.observer.election(election).unwrap().observe();
         let next = async {
@@ -73,7 +73,7 @@ impl Platform {
     }
 }
 
-/// One of them.
+/// One node of the cluster.
 pub(crate) struct Node {
     name: &'static str,
     process: StandIn,
@@ -81,7 +81,7 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// Runs a service on it.
+    /// Runs a service on this node.
     pub(crate) fn start(
         &self,
         service: impl FnOnce(Coordinator, Arc<dyn Runtime>) -> BoxFuture<'static, ()>,

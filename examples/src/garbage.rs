@@ -1,7 +1,8 @@
-//! A garbage collector in active-passive: one node collects, the others stand by and take over.
+//! An active-passive garbage collector: one node collects, and the others stand by to take over.
 //!
-//! Objects are entries that say until when they are kept. Collecting has to be careful about one thing: an object that is kept longer at the last
-//! moment must survive. So the deletion is guarded by the very state that was seen to be expired, and by leadership.
+//! Each object is an entry that holds its expiry time. An object whose expiry is extended at the
+//! last moment must survive. So each deletion is guarded by the stamp of the expired state, and
+//! fenced by the leader's grant.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,43 +13,43 @@ use ha::store::Documents;
 use ha::{Coordinator, Error, ErrorKind, Grant};
 use serde::{Deserialize, Serialize};
 
-/// The name of the election and of the record of what was done.
+/// The name of the election, and of the collection that holds the [`Report`].
 pub const GARBAGE: &str = "garbage";
 /// The collection of objects.
 pub const OBJECTS: &str = "objects";
 /// How many objects one transaction collects.
 const BATCH: usize = 20;
 
-/// An object.
+/// An object that expires.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Object {
-    /// Until when it is kept, in milliseconds since 1970.
+    /// The expiry time, in milliseconds since 1970.
     pub kept_until_ms: u64,
 }
 
 impl Object {
-    /// An object that is kept until then.
+    /// Makes an object that expires at this time.
     #[must_use]
     pub fn kept_until(kept_until_ms: u64) -> Self {
         Self { kept_until_ms }
     }
 }
 
-/// What was collected by all collectors together.
+/// The totals of all collectors.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Report {
-    /// How many objects, each counted once.
+    /// How many objects were collected, each counted once.
     pub collected: u64,
-    /// Who collected last.
+    /// The node that collected last.
     pub by: String,
 }
 
-/// Collects whenever this node leads, every `interval`, until it is shut down.
+/// Collects every `interval` while this node leads. Returns `Ok` when the node shuts down.
 ///
 /// # Errors
-/// What the toolkit cannot ride out: `Denied`, `Corrupt`. `Closed` is the end after a shutdown, and no error here.
+/// When the toolkit reports an error that retries cannot cure, such as `Denied` or `Corrupt`.
 pub async fn serve(node: Coordinator, interval: Duration, clock: Arc<dyn Runtime>) -> Result<(), Error> {
     let collector = Arc::new(Collector {
         objects: node.store().documents(OBJECTS)?,
@@ -74,20 +75,21 @@ struct Collector {
 }
 
 impl Collector {
-    /// Collects until leadership is lost, which drops this. Ends only with an error that does not pass.
+    /// Collects until the loss of leadership drops this future. Returns only with a permanent
+    /// error.
     async fn collect(self: Arc<Self>, grant: Grant) -> Error {
         loop {
             match self.round(&grant).await {
                 Err(error) if !error.is_transient() && error.kind() != ErrorKind::SessionLost => {
                     return error;
                 }
-                // What was missed is found by the next round, whatever became of this one.
+                // After a transient error, the next round finds the objects that this one missed.
                 _ => self.clock.sleep_until(self.clock.now() + self.interval).await,
             }
         }
     }
 
-    /// Goes through all objects once.
+    /// Scans all objects once.
     async fn round(&self, grant: &Grant) -> Result<(), Error> {
         let mut page = Page::by_name(BATCH);
         loop {
@@ -98,7 +100,7 @@ impl Collector {
             for entry in listing.entries() {
                 let object = self.objects.decode(entry)?;
                 if object.value().kept_until_ms <= now {
-                    // `unchanged`: whoever keeps it longer meanwhile is faster than this.
+                    // With `unchanged`, the deletion fails if a client has extended the expiry.
                     txn = txn.unchanged(entry.stamp().clone()).delete(entry.stamp().clone());
                     count += 1;
                 }
@@ -111,7 +113,7 @@ impl Collector {
         }
     }
 
-    /// Deletes and counts in one step. A conflict leaves both to the next round.
+    /// Deletes and counts in one transaction. After a conflict, the next round tries again.
     async fn commit(&self, grant: &Grant, txn: Txn, count: u64) -> Result<(), Error> {
         let report = self.reports.get("report").await?;
         let collected = report.as_ref().map_or(0, |report| report.value().collected) + count;
@@ -158,7 +160,7 @@ mod tests {
             for at in 0..30 {
                 let name = format!("expired-{round}-{at}");
                 assert!(objects.create(&name, &Object::kept_until(0)).await.unwrap().is_done());
-                // In the middle of its work.
+                // Kill the leader in the middle of its work.
                 (is_killed && at == 15).then(|| victim.kill());
             }
             expired += 30;
@@ -188,7 +190,7 @@ mod tests {
             let name = format!("object-{at}");
             let stamp = objects.create(&name, &Object::kept_until(0)).await.unwrap().done().unwrap();
             tokio::time::sleep(Duration::from_micros(300 * (at % 50))).await;
-            // Either the collector was faster, or it stays.
+            // The update fails if the collector was faster. Otherwise the object must stay.
             if objects.update(&stamp, &Object::kept_until(u64::MAX)).await.unwrap().is_done() {
                 kept += 1;
             }

@@ -1,8 +1,9 @@
-//! The timer service of a rules engine: every node can do it, the leader does, and each tick is emitted exactly once.
+//! The timer service of a rules engine. Every node is a candidate, and the leader emits each tick
+//! exactly once.
 //!
-//! What was emitted, and how far, is in the store of the toolkit: a tick and the progress are one transaction, guarded by the grant of the leader. So
-//! a leader that dies between any two steps leaves both or neither, and one that was frozen and replaced changes nothing when it goes on. Its
-//! successor emits what was missed.
+//! The ticks and the progress are entries in the store. One transaction writes both, fenced by the
+//! leader's grant. So a leader that dies leaves both or neither. A leader that was frozen and
+//! replaced changes nothing when it resumes. Its successor emits the missed ticks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,26 +15,26 @@ use ha::store::{Document, Documents};
 use ha::{Coordinator, Error, ErrorKind, Grant};
 use serde::{Deserialize, Serialize};
 
-/// The name of the election, of the collection of ticks, and of the record of the progress.
+/// The name of the election, and of the collection of ticks.
 pub const TIMERS: &str = "rules-timers";
 const PROGRESS: &str = "progress";
-/// How many missed ticks one transaction makes up for.
+/// The most missed ticks that one transaction emits.
 const BATCH: usize = 20;
-/// How long to wait after the store could not be reached, or somebody was faster.
+/// How long the leader waits after a conflict, or when the store is unreachable.
 const RETRY: Duration = Duration::from_millis(20);
 
-/// A rule that fires again and again.
+/// A rule that fires periodically.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rule {
-    /// Its name.
+    /// The name of the rule.
     pub name: String,
-    /// How often it fires.
+    /// The interval between two ticks.
     pub every: Duration,
 }
 
 impl Rule {
-    /// A rule that fires so often, at most once a millisecond.
+    /// Makes a rule that fires at this interval, at most once a millisecond.
     #[must_use]
     pub fn new(name: &str, every: Duration) -> Self {
         Self { name: name.into(), every: every.max(Duration::from_millis(1)) }
@@ -44,32 +45,32 @@ impl Rule {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Tick {
-    /// The rule.
+    /// The name of the rule.
     pub rule: String,
-    /// The first one has number 1, and none is missing.
+    /// The number of the tick. Numbers start at 1 and have no gaps.
     pub number: u64,
     /// The term of the leader that emitted it.
     pub term: u64,
 }
 
 impl Tick {
-    /// The name of its entry: there can be one only.
+    /// Returns the name of the tick's entry. A second copy of the tick would conflict with it.
     fn name(&self) -> String {
         format!("{:012}-{}", self.number, self.rule)
     }
 }
 
-/// Since when there are ticks, and the last one of each rule that was emitted.
+/// When the schedule began, and the last emitted tick of each rule.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Progress {
     since_ms: u64,
     emitted: BTreeMap<String, u64>,
 }
 
-/// Emits ticks whenever this node leads, until it is shut down.
+/// Emits ticks while this node leads. Returns `Ok` when the node shuts down.
 ///
 /// # Errors
-/// What the toolkit cannot ride out: `Denied`, `Corrupt`. `Closed` is the end after a shutdown, and no error here.
+/// When the toolkit reports an error that retries cannot cure, such as `Denied` or `Corrupt`.
 pub async fn serve(node: Coordinator, rules: Vec<Rule>, clock: Arc<dyn Runtime>) -> Result<(), Error> {
     let service = Arc::new(Service {
         ticks: node.store().documents(TIMERS)?,
@@ -95,12 +96,13 @@ struct Service {
 }
 
 impl Service {
-    /// Emits what is due until leadership is lost, which drops this. Ends only with an error that does not pass.
+    /// Emits due ticks until the loss of leadership drops this future. Returns only with a
+    /// permanent error.
     async fn emit(self: Arc<Self>, grant: Grant) -> Error {
         loop {
             let pause = match self.step(&grant).await {
                 Ok(pause) => pause,
-                // Nobody need know whether it was applied: the next step reads the progress again.
+                // An unknown outcome is harmless, because the next step reads the progress again.
                 Err(error) if error.is_transient() || error.kind() == ErrorKind::SessionLost => RETRY,
                 Err(error) => return error,
             };
@@ -108,7 +110,7 @@ impl Service {
         }
     }
 
-    /// Emits what is due, at most a batch of it; returns how long there is nothing to do.
+    /// Emits at most one batch of due ticks. Returns how long to sleep afterwards.
     async fn step(&self, grant: &Grant) -> Result<Duration, Error> {
         let progress = self.progress().await?;
         let now = self.now_ms().saturating_sub(progress.value().since_ms);
@@ -125,11 +127,12 @@ impl Service {
         }
         let txn = txn.update(progress.stamp().clone(), self.progress.encode(&after)?);
         let done = self.node.store().commit(grant.fence(txn)).await?.is_committed();
-        // A conflict: there is a newer leader. Its grant is about to be lost, and this future to be dropped.
+        // A conflict means that there is a newer leader. This grant will be lost, which drops the
+        // future.
         Ok(if done { Duration::ZERO } else { RETRY })
     }
 
-    /// The progress, which begins with the first leader of all.
+    /// Reads the progress. The very first leader creates it.
     async fn progress(&self) -> Result<Document<Progress>, Error> {
         if let Some(progress) = self.progress.get(PROGRESS).await? {
             return Ok(progress);
@@ -140,7 +143,7 @@ impl Service {
         self.progress.modify(PROGRESS, begin).await
     }
 
-    /// The ticks that are due, the oldest first, at most a batch.
+    /// Returns at most one batch of due ticks, the oldest first.
     fn due(&self, progress: &Progress, now_ms: u64) -> Vec<(&Rule, u64)> {
         let missing = self.rules.iter().flat_map(|rule| {
             let first = emitted(progress, rule) + 1;
@@ -158,7 +161,7 @@ impl Service {
     }
 
     fn now_ms(&self) -> u64 {
-        // Ticks are numbered by the wall clock, so that all nodes number them alike. It decides nothing about leadership.
+        // The wall clock numbers the ticks, so that all nodes agree. It never decides leadership.
         u64::try_from(self.clock.wall_clock().as_millis()).unwrap_or(u64::MAX)
     }
 }
@@ -216,7 +219,7 @@ mod tests {
         terms.push(platform.next_leader(TIMERS, &terms[0]).await);
         let before = ticks(&platform).await.len();
         enough(before + 10).await;
-        // Frozen with whatever it was about to do, and let go on once somebody else leads.
+        // Freeze the leader at an arbitrary step, and resume it once another node leads.
         platform.node(&terms[1].0).freeze();
         terms.push(platform.next_leader(TIMERS, &terms[1]).await);
         platform.node(&terms[1].0).resume();
@@ -227,11 +230,14 @@ mod tests {
         let mut last: BTreeMap<&str, u64> = BTreeMap::new();
         for tick in &ticks {
             let last = last.entry(&tick.rule).or_default();
-            assert_eq!(tick.number, *last + 1, "each one, once, in its order: {tick:?}");
+            assert_eq!(tick.number, *last + 1, "a tick is missing or out of order: {tick:?}");
             *last = tick.number;
         }
-        assert!(ticks.is_sorted_by_key(|tick| tick.term), "nobody emits after a successor");
+        assert!(ticks.is_sorted_by_key(|tick| tick.term), "a leader emitted after its successor");
         let led: Vec<u64> = terms.iter().map(|(_, term)| *term).collect();
-        assert!(led.iter().all(|term| ticks.iter().any(|tick| tick.term == *term)), "{led:?} all worked");
+        assert!(
+            led.iter().all(|term| ticks.iter().any(|tick| tick.term == *term)),
+            "one of {led:?} emitted no tick"
+        );
     }
 }

@@ -1,7 +1,9 @@
-//! A stand-in for an operating-system process: the tasks of one node, which can be stopped, continued and killed.
+//! A stand-in for an operating-system process: the tasks of one node, which can be frozen, resumed
+//! and killed.
 //!
-//! For nodes that live in one process, on one thread. What they lose in a real deployment, their process, they lose here through
-//! this type: it is the [`Runtime`] that a node's coordinator runs on, and the node's own tasks run on it as well.
+//! The short programs run all their nodes on one thread of one process, so they cannot use signals.
+//! [`StandIn`] is the [`Runtime`] of a node's coordinator and of the node's own tasks. Freezing or
+//! killing it therefore stops the whole node. A real service does not need it.
 
 use std::fmt;
 use std::future::Future;
@@ -21,13 +23,13 @@ pub struct StandIn {
 
 enum State {
     Running,
-    /// Stopped; these tasks were woken meanwhile.
+    /// The tasks are stopped. Holds the wakers of those that became ready meanwhile.
     Frozen(Vec<Waker>),
     Dead,
 }
 
 impl StandIn {
-    /// A process whose tasks run on `runtime`.
+    /// Starts a simulated process whose tasks run on `runtime`.
     pub fn start(runtime: Arc<dyn Runtime>) -> Self {
         Self { runtime, state: Arc::new(Mutex::new(State::Running)) }
     }
@@ -40,7 +42,7 @@ impl StandIn {
         }
     }
 
-    /// Lets the tasks go on, like SIGCONT. They are not told that they were stopped.
+    /// Resumes the tasks, like SIGCONT. They get no notice that they were stopped.
     pub fn resume(&self) {
         let mut state = lock(&self.state);
         if let State::Frozen(woken) = &mut *state {
@@ -51,7 +53,7 @@ impl StandIn {
         }
     }
 
-    /// Ends every task where it is, like SIGKILL: nothing of it runs any more, no destructor either.
+    /// Ends every task where it is, like SIGKILL. No destructor runs.
     pub fn kill(&self) {
         *lock(&self.state) = State::Dead;
     }
@@ -106,7 +108,7 @@ struct Task {
 }
 
 impl Task {
-    /// A dead process has no chance to say good-bye, so what its tasks held is leaked instead of dropped.
+    /// Leaks the task instead of dropping it, because a killed process runs no destructors.
     fn abandon(&mut self) {
         std::mem::forget(self.work.take());
     }
@@ -153,7 +155,7 @@ mod tests {
     use std::sync::atomic::{AtomicU64, Ordering};
     use std::time::Duration;
 
-    /// Counts its steps, and its end.
+    /// A task that counts its steps, and whether it was dropped.
     #[derive(Clone, Default)]
     struct Worker {
         steps: Arc<AtomicU64>,
@@ -233,10 +235,10 @@ mod tests {
             assert_eq!((worker.steps(), late.steps()), (before, 0));
             process.resume();
             pause(&process).await;
-            assert_eq!(worker.steps(), before, "death is final");
+            assert_eq!(worker.steps(), before, "a killed process cannot be resumed");
             drop(ended.set((worker, late)));
         });
-        // The runtime is gone, and with it the tasks.
+        // The runtime has shut down and dropped its tasks by now.
         let (worker, late) = ended.get().unwrap();
         assert_eq!(worker.dropped.load(Ordering::SeqCst) + late.dropped.load(Ordering::SeqCst), 0);
     }

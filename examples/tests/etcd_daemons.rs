@@ -35,7 +35,7 @@ async fn is_gone(site: &Site, host: &str) {
     }
 }
 
-/// Waits until work that begins now has gone through all daemons.
+/// Waits until new work has passed through all daemons.
 async fn all_work(site: &Site, host: &str, jobs: &str) {
     let since = now();
     let api = site.address(host, "api").await;
@@ -47,7 +47,8 @@ async fn all_work(site: &Site, host: &str, jobs: &str) {
         .await;
     }
     for query in [
-        "SELECT 'x' FROM notifications JOIN executions USING (id) WHERE notifications.state = 'sent' AND executions.at > $1",
+        "SELECT 'x' FROM notifications JOIN executions USING (id) \
+         WHERE notifications.state = 'sent' AND executions.at > $1",
         "SELECT 'x' FROM triggers WHERE kind = 'sensor.s' AND at > $1",
         "SELECT 'x' FROM runs WHERE job = 'collector' AND at > $1",
         "SELECT 'x' FROM runs WHERE job = 'scheduler' AND at > $1",
@@ -128,5 +129,5 @@ async fn nothing_is_lost_or_doubled(site: &Site, outside: &Outside) {
     }
     assert_eq!(outside.with(|heard| BTreeSet::from_iter(heard.posts.clone()).len()) as u64, ticks);
     assert_eq!(site.count("SELECT count(*) FROM triggers WHERE evaluated_by = ''").await, 0);
-    assert!(!site.text("box-1-collector.log").contains("db error: ERROR"), "PostgreSQL takes each statement");
+    assert!(!site.text("box-1-collector.log").contains("db error: ERROR"), "PostgreSQL refused a statement");
 }

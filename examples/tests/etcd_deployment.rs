@@ -33,8 +33,8 @@ const VIP: &str = "192.0.2.100";
 const STORE: &str = "etcd://192.0.2.1,192.0.2.2,192.0.2.3";
 const SINGLETONS: [&str; 3] = ["front", "bot", "datasource"];
 
-/// The client fails twice a second at most. A loss takes up to two ttls of 6 s, because a new leader
-/// of etcd extends all leases. The rest is for a busy machine.
+/// The client fails at most twice a second. A failover takes up to two ttls of 6 s, because a new
+/// leader of etcd extends all leases. The rest allows for a busy machine.
 const FAILURES_AT_A_LOSS: u64 = 40;
 /// A drain only moves the address.
 const FAILURES_AT_A_DRAIN: u64 = 6;
@@ -56,7 +56,7 @@ fn start_inside() {
     }
     let mut inside = Command::new("unshare");
     inside.arg("--net").arg(std::env::current_exe().unwrap());
-    // Nothing inside is to look for a proxy.
+    // No process in the namespace may use an HTTP proxy.
     assert!(inside.env(INSIDE, "1").env("no_proxy", "*").status().unwrap().success());
 }
 
@@ -149,7 +149,7 @@ impl Deployment {
         .await
     }
 
-    /// Lets one host have all that a fault can take.
+    /// Moves all singletons to one host, so that a fault there hits them all.
     async fn gather_on(&self, place: usize) {
         for election in SINGLETONS {
             if self.leader(election).await != place {
@@ -158,7 +158,7 @@ impl Deployment {
         }
     }
 
-    /// Waits until all hosts send requests to all boxes, and stand for the address.
+    /// Waits until every host routes to all boxes, and is a candidate for the virtual address.
     async fn is_complete(&self) {
         for host in &self.hosts {
             let has_all = || host.text("upstreams.conf").matches("server ").count() == 6 && host.peers() == 3;
@@ -168,7 +168,7 @@ impl Deployment {
             let status = hactl(&["status", "elections", "front"]).await;
             BOXES.iter().all(|host| status.contains(host)).then_some(())
         };
-        until("all hosts stand", stands).await;
+        until("all hosts are candidates", stands).await;
     }
 
     async fn goes_on_without(&self, place: usize, load: &Load) {
@@ -288,7 +288,8 @@ impl Host {
         let etcd = format!(
             "--name {name} --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379 \
              --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380 --pre-vote \
-             --initial-cluster box-1=http://192.0.2.1:2380,box-2=http://192.0.2.2:2380,box-3=http://192.0.2.3:2380"
+             --initial-cluster box-1=http://192.0.2.1:2380,box-2=http://192.0.2.2:2380,\
+             box-3=http://192.0.2.3:2380"
         );
         let etcd = self.start(Program::find("etcd").unwrap().path(), &etcd);
         self.others =
@@ -300,7 +301,7 @@ impl Host {
         self.daemons = ROLES.map(|role| self.start(&program(role), "--config platform.toml")).into();
     }
 
-    /// A dead machine closes no connection, so the cable goes first.
+    /// A dead machine closes no connection, so pull the cable first.
     fn die(&mut self) {
         self.cable("down");
         self.daemons.clear();
@@ -329,7 +330,7 @@ impl Host {
     }
 }
 
-/// The client: it knows the virtual address only, and sends each request until it is accepted.
+/// The client. It knows only the virtual address, and repeats each request until it is accepted.
 struct Load(Arc<Counts>, tokio::task::JoinHandle<()>);
 
 #[derive(Default)]
@@ -371,7 +372,7 @@ impl Load {
     }
 }
 
-/// The box that serves each of twelve clients, once two rounds agree.
+/// Returns the box that serves each of twelve clients, once two rounds agree.
 async fn affinity() -> Vec<usize> {
     let client = Client::new(Duration::from_secs(2));
     let round = async || {
@@ -388,10 +389,10 @@ async fn affinity() -> Vec<usize> {
         .0
 }
 
-/// Keeps looking for the address, the bot or the datasource on two hosts.
+/// Keeps checking that the address, the bot and the datasource never run on two hosts at once.
 struct Witness(Arc<Mutex<Option<Seen>>>);
 
-/// What was seen on which hosts at once.
+/// Each singleton, with the hosts on which it was seen at the same time.
 type Seen = BTreeSet<(&'static str, Vec<usize>)>;
 
 impl Witness {
@@ -401,7 +402,7 @@ impl Witness {
             (Arc::clone(&seen), all.hosts.each_ref().map(|host| (host.namespace.id(), host.folder.clone())));
         std::thread::spawn(move || {
             for thing in SINGLETONS.into_iter().cycle() {
-                // Two looks, so that a move during one look is no alarm.
+                // Sample twice, so that a move during one sample raises no false alarm.
                 let (first, second) = (holders(thing, &hosts), holders(thing, &hosts));
                 let both = first.into_iter().filter(|place| second.contains(place)).collect();
                 let Some(_) = keep.lock().unwrap().as_mut().map(|seen| seen.insert((thing, both))) else {
@@ -450,7 +451,7 @@ fn hactl_path() -> PathBuf {
     program("api").with_file_name("hactl")
 }
 
-/// Runs `hactl` as an operator does, again until it succeeds.
+/// Runs `hactl` as an operator does, and retries until it succeeds.
 async fn hactl(arguments: &[&str]) -> String {
     until(&arguments.join(" "), async || {
         let mut hactl = tokio::process::Command::new(hactl_path());

@@ -1,4 +1,5 @@
-//! Resources that refuse whoever was replaced: through restarts, from many threads, and in spite of what a network sends.
+//! The fenced resources refuse a replaced holder: across restarts, from many threads, and with
+//! malformed requests.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::io::{Read, Write};
@@ -9,7 +10,7 @@ use std::process::Command;
 use ha::Token;
 use ha_examples::fencing::{Journal, Receiver, Refusal, Table, send};
 
-/// A folder that is removed with what is in it.
+/// A folder that is removed with its contents when this is dropped.
 struct Folder(PathBuf);
 
 impl Folder {
@@ -81,9 +82,9 @@ fn a_journal_goes_on_with_the_token_of_its_last_line() {
     journal.append(token(9), "second").unwrap();
     assert_stale(journal.append(token(7), "late"));
     assert!(matches!(journal.append(token(9), "two\nlines"), Err(Refusal::Failed(_))));
-    assert!(matches!(Journal::open(&path), Err(Refusal::Failed(_))), "two gates would know half each");
+    assert!(matches!(Journal::open(&path), Err(Refusal::Failed(_))), "a journal must not be opened twice");
     drop(journal);
-    // A crash in the middle of a write.
+    // Simulate a crash in the middle of a write.
     std::fs::OpenOptions::new().append(true).open(&path).unwrap().write_all(b"12\tcut").unwrap();
     let restarted = Journal::open(&path).unwrap();
     assert_stale(restarted.append(token(8), "late"));
@@ -94,9 +95,9 @@ fn a_journal_goes_on_with_the_token_of_its_last_line() {
 #[test]
 fn a_journal_that_is_none_is_not_overwritten() {
     let folder = Folder::new("foreign");
-    std::fs::write(folder.file("j"), "a file of somebody else\n").unwrap();
+    std::fs::write(folder.file("j"), "a file of another program\n").unwrap();
     assert!(matches!(Journal::open(&folder.file("j")), Err(Refusal::Failed(_))));
-    assert_eq!(std::fs::read_to_string(folder.file("j")).unwrap(), "a file of somebody else\n");
+    assert_eq!(std::fs::read_to_string(folder.file("j")).unwrap(), "a file of another program\n");
 }
 
 #[test]
@@ -117,7 +118,7 @@ fn tokens_of_a_journal_never_go_back_whoever_writes() {
     assert!(tokens.is_sorted() && tokens.last() == Some(&199), "{tokens:?}");
 }
 
-/// What a receiver answers to these bytes.
+/// Returns the status line with which a receiver answers these bytes.
 fn answer(receiver: &Receiver, request: &[u8]) -> String {
     let mut stream = TcpStream::connect(receiver.address()).unwrap();
     stream.write_all(request).unwrap();

@@ -18,8 +18,9 @@ use serde_json::{Value, json};
 use site::{BOXES, COUNTING, LONG, Outside, Site, assert_complete, place_of, program, until};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
-/// An action that notes its own and its grandchild's process id, and waits for the file `go`.
-const WAITING: &str = r#"['sh', '-c', 'sleep 100 & echo $$ $! >> FOLDER/$HA_EXECUTION; until [ -e FOLDER/go ]; do sleep 0.1; done']"#;
+/// An action that records the process ids of itself and its child, and waits for the file `go`.
+const WAITING: &str = "['sh', '-c', 'sleep 100 & echo $$ $! >> FOLDER/$HA_EXECUTION; \
+                       until [ -e FOLDER/go ]; do sleep 0.1; done']";
 
 async fn begun(site: &Site, id: &str, times: usize) -> Vec<u32> {
     let line =
@@ -105,7 +106,7 @@ async fn a_twin_and_a_file_for_several_hosts_are_refused_and_a_restart_takes_ove
     let shared = ["--require", "hosts", "--database", "postgres://127.0.0.1:1/records"];
     assert_eq!(exit_code(&mut site.launch("box-2", "api", &[], &shared)).await, Some(1));
     assert_eq!(site.address("box-3", "api").await, address);
-    // The restart would not come within the test's patience if it waited for this ttl.
+    // If the restart waited for this ttl, the test would time out.
     let mut first = site.launch("box-1", "api", &["HA_TTL=5m"], &[]);
     site.address("box-1", "api").await;
     let before = site.member("box-1", "api").await.unwrap().incarnation;
@@ -139,7 +140,7 @@ async fn a_daemon_works_while_its_port_is_in_use_and_is_ready_once_it_is_free() 
     assert_eq!(site.address("box-1", "timers").await, format!("http://{address}"));
     assert_eq!(timers.terminate(LONG).unwrap().code(), Some(0));
     let all = async || ["READY=1", "WATCHDOG=1", "STOPPING=1"].into_iter().all(has_heard).then_some(());
-    until("systemd has heard all", all).await;
+    until("systemd has got all notifications", all).await;
 }
 
 #[tokio::test]
@@ -243,7 +244,8 @@ async fn each_way_in_which_a_command_ends_is_recorded_and_the_runner_goes_on() {
     let (site, _api, api) = with_api(&format!(
         "[actions]\nmissing.command = ['FOLDER/absent']\nbad.command = ['sh', '-c', 'echo no; exit 3']\n\
          slow = {{ command = {WAITING}, timeout = '2s' }}\ncat.command = ['cat']\nnoop = {{}}\n\
-         loud.command = ['sh', '-c', 'yes | head -c 3000000']\nsecret.command = ['sh', '-c', 'echo [$HA_TTL]']"
+         loud.command = ['sh', '-c', 'yes | head -c 3000000']\n\
+         secret.command = ['sh', '-c', 'echo [$HA_TTL]']"
     ))
     .await;
     let _runner = site.launch("box-1", "runner", &["HA_TTL=20s"], &[]);
@@ -268,13 +270,14 @@ async fn each_way_in_which_a_command_ends_is_recorded_and_the_runner_goes_on() {
     let executions = format!("{api}/executions");
     assert_eq!(site.send("POST", &executions, json!({ "id": "cat", "action": "bad" })).await.0, 200);
     assert_eq!(site.send("POST", &executions, json!({ "id": "a b", "action": "cat" })).await.0, 400);
-    assert_eq!(site.count("SELECT count(*) FROM queue").await, 0, "a known id begins nothing");
+    assert_eq!(site.count("SELECT count(*) FROM queue").await, 0, "a known id must not queue anything");
 }
 
 #[tokio::test]
 async fn the_command_of_a_killed_or_frozen_runner_dies_and_its_execution_ends_once() {
     let tables = format!(
-        "[actions]\nwait.command = {WAITING}\nwait.attempts = 20\nonce = {{ command = {WAITING}, attempts = 1 }}"
+        "[actions]\nwait.command = {WAITING}\nwait.attempts = 20\n\
+         once = {{ command = {WAITING}, attempts = 1 }}"
     );
     let (site, _api, api) = with_api(&tables).await;
     let mut killed = site.start("box-1", "runner");
@@ -320,7 +323,8 @@ async fn at_sigterm_a_runner_finishes_its_command_but_only_until_the_deadline() 
 
 #[tokio::test]
 async fn a_policy_bounds_the_commands_of_all_runners_and_no_permit_dies_with_one() {
-    let step = "echo + $HA_TOKEN$HA_EXECUTION >> FOLDER/steps; sleep 0.2; echo - $HA_TOKEN$HA_EXECUTION >> FOLDER/steps";
+    let step = "echo + $HA_TOKEN$HA_EXECUTION >> FOLDER/steps; sleep 0.2; \
+                echo - $HA_TOKEN$HA_EXECUTION >> FOLDER/steps";
     let (site, _api, api) = with_api(&format!(
         "[runner]\nparallel = 4\n[actions]\ntwo = {{ command = ['sh', '-c', '{step}'], concurrency = 2 }}\n\
          one = {{ command = {WAITING}, concurrency = 1, per = '/host', when_full = 'cancel' }}"
@@ -406,7 +410,8 @@ async fn each_webhook_is_evaluated_once_while_an_engine_is_killed() {
 async fn outside_jobs_and_their_hooks_outlive_a_tracker_and_a_notifier() {
     let (outside, url) = Outside::start().await;
     let (site, _api, api) = with_api(&format!(
-        "[actions.job]\noutside = true\n[tracker]\nallow = ['{url}/jobs/']\nevery = '300ms'\n[notifier.hooks]\nchat = '{url}/hook'"
+        "[actions.job]\noutside = true\n[tracker]\nallow = ['{url}/jobs/']\nevery = '300ms'\n\
+         [notifier.hooks]\nchat = '{url}/hook'"
     ))
     .await;
     let _runner = site.start("box-1", "runner");
@@ -441,7 +446,7 @@ async fn the_backup_scheduler_offers_again_what_the_store_has_lost() {
     site.reaches("SELECT count(*) FROM runs", 1).await;
     notifiers[place_of(site.rows("SELECT node FROM runs").await[0].text(0))].kill();
     site.request(&api, json!({ "id": "a", "action": "noop" })).await;
-    // The row counts as offered, and the work-set does not have it.
+    // Mark the row as offered, although the work-set does not have it.
     site.database
         .write(Change::default().then(sql!("UPDATE queue SET offered = $1", now() + 2_000)))
         .await
@@ -496,7 +501,7 @@ async fn a_client_that_is_ahead_of_the_database_is_told_of_a_gap_and_gets_the_ne
     push().await;
     assert_eq!(event(1).await.id, 2);
 
-    // The database goes back while the client is connected.
+    // Roll the database back while the client is connected.
     site.database.write(Change::default().then(sql!("DELETE FROM events WHERE seq = 2"))).await.unwrap();
     assert_eq!(event(2).await.data, r#"{"after":2,"through":1}"#);
 }
@@ -506,7 +511,8 @@ async fn collectors_delete_only_what_is_old_and_finished_once_per_interval() {
     let site = Site::local("[collector]\nevery = '500ms'\nkeep = '1h'").await;
     let fill = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2500)
                 INSERT INTO executions (id, action, input, notify, ended, node, token, at)
-                SELECT i, 'a', 'null', '', CASE i WHEN 1 THEN 0 WHEN 2 THEN $1 ELSE 5 END, 'old', 1, 5 FROM n";
+                SELECT i, 'a', 'null', '', CASE i WHEN 1 THEN 0 WHEN 2 THEN $1 ELSE 5 END, \
+                'old', 1, 5 FROM n";
     site.database.write(Change::default().then(sql!(fill, now()))).await.unwrap();
     let mut collectors = site.three("collector").await;
     site.reaches("SELECT count(*) <= 2 FROM executions", 1).await;
@@ -525,7 +531,8 @@ fn sensors(strategy: &str, names: &str) -> String {
     format!("[sensors]\nstrategy = {strategy}\n{}", tables.collect::<String>())
 }
 
-/// Waits until the owners are as wanted: the number of the box of each sensor, in the order of their names.
+/// Waits until `wanted` accepts the owners. They are a string with the number of each sensor's box,
+/// in the order of the sensors' names.
 async fn owners(site: &Site, wanted: impl Fn(&str) -> bool) -> String {
     until("the owners", async || {
         let cursors = site.rows("SELECT node FROM cursors ORDER BY name").await;
@@ -665,7 +672,7 @@ async fn benchmark() {
                 INSERT INTO executions (id, action, input, notify, state, ended, node, token, at)
                 SELECT hex(randomblob(12)), 'old', 'null', '', 'succeeded', 5, 'old', 1, 5 FROM n";
     for (action, count, old) in [("noop", 6_400, 1_u64), ("noop", 6_400, 100_000), ("true", 640, 1)] {
-        // On the disk: the folders of other tests are in memory.
+        // Use the disk, because the folders of other tests are in memory.
         let disk = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("benchmark-{}", now()));
         std::fs::create_dir_all(&disk).unwrap();
         let (url, place) =
@@ -722,7 +729,7 @@ async fn a_stream_ends_when_its_node_cannot_read() {
     let records = rusqlite::Connection::open(&site.place).unwrap();
     records.execute_batch("ALTER TABLE events RENAME COLUMN seq TO broken").unwrap();
     let ended = tokio::time::timeout(LONG, client.read_to_end(&mut Vec::new())).await;
-    assert!(ended.is_ok(), "the client is kept, and gets nothing");
+    assert!(ended.is_ok(), "the stream stays open without events");
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! The platform as a newcomer starts it, and runs with a planted defect, which have to fail.
+//! The chaos rig as a newcomer starts it, and runs with a planted defect, which must fail.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::fs;
@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-/// How long any run may take: four times what the longest takes on an idle machine.
+/// The time limit of a run: four times the longest run on an idle machine.
 const BOUND: Duration = Duration::from_secs(100);
 
 /// Runs the platform with these arguments, at most for [`BOUND`].
@@ -26,7 +26,7 @@ fn stdout(output: &Output) -> String {
     String::from_utf8(output.stdout.clone()).unwrap()
 }
 
-/// The verdict of a run with `--json`: the last line.
+/// Returns the verdict of a run with `--json`, which is its last line.
 fn verdict(output: &Output) -> Value {
     serde_json::from_str(stdout(output).lines().last().unwrap()).unwrap()
 }
@@ -46,7 +46,7 @@ fn assert_fails(verdict: &Value, check: &str) {
     assert!(failed.iter().any(|(name, _)| name.contains(check)), "{check:?} in {failed:?}");
 }
 
-/// A folder that is removed with what is in it.
+/// A folder that is removed with its contents when this is dropped.
 struct Folder(PathBuf);
 
 impl Folder {
@@ -60,7 +60,7 @@ impl Folder {
         self.0.to_str().unwrap()
     }
 
-    /// A copy whose file `name` was changed.
+    /// Returns a copy of the folder in which the file `name` is changed.
     fn corrupted(&self, name: &str, change: impl FnOnce(Vec<String>) -> Vec<String>) -> Self {
         let copy = Self(self.0.with_extension(name));
         copy_files(&self.0, &copy.0);
@@ -102,8 +102,9 @@ fn the_platform_survives_its_losses_and_its_output_proves_it() {
         let take_overs = verdict["take_overs"].as_array().unwrap();
         let of_timers = |seen: &&Value| seen["thing"] == "timers" && seen["cause"] == cause;
         let seen = take_overs.iter().find(of_timers).unwrap();
-        // A ttl of 2 s and a second; half a ttl if the store need not wait for an expiry: it sees the death of a process. That a busy machine
-        // adds to both is told in the output, and that the bounds are met is a check of its own.
+        // The bound is the ttl of 2 s plus 1 s. It is half a ttl for a planned change, and for a
+        // kill, which this store detects at once. The reported bound adds the allowance for a busy
+        // machine.
         let bound = if planned || cause == "killed" { 1_000.0 } else { 3_000.0 };
         let (after, bounded) = (seen["after_ms"].as_f64().unwrap(), seen["bound_ms"].as_f64().unwrap());
         assert!(bounded >= bound && after <= bounded, "{cause}: {after} ms, the bound is {bounded} ms");
@@ -116,7 +117,7 @@ fn the_platform_survives_its_losses_and_its_output_proves_it() {
     corrupted_output_is_found(&folder);
 }
 
-/// The verdict on a folder that has to fail.
+/// Returns the verdict on a folder that must fail the verification.
 fn verify(folder: &Folder) -> Value {
     let output = platform(&["--json", "--verify", folder.text()]);
     assert_eq!(output.status.code(), Some(1));
@@ -130,7 +131,8 @@ fn corrupted_output_is_found(good: &Folder) {
     let missing = good.corrupted("ticks.jsonl", |lines| [&lines[..7], &lines[8..]].concat());
     assert_fails(&verify(&missing), "each tick");
     let overlap = good.corrupted("polls.jsonl", |mut lines| {
-        // The last poll of the first node that lost a sensor goes on, so it seems, during the first one of its successor.
+        // Extend the last poll before a sensor's first move, so that it overlaps the successor's
+        // first poll.
         let polls: Vec<Value> = lines.iter().map(|line| serde_json::from_str(line).unwrap()).collect();
         let follows = |(at, poll): (usize, &Value)| {
             let before = polls[..at].iter().rposition(|before| before["sensor"] == poll["sensor"])?;
@@ -144,7 +146,7 @@ fn corrupted_output_is_found(good: &Folder) {
     });
     assert_fails(&verify(&overlap), "polled by two nodes");
     let late = good.corrupted("events.jsonl", |lines| {
-        // All news of grants is late by more than a second, a ttl and whatever a machine adds.
+        // Delay every grant by 30 s, which is beyond any bound.
         let delay = |line: String| {
             let mut event: Value = serde_json::from_str(&line).unwrap();
             if event["event"] == "granted" {
@@ -168,7 +170,7 @@ fn corrupted_output_is_found(good: &Folder) {
         ("/collections", "once in an interval"),
     ] {
         let doubled = good.corrupted("work.json", |lines| {
-            // The first entry, so it seems, stands in the place of all others.
+            // Replace every entry with the first one.
             let mut work: Value = serde_json::from_str(&lines[0]).unwrap();
             let entries = work.pointer_mut(list).unwrap().as_array_mut().unwrap();
             *entries = vec![entries[0].clone(); entries.len()];
@@ -189,7 +191,7 @@ fn beside_another_program_nodes_and_trackers_speak_the_released_protocol() {
     let unhashed = good.corrupted("results.jsonl", |lines| lines[1..].to_vec());
     assert_fails(&verify(&unhashed), "each file is hashed once, and right");
     let other = good.corrupted("executions.jsonl", |mut lines| {
-        // Another tracker, so it seems, executes what is done.
+        // Forge a second execution of a file that is already done.
         let is_done = |line: &&String| line.contains("accepted");
         let mut step: Value = serde_json::from_str(lines.iter().find(is_done).unwrap()).unwrap();
         (step["token"], step["attempt"]) = (Value::from(u64::MAX), Value::from(9));
@@ -274,7 +276,7 @@ fn a_process_without_an_operator_ends() {
     }
 }
 
-/// A stopped process hears no end of its input: the kernel has to end it.
+/// A stopped process cannot notice that its input has closed, so the kernel must kill it.
 #[test]
 fn no_node_outlives_a_platform_that_is_killed() {
     let folder = Folder::new("killed");
@@ -284,7 +286,7 @@ fn no_node_outlives_a_platform_that_is_killed() {
     let mut platform =
         command.args(["--json", "--url", &url, "--output", &output]).stdout(Stdio::piped()).spawn().unwrap();
     let lines = BufReader::new(platform.stdout.take().unwrap()).lines().map(Result::unwrap);
-    // One node is stopped then, and the others run.
+    // At that event one node is frozen, and the others are running.
     let is_frozen = |line: &String| line.contains(r#""fault":"frozen""#);
     assert!(lines.take(10_000).any(|line| is_frozen(&line)));
     let nodes = children_of(platform.id());
@@ -299,10 +301,10 @@ fn no_node_outlives_a_platform_that_is_killed() {
         }
         std::thread::sleep(Duration::from_millis(10));
     }
-    panic!("of {nodes:?} some live on");
+    panic!("some of {nodes:?} are still alive");
 }
 
-/// The state and the parent of a process, as long as it is there.
+/// Returns the state and the parent of a process, if it exists.
 fn state_and_parent(process: u32) -> Option<(char, u32)> {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
     let mut words = stat.rsplit_once(')')?.1.split_whitespace();

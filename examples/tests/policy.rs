@@ -1,11 +1,12 @@
-//! The policy service, whose schedulers are killed, and runs with a planted defect, which have to fail.
+//! The program `policy` while its schedulers are killed, and with a planted defect, which must
+//! fail.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::process::{Command, Output};
 use std::sync::mpsc;
 use std::time::Duration;
 
-/// How long any run may take: many times what one takes on an idle machine.
+/// The time limit of a run: many times its duration on an idle machine.
 const BOUND: Duration = Duration::from_secs(100);
 
 fn policy(arguments: &[&str]) -> Output {

@@ -1,4 +1,5 @@
-//! The platform on real Redis servers, whose primaries are killed while it runs, so that sentinels let replicas take over.
+//! The platform on real Redis servers. Their primaries are killed while it runs, and a sentinel
+//! promotes replicas.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod on_servers;
@@ -10,10 +11,12 @@ use std::time::Duration;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::{Folder, Process, need, run_trials, testbed, trial};
 
-/// Sooner a sentinel takes the new primary for dead as well, while it connects to it.
+/// With a shorter time, a sentinel also declares the new primary dead while it is still connecting
+/// to it.
 const DOWN_AFTER: Duration = Duration::from_secs(2);
 
-/// Sessions outlive a failover, of some four seconds. After one the store grants nothing and ends no session for the longest ttl.
+/// Sessions must outlive a failover of about four seconds. After a failover the store grants
+/// nothing and ends no session for the longest ttl.
 const PACE: on_servers::Pace = on_servers::Pace { ttl: 10, together: 22, patience: 20 };
 
 fn main() -> ExitCode {
@@ -27,17 +30,18 @@ fn main() -> ExitCode {
 }
 
 fn failovers() {
-    // One sentinel agrees with itself. Three disagree now and then about who of them acts, and begin again after six seconds: that ends sessions, which is not what is shown here.
+    // Use one sentinel. Three sometimes fail to agree on which of them acts, and retry after six
+    // seconds. That delay ends sessions, which is not the subject of this test.
     let redis = need(Redis::builder().replicas(2).sentinels(1).down_after(DOWN_AFTER).start());
     let sentinels = redis.sentinel_addresses().join(",");
-    // Nobody has used these servers before.
+    // These servers are new, so they can grant at once.
     let url = format!("redis+sentinel://{sentinels}/{}?first_use=grant", Redis::MASTER);
     on_servers::passes_its_verification(
         &url,
         PACE,
         |server| {
             redis.server(server).kill();
-            // If it was the primary, it stays away until another one is.
+            // If it was the primary, it stays down until a replica is promoted.
             assert_ne!(redis.primary(), server);
         },
         |server| redis.server(server).start(),
@@ -64,13 +68,13 @@ async fn upgrade() {
     let builder = || ha::builder().namespace(key.split(['{', '}']).nth(1).unwrap()).node("new");
     let error = builder().connect_timeout(Duration::from_secs(2)).connect(&url).await.unwrap_err();
     assert!(error.to_string().contains("processes of an earlier release"), "{error}");
-    // It tries all the while, and the old processes do not notice.
+    // The new process keeps retrying, without disturbing the old processes.
     let node = builder().connect_timeout(LONG).connect(&url).await.unwrap();
     node.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap().release().await.unwrap();
     until("the end of the old platform", || !old.is_running());
     assert!(said("old").contains(r#""verdict":"passed""#), "{}", old.log_tail());
 
-    // Its console is the first in its namespace, so the old nodes meet the new format.
+    // The new rig's observer is the first in its namespace, so the old nodes find the new format.
     let _mixed = start("mixed", env!("CARGO_BIN_EXE_platform"), &["--beside", &released]);
     until("the refusal of an old node", || said("mixed").contains("upgrade this process"));
 }

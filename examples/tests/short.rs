@@ -1,9 +1,10 @@
-//! The short examples do what they say.
+//! The short programs print what their docs promise. `fencing`, `policy` and `work_sets` test the
+//! others.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::process::Command;
 
-/// The lines of a program that ends well.
+/// Runs a program that must succeed, and returns its lines.
 fn lines(program: &str) -> Vec<String> {
     let output = Command::new(program).output().unwrap();
     assert!(output.status.success(), "{output:?}");
@@ -99,7 +100,7 @@ fn the_platform_knows_each_released_option_and_exit_code() {
         let output = Command::new(env!("CARGO_BIN_EXE_platform")).args(arguments).output().unwrap();
         (output.status.code(), String::from_utf8_lossy(&output.stderr).into_owned())
     };
-    // What stands in front of `--help` is read, and nothing runs.
+    // The program parses the options before `--help`, and runs nothing.
     let first = ["--json", "--url", "local:///ha.db", "--ttl", "2", "--patience", "0.5", "--data", "data"];
     let more = ["--output", "output", "--verify", "output"];
     for sabotage in ["open-gate", "skip-missed", "ignore-loss"] {

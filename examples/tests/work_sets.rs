@@ -1,4 +1,5 @@
-//! The services that share work: what they say is what happened, and nothing was lost.
+//! The short programs that use work-sets. Their output must show that no work was lost or
+//! duplicated.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::collections::BTreeSet;
@@ -6,10 +7,10 @@ use std::process::Command;
 use std::sync::mpsc;
 use std::time::Duration;
 
-/// How long any run may take: many times what one takes on an idle machine.
+/// The time limit of a run: many times its duration on an idle machine.
 const BOUND: Duration = Duration::from_secs(100);
 
-/// What a program says that ends well.
+/// The output of a program that succeeded.
 struct Said(Vec<String>);
 
 impl Said {
@@ -21,7 +22,7 @@ impl Said {
         Self(String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect())
     }
 
-    /// The place of the first line that contains the text.
+    /// Returns the index of the first line that contains `text`.
     fn at(&self, text: &str) -> usize {
         self.0
             .iter()

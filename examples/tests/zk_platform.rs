@@ -14,7 +14,8 @@ fn main() -> ExitCode {
     run_trials(1, trials(&[], &[tests]))
 }
 
-/// A grant is valid for half of the ttl here, and the loss of the leader takes a second of that on a busy machine.
+/// A grant is valid for half of the ttl here. On a busy machine, the loss of ZooKeeper's leader
+/// takes one second of that.
 const PACE: on_servers::Pace = on_servers::Pace { ttl: 4, together: 4, patience: 8 };
 
 /// On a busy machine, processes of 7cf2303 lose a session of 4 s while the servers elect a leader.

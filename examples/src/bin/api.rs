@@ -1,7 +1,8 @@
-//! API nodes that join a group with their address and readiness, and a router that sends each request to a member that can serve it.
+//! Group membership: API nodes join with their address and readiness, and a router sends each
+//! request to a member that can serve it.
 //!
-//! One of the nodes dies without a word: the router's view drops it after its ttl, and requests go to the others. The same for one that is drained by an
-//! operator, and one that says that it is not ready.
+//! One node crashes. The router's view drops it after its ttl, and requests go to the other nodes.
+//! The router also avoids a node that an operator drains, and a node that reports not ready.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::sync::Arc;
@@ -12,19 +13,19 @@ use ha::runtime::IoThread;
 use ha::{Coordinator, Error};
 
 const TTL: Duration = Duration::from_secs(1);
-/// Everything that this program waits for comes within a ttl and a moment.
+/// Bounds each wait. Every event here comes within little more than a ttl.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// An API node: what a process of its own would have.
+/// The state of one API node, which would be a process in a real deployment.
 struct Api {
     membership: Membership,
-    /// The thread of its session. Without it the node is as dead as after a crash.
+    /// The thread that renews the node's session. Stopping it simulates a crash.
     life: IoThread,
 }
 
 #[tokio::main]
 async fn main() -> Result<(), Error> {
-    // On a store of several machines these are processes, and the URL is all that differs.
+    // With a store on the network, these nodes would be processes. Only the URL would differ.
     let node = connect("router").await?;
     let router = node.group("api")?;
     tokio::spawn(tell_changes(router.clone()));
@@ -72,7 +73,7 @@ async fn start(number: u16) -> Result<Api, Error> {
     let address = format!("10.0.0.{number}:8080");
     let profile = Profile::new().address(address).role("rest").label("version", "1.4").ready(false);
     let membership = node.group("api")?.join(profile.state("starting")).await?;
-    // The coordinator lives as long as the node: the membership does not keep it.
+    // Keep the coordinator alive, because the membership alone does not.
     tokio::spawn(async move {
         std::future::pending::<()>().await;
         drop(node);
@@ -80,7 +81,7 @@ async fn start(number: u16) -> Result<Api, Error> {
     Ok(Api { membership, life })
 }
 
-/// What the router sees, as it sees it.
+/// Prints each change of the router's view.
 async fn tell_changes(router: Group) {
     let mut changes = router.changes();
     while let Some(change) = changes.next().await {
@@ -90,14 +91,14 @@ async fn tell_changes(router: Group) {
             }
             Change::Left(member) => println!("{} left", member.node),
             Change::Updated(member) => println!("{} can serve: {}", member.node, member.is_available()),
-            Change::Restarted { member, .. } => println!("{} came again", member.node),
-            Change::Resynced(view) => println!("{} are here", view.len()),
+            Change::Restarted { member, .. } => println!("{} restarted", member.node),
+            Change::Resynced(view) => println!("the group has {} members", view.len()),
             _ => {}
         }
     }
 }
 
-/// Sends requests in turn to whoever can serve, once these are the ones that can.
+/// Waits until exactly `nodes` can serve, then sends requests to them in turn.
 async fn route(router: &Group, nodes: &[&str]) -> Result<(), Error> {
     let can_serve =
         |view: &View| view.available().map(|member| member.node.as_str()).eq(nodes.iter().copied());
@@ -112,6 +113,8 @@ async fn route(router: &Group, nodes: &[&str]) -> Result<(), Error> {
 async fn expect(router: &Group, what: &str, wanted: impl FnMut(&View) -> bool) -> Result<View, Error> {
     let waiting = tokio::time::timeout(PATIENCE, router.wait_until(wanted));
     waiting.await.unwrap_or_else(|_| {
-        Err(Error::new(ha::ErrorKind::Timeout, "see").on(what).because("the view did not become like that"))
+        Err(Error::new(ha::ErrorKind::Timeout, "wait for the view")
+            .on(what)
+            .because("it did not reach that state"))
     })
 }

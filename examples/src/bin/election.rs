@@ -1,4 +1,5 @@
-//! Leader election at its shortest: two nodes, one works, and when it shuts down the other goes on.
+//! Leader election at its shortest: of two nodes one works, and the other takes over when it shuts
+//! down.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::time::Duration;
@@ -10,7 +11,7 @@ const A_WHILE: Duration = Duration::from_secs(1);
 
 #[tokio::main]
 async fn main() -> Result<(), Error> {
-    // On a store of several machines these are two processes, and the URL is all that differs.
+    // With a store on the network, these would be two processes. Only the URL would differ.
     let (first, second) = (connect("box-1").await?, connect("box-2").await?);
     let first_works = tokio::spawn(work_when_elected(first.clone()));
     let mut leaders = second.election("timers")?.observe();
@@ -24,7 +25,7 @@ async fn main() -> Result<(), Error> {
     for (node, works) in [(first, first_works), (second, second_works)] {
         tokio::time::sleep(A_WHILE).await;
         println!("{} shuts down", node.node());
-        // Ends the work, then resigns: the other node need not wait for a ttl.
+        // Shutdown ends the work and then resigns, so the other node need not wait for a ttl.
         node.shutdown(A_WHILE).await?;
         works.await.map_err(|panic| Error::new(ErrorKind::Closed, "work").with_source(panic))??;
     }
@@ -42,7 +43,8 @@ async fn work_when_elected(node: Coordinator) -> Result<(), Error> {
         async move {
             println!("{name} leads, token {}", grant.token());
             loop {
-                // Whoever takes the result should check the token: a node that freezes here does not know what it has missed.
+                // The receiver of this work should check the token. A node that freezes here can be
+                // replaced without noticing.
                 println!("{name} works, token {}", grant.token());
                 tokio::time::sleep(Duration::from_millis(300)).await;
             }

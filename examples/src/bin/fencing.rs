@@ -1,4 +1,5 @@
-//! A leader that was replaced writes late, and three resources refuse it: a table, a file, a service. Also after they were restarted.
+//! Fencing: a replaced leader writes late, and a table, a file and an HTTP service refuse it. They
+//! remember the newer token across restarts.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::error::Error;
@@ -20,7 +21,7 @@ async fn show(folder: &Path) -> Result<(), Box<dyn Error>> {
     let box_1 = ha::builder().namespace("example").node("box-1").connect("memory:").await?;
     let box_2 = ha::builder().namespace("example").node("box-2").connect("memory:").await?;
     let first = box_1.election("timers")?.campaign().await?;
-    // What a process that is stopped here believes for as long as it is stopped.
+    // A process that freezes here would still use this token when it resumes.
     let late = first.token();
     write_all(folder, "box-1", late)?;
     first.resign().await?;
@@ -31,7 +32,7 @@ async fn show(folder: &Path) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Writes to each resource, which is opened anew each time, as after a restart.
+/// Writes to each resource. Every call opens the resources again, as after a restart.
 fn write_all(folder: &Path, who: &str, token: Token) -> Result<(), Refusal> {
     let tell = |resource: &str, written: Result<(), Refusal>| match written {
         Ok(()) => println!("{resource}: {who} wrote with token {token}"),

@@ -1,4 +1,5 @@
-//! Two garbage collectors; the active one dies, the other goes on, and an object that is kept longer at the last moment survives.
+//! Active-passive work: the active garbage collector dies, and its standby takes over. An object
+//! that has not expired survives.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::sync::Arc;
@@ -10,16 +11,16 @@ use ha_examples::garbage::{self, GARBAGE, OBJECTS, Object, Report};
 
 const TTL: Duration = Duration::from_secs(1);
 const INTERVAL: Duration = Duration::from_millis(50);
-/// Whatever is waited for here comes within a ttl and a moment.
+/// Bounds each wait. Every event here comes within little more than a ttl.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 #[tokio::main]
 async fn main() -> Result<(), Error> {
-    // On a store of several machines these are processes, and the URL is all that differs.
+    // With a store on the network, these nodes would be processes. Only the URL would differ.
     let user = ha::builder().namespace("garbage").node("user").ttl(TTL).connect("memory:garbage").await?;
     let active = start("box-1").await?;
     put(&user, &["a", "b", "c"], 0).await?;
-    // A time to show to people and to other programs: what is owned by whom is never decided by it.
+    // The wall clock only dates the objects. It never decides ownership.
     let now = u64::try_from(active.runtime().wall_clock().as_millis()).unwrap_or(u64::MAX / 2);
     put(&user, &["kept"], now + 3_600_000).await?;
     collected(&user, 3).await?;
@@ -39,7 +40,7 @@ async fn main() -> Result<(), Error> {
     user.shutdown(TTL).await
 }
 
-/// Starts a collector, which lives as long as its thread.
+/// Starts a collector. Stopping the returned thread simulates its crash.
 async fn start(name: &str) -> Result<IoThread, Error> {
     let life = IoThread::start()?;
     let runtime = Arc::new(life.runtime());
@@ -53,14 +54,14 @@ async fn put(user: &Coordinator, names: &[&str], kept_until_ms: u64) -> Result<(
     for name in names {
         let written = objects.create(name, &Object::kept_until(kept_until_ms)).await?;
         if written.done().is_none() {
-            println!("{name} was there already");
+            println!("{name} exists already");
         }
     }
-    println!("{names:?} are there");
+    println!("{names:?} are stored");
     Ok(())
 }
 
-/// Waits until so many objects were collected by all collectors together.
+/// Waits until all collectors together have collected `count` objects.
 async fn collected(user: &Coordinator, count: u64) -> Result<(), Error> {
     let reports = user.store().documents::<Report>(GARBAGE)?;
     let waiting = async {
@@ -78,7 +79,6 @@ async fn collected(user: &Coordinator, count: u64) -> Result<(), Error> {
             tokio::time::sleep(INTERVAL).await;
         }
     };
-    let late =
-        || Error::new(ErrorKind::Timeout, "wait for the collectors").because("they collected too little");
+    let late = || Error::new(ErrorKind::Timeout, "wait for the collectors").because("they collected too few");
     tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(|_| Err(late()))
 }

@@ -1,4 +1,4 @@
-//! A mutex at its shortest: three nodes count together, and lose no number.
+//! A mutex at its shortest: three nodes increment one counter, and lose no update.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::sync::Arc;
@@ -19,9 +19,9 @@ async fn main() -> Result<(), Error> {
     Ok(())
 }
 
-/// Adds one, five times, in a way that loses numbers when somebody else does it at the same time.
+/// Increments the counter five times. Without the mutex, concurrent increments would get lost.
 async fn count(name: &str, counter: Arc<AtomicU64>) -> Result<(), Error> {
-    // On a store of several machines these are three processes, and the URL is all that differs.
+    // With a store on the network, these would be three processes. Only the URL would differ.
     let node = ha::builder().namespace("example").node(name).connect("memory:").await?;
     let mutex = node.mutex("counter")?;
     for _ in 0..5 {

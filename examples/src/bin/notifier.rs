@@ -1,5 +1,8 @@
-//! Notifiers: one of them looks for executions that have ended and schedules a notification for each; it dies in the middle, and a backup goes on. All of them send. What cannot be
-//! delivered is tried again later; what cannot be delivered at all is put aside, until an operator has mended what was wrong.
+//! A work-set with delays, retries and dead letters: notifiers report finished executions.
+//!
+//! The leader schedules a notification for each execution. It dies half-way, and a backup takes
+//! over. All nodes send. A failed delivery is retried later. A notification that keeps failing
+//! becomes a dead letter, until an operator fixes the cause and redrives it.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::BTreeMap;
@@ -14,29 +17,31 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
 const TTL: Duration = Duration::from_secs(2);
-/// Whatever is waited for here comes within a ttl and a moment.
+/// Bounds each wait. Every event here comes within little more than a ttl.
 const PATIENCE: Duration = Duration::from_secs(20);
 const NOTIFIERS: [&str; 3] = ["box-1", "box-2", "box-3"];
-/// Who is told about which execution: one whose mail server is there, one whose is busy at first, one whose has not been set up.
+/// The recipients. The mail server of `ops` works, that of `busy` fails at first, and that of `new`
+/// is not set up yet.
 const ADDRESSES: [&str; 3] = ["ops", "busy", "new"];
 const EXECUTIONS: usize = 12;
-/// After so many notifications the first scheduler dies.
+/// The first scheduler dies after it has scheduled this many notifications.
 const MIDDLE: usize = 5;
-/// How long after its execution a notification is sent: what is looked at twice within that time is worth one message.
+/// The delay before a notification is sent. Scheduling it twice in that time yields one message.
 const LATER: Duration = Duration::from_millis(200);
-/// How often it is looked for executions that have ended.
+/// How often the leader scans for finished executions.
 const EVERY: Duration = Duration::from_secs(1);
-/// What looking at one execution takes.
+/// How long the scan takes for each execution.
 const LOOK: Duration = Duration::from_millis(5);
 
-/// What is sent. The id of the item is its dedupe key: the execution, and who is told.
+/// A message to send. The id of its item is the deduplication key: execution and recipient.
 #[derive(Debug, Serialize, Deserialize)]
 struct Notification {
     to: String,
     text: String,
 }
 
-// On a store of several machines these nodes are processes, and the URL is all that differs. Here each is a stand-in for one, which can be killed.
+// With a store on the network, these nodes would be processes. Only the URL would differ. Here each
+// node runs on a `StandIn`, which can be killed.
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Error> {
     let console = connect("console", Arc::new(TokioRuntime::current()?)).await?;
@@ -82,7 +87,7 @@ async fn connect(name: &str, runtime: Arc<dyn Runtime>) -> Result<Coordinator, E
     ha::builder().namespace("notifier").node(name).ttl(TTL).runtime(runtime).connect("memory:notifier").await
 }
 
-/// The notifications, with how often they are tried.
+/// Opens the work-set of notifications, with its retry policy.
 fn notifications(node: &Coordinator) -> Result<WorkSet<Notification>, Error> {
     let retry = Retry::default().max_failures(3).backoff(Duration::from_millis(50));
     Ok(node.work_set("notifications")?.retry(retry))
@@ -98,7 +103,7 @@ struct Notifier {
 }
 
 impl Notifier {
-    /// Always sends, and schedules while it leads.
+    /// Runs one node: it always sends, and schedules while it leads.
     async fn live(name: &'static str, process: StandIn, post: Post) -> Result<(), Error> {
         let node = connect(name, Arc::new(process.clone())).await?;
         let notifier = Self { name, process, work: notifications(&node)?, post };
@@ -107,18 +112,20 @@ impl Notifier {
         node.election("scheduler")?.run(|_term| notifier.clone().schedule()).await
     }
 
-    /// Looks for executions that have ended, again and again for as long as it leads.
+    /// Scans for finished executions periodically, for as long as this node leads.
     async fn schedule(self) {
         loop {
             match self.look().await {
                 Ok(new) => self.post.tell(News::Looked { by: self.name, new }),
-                Err(error) => println!("{} could not look: {error}", self.name),
+                Err(error) => println!("{} cannot scan the executions: {error}", self.name),
             }
             self.process.sleep_until(self.process.now() + EVERY).await;
         }
     }
 
-    /// Schedules a notification for each execution. Whoever led before may have scheduled some, which does not matter: an id is added once. How many were new.
+    /// Schedules a notification for each execution, and returns how many were new. An earlier
+    /// leader may have scheduled some already. That is harmless, because the work-set adds each id
+    /// once.
     async fn look(&self) -> Result<usize, Error> {
         let mut new = 0;
         for (execution, address) in (1..=EXECUTIONS).zip(ADDRESSES.into_iter().cycle()) {
@@ -134,7 +141,7 @@ impl Notifier {
         Ok(new)
     }
 
-    /// Sends what is due, whoever has scheduled it.
+    /// Sends the notifications that are due, regardless of which node scheduled them.
     async fn send(self) -> Result<(), Error> {
         let mut claims = self.work.stream(4);
         loop {
@@ -145,7 +152,8 @@ impl Notifier {
             };
             match settled {
                 Ok(Settled::Applied) => {}
-                // It comes again, and is dropped by whoever has it already.
+                // The claim was lost. The item is sent again, and the mail server drops the
+                // duplicate.
                 Ok(_) => println!("{} was too late", self.name),
                 Err(error) => println!("{}: {error}", self.name),
             }
@@ -153,7 +161,8 @@ impl Notifier {
     }
 }
 
-/// The mail servers of all who are told. They drop what they have under its key: a notifier can die after it has sent something and before it has said so.
+/// The mail servers of all recipients. They drop a message whose key they have seen, because a
+/// notifier can die after it sends and before it completes the claim.
 #[derive(Clone)]
 struct Post {
     letters: Arc<Mutex<Letters>>,
@@ -167,11 +176,11 @@ struct Letters {
     is_new_set_up: bool,
 }
 
-/// What the story waits for.
+/// The events that `main` waits for.
 enum News {
-    /// A notification is scheduled.
+    /// This node scheduled a notification.
     Scheduled(&'static str),
-    /// All executions were looked at, and so many notifications were new.
+    /// A node finished a scan, in which `new` notifications were new.
     Looked { by: &'static str, new: usize },
 }
 
@@ -203,11 +212,11 @@ impl Post {
     }
 
     fn tell(&self, news: News) {
-        // Whoever listens may have heard enough.
+        // `main` may have stopped listening.
         self.news.send(news).ok();
     }
 
-    /// Each notification arrived.
+    /// Checks that each notification arrived.
     fn judge(&self) -> Result<(), Error> {
         let letters = self.lock();
         let twice = letters.sent.values().filter(|times| **times > 1).count();
@@ -231,7 +240,7 @@ async fn heard(news: &mut mpsc::UnboundedReceiver<News>) -> Result<News, Error> 
 
 async fn in_time<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     let late =
-        |_| Err(Error::new(ErrorKind::Timeout, "wait for the notifiers").because("they did too little"));
+        |_| Err(Error::new(ErrorKind::Timeout, "wait for the notifiers").because("they made no progress"));
     tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(late)
 }
 

@@ -1,4 +1,4 @@
-//! A small automation platform that loses its nodes in front of your eyes and goes on: `--help` says more.
+//! The binary `platform`: runs the chaos rig. `--help` lists its options.
 
 use std::io::{IsTerminal, Write};
 use std::process::ExitCode;
@@ -9,14 +9,14 @@ fn main() -> ExitCode {
     match perform() {
         Ok(code) => code,
         Err(failure) => {
-            // Standard error may be closed; the exit code tells as well.
+            // Standard error may be closed. The exit code reports the failure too.
             drop(writeln!(std::io::stderr(), "platform: {failure}"));
             ExitCode::from(2)
         }
     }
 }
 
-/// Does what the command line says. The exit code is 1 if the verification failed.
+/// Runs the command line. The exit code is 1 if the verification failed.
 fn perform() -> Result<ExitCode, Failure> {
     let mut output = std::io::stdout();
     let colour = output.is_terminal() && std::env::var_os("NO_COLOR").is_none();
@@ -35,7 +35,7 @@ fn perform() -> Result<ExitCode, Failure> {
         }
         _ => (platform::HELP.to_owned(), true),
     };
-    // A reader who has gone away, as `head` does, is no failure.
+    // A closed pipe, as with `| head`, is not a failure.
     drop(writeln!(output, "{text}"));
     Ok(ExitCode::from(u8::from(!passed)))
 }

@@ -1,4 +1,5 @@
-//! A policy service that keeps the number of concurrent executions below a threshold while its schedulers are killed: `--help` says more.
+//! A semaphore: a policy service bounds concurrent executions while its schedulers are killed.
+//! `--help` lists the options.
 
 use std::io::Write;
 use std::process::ExitCode;
@@ -12,9 +13,10 @@ usage: policy [--requests N] [--kills N] [--unbounded]
 
   --requests N   how many requests there are (500)
   --kills N      how many schedulers are killed (6)
-  --unbounded    a planted defect: nobody asks for a permit, and the judgement finds it
+  --unbounded    a planted defect: no scheduler acquires a permit, so the check must fail
 
-The exit code is 0 if the threshold held, every request was executed and no permit was lost; 1 if not; 2 for bad usage.";
+The exit code is 0 if the threshold held, every request was executed and no permit was lost.
+It is 1 if not, and 2 for bad usage.";
 
 fn main() -> ExitCode {
     let options = match parse(std::env::args().skip(1)) {
@@ -24,7 +26,7 @@ fn main() -> ExitCode {
             return ExitCode::SUCCESS;
         }
         Err(wrong) => {
-            drop(writeln!(std::io::stderr(), "policy: {wrong}; --help says what there is"));
+            drop(writeln!(std::io::stderr(), "policy: {wrong}; see --help"));
             return ExitCode::from(2);
         }
     };
@@ -38,7 +40,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// The options; `None`: help is wanted.
+/// Parses the options. Returns `None` for `--help`.
 fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Option<Options>, String> {
     let mut options = Options::default();
     while let Some(argument) = arguments.next() {

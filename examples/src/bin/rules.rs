@@ -1,4 +1,5 @@
-//! Three nodes of a rules engine; the one that emits the ticks dies, and no tick is missed or emitted twice.
+//! An election with fenced writes: the leader of three nodes emits timer ticks and dies. No tick is
+//! missed or emitted twice.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::BTreeMap;
@@ -13,12 +14,12 @@ use ha_examples::rules::{self, Rule, TIMERS, Tick};
 
 const TTL: Duration = Duration::from_secs(1);
 const A_WHILE: Duration = Duration::from_millis(1_500);
-/// More ticks than this program lives to see.
+/// A page size above the number of ticks in one run.
 const ALL: usize = 1_000;
 
 #[tokio::main]
 async fn main() -> Result<(), Error> {
-    // On a store of several machines these are processes, and the URL is all that differs.
+    // With a store on the network, these nodes would be processes. Only the URL would differ.
     let reader = ha::builder().namespace("rules").node("reader").ttl(TTL).connect("memory:rules").await?;
     let mut lives = BTreeMap::new();
     for name in ["box-1", "box-2", "box-3"] {
@@ -38,7 +39,7 @@ async fn main() -> Result<(), Error> {
     reader.shutdown(TTL).await
 }
 
-/// Starts a node, which lives as long as its thread.
+/// Starts a node. Stopping the returned thread simulates its crash.
 async fn start(name: &str) -> Result<IoThread, Error> {
     let life = IoThread::start()?;
     let runtime = Arc::new(life.runtime());
@@ -50,7 +51,7 @@ async fn start(name: &str) -> Result<IoThread, Error> {
     Ok(life)
 }
 
-/// Who leads, and is not `other`.
+/// Waits for a leader that is not `other`, and returns its name.
 async fn leader(node: &Coordinator, other: Option<&str>) -> Result<String, Error> {
     let mut leaders = node.election(TIMERS)?.observe();
     while let Some(seen) = leaders.next().await {
@@ -64,13 +65,13 @@ async fn leader(node: &Coordinator, other: Option<&str>) -> Result<String, Error
     Err(Error::new(ErrorKind::Closed, "wait for a leader"))
 }
 
-/// All ticks, by rule and number.
+/// Lists all ticks, ordered by number and rule.
 async fn ticks(all: &Documents<Tick>) -> Result<Vec<Tick>, Error> {
     let listing = all.entries().list(Page::by_name(ALL)).await?;
     listing.entries().iter().map(|entry| Ok(all.decode(entry)?.into_value())).collect()
 }
 
-/// Each rule has the ticks 1, 2, 3, …
+/// Checks that each rule has the ticks 1, 2, 3, … without a gap or a duplicate.
 fn judge(ticks: &[Tick]) -> Result<(), Error> {
     let mut last: BTreeMap<&str, u64> = BTreeMap::new();
     for tick in ticks {

@@ -1,5 +1,8 @@
-//! Action runners: five of them, and three configurations. A runner works while it holds a configuration; when it dies another one gets that, and the actions that it was at. A handler
-//! that hangs while its process lives loses its action as well, and what it does when it wakes up is refused.
+//! Slots and deadlines: five action runners share three configurations.
+//!
+//! A runner works while it holds a configuration. When it dies, another runner gets that
+//! configuration, and its unfinished actions run again. A handler that hangs in a live process
+//! loses its action too. When that handler wakes up, the store refuses its writes.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,26 +18,27 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, watch};
 
 const TTL: Duration = Duration::from_secs(2);
-/// How long an action may take, unless its handler says that it goes on.
+/// How long an action may take, unless its handler extends the deadline.
 const DEADLINE: Duration = Duration::from_secs(1);
-/// Whatever is waited for here comes within a ttl, a deadline and a moment.
+/// Bounds each wait. Every event here comes within little more than a ttl and a deadline.
 const PATIENCE: Duration = Duration::from_secs(20);
 const RUNNERS: [&str; 5] = ["box-1", "box-2", "box-3", "box-4", "box-5"];
-/// The virtual environments, one for each runner that works.
+/// The virtual environments, one for each active runner.
 const CONFIGURATIONS: [&str; 3] = ["venv-a", "venv-b", "venv-c"];
 const ACTIONS: u32 = 30;
 
-/// What there is to run.
+/// The kinds of action.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 enum Action {
     Quick,
-    /// Takes longer than an action may, and says that it goes on.
+    /// Takes longer than the deadline, and keeps extending it.
     Long,
-    /// Hangs when it is tried for the first time.
+    /// Hangs on its first attempt.
     Hangs,
 }
 
-// On a store of several machines these nodes are processes, and the URL is all that differs. Here each is a stand-in for one, which can be killed.
+// With a store on the network, these nodes would be processes. Only the URL would differ. Here each
+// node runs on a `StandIn`, which can be killed.
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Error> {
     let console = connect("console", Arc::new(TokioRuntime::current()?)).await?;
@@ -108,7 +112,8 @@ async fn live(name: &'static str, process: StandIn, stage: Stage) -> Result<(), 
     }
 }
 
-/// Runs an action. Its effect is an entry of the store, written once: under the fence of the claim, and if it is not there yet.
+/// Runs an action. Its effect is one entry in the store. The write is fenced by the claim and
+/// creates the entry only if it is absent, so the effect happens once.
 async fn run(
     name: &'static str,
     node: Coordinator,
@@ -128,7 +133,7 @@ async fn run(
         }
         Action::Hangs if stage.is_first(claim.id()) => {
             stage.tell(News::Hangs(name));
-            // It does not see that its claim is lost: that is what is wrong with it.
+            // This handler is faulty on purpose: it does not watch for the loss of its claim.
             drop(stage.wake_up.subscribe().wait_for(|awake| *awake).await);
         }
         Action::Hangs => {}
@@ -136,7 +141,7 @@ async fn run(
     let effects = node.store().collection("effects")?;
     let effect = Txn::new().create(effects.key(claim.id())?, name);
     let is_written = node.store().commit(claim.fence(effect)).await?.is_committed();
-    // An earlier attempt may have died between its effect and this.
+    // Complete even if the entry existed: an earlier attempt may have died after writing it.
     let is_completed = claim.complete(name).await?.is_applied();
     if !is_written && !is_completed {
         stage.tell(News::Refused(name));
@@ -144,7 +149,7 @@ async fn run(
     Ok(())
 }
 
-/// What the handlers and the story have in common.
+/// The state that the handlers share with `main`.
 #[derive(Clone)]
 struct Stage {
     /// The actions that have hung.
@@ -153,13 +158,13 @@ struct Stage {
     news: mpsc::UnboundedSender<News>,
 }
 
-/// What the story waits for.
+/// The events that `main` waits for.
 enum News {
-    /// A runner has got a configuration.
+    /// A runner acquired a configuration.
     Configured { by: &'static str, ordinal: u32, token: u64 },
     /// A handler of the runner hangs.
     Hangs(&'static str),
-    /// Neither the effect nor the result of a handler was taken.
+    /// The store refused both the effect and the result of a handler.
     Refused(&'static str),
 }
 
@@ -169,18 +174,18 @@ impl Stage {
         (Self { hung: Arc::default(), wake_up: watch::Sender::new(false), news }, heard)
     }
 
-    /// Whether this action is tried for the first time.
+    /// Returns whether this is the first attempt at the action.
     fn is_first(&self, id: &str) -> bool {
         self.hung.lock().unwrap_or_else(PoisonError::into_inner).insert(id.into())
     }
 
     fn tell(&self, news: News) {
-        // Whoever listens may have heard enough.
+        // `main` may have stopped listening.
         self.news.send(news).ok();
     }
 }
 
-/// What became of an action.
+/// Describes which runner completed an action, and in which attempt.
 async fn outcome(work: &WorkSet<Action>, id: &str) -> Result<String, Error> {
     let seen = work.get(id).await?.ok_or_else(unexpected)?;
     match seen.status() {
@@ -192,15 +197,15 @@ async fn outcome(work: &WorkSet<Action>, id: &str) -> Result<String, Error> {
     }
 }
 
-/// What has happened so far.
+/// Follows the runners' events for `main`.
 struct Story {
     news: mpsc::UnboundedReceiver<News>,
-    /// Who has each configuration, with the token.
+    /// The holder of each configuration, with its token.
     holders: BTreeMap<u32, (&'static str, u64)>,
 }
 
 impl Story {
-    /// Waits for news. A configuration that is given again has a larger token.
+    /// Waits for the next event, and checks that a reassigned configuration has a larger token.
     async fn next(&mut self) -> Result<News, Error> {
         let news = in_time(async { self.news.recv().await.ok_or_else(unexpected) }).await?;
         if let News::Configured { by, ordinal, token } = news {
@@ -213,7 +218,7 @@ impl Story {
         Ok(news)
     }
 
-    /// Waits until a handler hangs; whose.
+    /// Waits until a handler hangs, and returns its runner.
     async fn hanging(&mut self) -> Result<&'static str, Error> {
         loop {
             if let News::Hangs(runner) = self.next().await? {
@@ -222,7 +227,7 @@ impl Story {
         }
     }
 
-    /// Waits until what a handler does is refused; whose.
+    /// Waits until a handler's writes are refused, and returns its runner.
     async fn refused(&mut self) -> Result<&'static str, Error> {
         loop {
             if let News::Refused(runner) = self.next().await? {
@@ -233,7 +238,8 @@ impl Story {
 }
 
 async fn in_time<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-    let late = |_| Err(Error::new(ErrorKind::Timeout, "wait for the runners").because("they did too little"));
+    let late =
+        |_| Err(Error::new(ErrorKind::Timeout, "wait for the runners").because("they made no progress"));
     tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(late)
 }
 

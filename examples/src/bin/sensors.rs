@@ -1,4 +1,5 @@
-//! The same sensors under each planner: who polls what, what happens when a node dies, and what a map made by hand loses then.
+//! Partitions: three nodes share the same sensors under each planner, and one node dies. Dynamic
+//! planners reassign its sensors, and static maps leave them unpolled.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::BTreeMap;
@@ -12,23 +13,23 @@ use ha::runtime::IoThread;
 use ha::{Coordinator, Error, ErrorKind};
 
 const TTL: Duration = Duration::from_millis(500);
-/// Everything that this program waits for comes within a ttl and a moment.
+/// Bounds each wait. Every event here comes within little more than a ttl.
 const PATIENCE: Duration = Duration::from_secs(10);
 const SENSORS: u32 = 12;
 const NODES: [&str; 3] = ["box-1", "box-2", "box-3"];
 
-/// How sensors are given to nodes.
+/// How sensors are assigned to nodes.
 #[derive(Clone, Copy, Debug)]
 enum Strategy {
-    /// Evenly; what a dead node had goes to the others.
+    /// Evenly. The sensors of a dead node go to the other nodes.
     Dynamic,
-    /// Evenly by what they cost: the first three cost three times as much as the others.
+    /// Evenly by cost. The first three sensors cost three times as much as the others.
     ByLoad,
-    /// To whoever ranks highest.
+    /// To the node that ranks highest for the sensor, by rendezvous hashing.
     Ranked,
-    /// By a function of one's own, which looks at who is here and not at who owned what: it moves more than it has to.
+    /// By a custom function. It ignores the previous owners, so it moves more sensors than needed.
     Own,
-    /// By a list in a file.
+    /// By a static map, such as a file would hold.
     Map,
     /// By ranges of their numbers.
     Ranges,
@@ -39,7 +40,7 @@ impl Strategy {
         Ok(match self {
             Self::Dynamic => sensors.planner(Sticky::new()),
             Self::ByLoad => {
-                // A service would measure; what it measures then is shared with the planner while that works.
+                // A real service would keep measuring. The planner sees each update of `loads`.
                 let loads = Loads::new();
                 (0..3).try_for_each(|sensor| loads.set(sensor, 3.0))?;
                 sensors.planner(ByLoad::new(&loads))
@@ -54,13 +55,13 @@ impl Strategy {
         })
     }
 
-    /// Whether others take over what a dead node had.
+    /// Returns whether other nodes take over the sensors of a dead node.
     fn survives(self) -> bool {
         !matches!(self, Self::Map | Self::Ranges)
     }
 }
 
-/// A planner of one's own: neighbours together, on whoever is here.
+/// A custom planner: gives each live node a block of neighbouring sensors.
 fn blocks(problem: &Problem) -> Plan {
     let (seats, sensors) = (problem.seats().len(), problem.partitions());
     let seat = |sensor: usize| u32::try_from(sensor * seats / sensors).ok().filter(|_| seats > 0);
@@ -78,7 +79,7 @@ async fn main() -> Result<(), Error> {
 
 async fn show(strategy: Strategy) -> Result<(), Error> {
     println!("-- {strategy:?}");
-    // On a store of several machines these are processes, and the URL is all that differs.
+    // With a store on the network, these nodes would be processes. Only the backend would differ.
     let store = Arc::new(MemoryBackend::new());
     let mut nodes = Vec::new();
     for name in NODES {
@@ -115,7 +116,8 @@ async fn poll(node: Coordinator, sensors: Partitions) -> Result<(), Error> {
     let served = sensors
         .run(|sensor, grant| async move {
             while !sensor.is_revoked() && grant.is_valid() {
-                // A reading is written with the token, so that whoever takes it can refuse one that is out of date.
+                // A real sensor sends the token with each reading, so that the receiver can refuse
+                // a stale one.
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         })

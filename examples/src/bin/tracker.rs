@@ -1,5 +1,8 @@
-//! Result trackers that start at the same instant with the same work before them: each execution is tracked once. Then one of them freezes at its work, another one takes over,
-//! and what the first one says when it goes on is refused.
+//! A work-set: result trackers start at the same instant on the same list, and each execution is
+//! tracked once.
+//!
+//! Then one tracker freezes in the middle of its work, and another takes over. When the frozen
+//! tracker resumes, the work-set refuses its result.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::BTreeMap;
@@ -13,21 +16,22 @@ use ha_examples::stand_in::StandIn;
 use tokio::sync::{Barrier, mpsc, watch};
 
 const TTL: Duration = Duration::from_secs(2);
-/// Whatever is waited for here comes within a ttl and a moment.
+/// Bounds each wait. Every event here comes within little more than a ttl.
 const PATIENCE: Duration = Duration::from_secs(20);
 const TRACKERS: [&str; 4] = ["box-1", "box-2", "box-3", "box-4"];
 const EXECUTIONS: u32 = 1_000;
-/// How many executions a tracker asks about at once.
+/// How many executions a tracker polls at once.
 const TOGETHER: usize = 20;
-/// What asking takes.
+/// How long one poll takes.
 const QUESTION: Duration = Duration::from_millis(10);
-/// An execution whose result is long in coming.
+/// The id of an execution whose result takes long.
 const SLOW: &str = "e-slow";
 
-/// What is tracked: the address of something that runs in another system, which has to be asked for its result.
+/// The URL of a job in another system, which a tracker polls for its result.
 type Execution = String;
 
-// On a store of several machines these nodes are processes, and the URL is all that differs. Here each is a stand-in for one, which can be stopped.
+// With a store on the network, these nodes would be processes. Only the URL would differ. Here each
+// node runs on a `StandIn`, which can be frozen.
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Error> {
     let scheduler = connect("scheduler", Arc::new(TokioRuntime::current()?)).await?;
@@ -72,7 +76,7 @@ async fn connect(name: &str, runtime: Arc<dyn Runtime>) -> Result<Coordinator, E
     ha::builder().namespace("tracker").node(name).ttl(TTL).runtime(runtime).connect("memory:tracker").await
 }
 
-/// The tracker service: claims as many executions as it asks about at once, asks, and hands the results in.
+/// The tracker service: claims a batch of executions, polls them, and completes the claims.
 async fn track(
     name: &'static str,
     process: StandIn,
@@ -83,7 +87,7 @@ async fn track(
     let work = node.work_set::<Execution>("executions")?;
     start.wait().await;
     loop {
-        // Waits for work without asking for it.
+        // This waits for work without polling the store.
         let claims = work.next(TOGETHER).await?;
         process.sleep_until(process.now() + QUESTION).await;
         let mut results = Vec::new();
@@ -94,25 +98,25 @@ async fn track(
             match settled {
                 Ok(Settled::Applied) => {}
                 Ok(Settled::AlreadyDone(result)) => system.refused(name, &format!("it is done: {result:?}")),
-                Ok(_) => system.refused(name, "the claim is not its own any more"),
+                Ok(_) => system.refused(name, "its claim was lost"),
                 Err(error) => system.refused(name, &error.to_string()),
             }
         }
     }
 }
 
-/// The other system, in which the executions run. It knows who has asked about which.
+/// The other system, in which the executions run. It records which tracker polled which execution.
 #[derive(Clone)]
 struct System {
     asked: Arc<Mutex<BTreeMap<String, Vec<&'static str>>>>,
-    /// Whether it answers about the slow one.
+    /// Whether the result of the slow execution is available.
     answer: watch::Sender<bool>,
     news: mpsc::UnboundedSender<News>,
 }
 
-/// What the story waits for.
+/// The events that `main` waits for.
 enum News {
-    /// A tracker has asked about the slow execution.
+    /// A tracker polled the slow execution.
     Asked(&'static str),
     /// The result of a tracker was refused.
     Refused(&'static str, String),
@@ -124,12 +128,12 @@ impl System {
         (Self { asked: Arc::default(), answer: watch::Sender::new(false), news }, heard)
     }
 
-    /// Answers whom it was asked by, as its result.
+    /// Returns the result of an execution, which here is the name of the tracker that asked.
     async fn ask(&self, tracker: &'static str, id: &str) -> String {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner).entry(id.into()).or_default().push(tracker);
         if id == SLOW {
             self.tell(News::Asked(tracker));
-            // The sender is in this very system.
+            // The wait cannot fail, because `self` holds the sender.
             drop(self.answer.subscribe().wait_for(|answers| *answers).await);
         }
         tracker.into()
@@ -140,11 +144,11 @@ impl System {
     }
 
     fn tell(&self, news: News) {
-        // Whoever listens may have heard enough.
+        // `main` may have stopped listening.
         self.news.send(news).ok();
     }
 
-    /// Each execution was asked about once, though all trackers began with the same list.
+    /// Checks that each execution was polled once, although all trackers began with the same list.
     fn judge(&self) -> Result<(), Error> {
         let asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
         let mut shares: BTreeMap<&str, u32> = BTreeMap::new();
@@ -161,7 +165,7 @@ impl System {
     }
 }
 
-/// Whose result the slow execution has.
+/// Returns the tracker whose result the slow execution has.
 async fn author(work: &WorkSet<Execution>) -> Result<String, Error> {
     match work.get(SLOW).await?.map(|seen| seen.status()) {
         Some(Status::Done(result)) => result.decode(),
@@ -169,7 +173,7 @@ async fn author(work: &WorkSet<Execution>) -> Result<String, Error> {
     }
 }
 
-/// Waits until somebody asks about the slow execution; who.
+/// Waits until a tracker polls the slow execution, and returns that tracker.
 async fn asked(news: &mut mpsc::UnboundedReceiver<News>) -> Result<&'static str, Error> {
     loop {
         if let News::Asked(tracker) = heard(news).await? {
@@ -178,7 +182,7 @@ async fn asked(news: &mut mpsc::UnboundedReceiver<News>) -> Result<&'static str,
     }
 }
 
-/// Waits until the result of a tracker is refused; whose, and why.
+/// Waits until a tracker's result is refused, and returns that tracker and the reason.
 async fn refused(news: &mut mpsc::UnboundedReceiver<News>) -> Result<(&'static str, String), Error> {
     loop {
         if let News::Refused(tracker, why) = heard(news).await? {
@@ -193,7 +197,7 @@ async fn heard(news: &mut mpsc::UnboundedReceiver<News>) -> Result<News, Error> 
 
 async fn in_time<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     let late =
-        |_| Err(Error::new(ErrorKind::Timeout, "wait for the trackers").because("they did too little"));
+        |_| Err(Error::new(ErrorKind::Timeout, "wait for the trackers").because("they made no progress"));
     tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(late)
 }
 

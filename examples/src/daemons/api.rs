@@ -8,16 +8,17 @@
 //! | `POST /webhooks/NAME` | records a trigger `webhook.NAME`; a known `Idempotency-Key` changes nothing |
 //! | `GET`, `PUT`, `DELETE /keys/NAME`; `POST /keys/NAME/add` | the datastore |
 //!
-//! A 2xx answer means that the record is on the disk. After a 503 it may be, so send it again.
-//! Only `add` cannot be repeated safely. With `If-None-Match: *`, a `PUT` creates and never replaces.
+//! A 2xx answer means that the record is on the disk. After a 503 the outcome is unknown, so send
+//! the request again. Only `add` is not safe to repeat. With `If-None-Match: *`, a `PUT` creates
+//! and never replaces.
 //!
 //! ```toml
 //! [api.users]   # the SHA-256 of the key that each user sends as `Authorization: Bearer KEY`
 //! deploy = "2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae"
 //! ```
 //!
-//! Without users, all requests are served. A node whose users differ from those of most other nodes
-//! is not ready, so that a key does not work at one node and fail at the next.
+//! If the table has no users, the API serves every request. A node whose users differ from those of
+//! most other nodes reports not ready. Otherwise a key could work at one node and fail at the next.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -68,7 +69,7 @@ pub async fn run(service: Service) -> Result<()> {
     service.serve(routes, None, service.until_stopped(compare_users(&service))).await
 }
 
-/// Lets `routes` answer only the users of the table `[api]`, if it has any.
+/// Restricts `routes` to the users of the table `[api]`, if it has any.
 pub(super) fn only_for_users<S: Clone + Send + Sync + 'static>(
     service: &Service,
     routes: Router<S>,
@@ -98,13 +99,14 @@ async fn authenticate(State(options): State<Arc<Options>>, request: Request, nex
     ([("www-authenticate", "Bearer")], refusal).into_response()
 }
 
-/// The scheme can have any case, and several blanks behind it (RFC 9110, 11.1 and 11.4).
+/// The scheme is case-insensitive, and several spaces may follow it (RFC 9110, 11.1 and 11.4).
 fn bearer_key(header: &[u8]) -> Option<&[u8]> {
     let (scheme, key) = header.split_at_checked("bearer ".len())?;
     scheme.eq_ignore_ascii_case(b"bearer ").then(|| key.trim_ascii_start())
 }
 
-/// Withdraws this node while more nodes have other users than have its own. A tie withdraws none.
+/// Withdraws this node while another list of users is more common than its own. A tie withdraws no
+/// node.
 async fn compare_users(service: &Service) -> Result<()> {
     let (group, own) = (service.node.group("api")?, service.settings.labels.get("users"));
     let mut changes = group.changes();
@@ -113,7 +115,7 @@ async fn compare_users(service: &Service) -> Result<()> {
         let nodes_with = |users| view.members().filter(|member| member.labels.get("users") == users).count();
         let is_odd = view.members().any(|member| nodes_with(member.labels.get("users")) > nodes_with(own));
         if !service.withdraw(is_odd) && is_odd {
-            tracing::warn!("is not ready, because most nodes have another table [api]");
+            tracing::warn!("this node is not ready, because most nodes have another table [api]");
         }
     }
     Ok(())
@@ -181,7 +183,8 @@ async fn put_rule(
     rule.check().map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))?;
     let (Writer { node, token }, body) = (member(&service), json!(rule));
     let put = "INSERT INTO rules VALUES ($1, $2, $3, $4, $5, $6)
-               ON CONFLICT (name) DO UPDATE SET kind = $2, body = $3, node = $4, token = $5, at = $6 WHERE $7 = 0";
+               ON CONFLICT (name) DO UPDATE \
+               SET kind = $2, body = $3, node = $4, token = $5, at = $6 WHERE $7 = 0";
     let put = sql!(put, &name, &rule.trigger, &body, node, token, now(), u64::from(only_creates(&headers)));
     let written = commit(&service, Change::default().then(put)).await?;
     if written == 0 { Err(present("rule", &name)) } else { Ok(ok(body)) }
@@ -252,7 +255,8 @@ async fn change_key(
     let kind = format!("key.{name}");
     let guard = service.node.mutex(&kind)?.acquire_timeout(LOCK_TIMEOUT).await?;
     let (writer, locked) = (Writer::of(service, &guard), now());
-    // The fence comes before the read. Otherwise a late write of the last holder could land after it.
+    // Raise the fence before reading. Otherwise a late write of the previous holder could land
+    // after the read.
     commit(service, writer.fenced(&kind, &[])).await?;
     let value = change(value_of(service, name).await?)?;
     let statement = match &value {
@@ -292,7 +296,8 @@ fn check(what: &str, name: &str) -> Result<(), Refusal> {
     check_name(what, name).map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))
 }
 
-/// Ids are joined by `separator`. A part that has it could pass for another record, which would be dropped.
+/// Ids are built by joining parts with `separator`. A part that contains it could produce the id of
+/// another record, which would then be dropped as a duplicate.
 fn check_part(what: &str, name: &str, separator: char) -> Result<(), Refusal> {
     if name.contains(separator) {
         return Err(Refusal(StatusCode::BAD_REQUEST, anyhow!("{what} cannot contain {separator:?}")));

@@ -3,10 +3,10 @@
 //! ```toml
 //! [collector]
 //! every = "1h"
-//! keep = "168h"    # finished records stay for so long, and so long their ids are known
+//! keep = "168h"    # how long finished records stay, and their ids count as duplicates
 //! ```
 //!
-//! It never deletes unfinished work. A run that is cut short leaves the rest to the next one.
+//! The collector never deletes unfinished work. An interrupted run leaves the rest to the next run.
 
 use anyhow::Result;
 use axum::Router;
@@ -20,13 +20,16 @@ use crate::sql;
 
 const COLLECTOR: &str = "collector";
 
-/// Each deletes a thousand rows from before `$1`, so that other writers never wait for long.
+/// Each statement deletes up to 1,000 rows older than `$1`, so that other writers never wait long.
 const DELETIONS: [&str; 5] = [
-    "DELETE FROM executions WHERE seq IN (SELECT seq FROM executions WHERE ended BETWEEN 1 AND $1 LIMIT 1000)",
-    "DELETE FROM triggers WHERE seq IN (SELECT seq FROM triggers WHERE at < $1 AND evaluated_by <> '' LIMIT 1000)",
-    "DELETE FROM notifications WHERE id IN (SELECT id FROM notifications WHERE at < $1 AND state <> 'pending' LIMIT 1000)",
+    "DELETE FROM executions WHERE seq IN \
+     (SELECT seq FROM executions WHERE ended BETWEEN 1 AND $1 LIMIT 1000)",
+    "DELETE FROM triggers WHERE seq IN \
+     (SELECT seq FROM triggers WHERE at < $1 AND evaluated_by <> '' LIMIT 1000)",
+    "DELETE FROM notifications WHERE id IN \
+     (SELECT id FROM notifications WHERE at < $1 AND state <> 'pending' LIMIT 1000)",
     "DELETE FROM refusals WHERE at IN (SELECT at FROM refusals WHERE at < $1 LIMIT 1000)",
-    // The last run of each job stays, so that its time is never run again.
+    // The last run of each job stays, so that the job never runs twice for the same due time.
     "DELETE FROM runs WHERE at IN (SELECT at FROM runs WHERE at < $1 LIMIT 1000)
      AND due < (SELECT max(due) FROM runs AS others WHERE others.job = runs.job)",
 ];
@@ -55,7 +58,7 @@ pub async fn run(service: Service) -> Result<()> {
     service.serve(Router::new(), None, work).await
 }
 
-/// Calls `work` for each run of `job` that falls to this node, until SIGTERM.
+/// Calls `work` for each run of `job` that this node is granted, until SIGTERM.
 pub(super) async fn periodically(
     service: &Service,
     job: &Job,
@@ -76,7 +79,7 @@ pub(super) async fn periodically(
         };
         let finished = async { anyhow::Ok(worked.map(|()| run.finish())?.await?) };
         if let Err(error) = finished.await {
-            tracing::warn!("a run of the {} is cut short: {error:#}", job.name());
+            tracing::warn!("a run of the {} did not finish: {error:#}", job.name());
         }
     }
     Ok(())
@@ -92,7 +95,8 @@ async fn collect(service: &Service, run: &Run, keep: Span) -> Result<()> {
             total += deleted;
         }
     }
-    // Events go from the front only, and the cursor tells clients how far.
+    // Delete only the oldest events, and store the last deleted id so that the stream can report a
+    // gap.
     let page = "SELECT seq, at FROM events ORDER BY seq LIMIT 1000";
     while let Some(last) =
         service.database.read(sql!(page)).await?.iter().take_while(|row| row.number(1) < before).last()
@@ -102,6 +106,6 @@ async fn collect(service: &Service, run: &Run, keep: Span) -> Result<()> {
             commit(service, change.then(sql!("DELETE FROM events WHERE seq <= $1", last.number(0)))).await?;
     }
     metrics::counter!("service_records_deleted_total").increment(total);
-    tracing::info!("has deleted {total} records");
+    tracing::info!("deleted {total} records");
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The HTTP client of the daemons. It speaks plain HTTP, and follows no redirect.
+//! The HTTP client of the daemons. It speaks plain HTTP, and does not follow redirects.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use hyper_util::client::legacy::{self, connect::HttpConnector};
 use hyper_util::rt::TokioExecutor;
 use serde_json::Value as Json;
 
-/// The longest answer that is read.
+/// The largest response body that the client reads.
 const ANSWER_BYTES: usize = 1 << 20;
 
-/// Sends requests over connections that it keeps. Cheap to clone.
+/// Sends requests over pooled connections. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Client {
     client: legacy::Client<HttpConnector, Body>,
@@ -20,7 +20,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client that gives each request so much time.
+    /// Makes a client with this timeout for each request.
     #[must_use]
     pub fn new(timeout: Duration) -> Self {
         let mut connector = HttpConnector::new();
@@ -28,7 +28,7 @@ impl Client {
         Self { client: legacy::Client::builder(TokioExecutor::new()).build(connector), timeout }
     }
 
-    /// Gets `url`.
+    /// Sends a `GET` request to `url`.
     ///
     /// # Errors
     /// As [`send`](Self::send).
@@ -36,10 +36,10 @@ impl Client {
         self.send(Request::get(url), None).await
     }
 
-    /// Sends a request, and reads the answer. Text that is no JSON becomes a JSON string.
+    /// Sends a request, and reads the response. A body that is not JSON becomes a JSON string.
     ///
     /// # Errors
-    /// For a bad URL, a broken connection, and an answer that is late or longer than 1 MiB.
+    /// When the URL is bad, the connection breaks, or the response is late or longer than 1 MiB.
     pub async fn send(&self, request: request::Builder, body: Option<&Json>) -> Result<(StatusCode, Json)> {
         let request = match body {
             Some(body) => request.header("content-type", "application/json").body(body.to_string().into())?,
@@ -47,13 +47,14 @@ impl Client {
         };
         let answer = self.open(request).await?;
         let (status, body) = (answer.status(), to_bytes(answer.into_body(), ANSWER_BYTES));
-        let body = tokio::time::timeout(self.timeout, body).await.context("the answer does not end")??;
+        let body =
+            tokio::time::timeout(self.timeout, body).await.context("reading the response timed out")??;
         Ok((status, json_or_text(&body)))
     }
 
     pub(super) async fn open(&self, request: Request<Body>) -> Result<Response<Body>> {
         let answer = tokio::time::timeout(self.timeout, self.client.request(request));
-        Ok(answer.await.context("no answer comes")??.map(Body::new))
+        Ok(answer.await.context("the request timed out")??.map(Body::new))
     }
 }
 
@@ -61,7 +62,7 @@ pub(super) fn json_or_text(bytes: &[u8]) -> Json {
     serde_json::from_slice(bytes).unwrap_or_else(|_| text(bytes).into())
 }
 
-/// Bytes that are no UTF-8 are written as `\xe9`, so that different ones stay different.
+/// Decodes `bytes`. Invalid UTF-8 is escaped as in `\xe9`, so that different inputs stay different.
 pub(super) fn text(bytes: &[u8]) -> String {
     bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
 }

@@ -1,5 +1,6 @@
-//! The daemons of an automation platform. Each is a function that takes a
-//! [`Service`](crate::service::Service).
+//! The nine daemons of an automation platform. Each is a function that takes a
+//! [`Service`](crate::service::Service), in a file that begins with its settings. Start from the
+//! daemon that shares its work the way your service should.
 //!
 //! ```text
 //! timers ──┐                                       ┌─▶ tracker ─┐
@@ -8,7 +9,9 @@
 //!  └──────────────────────────────────┘        stream shows events; collector deletes old records
 //! ```
 //!
-//! The database holds all that must not be lost. The store decides who works on what.
+//! The database holds everything that must not be lost. The store decides which node does which
+//! work. Three files are shared: `records` has the writes that several daemons make, `queue` hands
+//! rows to workers, and [`http`] is the HTTP client.
 
 pub mod api;
 pub mod collector;
@@ -29,13 +32,13 @@ use std::time::Duration;
 pub const ROLES: [&str; 9] =
     ["timers", "sensors", "api", "stream", "rules", "runner", "tracker", "notifier", "collector"];
 
-/// How long a daemon waits before it tries again what the database or the store could not do.
+/// How long a daemon waits before it retries a failed call to the database or the store.
 const AGAIN: Duration = Duration::from_millis(250);
 
 /// Runs the daemon of this name.
 ///
 /// # Errors
-/// Those of the daemon, and for a name that is not among the [`ROLES`].
+/// When the daemon fails, or `role` is not one of the [`ROLES`].
 pub async fn run(role: &str, service: crate::service::Service) -> anyhow::Result<()> {
     match role {
         "api" => api::run(service).await,
@@ -51,7 +54,7 @@ pub async fn run(role: &str, service: crate::service::Service) -> anyhow::Result
     }
 }
 
-/// Tries `step` until it works. Logs each error that differs from the one before.
+/// Retries `step` until it succeeds. Logs each error that differs from the previous one.
 async fn persist<T, F: Future<Output = anyhow::Result<T>>>(mut step: impl FnMut() -> F) -> T {
     let mut last = String::new();
     loop {
@@ -60,7 +63,7 @@ async fn persist<T, F: Future<Output = anyhow::Result<T>>>(mut step: impl FnMut(
             Err(error) => format!("{error:#}"),
         };
         if error != last {
-            tracing::warn!("tries again: {error}");
+            tracing::warn!("retrying after an error: {error}");
             last = error;
         }
         tokio::time::sleep(AGAIN).await;

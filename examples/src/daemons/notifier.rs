@@ -7,8 +7,9 @@
 //! reschedule = "30s"    # the interval of the backup scheduler
 //! ```
 //!
-//! An execution has one notification in the records. A notifier can die between the post and its
-//! record, so a hook can get one twice. The header `Idempotency-Key` is the same then.
+//! Each execution has one notification in the records. A notifier can die after it posts and before
+//! it records that, so a hook can get a notification twice. Both posts have the same
+//! `Idempotency-Key`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -64,7 +65,8 @@ pub async fn run(service: Service) -> Result<()> {
     tokio::try_join!(posting, Box::pin(scheduling)).map(drop)
 }
 
-/// Has old rows offered again. That changes nothing unless the store has lost their items.
+/// Makes the feeders offer old rows again. That has an effect only if the store has lost their
+/// items.
 async fn reschedule(service: &Service, run: &Run, age: Span) -> Result<()> {
     let old = sql!(
         "UPDATE queue SET offered = 0 WHERE offered BETWEEN 1 AND $1",
@@ -82,7 +84,7 @@ async fn notify(task: Task, client: Client, options: Arc<Options>) -> Result<Out
     let (state, reason) = match post(&task, &client, options.hooks.get(hook), &row.json(1)).await {
         Ok(()) => ("sent", String::new()),
         Err(error) if now().saturating_sub(row.number(2)) > options.give_up.millis() => {
-            tracing::error!(id = task.id, "gives up on the hook {hook:?}: {error:#}");
+            tracing::error!(id = task.id, "giving up on the hook {hook:?}: {error:#}");
             ("failed", format!("{error:#}"))
         }
         Err(error) => return Err(error.context(format!("cannot notify the hook {hook:?}"))),
@@ -93,10 +95,10 @@ async fn notify(task: Task, client: Client, options: Arc<Options>) -> Result<Out
 }
 
 async fn post(task: &Task, client: &Client, url: Option<&String>, body: &Json) -> Result<()> {
-    let Some(url) = url else { anyhow::bail!("the table [notifier] does not name it") };
+    let Some(url) = url else { anyhow::bail!("the table [notifier] has no such hook") };
     let request = Request::post(url).header("idempotency-key", &task.id);
     let (status, _) =
         client.send(request.header("ha-token", task.grant.token().as_u64()), Some(body)).await?;
-    ensure!(status.is_success(), "it answers {status}");
+    ensure!(status.is_success(), "the hook answered {status}");
     Ok(())
 }

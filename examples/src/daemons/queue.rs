@@ -1,10 +1,12 @@
 //! Hands the rows of the table `queue` to workers on all boxes.
 //!
-//! A producer adds the row in the transaction of its record, and needs no store for that. The
-//! elected feeder of each queue copies new rows into a work-set, from which the workers claim.
-//! A worker deletes the row in the transaction of its result. Only one deletion can succeed, so a
-//! result is recorded once, whatever the workers and the store go through. If the store forgets an
-//! item, the backup scheduler of the notifier has its row offered again.
+//! A producer inserts the row in the same transaction as its record, without using the store. Each
+//! queue has an elected feeder, which copies new rows into a work-set. Workers claim from that
+//! work-set.
+//!
+//! A worker deletes the row in the same transaction as it records the result. Only one deletion can
+//! succeed, so each result is recorded once, even if workers or the store fail. If the store loses
+//! an item, the notifier's backup scheduler makes the feeder offer its row again.
 
 use std::time::Duration;
 
@@ -19,19 +21,19 @@ use crate::service::database::{Change, Row};
 use crate::service::{Service, now};
 use crate::sql;
 
-/// How often a feeder looks at an empty queue.
+/// How often a feeder polls an empty queue.
 const LOOK: Duration = Duration::from_millis(50);
-/// How many rows it offers at once.
+/// How many rows a feeder offers at once.
 const PAGE: u64 = 500;
 
 /// One kind of work.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Queue {
-    /// Also the name of the work-set, and of the feeder's election.
+    /// The `kind` of its rows. It also names the work-set and the feeder's election.
     pub(super) kind: &'static str,
     /// How many tasks one process holds at once.
     pub(super) parallel: usize,
-    /// The longest pause before a task that was put off comes again.
+    /// The longest back-off before a postponed task is retried.
     pub(super) longest_pause: Duration,
 }
 
@@ -45,21 +47,21 @@ pub(super) struct Task {
     seq: u64,
 }
 
-/// What a handler has made of its task. An error puts the task off too.
+/// The result of a handler. An error postpones the task, as `Later` does.
 #[derive(Debug)]
 pub(super) enum Outcome {
     Done,
-    /// The task comes again after a pause, on any box.
+    /// The task is retried after a back-off, on any box.
     Later(String),
 }
 
 impl Queue {
-    /// Runs the daemon. After SIGTERM it claims nothing more, and finishes what it holds.
+    /// Runs the daemon. After SIGTERM it stops claiming, and finishes the tasks that it holds.
     pub(super) async fn serve<F>(self, service: &Service, handle: impl Fn(Task) -> F) -> Result<()>
     where
         F: Future<Output = Result<Outcome>> + Send + 'static,
     {
-        // The records say when to give up, so the work-set never does.
+        // The handlers decide from the records when to give up, so the work-set retries for ever.
         let retry = Retry::default().max_failures(u32::MAX).max_abandons(u32::MAX);
         let retry = retry.backoff(AGAIN.min(self.longest_pause)).backoff_max(self.longest_pause);
         let retention = Retention::default().time(Duration::from_secs(60)).count(10_000);
@@ -82,7 +84,8 @@ impl Queue {
             };
             let added = set.add_all(rows.iter().map(item)).await?;
             for (row, added) in rows.iter().zip(added) {
-                // A database that was restored from a backup has rows that the work-set knows as done.
+                // After the database is restored from a backup, it has rows that the work-set
+                // already counts as done.
                 if matches!(added, Added::Known(Status::Done(_) | Status::Dead(_))) {
                     set.remove([row.number(0).to_string().as_str()]).await?;
                     set.add_all([item(row)]).await?;
@@ -103,7 +106,7 @@ impl Queue {
         let (mut claims, mut running) = (set.stream(self.parallel), JoinSet::new());
         while let Some(claim) = service.stopping.run_until_cancelled(claims.next()).await {
             let claim = claim?;
-            // An item that no feeder has added matches no row.
+            // An item that did not come from a feeder gets 0, which matches no row.
             let seq = claim.id().parse().unwrap_or(0);
             let task = Task { service: service.clone(), id: claim.item().clone(), grant: claim.grant(), seq };
             running.spawn(self.settle(claim, Box::pin(handle(task))));
@@ -119,11 +122,13 @@ impl Queue {
     async fn settle(self, claim: InFlight<String>, handler: impl Future<Output = Result<Outcome>>) {
         let outcome = tokio::select! {
             biased;
-            reason = claim.lost() => return tracing::warn!(id = claim.item(), "drops its task: {reason}"),
+            reason = claim.lost() => {
+                return tracing::warn!(id = claim.item(), "claim lost, task dropped: {reason}");
+            }
             outcome = handler => outcome,
         };
         let outcome = outcome.unwrap_or_else(|error| {
-            tracing::warn!(id = claim.item(), "puts its task off: {error:#}");
+            tracing::warn!(id = claim.item(), "task postponed: {error:#}");
             Outcome::Later(format!("{error:#}"))
         });
         let settled = match outcome {
@@ -134,7 +139,7 @@ impl Queue {
             Outcome::Later(reason) => claim.into_claim().fail(reason).await,
         };
         if let Err(error) = settled {
-            tracing::debug!("the task comes again: {error}");
+            tracing::debug!("cannot settle the claim, so the task will be retried: {error}");
         }
     }
 }
@@ -144,14 +149,16 @@ impl Task {
         Writer::of(&self.service, &self.grant)
     }
 
-    /// A change that shuts earlier claims out. It applies unless a later claim has done the same.
+    /// Starts a change that fences off earlier claims. It applies unless a later claim has done the
+    /// same.
     pub(super) fn begin(&self) -> Change {
         let raise = "UPDATE queue SET token = $3 WHERE seq = $1 AND id = $2 AND token <= $3";
         Change::default().only_if(sql!(raise, self.seq, &self.id, self.grant.token().as_u64()))
     }
 
-    /// Takes the row off the queue, and commits what `result` adds. Only the first call for a row
-    /// has an effect. It waits for a database that is away, so that the result is not lost.
+    /// Deletes the row from the queue, and commits the statements that `result` adds. Only the
+    /// first call for a row has an effect. It retries while the database is unreachable, so that
+    /// the result is not lost.
     pub(super) async fn finish(&self, result: impl FnOnce(Change) -> Change) -> Result<Outcome> {
         let delete = "DELETE FROM queue WHERE seq = $1 AND id = $2 AND token <= $3";
         let change =
@@ -160,7 +167,7 @@ impl Task {
         if persist(|| database.write(change.clone())).await.is_none() {
             let row =
                 database.first(sql!("SELECT seq FROM queue WHERE seq = $1 AND id = $2", self.seq, &self.id));
-            ensure!(row.await?.is_none(), "a claim with a larger token has begun it");
+            ensure!(row.await?.is_none(), "a claim with a larger token has started the task");
         }
         Ok(Outcome::Done)
     }

@@ -1,4 +1,4 @@
-//! The changes that several daemons make. Each can be repeated without doubling a record.
+//! The database changes that several daemons make. Repeating one never duplicates a record.
 
 use anyhow::{Result, ensure};
 use ha::job::Run;
@@ -9,7 +9,7 @@ use crate::service::database::{Change, Row, Statement};
 use crate::service::{Service, now};
 use crate::sql;
 
-/// The node and the token that stand in a row.
+/// The node and the token that a row records as its writer.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Writer<'a> {
     pub(super) node: &'a str,
@@ -31,7 +31,7 @@ pub(super) struct Execution {
     pub(super) id: String,
     pub(super) action: String,
     pub(super) input: Json,
-    /// The hook that is told of the end, or empty.
+    /// The hook to notify when the execution ends, or empty.
     pub(super) notify: String,
 }
 
@@ -40,14 +40,14 @@ impl<'a> Writer<'a> {
         Self { node: service.node.node(), token: grant.token().as_u64() }
     }
 
-    /// A change that applies unless a later holder of `name` has written. It records `triggers`.
+    /// Starts a change that records `triggers`, unless a later holder of `name` has written.
     pub(super) fn fenced(self, name: &str, triggers: &[Trigger]) -> Change {
         let change = Change::fenced(name, self.node, self.token, &json!(triggers));
         triggers.iter().fold(change, |change, trigger| self.trigger(change, trigger))
     }
 
-    /// Records a trigger, its event and its entry in the queue, unless its id is known.
-    /// A trigger of a kind that has no rule counts as evaluated at once, and costs the store nothing.
+    /// Records a trigger, its event and its row in the queue, unless its id is known. If no rule
+    /// has its kind, the trigger counts as evaluated at once and never reaches the store.
     pub(super) fn trigger(self, change: Change, trigger: &Trigger) -> Change {
         let (Self { node, token }, Trigger { id, kind, payload }) = (self, trigger);
         change
@@ -108,7 +108,8 @@ impl<'a> Writer<'a> {
         let (body, at) = (json!({ "id": id, "action": action, "state": state, "result": result }), now());
         let change = change
             .then(sql!(
-                "UPDATE executions SET state = $2, result = $3, node = $4, token = $5, ended = $6 WHERE id = $1",
+                "UPDATE executions SET state = $2, result = $3, node = $4, token = $5, ended = $6 \
+                 WHERE id = $1",
                 id,
                 state,
                 result,
@@ -126,10 +127,12 @@ impl<'a> Writer<'a> {
         if notify.is_empty() {
             return change;
         }
-        // An id can come again after the collector has deleted its execution.
-        change.then(sql!("INSERT INTO queue (kind, id) VALUES ('notifications', $1) ON CONFLICT DO NOTHING", id)).then(sql!(
+        // A client can reuse an id after the collector has deleted its execution.
+        let enqueue = "INSERT INTO queue (kind, id) VALUES ('notifications', $1) ON CONFLICT DO NOTHING";
+        change.then(sql!(enqueue, id)).then(sql!(
             "INSERT INTO notifications (id, hook, body, node, token, at) VALUES ($1, $2, $3, $4, $5, $6)
-             ON CONFLICT (id) DO UPDATE SET hook = $2, body = $3, state = 'pending', node = $4, token = $5, at = $6",
+             ON CONFLICT (id) DO UPDATE \
+             SET hook = $2, body = $3, state = 'pending', node = $4, token = $5, at = $6",
             id,
             notify,
             &body,
@@ -152,7 +155,7 @@ impl<'a> Writer<'a> {
 }
 
 impl Execution {
-    /// From a row that begins with `id, action, input, notify`.
+    /// Reads a row that begins with `id, action, input, notify`.
     pub(super) fn from_row(row: &Row) -> Self {
         let text = |column| row.text(column).to_owned();
         Self { id: text(0), action: text(1), input: row.json(2), notify: text(3) }
@@ -162,7 +165,9 @@ impl Execution {
 /// Commits a [fenced](Writer::fenced) change. A refusal is an error.
 pub(super) async fn commit(service: &Service, change: Change) -> Result<u64> {
     service.database.write(change).await?.ok_or_else(|| {
-        anyhow::anyhow!("a later holder has written; if the store was replaced, raise its token base")
+        anyhow::anyhow!(
+            "write refused: a later holder has written; if the store was replaced, raise its token base"
+        )
     })
 }
 
@@ -171,7 +176,8 @@ pub(super) async fn cursor(service: &Service, name: &str) -> Result<Option<Strin
     Ok(row.map(|row| row.text(0).to_owned()))
 }
 
-/// Records that a job runs. False if its time was run before, which a store may have forgotten.
+/// Records the start of a job's run. Returns false if the job has already run for this due time,
+/// which can happen after the store has lost data.
 pub(super) async fn begin_run(service: &Service, job: &str, run: &Run) -> Result<bool> {
     let writer = Writer::of(service, run);
     let record = sql!(
@@ -185,7 +191,7 @@ pub(super) async fn begin_run(service: &Service, job: &str, run: &Run) -> Result
     Ok(commit(service, writer.fenced(job, &[]).then(record)).await? == 1)
 }
 
-/// Refuses a name or an id that a database or an HTTP header could not take.
+/// Refuses a name or an id that a database or an HTTP header cannot carry.
 pub(super) fn check_name(what: &str, name: &str) -> Result<()> {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_graphic());
     ensure!(

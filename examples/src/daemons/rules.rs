@@ -3,11 +3,12 @@
 //! A rule is stored through the [`api`](super::api):
 //!
 //! ```json
-//! { "trigger": "webhook.push", "criteria": { "/branch": "main" }, "action": "deploy", "notify": "chat" }
+//! { "trigger": "webhook.push", "criteria": { "/branch": "main" },
+//!   "action": "deploy", "notify": "chat" }
 //! ```
 //!
-//! Each key of `criteria` is a JSON pointer into the payload, which has to have that value there.
-//! The action gets the rule's `input`, or else the payload.
+//! Each key of `criteria` is a JSON pointer into the payload, and the payload must have the given
+//! value there. The action gets the rule's `input`, or else the payload.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -65,7 +66,8 @@ async fn evaluate(task: Task) -> Result<Outcome> {
                  FROM triggers JOIN rules ON rules.kind = triggers.kind WHERE triggers.id = $1";
     let mut executions = Vec::new();
     for row in task.service.database.read(sql!(query, &task.id)).await? {
-        // A rule of a later release is an error here, so the trigger waits for a node that can read it.
+        // A rule written by a later release fails to parse here, so the trigger waits for a node
+        // that can read it.
         let (rule, payload) = (serde_json::from_str::<Rule>(row.text(1))?, row.json(2));
         if rule.matches(&payload) {
             let (id, input) = (format!("{}@{}", row.text(0), task.id), rule.input.unwrap_or(payload));

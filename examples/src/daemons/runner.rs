@@ -1,4 +1,4 @@
-//! Runs executions. The file says what each action does, so a client can run nothing else.
+//! Runs executions. The settings file defines each action, so a client cannot run anything else.
 //!
 //! ```toml
 //! [runner]
@@ -7,16 +7,17 @@
 //! [actions.deploy]
 //! command = ["/usr/local/bin/deploy", "--quiet"]   # without one, the result is the input
 //! timeout = "10m"            # default 1 m
-//! attempts = 1               # how often it is begun if runners die; default 3
+//! attempts = 1               # how often it is started if runners die; default 3
 //! concurrency = 2            # at once in the whole platform; default no limit
-//! per = "/host"              # counted for each value at this place of the input
+//! per = "/host"              # counted for each value at this JSON pointer of the input
 //! when_full = "cancel"       # or delay (default)
 //! outside = true             # the result has the `url` of a job, which the tracker follows
 //! ```
 //!
-//! A command reads the input as JSON, and what it prints is the result. It finds `HA_EXECUTION` and
-//! `HA_TOKEN` in its environment. Each execution ends once in the records, as `succeeded`, `failed`,
-//! `timeout`, `canceled` or `abandoned`. Its command runs again if its runner dies before that.
+//! A command reads the input as JSON, and its output is the result. It finds `HA_EXECUTION` and
+//! `HA_TOKEN` in its environment. The records show one end for each execution: `succeeded`,
+//! `failed`, `timeout`, `canceled` or `abandoned`. If the runner dies before it records the end,
+//! the command runs again.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -135,7 +136,7 @@ impl Action {
     }
 }
 
-/// A permit of the action's policy, unless all are taken.
+/// Acquires a permit of the action's concurrency policy. Returns `None` if all permits are taken.
 async fn permit(
     task: &Task,
     execution: &Execution,
@@ -161,7 +162,7 @@ async fn attempt(task: &Task, execution: &Execution, action: &Action, command: &
                  WHERE id = $1 AND attempts < $4";
     let begin = task.begin().only_if(sql!(begin, &task.id, writer.node, writer.token, action.attempts()));
     if task.service.database.write(begin).await?.is_none() {
-        bail!("another claim has begun it");
+        bail!("another claim has started the execution");
     }
     let mut child = match Child::start(command, &[("HA_EXECUTION", &task.id)], &task.grant).await? {
         Started::Running(child) => child,

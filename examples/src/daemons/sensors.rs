@@ -10,7 +10,7 @@
 //! requires = { runner = "yes" }    # labels of the box, from [service.labels]
 //! ```
 //!
-//! | strategy | who runs a sensor | when that box dies |
+//! | strategy | which box runs a sensor | when that box dies |
 //! |---|---|---|
 //! | `even` | all boxes get equal shares, and little moves | another one takes over |
 //! | `map` | the box that the file names | no box, until it is back |
@@ -19,8 +19,8 @@
 //! | `elect` | the leader of the sensor's own election, `sensor.NAME` | another one takes over |
 //!
 //! Each line is a JSON object, and becomes a trigger `sensor.NAME`. A line whose `id` is known
-//! changes nothing. A sensor starts with the last recorded `id` in `HA_CURSOR`. One that goes on
-//! from there loses no event when it moves. All boxes need the same list of sensors.
+//! changes nothing. A sensor starts with the last recorded `id` in `HA_CURSOR`. If it resumes from
+//! there, it loses no event when it moves to another box. All boxes need the same list of sensors.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -47,7 +47,7 @@ use crate::service::Service;
 use crate::service::child::{Child, Started};
 use crate::sql;
 
-/// The name of the partitions. A sensor's partition is its place among the sorted names.
+/// The name of the partitions. A sensor's partition is its index among the sorted names.
 pub const PARTITIONS: &str = "sensor-partitions";
 /// The longest line of a sensor.
 const LINE_BYTES: u64 = 256 * 1024;
@@ -143,7 +143,7 @@ async fn share(service: &Service, options: &Options) -> Result<()> {
     let partitions = service.node.partitions(PARTITIONS, options.run.len().try_into()?)?.profile(profile);
     let latest = Arc::new(Mutex::new(None));
     let partitions = planned(partitions, options, Arc::clone(&latest));
-    // Each sensor holds this for reading, so the daemon can wait until all have ended in good order.
+    // Each running sensor holds a read lock, so the daemon can wait until all have stopped cleanly.
     let running = &tokio::sync::RwLock::new(());
     let owning = partitions.run(|partition, grant| async move {
         let _running = running.read().await;
@@ -187,7 +187,7 @@ fn planned(partitions: Partitions, options: &Options, latest: Arc<Mutex<Option<S
             boxes.get((usize::from(u16::from_be_bytes([hash[0], hash[1]])) * boxes.len()) >> 16)
         })),
         Strategy::Key(_) => partitions.replan_every(LOOK).planner(move |problem: &Problem| {
-            // Until the key was read, all stays where it is.
+            // No sensor moves until the key has been read.
             let latest = latest.lock().unwrap_or_else(PoisonError::into_inner);
             latest.as_ref().map_or_else(|| Plan::new(problem.owners().to_vec()), |map| map.plan(problem))
         }),
@@ -216,11 +216,11 @@ struct Owner<'a> {
 
 impl<'a> Owner<'a> {
     fn new(service: &'a Service, name: &'a str, grant: Grant) -> Self {
-        tracing::info!(sensor = name, token = grant.token().as_u64(), "owns the sensor");
+        tracing::info!(sensor = name, token = grant.token().as_u64(), "sensor acquired");
         Self { service, name, kind: format!("sensor.{name}"), grant }
     }
 
-    /// Keeps the sensor running until it is `given_up`.
+    /// Runs the sensor, and restarts it with back-off, until `given_up` completes.
     async fn supervise(&self, command: &[String], given_up: impl Future) {
         let (mut given_up, mut pause) = (std::pin::pin!(given_up), AGAIN);
         loop {
@@ -234,7 +234,7 @@ impl<'a> Owner<'a> {
         }
     }
 
-    /// Ends well only if the sensor is `given_up`.
+    /// Runs the sensor once. Returns `Ok` only if `given_up` completes first.
     async fn run_once(&self, command: &[String], given_up: &mut (impl Future + Unpin)) -> Result<()> {
         let cursor = tokio::select! {
             biased;
@@ -251,14 +251,14 @@ impl<'a> Owner<'a> {
             tokio::select! {
                 biased;
                 _ = given_up => {}
-                status = child.wait() => bail!("it has ended with {}", status?),
+                status = child.wait() => bail!("the sensor exited with {}", status?),
             }
             child.terminate();
             drop(timeout(TERM_WAIT, child.wait()).await);
             Ok(())
         };
-        // What the sensor has printed before its end is recorded too. But a process that has left its
-        // group can keep the pipe open for ever.
+        // Output that the sensor printed before it exited is recorded too. The wait for it is
+        // bounded, because a process that left the group can keep the pipe open for ever.
         let is_over = CancellationToken::new();
         let life = async {
             let ended = life.await;
@@ -273,14 +273,15 @@ impl<'a> Owner<'a> {
         tokio::join!(life, reading).0
     }
 
-    /// Shuts earlier owners out, and only then reads how far they have come.
+    /// Fences off earlier owners, and only then reads their cursor.
     async fn take_over(&self) -> Result<String> {
         commit(self.service, Writer::of(self.service, &self.grant).fenced(&self.kind, &[])).await?;
         Ok(records::cursor(self.service, &self.kind).await?.unwrap_or_default())
     }
 
-    /// While the database is away, the pipe fills and the sensor waits. Once the sensor `is_over`,
-    /// this reads only what is there already.
+    /// Records each line of the sensor. While the database is unreachable, the pipe fills and the
+    /// sensor blocks. Once `is_over` is cancelled, this reads only the output that is already
+    /// there.
     async fn record_all(&self, output: ChildStdout, is_over: &CancellationToken) {
         let (mut output, mut line) = (BufReader::new(output), Vec::new());
         let (mut is_whole, mut rubbish) = (true, 0_u64);
@@ -301,7 +302,7 @@ impl<'a> Owner<'a> {
                     rubbish += 1;
                     metrics::counter!("service_sensor_rubbish_total", "sensor" => self.name.to_owned())
                         .increment(1);
-                    // A sensor that prints nothing else must not fill the log.
+                    // A sensor that prints only invalid lines must not fill the log.
                     if rubbish.is_power_of_two() {
                         let start = String::from_utf8_lossy(&line[..line.len().min(80)]);
                         tracing::warn!(
@@ -312,7 +313,8 @@ impl<'a> Owner<'a> {
                 }
             }
             line.clear();
-            // The sensors of a box share a task, and a flood of rubbish must not starve their guards.
+            // The sensors of a box share one task. A flood of invalid lines must not keep the
+            // others from extending their guards' deadlines.
             tokio::task::yield_now().await;
         }
     }
@@ -327,7 +329,7 @@ impl<'a> Owner<'a> {
         };
         let trigger = Trigger { id: format!("{}:{name}", self.kind), kind: self.kind.clone(), payload };
         let mut change = writer.fenced(&self.kind, &[trigger]);
-        // An environment variable can hold no NUL, and has a limit.
+        // The cursor becomes an environment variable, which cannot hold a NUL and has a size limit.
         if let Some(id) = id.filter(|id| !id.contains('\0') && id.len() <= 4_096) {
             change = change.then(writer.cursor(&self.kind, &id));
         }
@@ -341,6 +343,6 @@ impl Drop for Owner<'_> {
             Standing::Lost(reason) => reason.to_string(),
             _ => "given up".into(),
         };
-        tracing::info!(sensor = self.name, token = self.grant.token().as_u64(), reason, "lets the sensor go");
+        tracing::info!(sensor = self.name, token = self.grant.token().as_u64(), reason, "sensor released");
     }
 }

@@ -1,10 +1,12 @@
 //! Server-sent events at `GET /events`: each trigger, and the end of each execution.
 //!
-//! All nodes read the same table, so a client that sends its `Last-Event-ID` goes on at any node.
-//! Without that header it begins with the next event. If the collector has deleted events that
-//! the client has not seen, an event `gap` says so. A client whose id is beyond the newest event,
-//! as after a restore of the database, gets a `gap` too and goes on from the newest one. The users
-//! of the API are those of the stream.
+//! All nodes read the same table, so a client that sends its `Last-Event-ID` can resume at any
+//! node. Without that header it starts with the next event. The stream accepts the same users as
+//! the API.
+//!
+//! If the collector has deleted events that the client has not seen, the client gets an event
+//! `gap`. After a restore of the database, a client's id can be beyond the newest event. That
+//! client also gets a `gap`, and continues from the newest event.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -29,11 +31,11 @@ use super::{AGAIN, records};
 use crate::service::Service;
 use crate::sql;
 
-/// How often a node looks for new events, for all its clients together.
+/// How often a node polls for new events, once for all its clients.
 const LOOK: Duration = Duration::from_millis(100);
-/// How often a node shows an idle client that it lives.
+/// How often a node sends a keep-alive to an idle client.
 const KEEP_ALIVE: Duration = Duration::from_millis(500);
-/// After so much silence a client goes to another node.
+/// A client moves to another node after this much silence.
 const SILENCE: Duration = Duration::from_secs(2);
 /// The cursor that holds the id of the last deleted event.
 pub(super) const DELETED: &str = "deleted events";
@@ -48,7 +50,7 @@ pub async fn run(service: Service) -> Result<()> {
         .with_state((service.clone(), changes));
     let look = async {
         loop {
-            // `None` sends the clients to a node that can read.
+            // `None` ends the streams, so that the clients move to a node that can read.
             let seq = newest_event(&service).await.ok();
             newest.send_if_modified(|known| std::mem::replace(known, seq) != seq);
             sleep(LOOK).await;
@@ -76,18 +78,18 @@ async fn events(
     let seen = match headers.get("last-event-id") {
         Some(id) => String::from_utf8_lossy(id.as_bytes())
             .parse()
-            .context("Last-Event-ID is no id of an event")
+            .context("Last-Event-ID is not the id of an event")
             .map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))?,
         None => latest,
     };
     let last = seen.min(latest);
     let pages = stream::unfold(Reader { service, newest, last }, async |mut reader| {
         let stopping = reader.service.stopping.clone();
-        // An error ends the stream, and the client goes on at a node that can read.
+        // An error ends the stream, and the client resumes at a node that can read.
         let page = stopping.run_until_cancelled(reader.next_page()).await?.ok()?;
         Some((stream::iter(page), reader))
     });
-    // The id alone is no event. It lets a client resume that has seen none yet.
+    // A message with only an id is not an event. It lets a client resume before it has seen one.
     let first = if seen > latest { gap(seen, latest) } else { Event::default().id(last.to_string()) };
     let events = stream::iter([first]).chain(pages.flatten());
     Ok(Sse::new(events.map(Ok::<_, Infallible>)).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)))
@@ -98,7 +100,7 @@ fn gap(after: u64, through: u64) -> Event {
     Event::default().id(through.to_string()).event("gap").data(data)
 }
 
-/// The place of one client.
+/// The position of one client in the stream.
 struct Reader {
     service: Service,
     newest: watch::Receiver<Option<u64>>,
@@ -113,7 +115,8 @@ impl Reader {
             if newest > last {
                 break;
             }
-            // The shared look can be late, so only a new read shows that the database went back.
+            // The shared poll can be stale, so only a fresh read proves that the database was
+            // rolled back.
             if newest < last {
                 let newest = newest_event(&self.service).await?;
                 if newest < last {
@@ -125,7 +128,7 @@ impl Reader {
         }
         let query = "SELECT seq, kind, body FROM events WHERE seq > $1 ORDER BY seq LIMIT 200";
         let rows = self.service.database.read(sql!(query, last)).await?;
-        // After the rows, so that no deletion can hide between the two reads.
+        // Read the cursor after the rows, so that a deletion between the two reads is noticed.
         let deleted = deleted(&self.service).await?;
         if deleted > last {
             self.last = deleted;
@@ -143,18 +146,19 @@ impl Reader {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Received {
-    /// Its id.
+    /// The id of the event.
     pub id: u64,
     /// `trigger`, `execution` or `gap`.
     pub kind: String,
-    /// Its JSON.
+    /// The event's JSON.
     pub data: String,
-    /// The node that has sent it.
+    /// The node that sent the event.
     pub node: String,
 }
 
-/// A client: calls `receive` for each event behind the id `after`, for ever. It finds the nodes in
-/// `group`, and goes on at another one when its node fails or falls silent. It sends no key.
+/// Follows the stream as a client: calls `receive` for each event after the id `after`, for ever.
+/// It finds the nodes in `group`, and moves on when its node fails or falls silent. It sends no
+/// key.
 ///
 /// # Errors
 /// When the coordinator of the group is shut down.
@@ -164,7 +168,7 @@ pub async fn follow(group: &Group, mut after: u64, mut receive: impl FnMut(Recei
         let view = group.wait_until(|view| view.available().next().is_some()).await?;
         for member in view.available() {
             if let Err(error) = listen(&client, member, &mut after, &mut receive).await {
-                tracing::info!("leaves {} behind event {after}: {error:#}", member.node);
+                tracing::info!("leaving {} after event {after}: {error:#}", member.node);
             }
         }
         sleep(AGAIN).await;
@@ -177,11 +181,11 @@ async fn listen(
     after: &mut u64,
     receive: &mut impl FnMut(Received),
 ) -> Result<()> {
-    let url = format!("http://{}/events", member.address.as_deref().context("it has no address")?);
+    let url = format!("http://{}/events", member.address.as_deref().context("the node has no address")?);
     let answer = client.open(Request::get(url).header("last-event-id", *after).body(Body::empty())?).await?;
-    ensure!(answer.status().is_success(), "it answers {}", answer.status());
+    ensure!(answer.status().is_success(), "the node answered {}", answer.status());
     let (mut chunks, mut buffer) = (answer.into_body().into_data_stream(), Vec::new());
-    while let Some(chunk) = timeout(SILENCE, chunks.next()).await.context("it is silent")? {
+    while let Some(chunk) = timeout(SILENCE, chunks.next()).await.context("the node is silent")? {
         buffer.extend_from_slice(&chunk?);
         while let Some(end) = buffer.windows(2).position(|pair| pair == b"\n\n") {
             let block = String::from_utf8(buffer.drain(..end + 2).collect())?;

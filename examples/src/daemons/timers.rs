@@ -1,4 +1,4 @@
-//! Records a trigger `timer.NAME` for each tick. Every node can do it, and the leader does.
+//! Records a trigger `timer.NAME` for each tick. Every node is a candidate, and the leader records.
 //!
 //! ```toml
 //! [timers.nightly]
@@ -9,8 +9,8 @@
 //! grace = "1m"               # a tick that is later counts as missed; default 1 m
 //! ```
 //!
-//! A timer's ticks and its cursor are committed together, behind the leader's token. The next
-//! leader raises the fence first and then reads the cursors, so no tick is lost or doubled.
+//! The leader commits a timer's ticks and its cursor together, fenced by its token. The next leader
+//! raises the fence before it reads the cursors, so no tick is lost or duplicated.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,9 +28,9 @@ use crate::service::{Service, Span, now};
 
 /// The name of the election and of its fence.
 const TIMERS: &str = "timers";
-/// The most ticks of one timer that are looked at for one transaction.
+/// The most ticks of one timer that one transaction covers.
 const BATCH: usize = 500;
-/// The leader looks at the wall clock this often, because the clock can be set.
+/// The leader reads the wall clock at least this often (in ms), because the clock can be set.
 const LONGEST_SLEEP: u64 = 1_000;
 
 #[derive(Debug, Deserialize)]
@@ -46,7 +46,7 @@ struct Written {
     grace: Option<Span>,
 }
 
-/// What becomes of ticks that no leader has recorded within their grace.
+/// The policy for ticks that no leader recorded within their grace period.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Missed {
@@ -76,13 +76,13 @@ enum Times {
 /// Runs the daemon. A timer that cannot be read is logged and left out.
 ///
 /// # Errors
-/// When `[timers]` is no table, or the store refuses this node.
+/// When `[timers]` is not a table, or the store refuses this node.
 pub async fn run(service: Service) -> Result<()> {
     let mut timers = Vec::new();
     for (name, table) in service.settings.table::<BTreeMap<String, toml::Value>>("timers")? {
         match Timer::read(&name, table) {
             Ok(timer) => timers.push(timer),
-            Err(error) => tracing::error!("leaves out the timer {name:?}: {error:#}"),
+            Err(error) => tracing::error!("ignoring the timer {name:?}: {error:#}"),
         }
     }
     let election = service.election(TIMERS)?;
@@ -100,7 +100,8 @@ async fn lead(service: &Service, timers: &[Timer], grant: &Grant) -> Result<()> 
         let cursor = if let Some(cursor) = records::cursor(service, &timer.kind).await? {
             cursor.parse()?
         } else {
-            // Stored at once, so that the next leader knows what is missed before the first tick.
+            // Store the cursor at once, so that the next leader sees missed ticks even if none was
+            // recorded yet.
             let cursor = timer.beginning(now());
             commit(service, writer.fenced(TIMERS, &[]).then(writer.cursor(&timer.kind, &cursor.to_string())))
                 .await?;
@@ -123,7 +124,7 @@ async fn lead(service: &Service, timers: &[Timer], grant: &Grant) -> Result<()> 
             *cursor = last;
             let skipped = due.len() - ticks.len();
             if skipped > 0 {
-                tracing::warn!("skips {skipped} missed ticks of {}", timer.kind);
+                tracing::warn!("skipping {skipped} missed ticks of {}", timer.kind);
                 metrics::counter!("service_ticks_skipped_total", "timer" => timer.kind.clone())
                     .increment(skipped as u64);
             }
@@ -150,7 +151,7 @@ impl Timer {
         Ok(Self { kind: format!("timer.{name}"), times, start, missed, grace })
     }
 
-    /// The cursor of a timer that is new. A date that has passed counts as missed.
+    /// Returns the cursor of a new timer. A date that has passed counts as missed.
     fn beginning(&self, now: u64) -> u64 {
         self.start.unwrap_or(if matches!(self.times, Times::At(_)) { 0 } else { now })
     }

@@ -81,7 +81,7 @@ async fn track(task: Task, client: Client, options: Arc<Options>) -> Result<Outc
 
 async fn poll(client: &Client, url: &str) -> Result<Json> {
     let (status, answer) = client.get(url).await?;
-    ensure!(status.is_success(), "it answers {status}");
+    ensure!(status.is_success(), "the job's URL answered {status}");
     Ok(answer)
 }
 

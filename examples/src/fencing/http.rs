@@ -1,4 +1,5 @@
-//! An HTTP service that takes writes with a token, in front of a journal. As small as it can be: a service would use its framework.
+//! An HTTP service that appends fenced writes to a journal. It is minimal on purpose: a real
+//! service would use a web framework.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -11,13 +12,14 @@ use ha::Token;
 
 use super::{Journal, Refusal};
 
-/// What a request may have, in bytes.
+/// The size limits of a request's head and body, in bytes.
 const HEAD_MAX: u64 = 8 * 1024;
 const BODY_MAX: u64 = 64 * 1024;
-/// How long a client may take for anything.
+/// The timeout of each connect, read and write.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Takes `POST` requests with a header `fencing-token`: 204 written, 409 stale, 400 not understood, 500 failed.
+/// Accepts `POST` requests with a header `fencing-token`. The status is 204 if the line was
+/// written, 409 for a stale token, 400 for a bad request, and 500 if the write failed.
 #[derive(Debug)]
 pub struct Receiver {
     address: SocketAddr,
@@ -29,7 +31,7 @@ impl Receiver {
     /// Serves `journal` on a free port of this machine.
     ///
     /// # Errors
-    /// `Failed` when there is no port or no thread.
+    /// `Failed` when it cannot open a port or start a thread.
     pub fn start(journal: Journal) -> Result<Self, Refusal> {
         let listener = TcpListener::bind(("127.0.0.1", 0)).map_err(Refusal::failed)?;
         let address = listener.local_addr().map_err(Refusal::failed)?;
@@ -37,7 +39,7 @@ impl Receiver {
         let stop = Arc::clone(&stopped);
         let serve = move || {
             for client in listener.incoming().take_while(|_| !stop.load(Ordering::Acquire)).flatten() {
-                // A client that breaks off has its own reasons.
+                // A broken connection affects only its own client.
                 drop(answer(&journal, client));
             }
         };
@@ -46,7 +48,7 @@ impl Receiver {
         Ok(Self { address, stopped, thread: Some(thread) })
     }
 
-    /// Where it listens.
+    /// Returns the address on which the receiver listens.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
@@ -54,10 +56,10 @@ impl Receiver {
 }
 
 impl Drop for Receiver {
-    /// Ends it, so that its journal can be opened again.
+    /// Stops the server, so that its journal can be opened again.
     fn drop(&mut self) {
         self.stopped.store(true, Ordering::Release);
-        // Wakes the thread; if that fails nobody listens any more.
+        // This connection wakes the thread. If it fails, the thread has stopped listening already.
         drop(TcpStream::connect(self.address));
         self.thread.take().into_iter().for_each(|thread| drop(thread.join()));
     }
@@ -77,7 +79,7 @@ fn answer(journal: &Journal, client: TcpStream) -> std::io::Result<()> {
     write!(&client, "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}", body.len())
 }
 
-/// The token and the body of a request.
+/// Reads the token and the body of a request.
 fn request(client: &TcpStream) -> Result<(Token, String), String> {
     let mut head = BufReader::new(client).take(HEAD_MAX);
     let (mut token, mut length) = (None, None);
@@ -89,7 +91,7 @@ fn request(client: &TcpStream) -> Result<(Token, String), String> {
         }
         let line = line.trim_end();
         if number == 0 && !line.starts_with("POST ") {
-            return Err("only POST is understood".into());
+            return Err("only POST is supported".into());
         }
         if line.is_empty() {
             break;
@@ -112,21 +114,26 @@ fn request(client: &TcpStream) -> Result<(Token, String), String> {
     let mut body = String::new();
     head.set_limit(length);
     head.read_to_string(&mut body).map_err(|error| error.to_string())?;
-    if body.len() as u64 == length { Ok((token, body)) } else { Err("the body is cut".into()) }
+    if body.len() as u64 == length { Ok((token, body)) } else { Err("the body is truncated".into()) }
 }
 
-/// Sends a line to a receiver, as a service would; returns the status of the answer.
+/// Sends a line to a receiver, and returns the status of the response.
 ///
 /// # Errors
-/// `Failed` when there is no answer: the line may or may not have been written. Send it again with the same token, or ask.
+/// `Failed` when no response arrives. The line may have been written. Send it again with the same
+/// token, or check the journal.
 pub fn send(receiver: SocketAddr, token: Token, text: &str) -> Result<u16, Refusal> {
     let mut stream = TcpStream::connect_timeout(&receiver, PATIENCE).map_err(Refusal::failed)?;
     stream.set_read_timeout(Some(PATIENCE)).map_err(Refusal::failed)?;
     let length = text.len();
-    write!(stream, "POST / HTTP/1.1\r\nhost: {receiver}\r\nfencing-token: {token}\r\ncontent-length: {length}\r\n\r\n{text}")
-        .map_err(Refusal::failed)?;
+    write!(
+        stream,
+        "POST / HTTP/1.1\r\nhost: {receiver}\r\nfencing-token: {token}\r\n\
+         content-length: {length}\r\n\r\n{text}"
+    )
+    .map_err(Refusal::failed)?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).map_err(Refusal::failed)?;
     let status = answer.split(' ').nth(1).and_then(|status| status.parse().ok());
-    status.ok_or_else(|| Refusal::failed("the answer is no HTTP"))
+    status.ok_or_else(|| Refusal::failed("the response is not HTTP"))
 }

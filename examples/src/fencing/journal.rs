@@ -9,9 +9,10 @@ use ha::{FencingGate, Token};
 
 use super::Refusal;
 
-/// Lines in a file, each with the token of its writer: `token`, a tab, the text. One process has it open at a time.
+/// A file in which each line holds its writer's token, a tab and a text. Only one process can have
+/// it open.
 ///
-/// The token is kept by the very write that it admits, so that there is no instant at which one is there without the other.
+/// The token is stored by the same write as its text, so a crash cannot keep one without the other.
 #[derive(Debug)]
 pub struct Journal {
     gate: FencingGate,
@@ -19,14 +20,15 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// Opens the file at `path`, creates it if it is new, and goes on with the largest token in it. A line that a crash has cut is removed.
+    /// Opens or creates the file at `path`, and resumes the gate from the largest token in it.
+    /// Removes a last line that a crash has truncated.
     ///
     /// # Errors
-    /// `Failed` when it cannot be opened, is open elsewhere, or has a line that is none.
+    /// `Failed` when the file cannot be opened, is open elsewhere, or has a malformed line.
     pub fn open(path: &Path) -> Result<Self, Refusal> {
         let open = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path);
         let mut file = open.map_err(Refusal::failed)?;
-        // Two processes would have two gates.
+        // Lock the file, because a second process would have a gate of its own.
         file.try_lock().map_err(Refusal::failed)?;
         let (highest, whole) = read(&file)?;
         file.set_len(whole).map_err(Refusal::failed)?;
@@ -34,27 +36,29 @@ impl Journal {
         Ok(Self { gate: FencingGate::resume(highest), file: Mutex::new(file) })
     }
 
-    /// Appends a line for the holder with this token; it is on the disk when this returns.
+    /// Appends a line for the holder of `token`. The line is on the disk when this returns.
     ///
     /// # Errors
-    /// `Stale` when a larger token was here before: nothing is written. `Failed` when the file cannot be written, or for a line break in `text`.
+    /// `Stale` when the journal has seen a larger token; nothing is written. `Failed` when the
+    /// write fails, or `text` contains a line break.
     pub fn append(&self, token: Token, text: &str) -> Result<(), Refusal> {
         if text.contains('\n') {
-            return Err(Refusal::failed("a line has no line break"));
+            return Err(Refusal::failed("the text must not contain a line break"));
         }
         let _inside = self.gate.enter(token)?;
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let before = file.stream_position().map_err(Refusal::failed)?;
         let written = file.write_all(format!("{token}\t{text}\n").as_bytes()).and_then(|()| file.sync_data());
         written.map_err(|error| {
-            // Half a line must not be continued by the next one. If this fails too the next opening removes it.
+            // Remove the partial line, so that the next one does not continue it. If that fails
+            // too, the next `open` removes it.
             drop(file.set_len(before).and_then(|()| file.seek(SeekFrom::Start(before))));
             Refusal::failed(error)
         })
     }
 }
 
-/// The largest token, and the length of the whole lines.
+/// Returns the largest token, and the length of the complete lines in bytes.
 fn read(file: &File) -> Result<(Option<Token>, u64), Refusal> {
     let (mut highest, mut whole) = (None, 0);
     let mut lines = BufReader::new(file);

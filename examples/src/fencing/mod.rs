@@ -1,4 +1,5 @@
-//! Three resources that refuse a holder which was replaced, and remember it through a restart.
+//! Three resources that refuse a replaced holder, also after they restart. `main.rs` is the program
+//! `fencing`, which writes to all three with a current and a stale token.
 //!
 //! * [`Table`]: an SQL table compares the token in the transaction of the write. No gate is needed.
 //! * [`Journal`]: an append-only file, behind a gate that is resumed from the file itself.
@@ -20,9 +21,9 @@ pub use table::Table;
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// A larger token was here before.
+    /// The resource has seen a larger token.
     Stale(StaleToken),
-    /// The resource itself failed. What it answers is not known to be written.
+    /// The resource itself failed. The write may or may not have been applied.
     Failed(Box<dyn std::error::Error + Send + Sync>),
 }
 

@@ -12,14 +12,15 @@ const SCHEMA: &str = "
     CREATE TABLE IF NOT EXISTS ticks (number INTEGER PRIMARY KEY, token INTEGER NOT NULL, line TEXT NOT NULL);
 ";
 
-/// Lines in an SQL table. Several processes may have the file open: the database is the gate.
+/// Lines in an SQL table. Several processes may have the file open, because the database checks the
+/// tokens.
 #[derive(Debug)]
 pub struct Table {
     connection: Connection,
 }
 
 impl Table {
-    /// Opens the database at `path`, and creates it if it is new.
+    /// Opens or creates the database at `path`.
     ///
     /// # Errors
     /// `Failed` when it cannot be opened.
@@ -32,14 +33,15 @@ impl Table {
     /// Writes a line for the holder of `name` with this token.
     ///
     /// # Errors
-    /// `Stale` when a larger token was here before: nothing is written. `Failed` when the database fails.
+    /// `Stale` when the table has seen a larger token; nothing is written. `Failed` when the
+    /// database fails.
     pub fn write(&mut self, name: &str, token: Token, line: &str) -> Result<(), Refusal> {
-        // Immediate: whoever reads the fence below is the only one who writes until it is committed.
+        // An immediate transaction keeps other writers out between the check and the commit.
         let transaction = self
             .connection
             .transaction_with_behavior(TransactionBehavior::Immediate)
             .map_err(Refusal::failed)?;
-        // Larger tokens than a database can compare are refused, not wrapped.
+        // A token above `i64::MAX` is refused instead of wrapped.
         let number = i64::try_from(token.as_u64()).map_err(Refusal::failed)?;
         let raised = transaction.execute(
             "INSERT INTO fences (name, token) VALUES (?1, ?2)
@@ -56,7 +58,7 @@ impl Table {
         transaction.commit().map_err(Refusal::failed)
     }
 
-    /// The lines, in the order in which they were written.
+    /// Returns the lines in the order in which they were written.
     ///
     /// # Errors
     /// `Failed` when the database fails.
@@ -76,7 +78,7 @@ fn highest(connection: &Connection, name: &str) -> Result<Option<Token>, Refusal
     token.map(|token| u64::try_from(token).map(Token::from)).transpose().map_err(Refusal::failed)
 }
 
-/// Says it as a gate does that has seen `highest`.
+/// Builds the error that a gate returns after it has seen `highest`.
 fn stale(token: Token, highest: Token) -> StaleToken {
     let gate = FencingGate::resume(Some(highest));
     match gate.enter(token) {

@@ -1,4 +1,5 @@
-//! The one clock of a run: that of the machine, which all its processes read, so that the instants in its output files can be compared exactly.
+//! The clock of a run. All processes read the same clock of the machine, so the instants in the
+//! output files can be compared exactly.
 
 use std::fmt;
 use std::ops::Add;
@@ -24,7 +25,7 @@ impl Moment {
         Duration::from_micros(self.0)
     }
 
-    /// How long ago `earlier` was; zero if it came later.
+    /// Returns the time since `earlier`, or zero if `earlier` is later.
     pub(super) fn since(self, earlier: Self) -> Duration {
         Duration::from_micros(self.0.saturating_sub(earlier.0))
     }
@@ -58,27 +59,24 @@ impl Clock {
         Self::started(runtime, start)
     }
 
-    /// The clock that another process has started at `start`.
+    /// Joins the clock that another process started at `start`.
     pub(super) fn started(runtime: Arc<dyn Runtime>, start: Instant) -> Self {
         Self { runtime, start }
     }
 
-    /// When it started.
+    /// Returns the instant at which the run started.
     pub(super) fn beginning(&self) -> Instant {
         self.start
     }
 
-    /// The present instant.
     pub(super) fn now(&self) -> Moment {
         Moment::from_start(self.runtime.now().saturating_since(self.start))
     }
 
-    /// Waits for so long.
     pub(super) async fn sleep(&self, duration: Duration) {
         self.runtime.sleep_until(self.runtime.now() + duration).await;
     }
 
-    /// Waits until then.
     pub(super) async fn sleep_until(&self, moment: Moment) {
         self.runtime.sleep_until(self.start + moment.since_start()).await;
     }

@@ -1,14 +1,13 @@
-//! What stops the example itself; what the nodes meet on their way is part of the story and no failure.
+//! The error that stops the rig itself. An error inside a node is an event, not a failure.
 
 use std::fmt;
 use std::path::Path;
 
-/// Why the platform could not be run or verified, in words for the person who started it.
+/// Why the platform could not be run or verified, worded for the user.
 #[derive(Debug)]
 pub struct Failure(String);
 
 impl Failure {
-    /// A failure with this message.
     pub(super) fn new(message: impl Into<String>) -> Self {
         Self(message.into())
     }

@@ -1,4 +1,4 @@
-//! What the platform is asked to do: the timers and sensors of the input files.
+//! The input files, which list the timers and sensors of a run.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::failure::Failure;
 
-/// The shortest and the longest interval, in milliseconds: below, a run does nothing but write; above, too little happens
-/// between two losses to show anything.
+/// The allowed intervals, in milliseconds. With a shorter one, a run does nothing but write. With a
+/// longer one, too little happens between two faults to prove anything.
 const INTERVALS: std::ops::RangeInclusive<u64> = 50..=2_000;
 
 /// The contents of the input files.
@@ -22,7 +22,7 @@ pub(super) struct Inputs {
     pub(super) sensors: Vec<Sensor>,
 }
 
-/// Something that happens at fixed times, counted from the start of the run.
+/// A timer that ticks at a fixed interval, counted from the start of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Timer {
@@ -30,7 +30,7 @@ pub(super) struct Timer {
     every_ms: u64,
 }
 
-/// Something in the world that has to be looked at.
+/// A sensor that polls a file or a port.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Sensor {
@@ -39,7 +39,7 @@ pub(super) struct Sensor {
     pub(super) watch: Watched,
 }
 
-/// What a sensor looks at.
+/// The target of a sensor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Watched {
@@ -113,7 +113,7 @@ fn check_list<'a>(what: &str, list: impl Iterator<Item = (&'a String, u64)>) -> 
             return Err(format!("{what} {name:?}: every_ms is {every_ms}; allowed are {INTERVALS:?}"));
         }
         if !names.insert(name) {
-            return Err(format!("{what} {name:?} is there twice"));
+            return Err(format!("{what} {name:?} is listed twice"));
         }
     }
     if names.is_empty() { Err(format!("there is no {what}")) } else { Ok(()) }
@@ -155,7 +155,8 @@ mod tests {
             (TIMERS, r#"[{"name":"b","every_ms":99,"watch":"moon"}]"#, "unknown variant"),
             (
                 TIMERS,
-                r#"[{"name":"b","every_ms":99,"watch":{"file":"x"}},{"name":"c","every_ms":99,"watch":{"file":"x"}}]"#,
+                r#"[{"name":"b","every_ms":99,"watch":{"file":"x"}},
+                    {"name":"c","every_ms":99,"watch":{"file":"x"}}]"#,
                 "two sensors",
             ),
         ] {

@@ -1,10 +1,10 @@
 //! A small automation platform that loses its nodes and goes on.
 //!
-//! [`run`] starts three boxes of the [daemons](crate::daemons), and tells a story in which boxes are
-//! killed, frozen and cut off. [`verify()`] judges the run by its output files alone.
+//! [`run`] starts three boxes of the [daemons](crate::daemons), and tells a story in which boxes
+//! are killed, frozen and cut off. [`verify()`] judges the run by its output files alone.
 //!
-//! Read `story` for what is done to the boxes, and `boxes` for how. `pulse` tells a slow platform from
-//! a machine that stood still. Bounds in time excuse such a pause; no other check does.
+//! Read `story` for what is done to the boxes, and `boxes` for how. `pulse` tells a slow platform
+//! from a machine that stood still. Bounds in time excuse such a pause; no other check does.
 
 mod beside;
 mod boxes;
@@ -47,10 +47,11 @@ pub use failure::Failure;
 pub use options::{Command, HELP, Options, Sabotage, parse};
 pub use verify::{Check, TakeOver, Verdict, verify};
 
-/// Runs the platform and verifies its output. Shows what happens on `output`, in colour if that is a terminal.
+/// Runs the platform and verifies its output files. Prints the events and the verdict on `output`.
 ///
 /// # Errors
-/// When the platform cannot be run. What goes wrong with its nodes is no error, but shows in the verdict.
+/// When the platform cannot be run. A failure of its nodes is not an error, but shows in the
+/// verdict.
 pub fn run(options: &Options, colour: bool, output: Box<dyn Write + Send>) -> Result<Verdict, Failure> {
     let inputs = Inputs::read(&options.data)?;
     let folder = output_folder(options)?;
@@ -62,7 +63,7 @@ pub fn run(options: &Options, colour: bool, output: Box<dyn Write + Send>) -> Re
     Ok(verdict)
 }
 
-/// The verdict as text for a reader, or as a JSON object for a program.
+/// Formats a verdict as text, or as a JSON object.
 #[must_use]
 pub fn show(verdict: &Verdict, json: bool, colour: bool) -> String {
     if json { report::json(verdict) } else { report::text(verdict, colour) }
@@ -116,7 +117,7 @@ async fn play(
     Ok(timeline)
 }
 
-/// Shows what happened while it happens.
+/// Prints the lines that the narrator has buffered, at short intervals.
 async fn narrate(clock: Clock, timeline: Timeline) {
     loop {
         clock.sleep(narrator::TOGETHER).await;
@@ -141,13 +142,13 @@ fn record_run(options: &Options, inputs: &Inputs, store: &Store, folder: &Path) 
     file.check()
 }
 
-/// The folder that was asked for, or a new one for temporary files.
+/// Creates the output folder: the one in the options, or else a new temporary one.
 fn output_folder(options: &Options) -> Result<PathBuf, Failure> {
     if let Some(folder) = &options.output {
         std::fs::create_dir_all(folder).map_err(|error| Failure::at("create", folder, error))?;
         return Ok(folder.clone());
     }
-    // Process ids come again, and old output is kept.
+    // Process ids are reused and old output is kept, so the name needs a counter too.
     let name =
         |number: u32| std::env::temp_dir().join(format!("ha-platform-{}-{number}", std::process::id()));
     let mut number = 1;

@@ -1,4 +1,4 @@
-//! Tells events to a reader: one line each, with the time since the start.
+//! Formats events for a human reader: one line each, with the time since the start.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,10 +7,11 @@ use super::clock::Moment;
 use super::records::{SENSOR, TIMERS};
 use super::timeline::{Event, EventRecord, Fault};
 
-/// How long sensors that change hands are kept back, to be told in one line.
+/// How long the moves of sensors are buffered, so that they can share one line.
 pub(super) const TOGETHER: Duration = Duration::from_millis(50);
 
-/// Turns events into lines. Remembers who holds what, to say from whom and after how long somebody takes over.
+/// Turns events into lines. It tracks the holders, so that a line can name the predecessor and the
+/// duration of a take-over.
 #[derive(Debug)]
 pub(super) struct Narrator {
     colour: bool,
@@ -19,7 +20,7 @@ pub(super) struct Narrator {
     ending: bool,
 }
 
-/// Who holds something, or did until something happened.
+/// The latest holder of the timers or of a sensor, with when and how its term ended.
 #[derive(Debug)]
 struct Term {
     node: String,
@@ -32,11 +33,11 @@ struct Moved {
     at: Moment,
     node: String,
     sensors: Vec<String>,
-    /// From whom, and how long it took at most.
+    /// The predecessor, and the duration of the slowest take-over.
     from: Option<(String, Duration)>,
 }
 
-/// How a line looks on a terminal that knows colours.
+/// The style of a line on a colour terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Paint {
     Plain,
@@ -47,16 +48,15 @@ enum Paint {
 }
 
 impl Narrator {
-    /// A narrator for a terminal, or for a file.
     pub(super) fn new(colour: bool) -> Self {
         Self { colour, terms: BTreeMap::new(), kept_back: Vec::new(), ending: false }
     }
 
-    /// The lines that an event brings about.
+    /// Returns the lines to print for an event.
     pub(super) fn tell(&mut self, record: &EventRecord) -> Vec<String> {
         let EventRecord { at, event } = record;
         if self.ending && matches!(event, Event::Granted { .. } | Event::Ended { .. }) {
-            // Nodes that stop one after the other pass everything on; nobody has to follow that.
+            // At the end, each stopping node passes its grants to the next. Those moves are noise.
             return Vec::new();
         }
         if let Event::Granted { node, thing, .. } = event {
@@ -76,7 +76,7 @@ impl Narrator {
         lines
     }
 
-    /// The lines that were kept back.
+    /// Returns the buffered lines, and empties the buffer.
     pub(super) fn flush(&mut self) -> Vec<String> {
         let kept_back = std::mem::take(&mut self.kept_back);
         let line = |moved: &Moved| {
@@ -163,7 +163,7 @@ impl Narrator {
         })
     }
 
-    /// Notes a new holder. From whom it takes over, and after how long.
+    /// Records a new holder. Returns its predecessor, and how long the take-over took.
     fn new_term(&mut self, at: Moment, node: &str, thing: &str) -> Option<(String, Duration)> {
         let old = self.terms.insert(thing.into(), Term { node: node.into(), over: None })?;
         let (since, how) = old.over?;
@@ -206,12 +206,12 @@ impl Paint {
     }
 }
 
-/// How a line goes on that tells of a take-over.
+/// Returns the end of a line that reports a take-over.
 fn after(from: Option<&(String, Duration)>) -> String {
     from.map(|(whom, after)| format!(", {} after {whom}", span(*after))).unwrap_or_default()
 }
 
-/// A duration as a reader likes it.
+/// Formats a duration in seconds or in milliseconds.
 pub(super) fn span(duration: Duration) -> String {
     if duration >= Duration::from_secs(1) {
         format!("{:.2} s", duration.as_secs_f64())
@@ -226,8 +226,8 @@ fn is_loss(fault: Fault) -> bool {
 
 fn fault_text(fault: Fault) -> &'static str {
     match fault {
-        Fault::Killed => "KILLED (SIGKILL): it has no chance to say good-bye",
-        Fault::Frozen => "FROZEN (SIGSTOP): nothing of it runs, and it does not know",
+        Fault::Killed => "KILLED (SIGKILL): it cannot release anything",
+        Fault::Frozen => "FROZEN (SIGSTOP): all its threads stop, without notice",
         Fault::Resumed => "goes on (SIGCONT), as if nothing had happened",
         Fault::CutOff => "CUT OFF from the store; its work goes on",
         Fault::Healed => "reaches the store again",

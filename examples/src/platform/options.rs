@@ -10,14 +10,14 @@ use super::boxes::{DAEMON, SENSOR};
 use super::failure::Failure;
 use crate::service::child::GUARD;
 
-/// The argument of the processes that the platform starts as its nodes.
+/// The argument that makes this program run as a node of `--beside`.
 pub(super) const NODE: &str = "--node";
-/// The argument of those that it starts as its trackers.
+/// The argument that makes this program run as a tracker of `--beside`.
 pub(super) const TRACKER: &str = "--tracker";
 
-/// What `--help` says.
+/// The text of `--help`.
 pub const HELP: &str = "\
-A small automation platform whose nodes are lost in front of your eyes.
+A chaos rig: runs a small automation platform, breaks its nodes, and verifies the result.
 
 Three boxes run nine daemons each: api, stream, sensors, timers, rules, runner, tracker, notifier, collector.
 Boxes are killed (SIGKILL), frozen (SIGSTOP), cut off from the store, asked to hand over and shut down; the
@@ -28,11 +28,13 @@ Usage: platform [OPTIONS]
 
   --json            show events as JSON lines, then the verdict as a JSON object
   --url URL         the store: local:///folder/ha.db, etcd://127.0.0.1:2379 (build with --features etcd),
-                    redis://127.0.0.1:6379, redis+sentinel://127.0.0.1:26379/main (build with --features redis), or
+                    redis://127.0.0.1:6379, redis+sentinel://127.0.0.1:26379/main
+                    (build with --features redis), or
                     zk://127.0.0.1:2181/platform (build with --features zk); default: a temporary file
   --ttl SECONDS     how long the others wait for a dead node: 0.5 to 10, default 2
   --patience SECONDS
-                    how much later than usual a take-over may be, since servers of the store are lost meanwhile: 0 to 60, default 0
+                    extra time for each take-over, for a busy machine or a store that loses servers:
+                    0 to 60, default 0
   --data FOLDER     where timers.json and sensors.json are; default: the shipped ones
   --output FOLDER   where to write the output files; default: a new folder for temporary files
   --beside PROGRAM  run the nodes and trackers that all releases have, and start every second one from
@@ -45,7 +47,7 @@ Usage: platform [OPTIONS]
   --help            show this
 ";
 
-/// What to do.
+/// A parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Command {
@@ -53,16 +55,16 @@ pub enum Command {
     Run(Options),
     /// Verify the output of an earlier run.
     Verify {
-        /// Where its files are.
+        /// The output folder of that run.
         folder: PathBuf,
         /// Whether to show the verdict as JSON.
         json: bool,
     },
-    /// [Live](super::live) as a node that the platform has started.
+    /// Run as a [node](super::live) that the platform has started.
     Node,
-    /// [Track](super::track) as a tracker that the platform has started.
+    /// Run as a [tracker](super::track) that the platform has started.
     Tracker,
-    /// [Act](super::act) as a daemon, a sensor or a guard that the platform has started.
+    /// Run as a [daemon, sensor or guard](super::act) that the platform has started.
     Act(Vec<String>),
     /// Show [`HELP`].
     Help,
@@ -74,23 +76,24 @@ pub enum Command {
 pub struct Options {
     /// Whether to show events and the verdict as JSON.
     pub json: bool,
-    /// Where the store is; `None` for a temporary file.
+    /// The URL of the store, or `None` for a temporary file.
     pub url: Option<String>,
     /// How long the others wait for a dead node.
     pub ttl: Duration,
-    /// How much later than usual a take-over may be: a store that loses servers of its own ends sessions late.
+    /// Extra time for each take-over. A store that loses its own servers ends sessions late.
     pub patience: Duration,
     /// Where the input files are.
     pub data: PathBuf,
     /// Where to write the output files.
     pub output: Option<PathBuf>,
-    /// The platform of another release, which every second process runs, as in a rolling upgrade.
+    /// The program `platform` of another release. Every second process runs it, as in a rolling
+    /// upgrade.
     pub beside: Option<PathBuf>,
     /// The defect to plant.
     pub sabotage: Option<Sabotage>,
 }
 
-/// A defect that the verification has to find.
+/// A planted defect that the verification must find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -99,7 +102,7 @@ pub enum Sabotage {
     OpenGate,
     /// A new leader forgets the ticks that were missed.
     SkipMissed,
-    /// A node goes on polling after it has lost a sensor.
+    /// A node keeps polling a sensor after it has lost it.
     IgnoreLoss,
 }
 
@@ -121,7 +124,7 @@ impl Default for Options {
 /// Parses the command line, without the name of the program.
 ///
 /// # Errors
-/// An unknown option, or a value that is missing or not acceptable.
+/// When an option is unknown, or its value is missing or invalid.
 pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, Failure> {
     let mut options = Options::default();
     let mut verify = None;
@@ -169,9 +172,7 @@ fn sabotage(text: &str) -> Result<Sabotage, Failure> {
         "open-gate" => Ok(Sabotage::OpenGate),
         "skip-missed" => Ok(Sabotage::SkipMissed),
         "ignore-loss" => Ok(Sabotage::IgnoreLoss),
-        _ => Err(Failure::new(format!(
-            "--sabotage {text:?}: there are open-gate, skip-missed and ignore-loss"
-        ))),
+        _ => Err(Failure::new(format!("--sabotage {text:?}: give open-gate, skip-missed or ignore-loss"))),
     }
 }
 

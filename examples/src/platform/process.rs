@@ -1,4 +1,5 @@
-//! The operating-system process of one daemon, node or tracker: killed, stopped and continued with signals.
+//! The operating-system process of one daemon, node or tracker, and the faults that the rig injects
+//! into it.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -11,7 +12,7 @@ use serde::Serialize;
 
 use super::failure::Failure;
 
-/// A process, as its operator has it. Clones are the same process.
+/// The handle of a child process. Clones refer to the same process.
 #[derive(Clone, Debug)]
 pub(super) struct Process(Arc<Mutex<Inner>>);
 
@@ -22,14 +23,14 @@ struct Inner {
 }
 
 impl Process {
-    /// Starts the next of `programs` with the argument of its role, and returns what it says.
+    /// Starts the next of `programs` with the argument `role`. Also returns its standard output.
     pub(super) fn start(programs: &Programs, role: &str) -> Result<(Self, ChildStdout), Failure> {
         let mut command = Command::new(programs.next());
         command.arg(role);
         Self::spawn(command)
     }
 
-    /// Starts `command`, and returns what it says.
+    /// Starts `command`. Also returns its standard output.
     pub(super) fn spawn(mut command: Command) -> Result<(Self, ChildStdout), Failure> {
         let spawned = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let mut child =
@@ -39,64 +40,66 @@ impl Process {
         Ok((Self(Arc::new(Mutex::new(Inner { child, input }))), output))
     }
 
-    /// Its id.
     pub(super) fn id(&self) -> u32 {
         self.lock().child.id()
     }
 
-    /// Says something to it. One that is gone hears nothing.
+    /// Writes a line of JSON to the process's input. The message is dropped if the process has
+    /// exited.
     pub(super) fn say(&self, message: &impl Serialize) {
         if let (Ok(text), Some(input)) = (serde_json::to_string(message), &mut self.lock().input) {
             drop(writeln!(input, "{text}"));
         }
     }
 
-    /// SIGKILL.
+    /// Sends SIGKILL.
     pub(super) fn kill(&self) {
         self.signal(Signal::KILL);
     }
 
-    /// SIGTERM.
+    /// Sends SIGTERM.
     pub(super) fn terminate(&self) {
         self.signal(Signal::TERM);
     }
 
-    /// SIGSTOP. Returns when all of it stands still.
+    /// Sends SIGSTOP, and waits until all threads have stopped.
     pub(super) fn freeze(&self) {
         if let Some(pid) = self.signal(Signal::STOP) {
-            // It fails if the process has died meanwhile, which is as still.
+            // The wait fails if the process has died meanwhile, which is just as good.
             waitid(WaitId::Pid(pid), WaitIdOptions::STOPPED).ok();
         }
     }
 
-    /// SIGCONT. Nobody tells it that it was stopped.
+    /// Sends SIGCONT. The process gets no notice that it was stopped.
     pub(super) fn resume(&self) {
         self.signal(Signal::CONT);
     }
 
-    /// Lets it write to no file any more, or to all again: what it can do to a store that is a file, as if its disk were full.
+    /// Makes all its writes to files fail, as on a full disk, or allows them again. That cuts the
+    /// process off from a store that is a file.
     pub(super) fn forbid_files(&self, is_forbidden: bool) {
         self.if_alive(|pid| {
             let current = if is_forbidden { Some(0) } else { None };
-            // It fails if the process has died meanwhile, which needs no limit.
+            // The call fails if the process has died meanwhile, and then it needs no limit.
             prlimit(Some(pid), Resource::Fsize, Rlimit { current, maximum: None }).ok();
         });
     }
 
-    /// Waits until it is gone, and takes what the kernel keeps of it.
+    /// Waits until the process has exited, and reaps it.
     pub(super) fn wait(&self) {
         drop(self.lock().child.wait());
     }
 
     fn signal(&self, signal: Signal) -> Option<Pid> {
         self.if_alive(|pid| {
-            // It may have died since it was looked at: then it needs no signal.
+            // The process may have died since the check, and then it needs no signal.
             kill_process(pid, signal).ok();
             pid
         })
     }
 
-    /// Its id belongs to it for as long as nobody has waited for it, which nobody can meanwhile.
+    /// Calls `act` if the process is alive. Its id cannot be reused before it is reaped, and the
+    /// lock prevents reaping during the call.
     fn if_alive<T>(&self, act: impl FnOnce(Pid) -> T) -> Option<T> {
         let mut inner = self.lock();
         let is_alive = inner.child.try_wait().is_ok_and(|ended| ended.is_none());
@@ -109,7 +112,8 @@ impl Process {
     }
 }
 
-/// What the processes run: this program, in turns with that of another release if there is one.
+/// The programs that child processes run: this one, alternating with another release's if there is
+/// one.
 #[derive(Debug)]
 pub(super) struct Programs {
     paths: Vec<PathBuf>,

@@ -1,4 +1,7 @@
-//! The machine's own pulse: how long it kept every process waiting. A bound on the platform is no bound on what it runs on.
+//! Detects stalls of the whole machine, so that the time bounds do not blame the platform for them.
+//!
+//! A thread does nothing but sleep and write one byte to the disk. If it is late, the machine has
+//! stalled. No node is involved, so a defect of the platform cannot cause a stall.
 
 use std::fs::File;
 use std::path::Path;
@@ -9,15 +12,14 @@ use super::clock::{Clock, Moment};
 use super::failure::Failure;
 use super::timeline::{Event, Timeline};
 
-/// The file that is written at every beat, beside those that the platform writes.
+/// The file in the output folder that each beat writes.
 const PULSE: &str = "pulse";
-/// How long the heart rests between two beats.
+/// The pause between two beats.
 const REST: Duration = Duration::from_millis(50);
-/// What a beat may take on a machine that is merely busy.
+/// How late a beat may be on a machine that is merely busy.
 const BEAT: Duration = Duration::from_millis(100);
 
-/// Writes down from now on whenever a thread that does nothing but sleep and write a byte to the disk was kept from it. No node is involved, so nothing that is
-/// wrong with the platform shows here.
+/// Starts the thread, which records each stall in `timeline`.
 pub(super) fn watch(folder: &Path, clock: Clock, timeline: Timeline) -> Result<(), Failure> {
     let path = folder.join(PULSE);
     let file = File::create(&path).map_err(|error| Failure::at("create", &path, error))?;
@@ -37,13 +39,14 @@ pub(super) fn watch(folder: &Path, clock: Clock, timeline: Timeline) -> Result<(
     started.map(drop).map_err(|error| Failure::new(format!("cannot start a thread: {error}")))
 }
 
-/// Reaches the disk as a store does. One that cannot be written is found by what the platform writes.
+/// Writes and syncs one byte, as a store does. Errors are ignored, because the platform's own
+/// writes reveal a broken disk.
 fn beat(mut file: &File) {
     use std::io::{Seek as _, Write as _};
     file.rewind().and_then(|()| file.write_all(b".")).and_then(|()| file.sync_data()).ok();
 }
 
-/// Since when the machine has stood still, if two beats are so far apart.
+/// Returns when a stall began, if two beats are far enough apart to show one.
 fn stood_still(last: Moment, now: Moment) -> Option<Moment> {
     let due = last + REST;
     (now.since(due) > BEAT).then_some(due)

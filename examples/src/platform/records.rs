@@ -1,4 +1,4 @@
-//! The output files of a run: JSON, one record per line. The verification knows nothing but them.
+//! The output files of a run: JSON, one record per line. The verification reads nothing else.
 
 use std::fs::{File, OpenOptions};
 use std::io::Write as _;
@@ -13,9 +13,9 @@ use super::failure::Failure;
 use super::inputs::Inputs;
 use super::schedule::Tick;
 
-/// What the run was about: one [`RunRecord`].
+/// The parameters of the run: one [`RunRecord`].
 pub(super) const RUN: &str = "run.json";
-/// What happened: an event per line.
+/// The timeline: an event per line.
 pub(super) const EVENTS: &str = "events.jsonl";
 /// The ticks that were emitted: a [`TickRecord`] per line.
 pub(super) const TICKS: &str = "ticks.jsonl";
@@ -23,32 +23,32 @@ pub(super) const TICKS: &str = "ticks.jsonl";
 pub(super) const POLLS: &str = "polls.jsonl";
 /// The critical sections of the maintenance: a [`SectionRecord`] per line.
 pub(super) const SECTIONS: &str = "sections.jsonl";
-/// What the resource refused: a [`RefusedRecord`] per line.
+/// The writes that the resource refused: a [`RefusedRecord`] per line.
 pub(super) const REFUSED: &str = "refused.jsonl";
-/// What changed in the world that the sensors watch: a [`Change`] per line.
+/// The changes of the files and ports that the sensors watch: a [`Change`] per line.
 pub(super) const WORLD: &str = "world.jsonl";
 /// The files that the trackers hash: a folder.
 pub(super) const FILES: &str = "files";
-/// What the trackers did: an [`ExecutionRecord`] per line.
+/// The steps of the trackers: an [`ExecutionRecord`] per line.
 pub(super) const EXECUTIONS: &str = "executions.jsonl";
-/// What the work-set knows of each file in the end: a [`ResultRecord`] per line.
+/// The final state of each file in the work-set: a [`ResultRecord`] per line.
 pub(super) const RESULTS: &str = "results.jsonl";
-/// What the daemons have worked on: one [`WorkRecord`].
+/// The work of the daemons: one [`WorkRecord`].
 pub(super) const WORK: &str = "work.json";
 /// How many critical sections there were, as a number.
 pub(super) const COUNTER: &str = "counter.txt";
 
-/// What a run was about.
+/// The parameters of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct RunRecord {
     pub(super) ttl_ms: u64,
     pub(super) patience_ms: u64,
-    /// Whether the store sees by itself that a process has died.
+    /// Whether the store detects the death of a process without waiting for its ttl.
     pub(super) sees_deaths: bool,
-    /// Whether nodes can be cut off from it.
+    /// Whether the rig can cut nodes off from the store.
     pub(super) can_be_cut_off: bool,
     pub(super) nodes: Vec<String>,
-    /// Whether the nodes were boxes of daemons. Otherwise trackers have hashed files.
+    /// Whether the nodes were boxes of daemons. False for a run with `--beside`.
     #[serde(default)]
     pub(super) daemons: bool,
     pub(super) inputs: Inputs,
@@ -60,26 +60,26 @@ impl RunRecord {
         Duration::from_millis(self.ttl_ms)
     }
 
-    /// How much later than usual a take-over may be.
+    /// The extra time that each take-over is allowed.
     pub(super) fn patience(&self) -> Duration {
         Duration::from_millis(self.patience_ms)
     }
 }
 
-/// What a node asks the resource to write.
+/// A write that a node sends to the resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Write {
     /// Emit these ticks.
     Ticks(Vec<Tick>),
-    /// Keep what a sensor has read.
+    /// Store a sensor's reading.
     Poll(Poll),
     /// Finish a critical section.
     Section(Section),
 }
 
 impl Write {
-    /// What its author has to hold.
+    /// Returns the name of the grant that the writer must hold.
     pub(super) fn thing(&self) -> String {
         match self {
             Self::Ticks(_) => TIMERS.into(),
@@ -96,33 +96,34 @@ pub(super) const PLATFORM: &str = "platform";
 /// The mutex of the maintenance.
 pub(super) const MAINTENANCE: &str = "maintenance";
 
-/// The partitions that the sensors are.
+/// The name of the partitions, of which each sensor is one.
 pub(super) const SENSORS: &str = "sensors";
-/// What the names begin with by which the resource knows sensors.
+/// The prefix of the names under which the resource fences sensors.
 pub(super) const SENSOR: &str = "sensor/";
 
-/// What the resource calls `sensor`: each has a sequence of tokens of its own.
+/// Returns the name under which the resource fences `sensor`. Each sensor has its own sequence of
+/// tokens.
 pub(super) fn sensor_thing(sensor: &str) -> String {
     format!("{SENSOR}{sensor}")
 }
 
-/// One poll: two looks at a sensor, or one if the grant was lost after it.
+/// One poll. It reads the sensor's target once or twice between `start` and `end`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Poll {
     pub(super) sensor: String,
-    /// Before the first look.
+    /// The time before the first read.
     pub(super) start: Moment,
-    /// After the last look.
+    /// The time after the last read.
     pub(super) end: Moment,
-    /// What the last look saw.
+    /// The result of the last read.
     pub(super) reading: Reading,
 }
 
-/// What a look at a sensor saw.
+/// The state of a sensor's target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Reading {
-    /// The file has so many lines.
+    /// The number of lines in the file.
     Lines(u64),
     /// Whether the port is open.
     Open(bool),
@@ -145,7 +146,7 @@ pub(super) struct TickRecord {
     pub(super) token: u64,
 }
 
-/// A poll whose result was kept.
+/// A poll that the resource accepted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PollRecord {
     #[serde(flatten)]
@@ -184,52 +185,52 @@ pub(super) struct ExecutionRecord {
     pub(super) step: Step,
 }
 
-/// A tracker at work on an item.
+/// One attempt of a tracker at an item.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Execution {
-    /// The file.
+    /// The name of the file.
     pub(super) item: String,
-    /// That of the claim.
+    /// The token of the claim.
     pub(super) token: u64,
     /// How often the item was claimed, this time included.
     pub(super) attempt: u32,
 }
 
-/// What is written down of an execution.
+/// The steps of an execution that are logged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Step {
-    /// Before anything is done.
+    /// Logged before the work starts.
     Begun,
-    /// Afterwards.
+    /// Logged after the work.
     Ended(Outcome),
 }
 
-/// How an execution has ended, as the tracker knows it.
+/// How an execution ended, from the tracker's point of view.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Outcome {
-    /// Its result is that of the item.
+    /// Its result became the item's result.
     Accepted,
-    /// Its result was refused: the item has one.
+    /// Its result was refused, because the item already has one.
     AlreadyDone,
-    /// Its result was refused: the item is somebody else's.
+    /// Its result was refused, because the tracker no longer holds the claim.
     Stale,
     /// The claim was lost before there was a result.
     Lost,
-    /// The session was lost while the result was handed in: it was accepted or not.
+    /// The session was lost during the completion, so the result may have been accepted.
     Unknown,
     /// The file could not be read.
     Failed(String),
 }
 
-/// What the work-set knows of an item in the end.
+/// The final state of an item in the work-set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ResultRecord {
     pub(super) item: String,
     /// How often it was claimed.
     pub(super) attempts: u32,
-    /// How often whoever had it died.
+    /// How often a tracker died while it held the item.
     pub(super) abandonments: u32,
     /// Its result, if it is done.
     pub(super) hashed: Option<Hashed>,
@@ -241,21 +242,21 @@ pub(super) struct Hashed {
     pub(super) sha256: String,
     pub(super) bytes: u64,
     pub(super) tracker: String,
-    /// That of the claim.
+    /// The token of the claim.
     pub(super) token: u64,
 }
 
-/// The rows of the daemons' database, beside what their users have seen.
+/// The rows of the daemons' database, together with the observations of their clients.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct WorkRecord {
     pub(super) triggers: Vec<Done>,
     pub(super) executions: Vec<Done>,
     pub(super) notifications: Vec<Done>,
-    /// The execution of each event that tells of an end.
+    /// The id of the execution in each event that reports an end.
     pub(super) ends: Vec<String>,
     /// The ids of all events.
     pub(super) events: Vec<u64>,
-    /// The times that the collector has run for, in the order of the runs.
+    /// The due times of the collector's runs, in the order of the runs.
     pub(super) collections: Vec<u64>,
     pub(super) seen: Seen,
 }
@@ -268,7 +269,7 @@ pub(super) struct Done {
     pub(super) node: String,
 }
 
-/// What the users of the daemons have seen.
+/// The observations of the daemons' clients.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Seen {
     /// The executions and the triggers that the API has accepted.
@@ -279,7 +280,7 @@ pub(super) struct Seen {
     pub(super) streamed: Vec<(u64, String)>,
 }
 
-/// Something that sensors can see has changed.
+/// A change of a sensor's target.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Change {
     pub(super) at: Moment,
@@ -287,7 +288,7 @@ pub(super) struct Change {
     pub(super) reading: Reading,
 }
 
-/// A file of records that is written.
+/// An output file that is open for appending.
 #[derive(Debug)]
 pub(super) struct OutputFile {
     path: PathBuf,
@@ -296,7 +297,7 @@ pub(super) struct OutputFile {
 }
 
 impl OutputFile {
-    /// Makes the file.
+    /// Creates the file, which must not exist yet.
     pub(super) fn create(folder: &Path, name: &str) -> Result<Self, Failure> {
         let path = folder.join(name);
         let opened = OpenOptions::new().create_new(true).append(true).open(&path);
@@ -304,7 +305,8 @@ impl OutputFile {
         Ok(Self { path, file, failed: None })
     }
 
-    /// Appends a record. What goes wrong is told by [`check`](Self::check): no node could do anything about it.
+    /// Appends a record. [`check`](Self::check) reports errors later, because no node could handle
+    /// them.
     pub(super) fn append(&mut self, record: &impl Serialize) {
         let line = serde_json::to_string(record).map_err(std::io::Error::from);
         let written = line.and_then(|line| self.file.write_all(format!("{line}\n").as_bytes()));

@@ -13,17 +13,18 @@ use super::records::TIMERS;
 use super::site::{BOXES, NODES, TRACKERS};
 use super::verify::{Check, TakeOver, Verdict};
 
-/// How many problems of one check are shown to a reader.
+/// The most problems of one check that the text report shows.
 const SHOWN: usize = 5;
 
-/// What a reader is told before the story begins.
+/// Returns the text that is printed before the scenario begins.
 pub(super) fn opening(options: &Options, inputs: &Inputs, folder: &Path) -> String {
     let cast = match options.beside {
         Some(_) => format!("{} nodes and {} trackers", NODES.len(), TRACKERS.len()),
         None => format!("{} boxes of {} daemons", BOXES.len(), crate::daemons::ROLES.len()),
     };
     format!(
-        "{cast}, each a process; {} timers, {} sensors; a node that is silent for {} (the ttl) is replaced\noutput files: {}\n",
+        "{cast}, each a process; {} timers, {} sensors; \
+         a node that is silent for {} (the ttl) is replaced\noutput files: {}\n",
         inputs.timers.len(),
         inputs.sensors.len(),
         span(options.ttl),
@@ -31,7 +32,7 @@ pub(super) fn opening(options: &Options, inputs: &Inputs, folder: &Path) -> Stri
     )
 }
 
-/// The verdict for a program.
+/// Formats the verdict as JSON.
 pub(super) fn json(verdict: &Verdict) -> String {
     let millis = |duration: Duration| duration.as_secs_f64() * 1_000.0;
     let take_overs: Vec<Value> = verdict
@@ -59,7 +60,7 @@ pub(super) fn json(verdict: &Verdict) -> String {
     .to_string()
 }
 
-/// The verdict for a reader.
+/// Formats the verdict as text.
 pub(super) fn text(verdict: &Verdict, colour: bool) -> String {
     let mut text = take_overs(&verdict.take_overs);
     text.push_str("\nverified from the output files alone:\n");
@@ -72,7 +73,7 @@ pub(super) fn text(verdict: &Verdict, colour: bool) -> String {
     text
 }
 
-/// One line for each loss: what became of the timers, and of the sensors that the node had.
+/// Formats one line for each lost leader: the take-over of the timers, and of that node's sensors.
 fn take_overs(take_overs: &[TakeOver]) -> String {
     let mut text = format!(
         "\n{:<10}{:<12}{:<14}{:>10}{:>10}   {}\n",
@@ -95,7 +96,7 @@ fn take_overs(take_overs: &[TakeOver]) -> String {
                 "{:<10}{:<12}{:<14}{:>10}{:>10}   {sensors}\n",
                 timers.from,
                 timers.cause.replace('_', " "),
-                timers.to.as_deref().unwrap_or("nobody"),
+                timers.to.as_deref().unwrap_or("no node"),
                 timers.after.map_or_else(|| "never".into(), span),
                 span(timers.bound),
             ),
@@ -119,7 +120,7 @@ fn paint(word: &str, code: u8, colour: bool) -> String {
     if colour { format!("\u{1b}[{code}m{word}\u{1b}[0m") } else { word.into() }
 }
 
-/// Writing to a string does not fail.
+/// Appends formatted text. Writing to a string cannot fail.
 fn append(text: &mut String, what: std::fmt::Arguments<'_>) {
     text.write_fmt(what).ok();
 }

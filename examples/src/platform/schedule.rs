@@ -1,4 +1,5 @@
-//! Which ticks are due: arithmetic on the start of the schedule, so that every node numbers them alike.
+//! Computes which ticks are due. It counts from the start of the run, so all nodes number the ticks
+//! alike.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,12 +17,12 @@ pub(super) struct Tick {
     pub(super) due: Moment,
 }
 
-/// The number of the last tick of each timer that was emitted; a timer that is missing has not ticked yet.
+/// The number of the last emitted tick of each timer. A timer without an entry has not ticked yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Emitted(BTreeMap<String, u64>);
 
 impl Emitted {
-    /// Notes that `tick` was emitted.
+    /// Records that `tick` was emitted.
     pub(super) fn note(&mut self, tick: &Tick) {
         let last = self.0.entry(tick.timer.clone()).or_default();
         *last = tick.number.max(*last);
@@ -32,14 +33,13 @@ impl Emitted {
     }
 }
 
-/// The ticks of all timers. It starts with the run.
+/// The ticks of all timers, counted from the start of the run.
 #[derive(Clone, Debug)]
 pub(super) struct Schedule {
     timers: Vec<Timer>,
 }
 
 impl Schedule {
-    /// The schedule of these timers.
     pub(super) fn new(timers: Vec<Timer>) -> Self {
         Self { timers }
     }
@@ -58,13 +58,13 @@ impl Schedule {
         ticks
     }
 
-    /// When the next tick is due that was not emitted.
+    /// Returns when the next tick that was not emitted is due.
     pub(super) fn next(&self, emitted: &Emitted) -> Moment {
         let next = self.timers.iter().map(|timer| tick(timer, emitted.last(&timer.name) + 1).due).min();
         next.unwrap_or_default()
     }
 
-    /// As if every tick that is due at `now` had been emitted.
+    /// Returns a progress in which every tick due at `now` counts as emitted.
     pub(super) fn skip_to(&self, now: Moment) -> Emitted {
         let last = |timer: &Timer| (timer.name.clone(), number_at(timer.interval(), now));
         Emitted(self.timers.iter().map(last).collect())
@@ -122,7 +122,7 @@ mod tests {
         schedule.due(&emitted, at(450)).iter().for_each(|tick| emitted.note(tick));
         assert_eq!(names(&schedule, &emitted, at(599)), []);
         assert_eq!(schedule.next(&emitted), at(600));
-        // Two seconds without a leader: all that was missed is due at once, none twice.
+        // After two seconds without a leader, all missed ticks are due at once, and none twice.
         let missed = names(&schedule, &emitted, at(2_450));
         assert_eq!(missed.iter().filter(|(timer, _)| timer == "a").count(), 10);
         assert_eq!(missed.iter().filter(|(timer, _)| timer == "b").count(), 7);

@@ -1,4 +1,4 @@
-//! What the operator's process keeps for all nodes of a run: the store, the world, the clock.
+//! The state that the rig shares among all nodes of a run: the store, the clock and the timeline.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -24,13 +24,14 @@ pub(super) const NODES: [&str; 4] = ["node-1", "node-2", "node-3", "node-4"];
 /// The names of the trackers.
 pub(super) const TRACKERS: [&str; 3] = ["tracker-1", "tracker-2", "tracker-3"];
 
-/// The operator's view, which is no node.
+/// The node name of the rig's observer, which holds no grants.
 pub(super) const CONSOLE: &str = "console";
 
-/// Who adds the work of the trackers.
+/// The node name under which the rig writes: it adds the trackers' work and sends operator
+/// commands.
 pub(super) const INTAKE: &str = "intake";
 
-/// The surroundings of the nodes.
+/// The environment in which the nodes run.
 #[derive(Clone, Debug)]
 pub(super) struct Site {
     pub(super) store: Store,
@@ -47,13 +48,13 @@ pub(super) struct Site {
     pub(super) world: Arc<World>,
     pub(super) inputs: Inputs,
     pub(super) ttl: Duration,
-    /// How much later than usual a take-over may be.
+    /// The extra time that each take-over is allowed.
     pub(super) patience: Duration,
     pub(super) sabotage: Option<Sabotage>,
 }
 
 impl Site {
-    /// Connects this process to the store as `node`, with what `configure` adds.
+    /// Connects the rig to the store as `node`. `configure` adds further settings.
     pub(super) async fn connect(
         &self,
         node: &str,

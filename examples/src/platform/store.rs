@@ -1,4 +1,5 @@
-//! The store of a run: a file, or servers, to which each node has a way of its own that can be cut off.
+//! The store of a run: a file or servers. Each node reaches servers through its own forwarders, so
+//! the rig can cut one node off.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -12,27 +13,28 @@ use tokio::sync::watch;
 
 use super::failure::Failure;
 
-/// Where the nodes meet.
+/// The store that the nodes share.
 #[derive(Clone, Debug)]
 pub(super) enum Store {
-    /// In a file of this machine.
+    /// A file on this machine.
     File {
         url: String,
         backend: LocalBackend,
-        /// Where it is, if it goes with the run.
+        /// The file's folder, if it is removed after the run.
         temporary: Option<Arc<Temporary>>,
     },
-    /// On servers. Each node reaches them through forwarders of its own.
+    /// Servers, with the route of each node.
     Servers(Arc<BTreeMap<String, Way>>),
-    /// On servers that others tell of, sentinels or the nodes of a cluster. The nodes go there by themselves, past any forwarder.
+    /// Servers that the nodes discover through sentinels or a cluster. The nodes connect to them
+    /// directly, bypassing any forwarder.
     Found(String),
 }
 
-/// A folder that is removed with what is in it, when this is dropped.
+/// A folder that is removed with its contents when this is dropped.
 #[derive(Debug)]
 pub(super) struct Temporary(PathBuf);
 
-/// A node's way to the servers.
+/// One node's route to the servers.
 #[derive(Debug)]
 pub(super) struct Way {
     url: String,
@@ -40,7 +42,8 @@ pub(super) struct Way {
 }
 
 impl Store {
-    /// The store at `url` for `nodes`; without a URL, a temporary file. `run` keeps runs apart.
+    /// Opens the store at `url` for `nodes`, or a temporary file without a URL. `run` keeps runs
+    /// apart.
     pub(super) async fn open(url: Option<&str>, nodes: &[&str], run: &str) -> Result<Self, Failure> {
         let temporary = if url.is_none() { Some(Temporary::create(run)?) } else { None };
         let url = url.map(str::to_owned).or(temporary.as_ref().map(Temporary::url)).unwrap_or_default();
@@ -68,7 +71,7 @@ impl Store {
         }
     }
 
-    /// A folder that goes with the run, if the store is in one.
+    /// Returns the store's folder, if that is temporary.
     pub(super) fn temporary_folder(&self) -> Option<&Path> {
         match self {
             Self::File { temporary, .. } => temporary.as_ref().map(|temporary| temporary.0.as_path()),
@@ -76,12 +79,12 @@ impl Store {
         }
     }
 
-    /// Whether a node can be cut off from it.
+    /// Returns whether the rig can cut a node off from this store.
     pub(super) fn can_be_cut_off(&self) -> bool {
         !matches!(self, Self::Found(_))
     }
 
-    /// Lets nothing of `node` through to the servers, or everything again.
+    /// Cuts the connections of `node` to the servers, or allows them again.
     pub(super) fn set_cut(&self, node: &str, is_cut: bool) {
         if let Self::Servers(ways) = self
             && let Some(way) = ways.get(node)
@@ -90,12 +93,12 @@ impl Store {
         }
     }
 
-    /// Whether it sees by itself that a process has died, and need not wait for its ttl.
+    /// Returns whether the store detects the death of a process without waiting for its ttl.
     pub(super) fn sees_deaths(&self) -> bool {
         matches!(self, Self::File { .. })
     }
 
-    /// Whether this process keeps all others from writing just now.
+    /// Returns whether `process` holds the store's write lock right now.
     pub(super) fn is_being_written_by(&self, process: u32) -> bool {
         match self {
             Self::File { backend, .. } => backend.writer().is_ok_and(|writer| writer == Some(process)),
@@ -105,7 +108,8 @@ impl Store {
 }
 
 impl Temporary {
-    /// A new one: in memory, where that can be had. On a disk that others keep busy a write can take seconds, and a proof of life is one.
+    /// Creates the folder, in memory if possible. On a busy disk a write can take seconds, and each
+    /// renewal of a session is a write.
     fn create(run: &str) -> Result<Self, Failure> {
         let in_memory = Path::new("/dev/shm");
         let above = if in_memory.is_dir() { in_memory.to_owned() } else { std::env::temp_dir() };
@@ -114,7 +118,7 @@ impl Temporary {
         Ok(Self(folder))
     }
 
-    /// The store in it.
+    /// Returns the URL of a store in this folder.
     fn url(&self) -> String {
         format!("local://{}", escaped(&self.0.join("ha.db").to_string_lossy()))
     }
@@ -122,17 +126,17 @@ impl Temporary {
 
 impl Drop for Temporary {
     fn drop(&mut self) {
-        // Whoever may not remove it finds it among other temporary files.
+        // If the removal fails, the folder stays among the other temporary files.
         drop(std::fs::remove_dir_all(&self.0));
     }
 }
 
 impl Way {
-    /// Forwarders to each host of `url`, and the URL that leads through them.
+    /// Starts a forwarder for each host of `url`, and builds the URL that leads through them.
     async fn open(url: &str, parsed: &StoreUrl) -> Result<Self, Failure> {
         let Some(port) = parsed.scheme().default_port() else {
             return Err(Failure::new(format!(
-                "--url {parsed}: the nodes are processes, which meet in a file (local:) or on servers"
+                "--url {parsed}: the nodes are processes, so give a file (local:) or servers"
             )));
         };
         let is_cut = watch::Sender::new(false);
@@ -148,7 +152,7 @@ impl Way {
     }
 }
 
-/// Whether the hosts of such a URL tell where the servers are.
+/// Returns whether the hosts of such a URL only tell clients where the servers are.
 fn is_found(scheme: Scheme) -> bool {
     matches!(
         scheme,
@@ -156,7 +160,7 @@ fn is_found(scheme: Scheme) -> bool {
     )
 }
 
-/// `path` as a URL has it.
+/// Percent-encodes `path` for a URL.
 fn escaped(path: &str) -> String {
     let escape = |byte: u8| match byte {
         b'/' | b'.' | b'-' | b'_' | b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' => char::from(byte).to_string(),
@@ -165,7 +169,7 @@ fn escaped(path: &str) -> String {
     path.bytes().map(escape).collect()
 }
 
-/// `url` with other hosts.
+/// Returns `url` with its hosts replaced.
 fn with_hosts(url: &str, hosts: &str) -> String {
     let Some((scheme, rest)) = url.split_once("//") else { return url.to_owned() };
     let (authority, tail) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
@@ -173,9 +177,9 @@ fn with_hosts(url: &str, hosts: &str) -> String {
     format!("{scheme}//{}{hosts}{tail}", credentials.unwrap_or_default())
 }
 
-/// Forwards connections to `server` until they are cut; where to connect to.
+/// Forwards connections to `server`, except while they are cut. Returns the address to connect to.
 async fn forward(server: String, is_cut: watch::Receiver<bool>) -> Result<SocketAddr, Failure> {
-    let failed = |error| Failure::new(format!("cannot open a way to {server}: {error}"));
+    let failed = |error| Failure::new(format!("cannot start a forwarder to {server}: {error}"));
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(failed)?;
     let address = listener.local_addr().map_err(failed)?;
     tokio::spawn(async move {
@@ -188,7 +192,7 @@ async fn forward(server: String, is_cut: watch::Receiver<bool>) -> Result<Socket
     Ok(address)
 }
 
-/// Carries one connection. However it ends, both sides see that it is gone.
+/// Forwards one connection. When it ends for any reason, both sides are closed.
 async fn carry(mut client: TcpStream, server: String, mut is_cut: watch::Receiver<bool>) {
     let Ok(mut upstream) = TcpStream::connect(&server).await else { return };
     drop((client.set_nodelay(true), upstream.set_nodelay(true)));

@@ -1,4 +1,4 @@
-//! The story of a run: what is done to the nodes, and in which order.
+//! The scenario of a run: which faults the rig injects, and in which order.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,11 +14,12 @@ use super::site::{CONSOLE, Site};
 use super::store::Store;
 use super::timeline::{Event, Fault, Timeline};
 
-/// How often the story looks whether what it waits for has come.
+/// How often the scenario checks a condition that it waits for.
 const LOOK: Duration = Duration::from_millis(1);
-/// How much longer than a ttl the story waits for anything. The verification is stricter, but excuses a machine that stands still.
+/// How much longer than a ttl the scenario waits for anything. The verification has stricter
+/// bounds, but it excuses stalls of the machine.
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
-/// What the last writes need to arrive.
+/// How long the last writes need to arrive.
 const LAST_LOOK: Duration = Duration::from_millis(200);
 
 /// The nodes of a run, and the work that they are given.
@@ -32,17 +33,17 @@ pub(super) trait Crew {
     fn start(&self, name: &'static str) -> Result<Self::Node, Failure>;
     fn begin_work(&mut self);
     async fn end_work(&mut self) -> Result<(), Failure>;
-    /// Whether a poll of `sensor` that began after `since` is recorded.
+    /// Returns whether a poll of `sensor` that began after `since` is recorded.
     async fn was_polled(&self, sensor: &str, since: Moment) -> bool;
     /// Shuts the nodes down, and completes the output files.
     async fn finish(self, nodes: &mut [Self::Node]) -> Result<(), Failure>;
 }
 
-/// What the story can do to a node.
+/// The faults that the scenario can inject into a node.
 pub(super) trait Node {
     fn name(&self) -> &'static str;
     fn kill(&self);
-    /// Stops the node while a tick is on its way to the records. False if no tick comes.
+    /// Freezes the node while a tick is on its way to the records. Returns false if no tick comes.
     async fn freeze_while_it_emits(&self) -> bool;
     fn resume(&self);
     fn set_cut(&self, store: &Store, is_cut: bool);
@@ -51,18 +52,18 @@ pub(super) trait Node {
     async fn shut_down(&mut self);
 }
 
-/// The operator.
+/// A running scenario. It plays the operator of the platform.
 struct Story<C: Crew> {
     site: Site,
     crew: C,
     nodes: Vec<C::Node>,
-    /// The operator's view: an observer holds nothing and does not count as a node.
+    /// The rig's view of the store. An observer holds no grants and does not count as a node.
     console: Coordinator,
     timers: Observer,
     members: Group,
 }
 
-/// Starts the nodes, loses some, and stops the others.
+/// Starts the nodes, injects each fault into the current leader, and stops the remaining nodes.
 pub(super) async fn tell<C: Crew>(crew: C, site: Site) -> Result<(), Failure> {
     let runtime = site.runtime.clone();
     let console = site.connect(CONSOLE, |builder| builder.observer().runtime(runtime)).await?;
@@ -87,12 +88,12 @@ pub(super) async fn tell<C: Crew>(crew: C, site: Site) -> Result<(), Failure> {
     story.end().await
 }
 
-/// The box of a daemon's node name. Any other name stays as it is.
+/// Returns the box in a daemon's node name. Any other name is returned unchanged.
 pub(super) fn box_of(node: &str) -> &str {
     node.split_once('/').map_or(node, |(name, _)| name)
 }
 
-/// Looks after each `pause` until it finds something, or the story's patience is over.
+/// Calls `look` after each `pause` until it returns a value. Returns `None` after a timeout.
 pub(super) async fn wait_for<T>(
     site: &Site,
     pause: Duration,
@@ -108,7 +109,7 @@ pub(super) async fn wait_for<T>(
     None
 }
 
-/// Writes down who comes and goes, as the operator sees it.
+/// Records each node that joins or leaves the group, as the rig's observer sees it.
 async fn watch(members: Group, timeline: Timeline) {
     let (mut changes, mut here) = (members.changes(), BTreeSet::new());
     while let Some(change) = changes.next().await {
@@ -138,7 +139,8 @@ impl<C: Crew> Story<C> {
         self.act("The leader of the timers is killed.");
         let leader = self.leader().await?;
         let name = leader.name();
-        // First the note: a store that sees the death of a process has a successor in no time.
+        // Record the fault first: a store that detects the death of a process grants a successor at
+        // once.
         self.fault(name, Fault::Killed);
         leader.kill();
         self.nodes.retain(|node| node.name() != name);
@@ -156,10 +158,11 @@ impl<C: Crew> Story<C> {
             leader.resume();
             return;
         }
-        // A store that loses servers of its own ends sessions late; before that nothing that is late is too late.
+        // A store that loses its own servers ends sessions late. The frozen write is stale only
+        // once there is a successor.
         self.successor(leader.name()).await;
         self.rest(1.0).await;
-        // First the note: what it was sending is there in no time.
+        // Record the fault first: the pending write arrives as soon as the node resumes.
         self.fault(leader.name(), Fault::Resumed);
         leader.resume();
         self.rest(1.0).await;
@@ -167,7 +170,7 @@ impl<C: Crew> Story<C> {
 
     async fn cut_off_the_leader(&self) {
         if !self.site.store.can_be_cut_off() {
-            self.act("Nobody is cut off: the nodes find the servers of this store by themselves, on ways that cannot be cut here.");
+            self.act("No node is cut off: the nodes connect directly to the servers of this store.");
             return;
         }
         self.act("The next leader can no longer reach the store.");
@@ -191,7 +194,7 @@ impl<C: Crew> Story<C> {
         self.rest(0.5).await;
     }
 
-    /// A member that is here and can serve, as the operator sees it, other than `leader`.
+    /// Waits for an available member other than `leader`, and returns its name.
     async fn heir(&self, leader: &str) -> Option<&'static str> {
         let can_lead = |view: &View| view.available().any(|member| box_of(&member.node) != leader);
         let view = self.members.wait_until(can_lead).await.ok()?;
@@ -221,12 +224,13 @@ impl<C: Crew> Story<C> {
         self.nodes.retain(|node| node.name() != name);
     }
 
-    /// Stops the world, lets every sensor see how it ended, and stops the nodes.
+    /// Stops changing the sensors' targets, lets each sensor read the final state, and stops the
+    /// nodes.
     async fn end(mut self) -> Result<(), Failure> {
         self.site.world.stop();
         let since = self.site.clock.now();
         for sensor in &self.site.inputs.sensors {
-            // The verification names a sensor that has not looked by then.
+            // After a timeout, the verification reports the sensor.
             let is_seen = async || self.crew.was_polled(&sensor.name, since).await.then_some(());
             if wait_for(&self.site, LOOK * 10, is_seen).await.is_none() {
                 break;
@@ -247,12 +251,12 @@ impl<C: Crew> Story<C> {
         self.site.timeline.record(Event::Fault { node: node.into(), fault });
     }
 
-    /// Lets the platform work for so many ttl.
+    /// Lets the platform work undisturbed for this many ttls.
     async fn rest(&self, ttls: f64) {
         self.site.clock.sleep(self.site.ttl.mul_f64(ttls)).await;
     }
 
-    /// Waits until every node is a member, as the operator sees it.
+    /// Waits until the rig's observer sees every node as a member.
     async fn everybody(&self) {
         let is_complete = |view: &View| {
             self.nodes.iter().all(|node| view.members().any(|member| box_of(&member.node) == node.name()))
@@ -264,22 +268,22 @@ impl<C: Crew> Story<C> {
         }
     }
 
-    /// The node that leads the timers, as soon as there is one.
+    /// Waits until a node leads the timers, and returns it.
     async fn leader(&self) -> Option<&C::Node> {
         wait_for(&self.site, LOOK, async || self.current_leader()).await
     }
 
-    /// The node that leads the timers, as the operator sees it.
+    /// Returns the leader of the timers, as the rig's observer sees it.
     fn current_leader(&self) -> Option<&C::Node> {
         let Observation::Leader(leader) = self.timers.current() else { return None };
         self.nodes.iter().find(|node| node.name() == box_of(&leader.node))
     }
 
-    /// Waits until the timers are led by another node than `predecessor`.
+    /// Waits until a node other than `predecessor` leads the timers.
     async fn successor(&self, predecessor: &str) {
         let other = async || self.current_leader().filter(|leader| leader.name() != predecessor);
         if wait_for(&self.site, LOOK, other).await.is_none() {
-            let message = format!("nobody took the timers over from {predecessor}");
+            let message = format!("no node took the timers over from {predecessor}");
             self.site.timeline.record(Event::Trouble { node: None, message });
         }
     }

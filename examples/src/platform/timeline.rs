@@ -1,4 +1,4 @@
-//! What happens, written down as it happens: in the file of events, and in front of the reader.
+//! The events of a run. Each is appended to the events file and printed when it happens.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,61 +15,61 @@ use super::failure::Failure;
 use super::narrator::Narrator;
 use super::records::{EVENTS, OutputFile};
 
-/// Something that happened.
+/// An event of a run. Other releases send these with `--beside`, so the JSON must not change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "event", rename_all = "snake_case")]
 pub(super) enum Event {
-    /// A new part of the story begins.
+    /// A new part of the scenario begins.
     Act { text: String },
     /// A node was started and has connected to the store.
     Started { node: String },
-    /// The story does this to a node.
+    /// The scenario injects a fault into a node.
     Fault { node: String, fault: Fault },
-    /// A node was granted something: to lead the timers, or to poll a sensor.
+    /// A node was granted the leadership of the timers, or a sensor.
     Granted { node: String, thing: String, token: u64 },
-    /// A node knows that it no longer has what it was granted.
+    /// A node has noticed that its grant ended.
     Ended { node: String, thing: String, token: u64, reason: String },
     /// A new leader of the timers found these ticks missing and emits them late.
     CatchesUp { node: String, ticks: usize, oldest_late_ms: u64, predecessor: String },
-    /// A node's session is in doubt; its grants stay valid for so long.
+    /// A node's session is suspect. Its grants stay valid for `remaining_ms`.
     Suspect { node: String, remaining_ms: u64 },
-    /// A node's session is no longer in doubt.
+    /// A node's session is no longer suspect.
     Recovered { node: String },
-    /// A node's session is over, and so is all that it held.
+    /// A node has lost its session, and with it all its grants.
     SessionLost { node: String, reason: String },
     /// A node opened another session by itself.
     Reconnected { node: String },
     /// The resource refused a write, because its token is too old.
     Refused { node: String, thing: String, token: u64, highest: u64 },
-    /// A node was shut down: it has released what it held.
+    /// A node has shut down and released its grants.
     Stopped { node: String },
-    /// The operator sees that a node is a member, for the first time or again.
+    /// The rig's observer sees a node join the group, for the first time or again.
     Here { node: String },
-    /// The operator sees that a node is no longer a member.
+    /// The rig's observer sees a node leave the group.
     Gone { node: String },
-    /// The trackers begin, all at once, with all files before them.
+    /// All trackers start at the same instant, with all files in the work-set.
     TrackersStart { trackers: usize, files: usize },
-    /// So many files that a dead tracker was at were begun by others, the last one so much later.
+    /// Other trackers have restarted the files of a dead one, the last `after_ms` after its death.
     Rescued { from: String, files: usize, after_ms: u64 },
     /// How many files each tracker has hashed.
     Hashed { files: BTreeMap<String, u64> },
-    /// Something did not work that should.
+    /// An unexpected error occurred.
     Trouble { node: Option<String>, message: String },
-    /// The machine kept even a thread that only sleeps and writes a byte waiting, from then until now.
+    /// The whole machine stalled from `since` until now.
     Stalled { since: Moment },
-    /// The end begins: nothing after this has to be taken over.
+    /// The final shutdown begins. Grants that end after this need no successor.
     Stopping,
 }
 
-/// What can be done to a node.
+/// An action of the scenario on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Fault {
-    /// Its process ended, without a word.
+    /// Its process was killed with SIGKILL.
     Killed,
-    /// Its process stands still.
+    /// Its process was stopped with SIGSTOP.
     Frozen,
-    /// Its process goes on.
+    /// Its process was resumed with SIGCONT.
     Resumed,
     /// It cannot reach the store.
     CutOff,
@@ -100,7 +100,7 @@ pub(super) enum View {
     Json,
 }
 
-/// Takes note of events. Clones share it.
+/// Records events. Clones share one timeline.
 #[derive(Clone)]
 pub(super) struct Timeline(Arc<Mutex<Inner>>);
 
@@ -123,23 +123,23 @@ impl Timeline {
         Ok(Self(Arc::new(Mutex::new(Inner { clock, file, view, output }))))
     }
 
-    /// Notes that `event` happens now.
+    /// Records that `event` happens now.
     pub(super) fn record(&self, event: Event) {
         self.with(|inner| inner.note(&EventRecord { at: inner.clock.now(), event }));
     }
 
-    /// Notes what has happened elsewhere.
+    /// Records an event that another process has timestamped.
     pub(super) fn note(&self, record: &EventRecord) {
         self.with(|inner| inner.note(record));
     }
 
-    /// Shows text that is no event.
+    /// Prints text that is not an event.
     pub(super) fn say(&self, text: &str) {
         self.flush();
         self.with(|inner| show(&mut inner.output, text));
     }
 
-    /// Shows what was kept back, to be told in one line with what comes next.
+    /// Prints the lines that the narrator has buffered.
     pub(super) fn flush(&self) {
         self.with(|inner| {
             if let View::Text(narrator) = &mut inner.view {
@@ -175,7 +175,7 @@ impl fmt::Debug for Timeline {
     }
 }
 
-/// Tells what the coordinator says about its elections and its session.
+/// Passes a coordinator's events about its elections and its session to `tell`.
 pub(super) async fn report(name: String, mut events: Events, tell: impl Fn(Event) + Send) {
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     while let Some(event) = events.next().await {
@@ -206,7 +206,8 @@ pub(super) async fn report(name: String, mut events: Events, tell: impl Fn(Event
     }
 }
 
-/// Says something to the operator. Without one, the process ends.
+/// Sends a line of JSON from a child process to the rig. Errors are ignored, because a child dies
+/// with the rig.
 pub(super) fn say(message: &impl Serialize) {
     if let Ok(text) = serde_json::to_string(message) {
         let mut output = std::io::stdout().lock();
@@ -214,7 +215,7 @@ pub(super) fn say(message: &impl Serialize) {
     }
 }
 
-/// A reader who has gone away, as `head` does, stops nothing.
+/// Prints a line. A closed pipe, as with `| head`, does not stop the run.
 fn show(output: &mut impl Write, text: &str) {
     drop(writeln!(output, "{text}").and_then(|()| output.flush()));
 }

@@ -1,4 +1,4 @@
-//! What the sensors watch: files that really grow, and ports of this machine that really open and close.
+//! The targets that the sensors watch: real files that grow, and local ports that open and close.
 
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
@@ -20,10 +20,10 @@ use super::records::{Change, OutputFile, Reading, WORLD};
 const LINE_EVERY: Duration = Duration::from_millis(130);
 /// How long each port stays open, and then closed.
 const PORT_PHASE: Duration = Duration::from_millis(900);
-/// A port of this machine answers at once, or is too busy to be called open.
+/// A local port answers at once. One that takes longer counts as closed.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// How many connections a port takes that nobody accepts: more than there are polls in a phase.
+/// The listen backlog. The rig accepts no connection, so it must exceed the polls of one phase.
 const BACKLOG: u32 = 128;
 
 /// The files and ports of one run.
@@ -34,7 +34,7 @@ pub(super) struct World {
     clock: Clock,
 }
 
-/// Where the files and ports are that the sensors watch, for whoever looks at them.
+/// The file or port of each sensor, by the sensor's name.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Places(BTreeMap<String, Place>);
 
@@ -57,12 +57,12 @@ struct State {
 #[derive(Debug)]
 enum Port {
     Open(TcpListener),
-    /// It is kept, so that no other program is given it meanwhile and opens it.
+    /// The socket stays bound, so that no other program gets the port and opens it.
     Closed(TcpSocket),
 }
 
 impl World {
-    /// Makes what `sensors` watch, below `folder`.
+    /// Creates the targets of `sensors`, with the files below `folder`.
     pub(super) fn create(folder: &Path, sensors: &[Sensor], clock: Clock) -> Result<Arc<Self>, Failure> {
         let files = folder.join("world");
         std::fs::create_dir(&files).map_err(|error| Failure::at("create", &files, error))?;
@@ -95,7 +95,7 @@ impl World {
         Ok(world)
     }
 
-    /// Changes things until the world is [stopped](Self::stop).
+    /// Keeps changing the targets until [`stop`](Self::stop) is called.
     pub(super) async fn turn(self: Arc<Self>) {
         let (mut next_line, mut next_phase) = (LINE_EVERY, PORT_PHASE);
         while !self.lock().stopped {
@@ -112,17 +112,16 @@ impl World {
         }
     }
 
-    /// Nothing changes any more.
+    /// Stops all further changes.
     pub(super) fn stop(&self) {
         self.lock().stopped = true;
     }
 
-    /// Where everything is.
     pub(super) fn places(&self) -> Places {
         self.places.clone()
     }
 
-    /// Fails if something in the world could not be changed.
+    /// Fails if a target could not be changed.
     pub(super) fn check(&self) -> Result<(), Failure> {
         let mut state = self.lock();
         state.changes.check()?;
@@ -143,7 +142,7 @@ impl World {
         }
     }
 
-    /// Writes down how things are, as the world knows it, without looking.
+    /// Records the true state of a sensor's target from memory, without reading the target.
     fn note(&self, state: &mut State, sensor: &str) {
         let reading = match self.places.0.get(sensor) {
             Some(Place::File(_)) => Reading::Lines(state.lines.get(sensor).copied().unwrap_or(0)),
@@ -158,7 +157,7 @@ impl World {
 }
 
 impl Places {
-    /// Looks at what `sensor` watches, now.
+    /// Reads the current state of the target of `sensor`.
     pub(super) fn look(&self, sensor: &str) -> Reading {
         match self.0.get(sensor) {
             Some(Place::File(path)) => {
@@ -182,7 +181,8 @@ impl State {
         }
     }
 
-    /// Opens a closed port or closes an open one. Nobody has to accept: the kernel answers for a listener.
+    /// Opens a closed port or closes an open one. No `accept` is needed, because the kernel
+    /// completes connections to a listener.
     fn toggle(&mut self, sensor: &str, address: SocketAddr) {
         let changed = match self.ports.remove(sensor) {
             Some(Port::Closed(socket)) => socket.listen(BACKLOG).map(Port::Open),
@@ -192,17 +192,17 @@ impl State {
             }
             None => keep(address).map(Port::Closed),
         };
-        // Should another program have asked for this very port, it is left to it until the next time.
+        // If another program has taken this port meanwhile, the next toggle tries again.
         if let Ok(port) = changed {
             self.ports.insert(sensor.into(), port);
         }
     }
 }
 
-/// Takes a port without opening it.
+/// Binds a port without listening on it.
 fn keep(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = TcpSocket::new_v4()?;
-    // As for any server: connections that are just ending do not count.
+    // As for any server, connections that are still closing must not block the bind.
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     Ok(socket)
@@ -210,7 +210,7 @@ fn keep(address: SocketAddr) -> io::Result<TcpSocket> {
 
 fn is_open(address: SocketAddr) -> bool {
     let Ok(stream) = TcpStream::connect_timeout(&address, CONNECT_TIMEOUT) else { return false };
-    // Without a listener, a connection to a port of the range that clients get theirs from can meet itself.
+    // Without a listener, a client that gets the same ephemeral port connects to itself.
     stream.local_addr().is_ok_and(|local| local != address)
 }
 
@@ -222,7 +222,7 @@ mod tests {
     async fn a_port_is_open_while_somebody_listens_and_can_be_closed_and_kept() {
         let socket = keep("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = socket.local_addr().unwrap();
-        assert!(!is_open(address), "a port that is kept is closed");
+        assert!(!is_open(address), "a port that is only bound is closed");
         for _ in 0..3 {
             let listener = keep(address).and_then(|again| again.listen(BACKLOG)).unwrap();
             assert!(is_open(address));

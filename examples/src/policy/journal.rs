@@ -1,9 +1,9 @@
-//! The inbox, and what became of the requests.
+//! The inbox of requests, and the state of each.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The requests and their executions. It plays the part of a database that outlives the schedulers.
+/// The requests and their executions. It stands for a database that outlives the schedulers.
 #[derive(Debug)]
 pub(super) struct Journal(Mutex<State>);
 
@@ -11,7 +11,7 @@ pub(super) struct Journal(Mutex<State>);
 struct State {
     requests: u32,
     waiting: Vec<u32>,
-    /// Who has taken which request, and whether its execution runs.
+    /// For each taken request: its scheduler, and whether its execution is running.
     taken: BTreeMap<u32, (String, bool)>,
     executed: u32,
     died: u32,
@@ -35,7 +35,7 @@ impl Journal {
         Some(request)
     }
 
-    /// Whether nothing is left to be done.
+    /// Returns whether all requests were executed.
     pub(super) fn is_over(&self) -> bool {
         let state = self.state();
         state.executed == state.requests
@@ -46,7 +46,7 @@ impl Journal {
         self.state().taken.values().any(|(owner, runs)| *runs && owner == scheduler)
     }
 
-    /// The execution begins.
+    /// Records that an execution begins.
     pub(super) fn begin(&self, request: u32) {
         let mut state = self.state();
         if let Some((_, runs)) = state.taken.get_mut(&request) {
@@ -56,7 +56,7 @@ impl Journal {
         state.busiest = state.busiest.max(u32::try_from(running).unwrap_or(u32::MAX));
     }
 
-    /// The execution ends; one whose permit was lost is begun again by somebody.
+    /// Records that an execution ends. If it lost its permit, the request returns to the inbox.
     pub(super) fn end(&self, request: u32, executed: bool) {
         let mut state = self.state();
         state.taken.remove(&request);
@@ -67,7 +67,8 @@ impl Journal {
         }
     }
 
-    /// The scheduler is dead: its executions have ended, and others go on with its requests. Returns how many executions that were.
+    /// Returns the requests of a dead scheduler to the inbox. Returns how many of them were
+    /// running.
     pub(super) fn bury(&self, scheduler: &str) -> u32 {
         let mut state = self.state();
         let mut died = 0;

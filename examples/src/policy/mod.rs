@@ -1,8 +1,12 @@
-//! A policy service: however many requests there are and however many schedulers, only so many executions run at once.
+//! A policy service: it bounds how many executions run at once, across all schedulers.
 //!
-//! Several schedulers take requests from one inbox and execute them. A policy says how many executions may run at the same time on all of them together; a semaphore
-//! with as many permits keeps it. For now the schedulers are tasks of one process on a store in its memory. [`run`] kills some of them in the middle of their work,
-//! restarts them, and judges by its journal whether the policy held, whether each request was executed, and whether every permit came back.
+//! Several schedulers take requests from one inbox and execute them. A semaphore with one permit
+//! for each allowed execution enforces the policy; `scheduler.rs` has that code. The schedulers are
+//! tasks of one process, on the store in memory.
+//!
+//! [`run`] kills some of them in the middle of their work and restarts them. It then checks that
+//! the policy held, that each request was executed, and that every permit came back. `main.rs` is
+//! the program `policy`, which calls it.
 
 mod journal;
 mod scheduler;
@@ -19,14 +23,14 @@ use crate::platform::Failure;
 use journal::Journal;
 use scheduler::Scheduler;
 
-/// How long a scheduler that died keeps its permits.
+/// How long a dead scheduler keeps its permits.
 const TTL: Duration = Duration::from_secs(1);
-/// How often the operator looks.
+/// How often `wait_until` checks its condition.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
-/// How long everything may take, per request and scheduler that dies: several times what it takes on a busy machine.
+/// The time budget for each request: several times what it takes on a busy machine.
 const PATIENCE: Duration = Duration::from_millis(200);
 
-/// What is played.
+/// The parameters of a run.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Options {
@@ -38,40 +42,40 @@ pub struct Options {
     pub schedulers: usize,
     /// How many of them are killed, one after the other.
     pub kills: u32,
-    /// A planted defect, which the judgement has to find: no scheduler asks for a permit.
+    /// A planted defect that must fail the verdict: no scheduler acquires a permit.
     pub unbounded: bool,
 }
 
 impl Default for Options {
-    /// The row of requirements that this example is about: a threshold of 3, 5 schedulers, 500 requests, with kills.
+    /// Five schedulers execute 500 requests, three at a time, with six kills.
     fn default() -> Self {
         Self { requests: 500, threshold: 3, schedulers: 5, kills: 6, unbounded: false }
     }
 }
 
-/// What the journal says.
+/// The outcome of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Verdict {
     /// How many requests were executed to their end.
     pub executed: u32,
-    /// How many executions died with their scheduler and were begun again.
+    /// How many executions died with their scheduler and were started again.
     pub died: u32,
     /// The most executions that ran at once.
     pub busiest: u32,
-    /// After which time all permits were free again; `None`: not in time.
+    /// How long it took until all permits were free again, or `None` after a timeout.
     pub free_after: Option<Duration>,
 }
 
 impl Verdict {
-    /// Whether the policy held, nothing was left out, and no permit was lost.
+    /// Returns whether the policy held, every request was executed, and no permit was lost.
     #[must_use]
     pub fn passed(&self, options: &Options) -> bool {
         self.executed == options.requests && self.busiest <= options.threshold && self.free_after.is_some()
     }
 }
 
-/// What all schedulers share.
+/// The state that all schedulers share.
 #[derive(Clone, Debug)]
 struct Site {
     backend: Arc<MemoryBackend>,
@@ -87,14 +91,15 @@ impl Site {
     }
 }
 
-/// Runs the service and kills schedulers meanwhile. Says on `output` what happens.
+/// Runs the service, and kills schedulers meanwhile. Reports the progress on `output`.
 ///
 /// # Errors
-/// When the service cannot be run at all. What its schedulers suffer shows in the verdict.
+/// When the service cannot be run at all. Failures of schedulers show in the verdict.
 pub fn run(options: &Options, output: &mut dyn Write) -> Result<Verdict, Failure> {
     let failed =
         |error| Error::new(ErrorKind::Unsupported, "start a tokio runtime").because(format_args!("{error}"));
-    // One thread: a scheduler that is killed stops between two steps, and nothing of it runs on elsewhere.
+    // With one thread, a killed scheduler stops between two steps, and none of its tasks is still
+    // running.
     let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
     Ok(tokio.block_on(play(options, output))?)
 }
@@ -107,7 +112,7 @@ async fn play(options: &Options, output: &mut dyn Write) -> Result<Verdict, Erro
         threshold: options.threshold,
         bounded: !options.unbounded,
     };
-    // A reader who has gone away, as `head` does, is no failure.
+    // A closed pipe, as with `| head`, is not a failure.
     let mut say = |text: String| drop(writeln!(output, "{text}"));
     let name = |at: usize| format!("box-{}", at + 1);
     let mut schedulers: Vec<_> =
@@ -115,7 +120,7 @@ async fn play(options: &Options, output: &mut dyn Write) -> Result<Verdict, Erro
     for kill in 1..=options.kills {
         let after = options.requests / (options.kills + 1) * kill;
         let victim = kill as usize % schedulers.len().max(1);
-        // In the middle of its work: that is when a permit could be lost.
+        // Kill it in the middle of an execution, because that is when a permit could leak.
         let is_time = || site.journal.executed() >= after && site.journal.is_executing(&name(victim));
         wait_until(&site, options, is_time).await;
         let died = schedulers[victim].kill();
@@ -139,7 +144,7 @@ async fn play(options: &Options, output: &mut dyn Write) -> Result<Verdict, Erro
     Ok(verdict)
 }
 
-/// Waits for `condition`, but not for ever.
+/// Waits until `condition` holds, or the run's time budget is spent.
 async fn wait_until(site: &Site, options: &Options, condition: impl Fn() -> bool) {
     let limit = PATIENCE * options.requests + TTL * 2 * options.kills;
     let deadline: Instant = site.runtime.now() + limit;
@@ -148,7 +153,8 @@ async fn wait_until(site: &Site, options: &Options, condition: impl Fn() -> bool
     }
 }
 
-/// Takes every permit there is, once the work is done: after how long it had them.
+/// Acquires all permits once the work is done. Returns how long that took, or `None` after a
+/// timeout.
 async fn audit(site: &Site) -> Result<Option<Duration>, Error> {
     let node = site.coordinator().node("auditor").runtime(Arc::clone(&site.runtime)).connect().await?;
     let begun = site.runtime.now();

@@ -10,7 +10,7 @@ use ha_core::runtime::Runtime;
 use super::Site;
 use crate::stand_in::StandIn;
 
-/// The policy: a semaphore on what is executed.
+/// The name of the semaphore that enforces the policy.
 pub(super) const POLICY: &str = "concurrency/deploy";
 
 /// How many requests one scheduler works on at once, most of them waiting for a permit.
@@ -18,7 +18,7 @@ const WORKERS: usize = 4;
 /// How long an execution takes.
 const EXECUTION: Duration = Duration::from_millis(3);
 
-/// A scheduler, seen from outside.
+/// The handle of a running scheduler.
 #[derive(Debug)]
 pub(super) struct Scheduler {
     name: String,
@@ -34,7 +34,7 @@ impl Scheduler {
         Self { name, process, site: site.clone() }
     }
 
-    /// Kills it where it is. Returns how many executions died with it.
+    /// Kills the scheduler, and returns how many executions died with it.
     pub(super) fn kill(&self) -> u32 {
         self.process.kill();
         self.site.journal.bury(&self.name)
@@ -51,7 +51,7 @@ async fn main(site: Site, name: String, process: StandIn) -> Result<(), Error> {
     while !site.journal.is_over() {
         process.sleep_until(process.now() + EXECUTION).await;
     }
-    // Lets go of everything, so that successors need not wait for the ttl.
+    // Shutdown releases all permits, so that successors need not wait for the ttl.
     node.shutdown(Duration::from_secs(1)).await
 }
 
@@ -69,7 +69,7 @@ async fn work(site: Site, name: String, process: StandIn, policy: Semaphore) -> 
         }
         let permit = policy.acquire().await?;
         site.journal.begin(request);
-        // An execution whose permit is lost has to stop before somebody else has it.
+        // An execution that loses its permit must stop before another scheduler gets that permit.
         let executed = tokio::select! {
             biased;
             _ = permit.lost() => false,
@@ -81,7 +81,7 @@ async fn work(site: Site, name: String, process: StandIn, policy: Semaphore) -> 
     Ok(())
 }
 
-/// What stops a scheduler that nobody killed is its own shutdown.
+/// Prints the error that stopped a task, unless it comes from the scheduler's own shutdown.
 fn report(result: Result<(), Error>) {
     if let Err(error) = result.map_err(|error| (error.kind(), error))
         && error.0 != ha_core::ErrorKind::Closed

@@ -1,8 +1,9 @@
 //! A command that runs only while a grant is valid, even if its daemon is killed or frozen.
 //!
-//! The daemon starts itself once more, as a guard that leads a new process group, and starts the
-//! command in that group. It keeps telling the guard when the grant ends. The guard kills the group
-//! when that time comes, or when its input ends because the daemon is dead.
+//! The daemon starts a second copy of itself as a guard, which leads a new process group. The
+//! command runs in that group. The daemon keeps sending the grant's deadline to the guard. The
+//! guard kills the group when the deadline passes, or when its input closes because the daemon has
+//! died.
 //!
 //! A process that leaves the group escapes. Systemd ends such processes with their unit, and
 //! `hactl run` has a guard that follows them.
@@ -21,7 +22,7 @@ use tokio::process::{ChildStdin, ChildStdout, Command};
 
 use super::Settings;
 
-/// The only argument of a guard.
+/// The argument that makes a daemon's binary run as a guard.
 pub const GUARD: &str = "--guard";
 
 /// A running command. Dropping this kills its process group.
@@ -31,12 +32,12 @@ pub struct Child {
     guard: Guard,
 }
 
-/// The guard is not waited for before this is dropped, so no other group can get its id.
+/// The guard process is reaped only after this is dropped, so no other group can reuse its id.
 #[derive(Debug)]
 struct Guard {
     process: tokio::process::Child,
     grant: Grant,
-    /// The last end that the guard was told, on the clock of grants.
+    /// The last deadline that was sent to the guard, on the clock of grants.
     deadline: Duration,
 }
 
@@ -45,7 +46,7 @@ impl Child {
     /// token of the grant in `HA_TOKEN`.
     ///
     /// # Errors
-    /// When the grant is lost, or the machine gives no further process.
+    /// When the grant is lost, or the system cannot start another process.
     pub async fn start(words: &[String], variables: &[(&str, &str)], grant: &Grant) -> Result<Started> {
         let Some((program, arguments)) = words.split_first() else {
             return Ok(Started::Refused("the command is empty".into()));
@@ -58,7 +59,7 @@ impl Child {
         command.args(arguments).envs(variables.iter().copied()).env("HA_TOKEN", grant.token().to_string());
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let spawned = command.process_group(guard.group()?.as_raw_pid()).spawn();
-        // The guard may have struck before the command was in its group.
+        // The guard may have killed the group before the command joined it.
         guard.extend().await?;
         match spawned {
             Ok(command) => Ok(Started::Running(Box::new(Self { command, guard }))),
@@ -67,26 +68,30 @@ impl Child {
         }
     }
 
-    /// Takes its input and its output.
+    /// Takes the command's standard input and output.
     ///
     /// # Errors
     /// When they were taken before.
     pub fn pipes(&mut self) -> Result<(ChildStdin, ChildStdout)> {
-        self.command.stdin.take().zip(self.command.stdout.take()).context("the pipes are taken")
+        self.command
+            .stdin
+            .take()
+            .zip(self.command.stdout.take())
+            .context("the command's pipes were already taken")
     }
 
     /// Sends SIGTERM to the command.
     pub fn terminate(&self) {
         if let Some(pid) = pid_of(&self.command) {
-            // It may have ended by itself.
+            // The command may have exited already.
             rustix::process::kill_process(pid, Signal::TERM).ok();
         }
     }
 
-    /// Keeps the command alive until it ends, then kills what it has left behind.
+    /// Extends the guard's deadline until the command exits, then kills the rest of its group.
     ///
     /// # Errors
-    /// When the grant has ended first, so that the guard may have killed the command.
+    /// When the grant ended first, so that the guard may have killed the command.
     pub async fn wait(&mut self) -> Result<ExitStatus> {
         loop {
             let pause = (self.guard.grant.remaining() / 8).max(Duration::from_millis(10));
@@ -103,13 +108,13 @@ impl Child {
     }
 }
 
-/// What became of the attempt to start a command.
+/// The result of an attempt to start a command.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Started {
-    /// It runs.
+    /// The command runs.
     Running(Box<Child>),
-    /// It cannot be run, for this reason.
+    /// The command cannot be run, for this reason.
     Refused(String),
 }
 
@@ -126,9 +131,9 @@ impl Guard {
 
     async fn extend(&mut self) -> Result<()> {
         let deadline = self.grant.valid_until().context("the grant is lost")?.since_start();
-        let input = self.process.stdin.as_mut().context("the guard has no input")?;
+        let input = self.process.stdin.as_mut().context("the guard's input is closed")?;
         let line = format!("{}\n", deadline.as_micros());
-        input.write_all(line.as_bytes()).await.context("the guard is gone")?;
+        input.write_all(line.as_bytes()).await.context("cannot send a deadline to the guard")?;
         self.check()?;
         self.deadline = deadline;
         Ok(())
@@ -142,12 +147,12 @@ impl Guard {
     }
 
     fn group(&self) -> Result<Pid> {
-        pid_of(&self.process).context("the guard is gone")
+        pid_of(&self.process).context("the guard has exited")
     }
 
     fn kill(&self) {
         if let Ok(group) = self.group() {
-            // The guard may have done it.
+            // The guard may have killed the group already.
             kill_process_group(group, Signal::KILL).ok();
         }
     }
@@ -159,7 +164,8 @@ impl Drop for Guard {
     }
 }
 
-/// Lives as a guard: reads deadlines, and kills its own process group at the last one.
+/// Runs this process as a guard. It reads deadlines from its input, and kills its own process group
+/// when the latest one passes.
 #[must_use]
 pub fn guard() -> ExitCode {
     if getpgrp() != getpid() {

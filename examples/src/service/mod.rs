@@ -1,6 +1,11 @@
-//! The skeleton of a daemon: settings, logs, the session, probes, readiness and a clean stop.
+//! The skeleton of a daemon. Copy this folder for a service of your own.
 //!
-//! A whole daemon that does a job on one node at a time:
+//! [`main`] reads the settings, sets up logs and connects to the store. It then calls your function
+//! with a [`Service`]. [`Service::serve`] adds the probes and the group membership. On SIGTERM the
+//! daemon leaves its group, finishes its work and closes its session. [`database`] holds the
+//! records and checks fencing tokens. [`child`] runs commands that must end with their grant.
+//!
+//! This is a whole daemon that does a job on one node at a time:
 //!
 //! ```no_run
 //! use ha_examples::service::{self, Service};
@@ -49,13 +54,13 @@ use database::Database;
 use recorder::Recorder;
 pub use settings::{Settings, Span};
 
-/// How often a daemon looks at its database, and tries again to connect or to listen.
+/// How often a daemon feeds its heartbeat, checks its database, and retries to connect or listen.
 const PULSE: Duration = Duration::from_secs(1);
-/// A daemon whose main thread blocks for so long gives up all that it holds.
+/// A daemon whose main thread blocks for this long gives up all its grants.
 const HUNG: Duration = Duration::from_secs(30);
-/// A daemon whose database is away for so long is not ready, and leads nothing.
+/// A daemon that cannot reach its database for this long is not ready, and does not lead.
 const DATABASE_AWAY: Duration = Duration::from_secs(4);
-/// How long the store may take to end the session, after the work has ended.
+/// How long a stopping daemon waits for the store to remove its member, and to end its session.
 const GOODBYE: Duration = Duration::from_secs(3);
 
 /// Runs `daemon` as the whole process. Exit codes: 0 stopped, 1 failed, 2 bad settings.
@@ -81,7 +86,7 @@ pub fn main<F: Future<Output = Result<()>>>(
         }
     };
     let logs = tracing_subscriber::fmt().with_writer(std::io::stderr).with_max_level(settings.log);
-    // A full disk must not end the daemon. A program around it may have set up logs of its own.
+    // A full disk must not end the daemon. An embedding program may have set up logs already.
     drop(logs.log_internal_errors(false).try_init());
     let tokio = tokio::runtime::Runtime::new().context("cannot start tokio");
     match tokio
@@ -95,7 +100,8 @@ pub fn main<F: Future<Output = Result<()>>>(
     }
 }
 
-/// Gives signs of life from the thread of `work`, so that they end when that thread blocks.
+/// Runs `work`, and feeds its heartbeat on the same thread. If that thread blocks, the feeding
+/// stops.
 async fn with_pulse(limit: Duration, work: impl AsyncFnOnce(Heartbeat) -> Result<()>) -> Result<()> {
     let alive = Heartbeat::new(limit)?;
     let pulse = async {
@@ -129,12 +135,12 @@ async fn live<F: Future<Output = Result<()>>>(
     let ended = tokio::select! {
         ended = daemon(service.clone()) => ended,
         () = overdue => {
-            tracing::warn!("the stop timeout is over; other nodes repeat what is unfinished");
+            tracing::warn!("the stop timeout has passed; other nodes repeat the unfinished work");
             Ok(())
         }
     };
     if let Err(error) = service.node.shutdown(GOODBYE).await {
-        tracing::warn!("other nodes have to wait for the ttl: {error}");
+        tracing::warn!("cannot close the session, so other nodes must wait for the ttl: {error}");
     }
     ended
 }
@@ -148,23 +154,23 @@ fn stop_on_signal() -> Result<CancellationToken> {
             _ = terminate.recv() => {}
             _ = interrupt.recv() => {}
         }
-        tracing::info!("stops");
+        tracing::info!("the daemon stops on a signal");
         tell_systemd("STOPPING=1");
         stop.cancel();
     });
     Ok(stopping)
 }
 
-/// What a daemon works with. Cheap to clone.
+/// The handles that a daemon works with. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Service {
     /// The session with the store.
     pub node: Coordinator,
-    /// The records.
+    /// The database that holds the records.
     pub database: Database,
     /// The settings, with the tables of all daemons.
     pub settings: Arc<Settings>,
-    /// Cancelled by SIGTERM. The daemon then begins nothing new, and ends within its stop timeout.
+    /// Cancelled by SIGTERM. The daemon then starts no new work, and exits within its stop timeout.
     pub stopping: CancellationToken,
     has_database: Heartbeat,
     incarnation: Arc<AtomicU64>,
@@ -182,7 +188,7 @@ impl Service {
             let (builder, url) = settings.store.clone().into_builder()?;
             match builder.heartbeat(alive.clone()).connect_to(&url).await {
                 Err(error) if error.is_transient() || error.kind() == ha::ErrorKind::Timeout => {
-                    tracing::warn!("waits for the store: {error}");
+                    tracing::warn!("cannot connect to the store, retrying: {error}");
                     sleep(PULSE).await;
                 }
                 connected => break connected?,
@@ -192,21 +198,21 @@ impl Service {
         Ok(Self { node, database, settings, stopping, has_database, incarnation, is_withdrawn, recorder })
     }
 
-    /// An election in which this node stands only while it reaches the database.
+    /// Returns an election in which this node is a candidate only while it reaches the database.
     ///
     /// # Errors
-    /// For a name that the store cannot take.
+    /// When `name` is not a valid name.
     pub fn election(&self, name: &str) -> Result<Election> {
         Ok(self.node.election(name)?.heartbeat(&self.has_database))
     }
 
-    /// The token for rows that this daemon writes under no grant: that of its membership.
+    /// Returns the token for rows that this daemon writes without a grant: its membership's token.
     #[must_use]
     pub fn token(&self) -> u64 {
         self.incarnation.load(Ordering::Relaxed)
     }
 
-    /// Shows the member as not ready, or no longer. Returns what was said before.
+    /// Marks the member as not ready, or removes that mark. Returns the previous value.
     pub fn withdraw(&self, is_withdrawn: bool) -> bool {
         self.is_withdrawn.swap(is_withdrawn, Ordering::Relaxed)
     }
@@ -214,16 +220,16 @@ impl Service {
     /// Runs `work`, and drops it at SIGTERM.
     ///
     /// # Errors
-    /// Those of `work`.
+    /// The errors of `work`.
     pub async fn until_stopped(&self, work: impl Future<Output = Result<()>>) -> Result<()> {
         self.stopping.run_until_cancelled(work).await.unwrap_or(Ok(()))
     }
 
-    /// Runs `work`. Beside it, serves `routes` and the probes, as a member of the group that has
-    /// the name of the role. Returns when both have ended.
+    /// Runs `work`, and serves `routes` and the probes beside it. The daemon joins the group that
+    /// is named after its role. Returns when the work and the server have both ended.
     ///
     /// # Errors
-    /// Those of `work`, and a store that refuses the member.
+    /// When `work` fails, or the store refuses the member.
     pub async fn serve(
         &self,
         routes: Router,
@@ -263,22 +269,22 @@ impl Service {
         let server = axum::serve(listener, routes).with_graceful_shutdown(left.clone().cancelled_owned());
         let member = async {
             self.stopping.run_until_cancelled(self.keep_up(&membership)).await;
-            // First the load balancers learn of it, then the port closes.
+            // Leave first, so that load balancers stop sending requests before the port closes.
             if !matches!(timeout(GOODBYE, membership.leave()).await, Ok(Ok(()))) {
-                tracing::warn!("stays a member until its session ends");
+                tracing::warn!("cannot leave the group; the member stays until its session ends");
             }
             left.cancel();
         };
         Ok(tokio::join!(member, server.into_future()).1?)
     }
 
-    /// Opens the port, and only then tells other nodes of it.
+    /// Opens the port, and only then announces its address in the group.
     async fn join(&self) -> Result<(TcpListener, Membership)> {
         let Settings { role, listen, advertise, labels, .. } = &*self.settings;
         let listener = loop {
             match TcpListener::bind(listen).await {
                 Ok(listener) => break listener,
-                Err(error) => tracing::error!("cannot listen on {listen}, and tries again: {error}"),
+                Err(error) => tracing::error!("cannot listen on {listen}, retrying: {error}"),
             }
             sleep(PULSE).await;
         };
@@ -288,7 +294,7 @@ impl Service {
         let membership = self.node.group(role)?.join(profile.role(role).address(&address)).await?;
         membership.ready_while(&self.has_database);
         self.note_incarnation(&membership);
-        tracing::info!(node = self.node.node(), "listens on {address}");
+        tracing::info!(node = self.node.node(), "listening on {address}");
         Ok((listener, membership))
     }
 
@@ -334,7 +340,7 @@ fn tell_systemd(state: &str) {
     }
 }
 
-/// The wall clock, in milliseconds since 1970.
+/// Returns the wall clock time, in milliseconds since 1970.
 #[must_use]
 #[expect(clippy::disallowed_methods, reason = "for timers and the age of records; it decides no ownership")]
 pub fn now() -> u64 {
@@ -352,7 +358,7 @@ mod tests {
             let node = ha::builder().node("box-1").heartbeat(alive).connect("memory:").await?;
             let guard = node.mutex("m")?.acquire().await?;
             sleep(limit + PULSE).await;
-            assert!(guard.is_valid(), "to wait is not to hang");
+            assert!(guard.is_valid(), "a daemon that awaits keeps its lock");
             let (lost, is_lost) = std::sync::mpsc::channel();
             let grant = guard.grant().clone();
             tokio::spawn(async move { lost.send(grant.lost().await) });

@@ -1,4 +1,4 @@
-//! Keeps the metrics of this process, and shows them in the text format of Prometheus.
+//! Stores the metrics of this process, and renders them in the text format of Prometheus.
 //!
 //! A histogram shows its sum and its count. For buckets, use `metrics-exporter-prometheus` instead.
 
@@ -10,7 +10,7 @@ use anyhow::{Result, anyhow};
 use metrics::atomics::AtomicU64;
 use metrics::{Counter, Gauge, GaugeFn, Histogram, HistogramFn, Key, KeyName, Metadata, SharedString, Unit};
 
-/// The values, by the start of their line.
+/// The values, keyed by the name and labels that begin their line.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Recorder(Arc<Mutex<BTreeMap<String, Series>>>);
 

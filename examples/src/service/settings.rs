@@ -1,4 +1,4 @@
-//! The settings of a daemon. A flag wins over a variable, and a variable over the file.
+//! The settings of a daemon. A flag overrides a variable, and a variable overrides the file.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -26,7 +26,7 @@ The store also takes --namespace, --ttl, --password-file, --connect-timeout, --c
 /// The settings that have a flag and a variable, besides those of the store.
 const FLAGS: [&str; 6] = ["config", "database", "listen", "advertise", "stop-timeout", "log"];
 
-/// The tables of the daemons. Any other is misspelt.
+/// The tables of the daemons. Any other name is refused as a typo.
 const TABLES: [&str; 8] =
     ["actions", "api", "collector", "notifier", "runner", "sensors", "timers", "tracker"];
 
@@ -39,8 +39,8 @@ pub struct Settings {
     pub(super) advertise: Option<String>,
     pub(super) stop_timeout: Duration,
     pub(super) log: tracing::Level,
-    /// What the members of this box say of themselves. `settings` is a digest of the daemons' tables,
-    /// and `users` one of the table `[api]`.
+    /// The labels that the members of this box publish. `settings` is a digest of the daemons'
+    /// tables, and `users` is a digest of the table `[api]`.
     pub labels: BTreeMap<String, String>,
     tables: toml::Table,
 }
@@ -50,7 +50,7 @@ pub struct Settings {
 #[serde(default, deny_unknown_fields)]
 struct Common {
     database: Option<String>,
-    /// By role.
+    /// The address to listen on, by role.
     listen: BTreeMap<String, String>,
     advertise: Option<String>,
     stop_timeout: Option<String>,
@@ -71,13 +71,13 @@ impl Settings {
         }
         let (mut store, _) = store.with_env()?.with_flags(arguments)?;
         let host = || rustix::system::uname().nodename().to_string_lossy().into_owned();
-        // One process at a time has a name. A drain of `box-1` covers all names `box-1/…`.
+        // Each process needs a name of its own. A drain of `box-1` covers all names `box-1/…`.
         store.node = Some(format!("{}/{role}", store.node.take().unwrap_or_else(host)));
         drop(store.clone().into_builder()?);
 
         let database = given("database").or(common.database).unwrap_or("records.db".into());
         if !database.contains("://") {
-            // Such a text would become the name of a file, with its password.
+            // A libpq connection string would become the name of a file, password included.
             let is_of_libpq = ["host=", "password=", "dbname="].iter().any(|field| database.contains(field));
             ensure!(!is_of_libpq, "write the database as a URL: postgres://USER:PASSWORD@HOST/NAME");
             let has_hosts = store.require == Some(ha::spi::Scope::Hosts);
@@ -110,37 +110,37 @@ impl Settings {
     /// Reads one table of the file, or its default if the file has none.
     ///
     /// # Errors
-    /// When the table is no `T`.
+    /// When the table does not deserialize into `T`.
     pub fn table<T: DeserializeOwned + Default>(&self, name: &str) -> Result<T> {
         table(&self.tables, name)
     }
 
-    /// The variables that configure a daemon. Its commands do not inherit them.
+    /// Lists the variables that configure a daemon. Its commands do not inherit them.
     pub fn variables() -> impl Iterator<Item = String> {
         ha::Config::variables().chain(["NOTIFY_SOCKET"]).map(String::from).chain(FLAGS.map(variable))
     }
 }
 
-/// Shows no URL, which may hold a password.
+/// Omits the URLs, which may hold a password.
 impl fmt::Debug for Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Settings").field("role", &self.role).finish_non_exhaustive()
     }
 }
 
-/// A duration as people write it, such as `"500ms"` or `"1h 30m"`. Not zero.
+/// A duration as the settings spell it, such as `"500ms"` or `"1h 30m"`. Parsing refuses zero.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Span(pub(crate) Duration);
 
 impl Span {
-    /// So many seconds.
+    /// Makes a span of whole seconds.
     #[must_use]
     pub const fn seconds(seconds: u64) -> Self {
         Self(Duration::from_secs(seconds))
     }
 
-    /// In whole milliseconds.
+    /// Returns the span in whole milliseconds.
     #[must_use]
     pub fn millis(self) -> u64 {
         u64::try_from(self.0.as_millis()).unwrap_or(u64::MAX)
@@ -152,7 +152,7 @@ impl TryFrom<String> for Span {
 
     fn try_from(text: String) -> Result<Self> {
         let span = Self(ha::setting::duration(&text)?);
-        ensure!(span.millis() > 0, "{text:?} is too short; give a millisecond at least");
+        ensure!(span.millis() > 0, "{text:?} is too short; give at least a millisecond");
         Ok(span)
     }
 }

@@ -1,4 +1,5 @@
-//! The platform on real servers, which are killed while it runs.
+//! Runs the chaos rig on real servers, and kills those in turn while it runs. The tests for etcd,
+//! ZooKeeper and Redis share this code.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::path::Path;
@@ -10,31 +11,33 @@ use serde_json::Value;
 /// The variable by which `cargo xtask soak upgrade` names the platform of an earlier release.
 pub(crate) const BESIDE: &str = "HA_TEST_BESIDE";
 
-/// How long each server is gone.
+/// How long each server stays down.
 const GONE: Duration = Duration::from_secs(1);
 
-/// How long the platform may take: twice as long as it ever does.
+/// The time limit of a run: twice as long as the slowest one takes.
 const LONGEST: Duration = Duration::from_secs(300);
 
-/// How the store takes the loss of a server, in seconds.
+/// The timing that a store needs to survive the loss of a server, in seconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pace {
-    /// Of the sessions.
+    /// The ttl of the sessions.
     pub(crate) ttl: u64,
-    /// How long all servers are there before the next one goes. With losses in quicker succession a dead node would live on.
+    /// How long all servers are up before the next kill. With faster kills, the session of a dead
+    /// node would never expire.
     pub(crate) together: u64,
-    /// How much later than a ttl the session of a dead node may end, while servers are lost.
+    /// How much later than its ttl the session of a dead node may end while servers are lost.
     pub(crate) patience: u64,
 }
 
 impl Default for Pace {
-    /// Of a store whose next leader gives each session its whole ttl again, once it is elected.
+    /// Suits a store whose new leader restarts the ttl of every session.
     fn default() -> Self {
         Self { ttl: 4, together: 8, patience: 12 }
     }
 }
 
-/// Runs the platform on the store at `url`, while one of three servers after the other is killed and started again.
+/// Runs the platform on the store at `url`, while its three servers are killed and restarted in
+/// turn.
 pub(crate) fn passes_its_verification(url: &str, pace: Pace, kill: impl Fn(usize), start: impl Fn(usize)) {
     let folder = Folder::new("platform");
     let (output, log) = (folder.path().join("output"), folder.path().join("log"));
@@ -46,7 +49,7 @@ pub(crate) fn passes_its_verification(url: &str, pace: Pace, kill: impl Fn(usize
     let mut platform = Process::start("platform", Path::new(env!("CARGO_BIN_EXE_platform")), arguments, &log);
     let (mut killed, mut took) = (0, Duration::ZERO);
     while platform.is_running() {
-        // Each in its turn, so that the leader is among them.
+        // Kill each server in turn, so that the leader is among the victims.
         let victim = killed % 3;
         kill(victim);
         std::thread::sleep(GONE);
@@ -55,7 +58,7 @@ pub(crate) fn passes_its_verification(url: &str, pace: Pace, kill: impl Fn(usize
         let together = Duration::from_secs(together);
         std::thread::sleep(together);
         took += GONE + together;
-        assert!(took < LONGEST, "the platform does not come to its end:\n{}", platform.log_tail());
+        assert!(took < LONGEST, "the platform did not finish:\n{}", platform.log_tail());
     }
     let said = std::fs::read_to_string(&log).unwrap();
     let verdict: Value = serde_json::from_str(said.lines().last().unwrap()).unwrap();

@@ -1,4 +1,6 @@
-//! Daemons as processes, with their store and their records.
+//! The fixture of the daemons' tests. A `Site` starts daemons as processes, and has their store and
+//! their database. `Outside` plays the hook and the outside jobs, and `postgres` starts a database
+//! server.
 #![expect(dead_code, reason = "each test program uses a part of this")]
 
 pub(crate) mod postgres;
@@ -18,10 +20,10 @@ use ha_examples::service::database::{Database, Row};
 use ha_examples::sql;
 use serde_json::{Value, json};
 
-/// The bound of every wait: many times what it takes on an idle machine.
+/// The bound of every wait: many times the longest wait on an idle machine.
 pub(crate) const LONG: Duration = Duration::from_secs(90);
 
-/// Waits until `look` finds something.
+/// Polls `look` until it returns a value.
 pub(crate) async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
     let looking = async {
         loop {
@@ -48,7 +50,8 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    /// Store and records are files. In `tables`, `FOLDER` stands for a folder of the test.
+    /// Makes a site whose store and records are files. In `tables`, `FOLDER` stands for the test's
+    /// folder.
     pub(crate) async fn local(tables: &str) -> Self {
         let folder = Folder::new("daemons");
         let path = folder.path().display().to_string();
@@ -97,7 +100,7 @@ impl Site {
         self.console.group(role).unwrap().read().await.ok()?.get(&format!("{host}/{role}")).cloned()
     }
 
-    /// `http://…` of a daemon, once it is ready.
+    /// Waits until a daemon is ready, and returns its base URL.
     pub(crate) async fn address(&self, host: &str, role: &str) -> String {
         let ready = async || self.member(host, role).await.filter(|member| member.ready)?.address;
         format!("http://{}", until(&format!("{host}/{role} is ready"), ready).await)
@@ -113,7 +116,7 @@ impl Site {
         assert_eq!(self.send("POST", &format!("{api}/executions"), execution).await.0, 202);
     }
 
-    /// An execution as the API shows it, once it has ended.
+    /// Waits until an execution has ended, and returns it as the API shows it.
     pub(crate) async fn ended(&self, api: &str, id: &str) -> Value {
         let is_open = |state: &Value| ["requested", "running", "tracking"].iter().any(|open| state == open);
         until(&format!("{id} ends"), async || {
@@ -131,7 +134,7 @@ impl Site {
         self.rows(query).await[0].number(0)
     }
 
-    /// Waits until the number that `query` gives has reached `least`.
+    /// Waits until the number that `query` returns is at least `least`.
     pub(crate) async fn reaches(&self, query: &'static str, least: u64) {
         until(query, async || (self.count(query).await >= least).then_some(())).await;
     }
@@ -140,7 +143,7 @@ impl Site {
         until(text, async || self.text(&format!("{host}-{role}.log")).contains(text).then_some(())).await;
     }
 
-    /// SIGSTOP, at a moment when the process holds the lock of neither file.
+    /// Sends SIGSTOP at a moment when the process holds the lock of neither file.
     pub(crate) fn freeze(&self, process: &mut Process) {
         let store =
             LocalBackend::new(LocalConfig::from_url(&ha::StoreUrl::parse(&self.url).unwrap()).unwrap());
@@ -158,7 +161,7 @@ impl Site {
 
 pub(crate) const BOXES: [&str; 3] = ["box-1", "box-2", "box-3"];
 
-/// The place in [`BOXES`] of the box of a node.
+/// Returns the index in [`BOXES`] of a node's box.
 pub(crate) fn place_of(node: &str) -> usize {
     BOXES.iter().position(|host| node.starts_with(host)).unwrap()
 }
@@ -169,16 +172,16 @@ pub(crate) struct Outside(Arc<Mutex<Heard>>);
 
 #[derive(Default)]
 pub(crate) struct Heard {
-    /// While it is closed, the hook fails and no job ends.
+    /// While this is false, the hook fails and no job ends.
     pub(crate) is_open: bool,
     pub(crate) refused: usize,
     pub(crate) polls: usize,
-    /// The `Idempotency-Key` of each post that was taken.
+    /// The `Idempotency-Key` of each accepted post.
     pub(crate) posts: Vec<String>,
 }
 
 impl Outside {
-    /// Starts it, and returns its URL too.
+    /// Starts the server, and also returns its URL.
     pub(crate) async fn start() -> (Self, String) {
         Self::start_at("127.0.0.1:0").await
     }
@@ -212,11 +215,11 @@ impl Outside {
     }
 }
 
-/// The command of a sensor that counts, and goes on where it was.
+/// The command of a sensor that counts, and resumes from its cursor.
 pub(crate) const COUNTING: &str =
     r#"['sh', '-c', 'i=${HA_CURSOR:-0}; while :; do i=$((i+1)); echo "{\"id\":$i}"; sleep 0.3; done']"#;
 
-/// Checks that the numbers in the ids of these triggers follow each other by `step`.
+/// Checks that the numbers in the ids of these triggers grow by exactly `step`.
 pub(crate) fn assert_complete(triggers: &[Row], step: u64) {
     let numbers: Vec<u64> =
         triggers.iter().map(|row| row.text(0).rsplit(':').next().unwrap().parse().unwrap()).collect();

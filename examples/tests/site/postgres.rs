@@ -16,7 +16,7 @@ pub(crate) struct Postgres {
     command: Vec<String>,
     pub(crate) url: String,
     folder: Folder,
-    /// The programs, where another user can run them.
+    /// A copy of the programs, in a folder where another user can run them.
     _copy: Copy,
 }
 
@@ -24,7 +24,7 @@ struct Copy(String);
 
 impl Postgres {
     /// Starts a server on `ip`, which trusts all clients. As in `docs/deployment.md`, the role
-    /// `platform` is no superuser, and owns one database.
+    /// `platform` is not a superuser, and owns one database.
     pub(crate) fn start(ip: &str) -> Self {
         let launcher = need(Program::find("postgres-15"));
         let folder = Folder::new("postgres");

@@ -1,4 +1,5 @@
-//! The process of one node: a coordinator, and the services that it coordinates.
+//! The process of one node: its coordinator, its connection to the resource, and the rig's
+//! commands.
 
 use std::io::BufRead as _;
 use std::sync::Arc;
@@ -23,10 +24,10 @@ use crate::platform::timeline::{Event, report};
 /// How long a shutdown waits for the node's own work to end.
 const SHUTDOWN: Duration = Duration::from_secs(1);
 
-/// Lives as a node that an operator has started, until it is asked to shut down or the operator is gone.
+/// Runs this process as a node of the rig, until the rig asks it to shut down or exits.
 ///
 /// # Errors
-/// When it cannot begin. What it meets later is told to the operator.
+/// When the node cannot start. Later errors are reported to the rig.
 pub fn live() -> Result<(), Failure> {
     in_a_child(async {
         let mut orders = listen();
@@ -37,17 +38,17 @@ pub fn live() -> Result<(), Failure> {
     })
 }
 
-/// Runs what a process of an operator does, on this thread, as long as the operator lives.
+/// Runs `life` on this thread, in a child process that dies with the rig.
 pub(super) fn in_a_child(life: impl Future<Output = Result<(), Failure>>) -> Result<(), Failure> {
-    // An operator that dies may leave nobody behind who could continue a node that is stopped.
-    let failed = |error| Failure::new(format!("cannot be told of the operator's death: {error}"));
+    // If the rig died, no process would be left to resume a frozen child.
+    let failed = |error| Failure::new(format!("cannot set the parent death signal: {error}"));
     set_parent_process_death_signal(Some(Signal::KILL)).map_err(failed)?;
     let failed = |error| Failure::new(format!("cannot start a tokio runtime: {error}"));
     let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
     tokio.block_on(life)
 }
 
-/// What the operator says, until it is gone.
+/// Returns the commands that the rig sends, until it closes this process's input.
 pub(super) fn listen<T: DeserializeOwned + Send + 'static>() -> mpsc::UnboundedReceiver<T> {
     let (heard, orders) = mpsc::unbounded_channel();
     std::thread::spawn(move || {
@@ -62,7 +63,7 @@ pub(super) fn listen<T: DeserializeOwned + Send + 'static>() -> mpsc::UnboundedR
     orders
 }
 
-/// What the services of a node work with.
+/// The handles that the services of a node share.
 #[derive(Clone, Debug)]
 pub(super) struct Member {
     pub(super) errand: Arc<Errand>,
@@ -74,11 +75,12 @@ pub(super) struct Member {
 async fn serve(errand: Errand, orders: mpsc::UnboundedReceiver<ToNode>) -> Result<(), Failure> {
     let clock = Clock::started(Arc::new(TokioRuntime::current()?), errand.start());
     let outbox = Outbox::new(clock.clone());
-    // With a handler, a file that must not grow is an error and not the end of the process.
+    // With a handler for SIGXFSZ, a write beyond the file size limit fails instead of killing the
+    // process.
     let failed = |error| Failure::new(format!("cannot handle a signal: {error}"));
     let _survives = signal(SignalKind::from_raw(Signal::XFSZ.as_raw())).map_err(failed)?;
     let builder = ha::builder().namespace(errand.namespace.as_str()).node(errand.node.as_str());
-    // Its connection and renewals run on a thread of their own, as in any service.
+    // The connection and the renewals run on a thread of their own, as in any service.
     let coordinator = match builder.ttl(errand.ttl).connect(&errand.url).await {
         Ok(coordinator) => coordinator,
         Err(error) => {
@@ -104,7 +106,7 @@ impl Member {
         self.errand.node.clone()
     }
 
-    /// Runs a service of this node; what stops it is told, except a shutdown.
+    /// Spawns a service of this node. Reports the error that stops it, unless that is a shutdown.
     fn serve(&self, service: impl Future<Output = Result<(), Error>> + Send + 'static) {
         let member = self.clone();
         tokio::spawn(async move {
@@ -119,27 +121,27 @@ impl Member {
         self.tell(Event::Trouble { node: Some(self.node()), message: error.to_string() });
     }
 
-    /// Tells what happened.
+    /// Reports an event to the rig.
     pub(super) fn tell(&self, event: Event) {
         self.outbox.tell(event);
     }
 }
 
-/// Is a member of the platform for as long as the node lives, in new sessions too.
+/// Keeps the node in the platform's group for as long as it lives, across sessions.
 async fn belong(member: Member) -> Result<(), Error> {
     let profile = Profile::new().role("timers").role("sensors");
     let _membership = member.coordinator.group(PLATFORM)?.join(profile).await?;
     std::future::pending().await
 }
 
-/// Does what the operator says, up to a shutdown.
+/// Executes the rig's commands until a shutdown.
 async fn obey(member: &Member, mut orders: mpsc::UnboundedReceiver<ToNode>) {
     while let Some(order) = orders.recv().await {
         match order {
             ToNode::Answer { number, answer } => member.outbox.answered(number, answer),
             ToNode::HandOver { to } => {
                 let member = member.clone();
-                // Beside the answers, which its own work waits for.
+                // Spawn it, because the hand-over waits for work that needs this loop's answers.
                 tokio::spawn(async move {
                     if let Err(error) = hand_over(&member.coordinator, &to).await {
                         member.complain(&error);

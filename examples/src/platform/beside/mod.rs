@@ -1,8 +1,9 @@
-//! The platform of `--beside`: processes that run side by side with those of another release.
+//! The cluster of `--beside`: processes that run side by side with those of another release.
 //!
-//! A released platform has no daemons. Its processes take orders on their standard input, and send
-//! their writes to the operator. These nodes and trackers speak the same protocol, so old and new
-//! processes share elections, partitions, locks, groups and a work-set, as in a rolling upgrade.
+//! The platform of an earlier release has no daemons. It has nodes and trackers, which read
+//! commands on their standard input and send their writes to the rig. The processes here speak the
+//! same protocol. So old and new processes share elections, partitions, locks, groups and a
+//! work-set, as in a rolling upgrade.
 
 mod gate;
 mod maintenance;

@@ -1,4 +1,4 @@
-//! One node of the platform, as the operator sees it: a process, and what it says.
+//! The rig's side of a node: its process, and the thread that reads its messages.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::ChildStdout;
@@ -29,7 +29,6 @@ pub(in crate::platform) struct Node {
 }
 
 impl Node {
-    /// Starts a node.
     pub(super) fn start(site: &Site, resource: &Arc<Resource>, name: &'static str) -> Result<Self, Failure> {
         let (process, output) = Process::start(&site.programs, NODE)?;
         process.say(&ToNode::Live(Box::new(errand(site, name))));
@@ -45,9 +44,9 @@ impl Node {
         };
         std::thread::spawn(move || {
             listener.listen(BufReader::new(output));
-            // With it goes its part of what is temporary, before anybody takes the node for ended.
+            // The listener shares the temporary folder. Drop it before the node counts as ended.
             drop(listener);
-            // Nobody may wait for it.
+            // The receiver may be gone.
             end.send(()).ok();
         });
         Ok(Self { name, process, freeze, ended: Some(ended), patience: site.ttl + PATIENCE })
@@ -88,7 +87,7 @@ impl story::Node for Node {
     async fn shut_down(&mut self) {
         self.process.say(&ToNode::ShutDown);
         if let Some(ended) = self.ended.take() {
-            // Whoever tells ends with the process.
+            // The listener thread signals once the process has exited.
             drop(ended.await);
         }
     }
@@ -113,7 +112,7 @@ fn errand(site: &Site, name: &str) -> Errand {
     }
 }
 
-/// Hears what a node says, and answers for the resource.
+/// Reads a node's messages, and answers its requests on behalf of the resource.
 struct Listener {
     name: &'static str,
     process: Process,
@@ -124,7 +123,7 @@ struct Listener {
 }
 
 impl Listener {
-    /// Hears all that the process says. What it was saying when it was killed is lost.
+    /// Reads messages until the process exits. A line that a kill has cut short is dropped.
     fn listen(&self, mut output: BufReader<ChildStdout>) {
         let mut line = String::new();
         while output.read_line(&mut line).is_ok() && line.ends_with('\n') {
@@ -136,7 +135,7 @@ impl Listener {
                     self.process.say(&ToNode::Answer { number, answer });
                 }
                 Err(error) => {
-                    let message = format!("it said what nobody understands: {error}");
+                    let message = format!("cannot parse its message: {error}");
                     self.timeline.record(Event::Trouble { node: Some(self.name.into()), message });
                 }
             }
@@ -154,8 +153,9 @@ impl Listener {
         answer.unwrap_or_else(|stale| Answer::Stale(stale.highest))
     }
 
-    /// Stops the process, if that is wanted and ticks are under way indeed. In the middle of a transaction it would keep all the others from
-    /// writing for as long as it stands still, which is another story: then it goes on, until the next ticks.
+    /// Freezes the process if the scenario asked for that, and its ticks are still on their way. A
+    /// process frozen inside a transaction would block all other writers, which is a different
+    /// fault. In that case it is resumed until its next ticks.
     fn freeze_if_wanted(&self, output: &BufReader<ChildStdout>) {
         let Some(frozen) = lock(&self.freeze).take() else { return };
         self.process.freeze();
@@ -168,7 +168,7 @@ impl Listener {
         if frozen.send(()).is_ok() {
             self.timeline.record(Event::Fault { node: self.name.into(), fault: Fault::Frozen });
         } else {
-            // Nobody waits for it any more.
+            // The scenario has stopped waiting.
             self.process.resume();
         }
     }

@@ -1,4 +1,4 @@
-//! A node's connection to the resource: what was sent is on its way, whatever becomes of its sender.
+//! A node's connection to the resource.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -16,10 +16,11 @@ use crate::platform::timeline::{Event, EventRecord, say};
 /// How long a write takes to arrive.
 const ON_ITS_WAY: Duration = Duration::from_millis(15);
 
-/// Sends writes to the resource, and events to the operator.
+/// Sends writes to the resource, and events to the rig.
 ///
-/// A sent write cannot be taken back: losing leadership ends the task that waits for the answer, not the bytes in the
-/// connection. That is why checking a grant before sending is not enough, and the resource checks the token.
+/// A write cannot be taken back once it is sent. The loss of leadership ends the task that waits
+/// for the answer, but the bytes stay in the connection. So checking the grant before sending is
+/// not enough, and the resource must check the token.
 #[derive(Clone, Debug)]
 pub(super) struct Outbox {
     clock: Clock,
@@ -34,27 +35,26 @@ struct Asked {
 }
 
 impl Outbox {
-    /// The connection of this process.
     pub(super) fn new(clock: Clock) -> Self {
         Self { clock, asked: Arc::default() }
     }
 
-    /// Tells the operator that `event` happens now.
+    /// Reports to the rig that `event` happens now.
     pub(super) fn tell(&self, event: Event) {
         say(&FromNode::Event(EventRecord { at: self.clock.now(), event }));
     }
 
-    /// Which ticks were emitted, for a new leader with this token.
+    /// Asks which ticks were emitted, as a new leader with this token.
     pub(super) async fn emitted(&self, token: u64) -> Result<Emitted, Stale> {
         match self.ask(token, Question::Emitted).await {
             Answer::Emitted(emitted) => Ok(emitted),
             Answer::Stale(highest) => Err(Stale { highest }),
-            // The resource does not answer so, and nobody can go on with it.
+            // The resource never answers this way, and the caller could not continue.
             Answer::Counter(_) | Answer::Written => std::future::pending().await,
         }
     }
 
-    /// How many critical sections there were, for a new holder of the maintenance mutex with this token.
+    /// Reads the counter, as a new holder of the maintenance mutex with this token.
     pub(super) async fn counter(&self, token: u64) -> Result<u64, Stale> {
         match self.ask(token, Question::Counter).await {
             Answer::Counter(counter) => Ok(counter),
@@ -69,21 +69,21 @@ impl Outbox {
         let outbox = self.clone();
         let delivery = async move {
             if matches!(write, Write::Ticks(_)) {
-                // The worst moment for their sender to be stopped.
+                // This is the worst moment for the sender to be frozen, so the rig waits for it.
                 say(&FromNode::TicksUnderWay);
             }
             outbox.clock.sleep(ON_ITS_WAY).await;
-            // Whoever sent it may be gone.
+            // The sender may have stopped waiting.
             answer.send(outbox.ask(token, Question::Write(write)).await).ok();
         };
         tokio::spawn(delivery);
         Sent(answered)
     }
 
-    /// The resource has answered the question with this number.
+    /// Delivers the resource's answer to the question with this number.
     pub(super) fn answered(&self, number: u64, answer: Answer) {
         if let Some(waiting) = self.lock().waiting.remove(&number) {
-            // Whoever asked may be gone.
+            // The caller may have stopped waiting.
             waiting.send(answer).ok();
         }
     }

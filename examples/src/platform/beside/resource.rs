@@ -1,7 +1,8 @@
-//! The resource that the platform works for: it emits ticks, keeps readings and counts maintenance, in files.
+//! The resource that the nodes write to. It stores ticks, readings and the maintenance counter in
+//! files.
 //!
-//! It stands for a database or a device outside of the platform. It knows nothing about elections, locks and nodes that are
-//! down; it sees tokens.
+//! It stands for a database or a device outside the platform. It knows nothing about elections,
+//! locks or failed nodes, and only compares tokens.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,7 +19,6 @@ use crate::platform::records::{
 use crate::platform::schedule::Emitted;
 use crate::platform::timeline::{Event, Timeline};
 
-/// The resource.
 pub(super) struct Resource {
     state: Mutex<State>,
     folder: PathBuf,
@@ -39,7 +39,7 @@ struct State {
 }
 
 impl Resource {
-    /// A resource that keeps its files in `folder`. One that is not `fenced` ignores tokens, as many do.
+    /// Creates a resource with its files in `folder`. Unless it is `fenced`, it ignores tokens.
     pub(super) fn create(
         folder: &Path,
         clock: Clock,
@@ -59,10 +59,10 @@ impl Resource {
         Ok(Self { state: Mutex::new(state), folder: folder.to_owned(), clock, timeline, fenced })
     }
 
-    /// Which ticks were emitted, for a new leader with this token.
+    /// Returns which ticks were emitted, for a new leader with this token.
     ///
-    /// It has to show its token to *read*: from then on nothing that an earlier leader has sent can arrive and make the
-    /// answer wrong.
+    /// Even this read needs the token. It raises the fence, so no late write of an earlier leader
+    /// can make the answer wrong.
     pub(super) fn emitted(&self, token: u64) -> Result<Emitted, Stale> {
         let mut state = self.lock();
         self.admit(&mut state, TIMERS, token)?;
@@ -75,7 +75,7 @@ impl Resource {
         Ok(emitted)
     }
 
-    /// How many critical sections there were, for a new holder of the maintenance mutex with this token.
+    /// Returns the counter, for a new holder of the maintenance mutex with this token.
     pub(super) fn counter(&self, token: u64) -> Result<u64, Stale> {
         let mut state = self.lock();
         self.admit(&mut state, MAINTENANCE, token)?;
@@ -86,7 +86,7 @@ impl Resource {
         }))
     }
 
-    /// Writes what `node` has sent with `token`, unless a larger token was seen: then it came too late.
+    /// Applies a write that `node` sent with `token`, unless the resource has seen a larger token.
     pub(super) fn write(&self, node: &str, token: u64, write: Write) -> Result<(), Stale> {
         let mut state = self.lock();
         let at = self.clock.now();
@@ -118,7 +118,7 @@ impl Resource {
         Ok(())
     }
 
-    /// Whether `sensor` was polled by somebody who has looked at it after `since` only.
+    /// Returns whether a poll of `sensor` that began after `since` was accepted.
     pub(super) fn was_polled(&self, sensor: &str, since: Moment) -> bool {
         self.lock().polled.get(sensor).is_some_and(|start| *start > since)
     }
@@ -147,7 +147,7 @@ impl fmt::Debug for Resource {
     }
 }
 
-/// The number in the counter file.
+/// Reads the number in the counter file.
 pub(in crate::platform) fn read_counter(folder: &Path) -> Result<u64, Failure> {
     let path = folder.join(COUNTER);
     let text = std::fs::read_to_string(&path).map_err(|error| Failure::at("read", &path, error))?;

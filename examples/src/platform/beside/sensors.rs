@@ -1,5 +1,3 @@
-//! The sensor service: each sensor is a partition, which one node at a time owns and polls. They are spread evenly, and move when nodes come and go.
-
 use std::time::Duration;
 
 use ha_core::partition::Partition;
@@ -13,14 +11,16 @@ use crate::platform::options::Sabotage;
 use crate::platform::records::{Poll, SENSORS, Write, sensor_thing};
 use crate::platform::timeline::Event;
 
-/// How long after the first look of a poll the second one comes: what is in the middle of a change settles meanwhile.
+/// The time between the two reads of a poll, in which a changing target settles.
 const SETTLE: Duration = Duration::from_millis(20);
-/// How many nodes have to be here before sensors are given away for the first time: the first one does not get them all, and one that does not start keeps nobody waiting.
+/// How many nodes must be present before sensors are first assigned. With two, the first node does
+/// not get them all, and a node that fails to start blocks no other.
 const ENOUGH: usize = 2;
 
-/// Polls the sensors that this node owns, until it shuts down.
+/// The sensor service: polls the sensors that this node owns, until it shuts down. Each sensor is a
+/// partition. They are spread evenly, and move when nodes join and leave.
 pub(super) async fn serve(member: Member) -> Result<(), Error> {
-    // All nodes read the same list: a partition is a sensor's place in it.
+    // All nodes read the same list, so a partition's id is an index into it.
     let sensors = &member.errand.inputs.sensors;
     let count = u32::try_from(sensors.len()).unwrap_or(u32::MAX);
     let partitions = member.coordinator.partitions(SENSORS, count)?.min_members(ENOUGH);
@@ -36,21 +36,22 @@ pub(super) async fn serve(member: Member) -> Result<(), Error> {
         .await
 }
 
-/// Polls a sensor until it is to be given up. `run` drops this when the grant is lost before.
+/// Polls a sensor until it is revoked. If the grant is lost first, `run` drops this future.
 async fn own(member: &Member, sensor: &Sensor, partition: &Partition, grant: &Grant) {
     let _told = Told::granted(member, sensor, grant);
     if member.errand.is_sabotaged(Sabotage::IgnoreLoss) {
-        // Spawned work is not dropped with `run`; it has to watch the grant, and this does not.
+        // The planted defect: `run` does not drop a spawned task, and this one ignores the grant.
         let (member, sensor, grant) = (member.clone(), sensor.clone(), grant.clone());
         tokio::spawn(async move {
             loop {
-                // It is always in the middle of a poll, so that no run misses its successor's by luck.
+                // The task is always in the middle of a poll, so it overlaps its successor in every
+                // run.
                 poll(&member, &sensor, &grant, sensor.interval()).await;
             }
         });
         return partition.revoked().await;
     }
-    // The poll that is under way is finished: the sensor is still ours, and its next owner waits for that.
+    // A revoked sensor finishes its current poll. The next owner waits until this returns.
     while !partition.is_revoked() {
         poll(member, sensor, grant, SETTLE).await;
         tokio::select! {
@@ -61,7 +62,7 @@ async fn own(member: &Member, sensor: &Sensor, partition: &Partition, grant: &Gr
     }
 }
 
-/// Tells that a sensor was granted, and however that ends, that it has ended.
+/// Reports that a sensor was granted and, when dropped, that the grant has ended.
 struct Told<'a> {
     member: &'a Member,
     sensor: &'a Sensor,
@@ -87,12 +88,12 @@ impl Drop for Told<'_> {
     }
 }
 
-/// One poll, each look of which is guarded by the grant.
+/// Polls once, and checks the grant before each read.
 async fn poll(member: &Member, sensor: &Sensor, grant: &Grant, settle: Duration) {
     let world = &member.errand.places;
     let may_look = || grant.is_valid() || member.errand.is_sabotaged(Sabotage::IgnoreLoss);
     let clock = member.clock.clone();
-    // Before the check: a process can be stopped between any two steps.
+    // Take the time before the check, because the process can be frozen between any two steps.
     let start = clock.now();
     if !may_look() {
         return;
@@ -108,8 +109,8 @@ async fn poll(member: &Member, sensor: &Sensor, grant: &Grant, settle: Duration)
     }
 }
 
-/// A poll that is told to the resource however it ends, also when it is dropped halfway because the grant was lost: what was
-/// done has to show in the output.
+/// Sends a poll to the resource when dropped. A poll that a lost grant cuts short must show in the
+/// output too.
 struct Report {
     outbox: Outbox,
     clock: Clock,

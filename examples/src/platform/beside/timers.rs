@@ -10,10 +10,10 @@ use crate::platform::records::{TIMERS, Write};
 use crate::platform::schedule::{Schedule, Tick};
 use crate::platform::timeline::Event;
 
-/// Stands for election, emits ticks while it leads, and stands again after a loss, until the node shuts down.
+/// The timer service: campaigns, emits ticks while it leads, and campaigns again after a loss.
 ///
-/// The sensors leave all of this to `Election::run`. This is the long form, for a service that wants to know how its predecessor
-/// ended, and to finish what it has begun before it passes leadership on.
+/// `Election::run` would do this loop. The long form suits a service that wants to know how its
+/// predecessor ended, and to finish its work before it resigns.
 pub(super) async fn serve(member: Member) -> Result<(), Error> {
     let election = member.coordinator.election(TIMERS)?;
     loop {
@@ -23,12 +23,12 @@ pub(super) async fn serve(member: Member) -> Result<(), Error> {
     }
 }
 
-/// Emits what is due and was not emitted yet, by anybody, until leadership is lost.
+/// Emits the due ticks that no leader has emitted yet, until leadership is lost.
 async fn emit(member: &Member, leadership: &Leadership) {
     let schedule = Schedule::new(member.errand.inputs.timers.clone());
     let clock = &member.clock;
     let token = leadership.token().as_u64();
-    // A refusal says that there is a newer leader already.
+    // A refusal means that there is a newer leader already.
     let Ok(mut emitted) = member.outbox.emitted(token).await else { return };
     if member.errand.is_sabotaged(Sabotage::SkipMissed) {
         emitted = schedule.skip_to(clock.now());
@@ -50,7 +50,7 @@ async fn emit(member: &Member, leadership: &Leadership) {
     }
 }
 
-/// Tells what the node that vanished has left undone. One that resigned has left nothing, but for what is due just now.
+/// Reports the ticks that a vanished predecessor missed. One that resigned has missed none.
 fn tell_missed(member: &Member, leadership: &Leadership, missed: &[Tick], now: Moment) {
     let (Some(oldest), Predecessor::Vanished { node: predecessor }) =
         (missed.first(), leadership.predecessor())

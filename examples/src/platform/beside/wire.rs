@@ -1,4 +1,8 @@
-//! What the operator's process and that of a node say to each other: a message per line, as JSON, on the node's standard streams.
+//! The protocol between the rig and its nodes and trackers: one JSON message per line, on the
+//! child's standard streams.
+//!
+//! Released programs speak this protocol too. The names of variants and fields must not change,
+//! here or in the types that these messages contain.
 
 use std::time::Duration;
 
@@ -12,33 +16,33 @@ use crate::platform::schedule::Emitted;
 use crate::platform::timeline::EventRecord;
 use crate::platform::world::Places;
 
-/// To a node.
+/// A message from the rig to a node.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum ToNode {
-    /// What it is there for. The first message, once.
+    /// The node's configuration. It is the first message, and comes once.
     Live(Box<Errand>),
     /// The resource answers the question with this number.
     Answer { number: u64, answer: Answer },
-    /// The operator asks it to hand the timers over.
+    /// Hand the timers over to this node.
     HandOver { to: String },
-    /// The operator asks it to shut down.
+    /// Shut down.
     ShutDown,
 }
 
-/// From a node.
+/// A message from a node to the rig.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum FromNode {
-    /// Something happened there.
+    /// An event happened in the node.
     Event(EventRecord),
-    /// It has sent ticks, and they will be here in a moment.
+    /// The node has sent ticks, which will arrive shortly.
     TicksUnderWay,
-    /// It asks something of the resource, and shows its token.
+    /// A request to the resource, with the sender's token.
     Ask { number: u64, token: u64, question: Question },
 }
 
-/// What a node asks of the resource.
+/// A request from a node to the resource.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Question {
@@ -50,21 +54,21 @@ pub(super) enum Question {
     Write(Write),
 }
 
-/// What the resource says to that.
+/// The resource's answer to a request.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Answer {
-    /// These.
+    /// The last emitted tick of each timer.
     Emitted(Emitted),
-    /// So many.
+    /// The number of critical sections so far.
     Counter(u64),
-    /// It is written.
+    /// The write was accepted.
     Written,
-    /// No: a larger token was seen before, at the most this one.
+    /// The request was refused. Holds the largest token that the resource has seen.
     Stale(u64),
 }
 
-/// What a node is there for.
+/// The configuration of a node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Errand {
     pub(super) node: String,
@@ -85,7 +89,7 @@ impl Errand {
         Instant::from_start(self.start)
     }
 
-    /// Whether this defect was asked for.
+    /// Returns whether this defect is planted.
     pub(super) fn is_sabotaged(&self, sabotage: Sabotage) -> bool {
         self.sabotage == Some(sabotage)
     }

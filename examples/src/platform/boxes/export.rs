@@ -1,4 +1,4 @@
-//! Copies the records of the daemons into the output files, row by row. It judges nothing.
+//! Copies the daemons' records into the output files, row by row, without checking them.
 
 use anyhow::{Context as _, Result};
 use serde::Serialize;
@@ -49,7 +49,7 @@ pub(super) fn poll(payload: Value) -> Result<Poll> {
     Ok(serde_json::from_value(payload)?)
 }
 
-/// What a trigger stands for.
+/// Converts a trigger into the write that it represents.
 fn what(stage: &Stage, kind: &str, payload: Value) -> Result<Option<Write>> {
     let number = |field: &str| payload[field].as_u64().with_context(|| format!("{kind} has no {field}"));
     Ok(Some(match kind.split_once('.') {
@@ -76,7 +76,7 @@ async fn refused(stage: &Stage) -> Result<Vec<RefusedRecord>> {
         for trigger in row.json(0).as_array().into_iter().flatten() {
             let write =
                 what(stage, trigger["kind"].as_str().unwrap_or_default(), trigger["payload"].clone())?;
-            // Rounded up, since the records have whole milliseconds.
+            // Round up, because the records hold whole milliseconds.
             refused.extend(write.map(|write| RefusedRecord {
                 at: stage.moment(row.number(4) + 2),
                 node: box_of(row.text(1)).into(),

@@ -1,4 +1,4 @@
-//! One box: a process for each daemon. A fault strikes all of them.
+//! One box: a process for each daemon. A fault hits all of them.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -69,10 +69,11 @@ impl Host {
             process.wait();
             if !is_to_end.load(Ordering::SeqCst) {
                 let log = std::fs::read_to_string(stage.log(name, role)).unwrap_or_default();
-                let message = format!("its {role} has ended: {}", log.lines().last().unwrap_or_default());
+                let message = format!("its daemon {role} exited: {}", log.lines().last().unwrap_or_default());
                 stage.site.timeline.record(Event::Trouble { node: Some(name.into()), message });
             }
-            // The temporary folder goes with its last user, and the operator must not end before that.
+            // The last owner of this handle removes the temporary folder. Drop it before the rig
+            // can exit.
             drop(stage);
             end.send(()).ok();
         });
@@ -92,13 +93,15 @@ impl Host {
         }
     }
 
-    /// Takes the write lock of the records, so that the next tick waits for it inside the leader.
-    /// That also keeps the box from being frozen with this lock, which would stop all others.
+    /// Takes the write lock of the records, so that the leader blocks while it writes its next
+    /// tick. The box then cannot hold that lock when it is frozen, which would block all other
+    /// boxes.
     async fn hold_up_a_tick(&self) -> Result<rusqlite::Connection> {
         let members = self.stage.operator.group(TIMERS)?;
         let name = format!("{}/{TIMERS}", self.name);
         let address = async || members.read().await.ok()?.get(&name)?.address.clone();
-        let address = wait_for(&self.stage.site, LOOK, address).await.context("the leader is no member")?;
+        let address =
+            wait_for(&self.stage.site, LOOK, address).await.context("the leader is not a member")?;
         let records = self.stage.records.clone();
         let locking = tokio::task::spawn_blocking(move || {
             let lock = rusqlite::Connection::open(records)?;
@@ -110,7 +113,7 @@ impl Host {
             let (_, metrics) = client.get(&format!("http://{address}/metrics")).await.ok()?;
             metrics.as_str()?.contains("service_changes_in_flight{} 1").then_some(())
         };
-        // Twice: the first time it may be a write that was committed just before the lock was taken.
+        // Wait twice: the first write in flight may have committed just before the lock was taken.
         for _ in 0..2 {
             tokio::time::sleep(LOOK * 4).await;
             wait_for(&self.stage.site, LOOK, is_writing).await.context("the leader writes no tick")?;
@@ -143,7 +146,7 @@ impl Node for Host {
         };
         for Daemon { process, .. } in self.daemons.values() {
             process.freeze();
-            // A process that is frozen while it writes to a store that is a file stops all others.
+            // A process that is frozen while it writes to a file store would block all others.
             while site.store.is_being_written_by(process.id()) {
                 process.resume();
                 tokio::time::sleep(Duration::from_millis(1)).await;
@@ -170,7 +173,7 @@ impl Node for Host {
 
     async fn hand_over(&self, to: &str) {
         let (steering, to) = (self.stage.operator.steer(), format!("{to}/{TIMERS}"));
-        // A wish fails while a server of the store is lost.
+        // The operator command fails while the store is losing a server, so retry it.
         let is_done = async || {
             matches!(steering.hand_over(TIMERS, Some(&to)).await, Ok(ha::steer::Answer::Done)).then_some(())
         };
@@ -189,7 +192,7 @@ impl Drop for Host {
     }
 }
 
-/// Notes the events of a daemon, until it ends.
+/// Records the events that a daemon prints, until it exits.
 fn listen(stage: &Stage, output: ChildStdout) {
     let lines = BufReader::new(output).lines().map_while(Result::ok);
     for mut record in lines.filter_map(|line| serde_json::from_str::<EventRecord>(&line).ok()) {

@@ -1,7 +1,8 @@
-//! Three boxes of real daemons, as the operator runs them.
+//! The cluster of a normal run: three boxes of the real daemons.
 //!
-//! `host` starts and breaks the processes of a box, and `role` is what runs in them. `users` gives
-//! them work over HTTP. `export` copies their records into the output files.
+//! `host` starts and breaks the processes of a box, and `role` is the code that runs in them.
+//! `users` gives them work over HTTP. After the run, `export` copies their records into the output
+//! files.
 
 mod export;
 mod host;
@@ -31,11 +32,11 @@ use users::Users;
 pub use role::act;
 pub(super) use role::{DAEMON, SENSOR};
 
-/// The settings that all daemons share.
+/// The settings file that all daemons share.
 const SETTINGS: &str = "platform.toml";
-/// Their records.
+/// The daemons' database.
 const RECORDS: &str = "records.db";
-/// The log of each: a folder.
+/// The folder with a log for each daemon.
 const LOGS: &str = "logs";
 
 /// The defect of `--sabotage open-gate`: the database forgets each token at once.
@@ -48,13 +49,13 @@ pub(super) struct Boxes {
     refusals: JoinHandle<()>,
 }
 
-/// What all boxes have in common.
+/// The state that all boxes share.
 #[derive(Debug)]
 struct Stage {
     site: Site,
     records: PathBuf,
     database: Database,
-    /// A session for wishes, so that a hand-over need not open one first.
+    /// A session for operator commands, so that a hand-over need not open one first.
     operator: ha::Coordinator,
 }
 
@@ -112,27 +113,30 @@ impl Crew for Boxes {
         for host in &mut *hosts {
             host.stop(&["timers", "sensors"]).await;
         }
-        // The verification names what is not done by then.
+        // After a timeout, the verification reports the unfinished work.
         let is_done = async || {
             let query = sql!("SELECT (SELECT count(*) FROM queue), (SELECT max(seq) FROM events)");
             let row = database.first(query).await.ok()??;
             (row.number(0) == 0 && self.users.last_event() >= row.number(1)).then_some(())
         };
         if wait_for(site, Duration::from_millis(20), is_done).await.is_none() {
-            site.timeline.record(Event::Trouble { node: None, message: "the work does not end".into() });
+            site.timeline.record(Event::Trouble {
+                node: None,
+                message: "the daemons did not finish their work in time".into(),
+            });
         }
         for host in hosts {
             host.shut_down().await;
         }
         self.refusals.abort();
-        // Otherwise its session ends with its ttl.
+        // If the shutdown fails, the session expires with its ttl.
         drop(self.stage.operator.shutdown(Duration::from_secs(1)).await);
         Ok(export::write(&self.stage, self.users.seen()).await?)
     }
 }
 
 impl Stage {
-    /// The file that an operator would write.
+    /// Returns the settings file, as an operator would write it.
     fn settings(&self, users: &str) -> anyhow::Result<String> {
         let Site { inputs, sabotage, .. } = &self.site;
         let start = jiff::Timestamp::from_millisecond(self.site.wall_start.try_into()?)?.to_string();
@@ -171,7 +175,7 @@ impl Stage {
         self.site.folder.join(LOGS).join(format!("{host}-{role}.log"))
     }
 
-    /// A time of the records as a moment of the run.
+    /// Converts a wall clock time from the records into a moment of the run.
     fn moment(&self, time: u64) -> Moment {
         Moment::from_start(Duration::from_millis(time.saturating_sub(self.site.wall_start)))
     }
@@ -181,7 +185,7 @@ impl Stage {
     }
 }
 
-/// Tells each write that the database refuses.
+/// Records an event for each write that the database refuses.
 async fn tell_refusals(timeline: Timeline, database: Database) {
     let mut told = 0;
     loop {
@@ -195,7 +199,7 @@ async fn tell_refusals(timeline: Timeline, database: Database) {
     }
 }
 
-/// A name of the input files as the daemons take it.
+/// Converts a name from the input files into one that the daemons accept.
 fn plain(name: &str) -> String {
     if name.bytes().all(|byte| byte.is_ascii_graphic()) {
         return name.to_owned();

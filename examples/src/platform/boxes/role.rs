@@ -1,4 +1,5 @@
-//! What this program does when the platform starts it again: it is a daemon, a sensor, or a guard.
+//! The roles of the child processes that the rig starts from its own binary: daemon, sensor and
+//! guard.
 
 use std::fmt::Debug;
 use std::io::Write as _;
@@ -28,15 +29,15 @@ use crate::service::{self, child};
 
 /// `--daemon ROLE START FLAGS…`
 pub(in crate::platform) const DAEMON: &str = "--daemon";
-/// `--sensor ERRAND`
+/// `--sensor CONFIG`
 pub(in crate::platform) const SENSOR: &str = "--sensor";
-/// Where the sensors of `--sabotage ignore-loss` write what they do behind their daemon's back.
+/// The file in which the orphaned sensors of `--sabotage ignore-loss` record their polls.
 pub(super) const STRAYS: &str = "strays.jsonl";
 
-/// How long after the first look of a poll the second one comes.
+/// How long a poll takes.
 const SETTLE: Duration = Duration::from_millis(20);
 
-/// Lives as the process that `arguments` name.
+/// Runs this process in the role that `arguments` name.
 #[must_use]
 pub fn act(arguments: &[String]) -> ExitCode {
     let acted = match arguments {
@@ -51,9 +52,9 @@ pub fn act(arguments: &[String]) -> ExitCode {
     })
 }
 
-/// Runs a daemon as its own binary does. Besides, tells the operator what it is granted.
+/// Runs a daemon as its own binary does, and also reports its grants to the rig.
 fn daemon(role: &str, start: &str, flags: &[String]) -> Result<ExitCode> {
-    // A frozen process would stay for ever if the operator died.
+    // Without this, a frozen process would stay for ever if the rig died.
     set_parent_process_death_signal(Some(Signal::KILL))?;
     let (thread, start) = (IoThread::start()?, Duration::from_nanos(start.parse()?));
     let clock = Clock::started(Arc::new(thread.runtime()), Instant::from_start(start));
@@ -62,7 +63,8 @@ fn daemon(role: &str, start: &str, flags: &[String]) -> Result<ExitCode> {
     let logs = tracing_subscriber::fmt().with_writer(std::io::stderr).log_internal_errors(false);
     logs.finish().with(teller.clone()).try_init()?;
     Ok(service::main(role, flags.to_vec(), async |service| {
-        // With a handler, a file that must not grow is an error and not the end of the process.
+        // With a handler for SIGXFSZ, a write beyond the file size limit fails instead of killing
+        // the process.
         let _survives = signal(SignalKind::from_raw(Signal::XFSZ.as_raw()))?;
         let mut reporting = None;
         if role == TIMERS {
@@ -73,7 +75,7 @@ fn daemon(role: &str, start: &str, flags: &[String]) -> Result<ExitCode> {
         }
         let node = service.node.clone();
         crate::daemons::run(role, service).await?;
-        // The end of its leadership is told before the process ends.
+        // Report the end of its leadership before the process exits.
         if let Some(reporting) = reporting {
             node.shutdown(Duration::from_secs(3)).await?;
             reporting.await?;
@@ -82,7 +84,7 @@ fn daemon(role: &str, start: &str, flags: &[String]) -> Result<ExitCode> {
     }))
 }
 
-/// Tells the operator what happens in a daemon.
+/// Reports the events of a daemon to the rig.
 #[derive(Clone)]
 struct Teller {
     clock: Clock,
@@ -95,7 +97,7 @@ impl Teller {
     }
 }
 
-/// The daemon `sensors` logs each sensor that it gets or lets go.
+/// Turns log lines into events. The daemon `sensors` logs each sensor that it acquires or releases.
 impl<S: tracing::Subscriber> Layer<S> for Teller {
     fn on_event(&self, event: &tracing::Event<'_>, _: Context<'_, S>) {
         let mut fields = Fields::default();
@@ -134,13 +136,13 @@ impl Visit for Fields {
     fn record_debug(&mut self, _: &Field, _: &dyn Debug) {}
 }
 
-/// What a sensor of the platform is to look at.
+/// The configuration of a sensor process.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Errand {
     sensor: Sensor,
     places: Places,
     start: Duration,
-    /// With the defect `ignore-loss`: the file of the strays, and the process that they end with.
+    /// Set with the defect `ignore-loss`: the orphans' file, and the process whose exit ends them.
     strays: Option<(PathBuf, u32)>,
 }
 
@@ -164,19 +166,20 @@ impl Errand {
     }
 }
 
-/// Prints a JSON line for each poll, and knows nothing of the toolkit.
+/// Runs a sensor, which prints a JSON line for each poll and does not use the store.
 fn sense(text: &str, is_stray: bool) -> Result<ExitCode> {
     let errand: Errand = serde_json::from_str(text)?;
     let thread = IoThread::start()?;
     let clock = Clock::started(Arc::new(thread.runtime()), Instant::from_start(errand.start));
     match &errand.strays {
         Some((path, operator)) if is_stray => {
-            let operator = Pid::from_raw((*operator).try_into()?).context("the operator has no id")?;
+            let operator =
+                Pid::from_raw((*operator).try_into()?).context("the rig's process id is invalid")?;
             let (token, mut file) = (
                 std::env::var("HA_TOKEN")?.parse()?,
                 std::fs::File::options().create(true).append(true).open(path)?,
             );
-            // A run is over long before that.
+            // The time limit is a backstop, far above the length of a run.
             while test_kill_process(operator).is_ok() && clock.now().since_start() < Duration::from_secs(300)
             {
                 let record = PollRecord {
@@ -188,7 +191,7 @@ fn sense(text: &str, is_stray: bool) -> Result<ExitCode> {
             }
             return Ok(ExitCode::SUCCESS);
         }
-        // The defect: a copy leaves the process group, where no guard ends it.
+        // The planted defect: a copy leaves the process group, so the guard cannot kill it.
         Some(_) => {
             let mut stray = Command::new(std::env::current_exe()?);
             stray.args([SENSOR, text, "stray"]).process_group(0).stdout(Stdio::null()).spawn()?;

@@ -1,4 +1,4 @@
-//! The world outside of the platform: clients of its API and its stream, a hook, and outside jobs.
+//! The world outside the platform: clients of its API and its stream, a hook, and outside jobs.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -25,11 +25,12 @@ use crate::platform::records::{MAINTENANCE, Seen};
 use crate::platform::site::BOXES;
 
 pub(super) struct Users {
-    /// Where the hook and the jobs are.
+    /// The base URL of the hook and the jobs.
     pub(super) url: String,
     /// The trigger of the last timer, to which a rule reacts.
     tick: String,
-    /// How long a client waits between two rounds. A longer story needs no more rounds.
+    /// The pause between a client's rounds. It grows with the ttl, so a longer run has no more
+    /// rounds.
     pause: Duration,
     seen: Arc<Mutex<Seen>>,
     stopping: CancellationToken,
@@ -92,7 +93,7 @@ impl Users {
         });
     }
 
-    /// Lets the clients of the API end their rounds.
+    /// Lets the clients of the API finish their current rounds.
     pub(super) async fn stop(&mut self) -> Result<(), Failure> {
         self.stopping.cancel();
         while let Some(ended) = self.clients.join_next().await {
@@ -110,7 +111,7 @@ impl Users {
     }
 }
 
-/// The client of one box. It goes on with its next request when one fails.
+/// The client of one box. After a failed request it continues with the next one.
 struct User {
     name: &'static str,
     api: Group,

@@ -1,4 +1,5 @@
-//! Each file is hashed once, and right; none is begun twice but what a dead tracker was at, and that in time.
+//! Checks the trackers of `--beside`. Each file is hashed once and correctly. A file is started
+//! again only after its claim died, and then within the bound.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,11 +17,11 @@ struct Run<'a> {
     token: u64,
     attempt: u32,
     begun: Moment,
-    /// `None`: it was never ended.
+    /// `None` if the execution never ended.
     outcome: Option<&'a Outcome>,
 }
 
-/// Checks the result of each file against the file itself, and that it is that of the one execution that was accepted.
+/// Checks each result against its file, and that it comes from the one accepted execution.
 pub(super) fn check_results(outputs: &Outputs) -> Check {
     let (runs, mut problems) = runs(outputs);
     for (file, (sha256, bytes)) in &outputs.hashes {
@@ -47,7 +48,7 @@ pub(super) fn check_results(outputs: &Outputs) -> Check {
     Check::new("each file is hashed once, and right", seen, problems)
 }
 
-/// What is wrong with who was told that the result is accepted.
+/// Returns a problem unless exactly the author of the stored result saw it accepted.
 fn wrong_acceptance(file: &str, runs: &[Run<'_>], hashed: &Hashed) -> Option<String> {
     let is_author = |run: &&Run<'_>| run.token == hashed.token && run.tracker == hashed.tracker;
     let accepted: Vec<_> = runs.iter().filter(|run| run.outcome == Some(&Outcome::Accepted)).collect();
@@ -57,14 +58,15 @@ fn wrong_acceptance(file: &str, runs: &[Run<'_>], hashed: &Hashed) -> Option<Str
             "{file} was completed by {} (token {}), and has the result of {} (token {})",
             run.tracker, run.token, hashed.tracker, hashed.token
         )),
-        // Whoever completed it did not live to hear it.
+        // The author died or lost its session before it got the answer.
         [] if runs.iter().any(|run| is_author(&run) && is_in_doubt(run)) => None,
         [] => Some(format!("{file} has a result, and nobody has completed it")),
         more => Some(format!("{file} was completed {} times", more.len())),
     }
 }
 
-/// Checks that a file is begun again only where a claim of it had died, with a larger token and a higher attempt.
+/// Checks that a file is started again only after its claim died, with a larger token and a higher
+/// attempt.
 pub(super) fn check_duplicates(outputs: &Outputs) -> Check {
     let (runs, mut problems) = runs(outputs);
     for (file, runs) in &runs {
@@ -95,7 +97,7 @@ pub(super) fn check_duplicates(outputs: &Outputs) -> Check {
     Check::new("no file is begun twice but after a death", seen, problems)
 }
 
-/// Checks that what a killed tracker was at is begun by others in time.
+/// Checks that other trackers restart the files of a killed tracker in time.
 pub(super) fn check_rescue(outputs: &Outputs) -> Check {
     let (runs, mut problems) = runs(outputs);
     let (mut died, mut slowest, bound) = (0, Duration::ZERO, outputs.crash_bound());
@@ -131,7 +133,7 @@ pub(super) fn check_rescue(outputs: &Outputs) -> Check {
     Check::new("what a dead tracker was at is taken over", seen, problems)
 }
 
-/// The executions of each file by token, and what makes no sense.
+/// Returns the executions of each file, ordered by token, and the steps that match no execution.
 fn runs(outputs: &Outputs) -> (BTreeMap<&str, Vec<Run<'_>>>, Vec<String>) {
     let (mut runs, mut problems) = (BTreeMap::<&str, Vec<Run<'_>>>::new(), Vec::new());
     for record in &outputs.executions {
@@ -155,12 +157,13 @@ fn runs(outputs: &Outputs) -> (BTreeMap<&str, Vec<Run<'_>>>, Vec<String>) {
     (runs, problems)
 }
 
-/// Whether it may have been accepted without that its tracker knows.
+/// Returns whether the result may have been accepted without the tracker knowing.
 fn is_in_doubt(run: &Run<'_>) -> bool {
     matches!(run.outcome, None | Some(Outcome::Unknown))
 }
 
-/// Whether the claim of an execution had died by then: with its process, or with a session that its process says it has lost.
+/// Returns whether an execution's claim had died by the time `by`: its process was killed, or
+/// reported a lost session.
 fn has_died(outputs: &Outputs, run: &Run<'_>, by: Moment) -> bool {
     let lost_session = || {
         outputs.events.iter().any(|record| {
@@ -185,7 +188,7 @@ mod tests {
 
     const ACCEPTED: Step = Step::Ended(Outcome::Accepted);
 
-    /// A step like the first one of the file, of somebody else.
+    /// Makes a step for `item` like its first one, but by another tracker.
     fn step(outputs: &Outputs, item: &str, tracker: &str, token: u64, step: Step) -> ExecutionRecord {
         let first = outputs.executions.iter().find(|record| record.execution.item == item).unwrap();
         let mut record = ExecutionRecord { at: at(4_000), tracker: tracker.into(), step, ..first.clone() };
@@ -246,7 +249,7 @@ mod tests {
     #[test]
     fn an_execution_beside_another_is_found() {
         let mut outputs = sample();
-        // What `t2` was at is begun again before it died.
+        // The file of `t2` is started again before `t2` dies.
         outputs
             .executions
             .iter_mut()
@@ -290,7 +293,7 @@ mod tests {
     #[test]
     fn claims_of_the_dead_that_come_back_late_or_never_are_found() {
         let mut outputs = sample();
-        // A ttl of 2 s and a second after the death at 2.5 s.
+        // The bound is the ttl of 2 s plus 1 s, counted from the death at 2.5 s.
         outputs
             .executions
             .iter_mut()

@@ -1,4 +1,5 @@
-//! The resource takes nothing from a holder that was replaced, and a frozen node proves that somebody has to check.
+//! Checks fencing. The resource accepts no write from a replaced holder, and it refuses the late
+//! write of a frozen node.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,7 @@ use crate::platform::clock::Moment;
 use crate::platform::records::{MAINTENANCE, TIMERS, sensor_thing};
 use crate::platform::timeline::Fault;
 
-/// Checks that of the writes that were accepted none carries a smaller token than one before it.
+/// Checks that no accepted write has a smaller token than an earlier one.
 pub(super) fn check_accepted(outputs: &Outputs) -> Check {
     let mut highest: BTreeMap<String, u64> = BTreeMap::new();
     let mut problems = Vec::new();
@@ -30,7 +31,7 @@ pub(super) fn check_accepted(outputs: &Outputs) -> Check {
     Check::new("no write is taken from a holder that was replaced", seen, problems)
 }
 
-/// Checks that each node that was frozen sent something late, and that it was refused.
+/// Checks that each frozen node sent a late write, and that the resource refused it.
 pub(super) fn check_late_writes(outputs: &Outputs) -> Check {
     let mut problems = Vec::new();
     let mut late = 0;
@@ -56,7 +57,7 @@ pub(super) fn check_late_writes(outputs: &Outputs) -> Check {
     Check::new("late writes of a frozen node are refused", seen, problems)
 }
 
-/// Which nodes went on after they were frozen, and when.
+/// Returns the nodes that resumed after a freeze, and when they did.
 fn resumed(outputs: &Outputs) -> Vec<(&str, Moment)> {
     let resumed = outputs.faults().filter(|(_, _, fault)| *fault == Fault::Resumed);
     resumed.map(|(at, node, _)| (node, at)).collect()

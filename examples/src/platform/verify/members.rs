@@ -1,4 +1,5 @@
-//! The operator sees every node that is lost go, in time, and none that is not.
+//! Checks group membership. Every lost node leaves the rig's view in time, and no healthy node
+//! does.
 
 use std::time::Duration;
 
@@ -7,7 +8,6 @@ use super::outputs::Outputs;
 use crate::platform::clock::Moment;
 use crate::platform::timeline::{Event, Fault};
 
-/// Checks what the operator saw of the members.
 pub(super) fn check(outputs: &Outputs) -> Check {
     let mut problems = Vec::new();
     let (mut slowest, mut lost) = (Duration::ZERO, 0);
@@ -39,7 +39,7 @@ pub(super) fn check(outputs: &Outputs) -> Check {
     Check::new("the operator sees who is lost, and nobody else", seen, problems)
 }
 
-/// When the operator saw the node come (true) and go (false).
+/// Returns when the rig's observer saw the node join (true) and leave (false).
 fn sightings<'a>(outputs: &'a Outputs, name: &'a str) -> impl Iterator<Item = (Moment, bool)> + 'a {
     outputs.events.iter().filter_map(move |record| match &record.event {
         Event::Here { node } if node == name => Some((record.at, true)),
@@ -48,7 +48,8 @@ fn sightings<'a>(outputs: &'a Outputs, name: &'a str) -> impl Iterator<Item = (M
     })
 }
 
-/// Whether the machine stood still for so long before `at` that a session can have ended meanwhile: it is renewed early enough to bear half of its ttl.
+/// Returns whether a stall before `at` was long enough to end a session. Renewals come early enough
+/// to survive a stall of half a ttl.
 fn outlived(outputs: &Outputs, at: Moment) -> bool {
     let from = Moment::from_start(at.since_start().saturating_sub(outputs.crash_bound()));
     outputs.stalled(from, at) >= outputs.run.ttl() / 2
@@ -58,12 +59,12 @@ fn is_loss(fault: Fault) -> bool {
     matches!(fault, Fault::Killed | Fault::Frozen | Fault::CutOff)
 }
 
-/// How soon the operator has to see that the node is gone; `None` where it need not go.
+/// Returns how soon the node must leave the view after a fault, or `None` if it may stay.
 fn bound(outputs: &Outputs, node: &str, at: Moment, fault: Fault) -> Option<Duration> {
     if fault == Fault::ShutsDown {
         return Some(outputs.planned_bound());
     }
-    // One that comes back in time may stay.
+    // A node that recovers within the bound may stay.
     let ends = |(since, other, fault): &(Moment, &str, Fault)| {
         *since > at && *other == node && matches!(fault, Fault::Resumed | Fault::Healed)
     };

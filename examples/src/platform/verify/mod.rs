@@ -1,4 +1,9 @@
-//! The verification: what the platform did, judged by its output files alone.
+//! The verification, which judges a run by its output files alone.
+//!
+//! `outputs` reads the files back. Each other file checks one subject, and returns a [`Check`] with
+//! the problems that it found. Time bounds excuse the stalls of the machine, but safety checks
+//! excuse nothing. The unit tests break one thing in a correct `sample` run, which proves that each
+//! check can fail.
 
 mod executions;
 mod fence;
@@ -21,32 +26,32 @@ use serde::Serialize;
 use outputs::Outputs;
 pub use takeovers::TakeOver;
 
-/// What one check has found.
+/// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Check {
-    /// What has to hold.
+    /// The property that must hold.
     pub name: &'static str,
-    /// What was seen, in figures.
+    /// A summary of the run, in figures.
     pub seen: String,
-    /// Where it does not hold.
+    /// The violations of the property.
     pub problems: Vec<String>,
 }
 
-/// The judgement on one run.
+/// The result of all checks on one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Verdict {
     /// Where the output files are.
     pub output: PathBuf,
-    /// What was checked.
+    /// The result of each check.
     pub checks: Vec<Check>,
-    /// Every change of holder, of the timers and of sensors, in the order of time.
+    /// Every change of the holder of the timers or of a sensor, in order of time.
     pub take_overs: Vec<TakeOver>,
 }
 
 impl Verdict {
-    /// Whether everything holds.
+    /// Returns whether all checks passed.
     #[must_use]
     pub fn passed(&self) -> bool {
         self.checks.iter().all(|check| check.problems.is_empty())

@@ -14,10 +14,10 @@ use crate::platform::records::{
 };
 use crate::platform::timeline::{Event, EventRecord, Fault};
 
-/// What a machine that is busy with other things may add to a ttl before a crashed node is replaced.
+/// The allowance for a busy machine, on top of the ttl, until a crashed node is replaced.
 const SLACK: Duration = Duration::from_secs(1);
 
-/// All that a run has written.
+/// The contents of all output files.
 #[derive(Clone, Debug)]
 pub(super) struct Outputs {
     pub(super) run: RunRecord,
@@ -29,12 +29,12 @@ pub(super) struct Outputs {
     pub(super) world: Vec<Change>,
     pub(super) executions: Vec<ExecutionRecord>,
     pub(super) results: Vec<ResultRecord>,
-    /// The hash and the size of each file that the trackers had, computed anew.
+    /// The hash and the size of each of the trackers' files, computed again by the verifier.
     pub(super) hashes: BTreeMap<String, (String, u64)>,
-    /// What the daemons have worked on, in a run that has them.
+    /// The work of the daemons. `None` for a run with `--beside`.
     pub(super) work: Option<WorkRecord>,
     pub(super) counter: u64,
-    /// When the end began.
+    /// When the final shutdown began.
     pub(super) stopping: Moment,
 }
 
@@ -46,7 +46,7 @@ impl Outputs {
             run.into_iter().next().ok_or_else(|| Failure::at("use", &folder.join(RUN), "it is empty"))?;
         let events: Vec<EventRecord> = read_lines(folder, EVENTS)?;
         let stopping = events.iter().find(|record| record.event == Event::Stopping).map(|record| record.at);
-        let unfinished = || Failure::at("use", &folder.join(EVENTS), "the run did not come to its end");
+        let unfinished = || Failure::at("use", &folder.join(EVENTS), "the run did not finish");
         let mut outputs = Self {
             run,
             stopping: stopping.ok_or_else(unfinished)?,
@@ -73,23 +73,24 @@ impl Outputs {
         Ok(outputs)
     }
 
-    /// After how long somebody else has to lead when a node is lost without notice.
+    /// Returns the time within which a successor must take over from a node that fails silently.
     pub(super) fn crash_bound(&self) -> Duration {
         self.run.ttl() + SLACK + self.run.patience()
     }
 
-    /// The same for a process that was killed.
+    /// Returns that bound for a killed process.
     pub(super) fn death_bound(&self) -> Duration {
         if self.run.sees_deaths { self.planned_bound() } else { self.crash_bound() }
     }
 
-    /// The same for a change that is planned. It needs a few messages; the rest is for a busy machine, and still tells it from a change that
-    /// waits for an expiry.
+    /// Returns that bound for a planned change. Such a change needs only a few messages, and the
+    /// rest allows for a busy machine. A change that waits for an expiry still exceeds it.
     pub(super) fn planned_bound(&self) -> Duration {
         self.run.ttl() / 2 + self.run.patience()
     }
 
-    /// For how much of the time between two instants the machine stood still: no bound on the platform counts that.
+    /// Returns how long the machine stalled between two instants. The time bounds exclude that
+    /// time.
     pub(super) fn stalled(&self, from: Moment, until: Moment) -> Duration {
         let stalls = self.events.iter().filter_map(|record| match record.event {
             Event::Stalled { since } => Some(record.at.min(until).since(since.max(from))),
@@ -98,7 +99,7 @@ impl Outputs {
         stalls.sum()
     }
 
-    /// Every poll that was made, whether the resource took its result or not.
+    /// Returns every poll, whether the resource accepted it or not.
     pub(super) fn all_polls(&self) -> Vec<PollRecord> {
         let refused = self.refused.iter().filter_map(|refused| match &refused.write {
             Write::Poll(poll) => {
@@ -109,7 +110,7 @@ impl Outputs {
         self.polls.iter().cloned().chain(refused).collect()
     }
 
-    /// What was done to nodes, and when.
+    /// Returns the faults that were injected into nodes, with their times.
     pub(super) fn faults(&self) -> impl Iterator<Item = (Moment, &str, Fault)> {
         let is_node = |name: &str| self.run.nodes.iter().any(|node| node == name);
         self.all_faults().filter(move |(_, name, _)| is_node(name))

@@ -1,4 +1,5 @@
-//! A sensor is polled by one node at a time, by nobody who was replaced, and without a long gap.
+//! Checks the sensors. One node at a time polls each sensor, never after it was replaced, and
+//! without a long gap. The last reading matches the sensor's target.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,12 +10,14 @@ use crate::platform::clock::Moment;
 use crate::platform::records::PollRecord;
 use crate::platform::timeline::{Event, EventRecord, Fault};
 
-/// What a sensor that is a process may take to start.
+/// How long the process of a sensor may take to start.
 const START_UP: Duration = Duration::from_secs(1);
 
-/// Checks that no two holders polled a sensor at the same time: exactly, since one clock has timed all polls.
+/// Checks that no two holders polled a sensor at the same time. The check is exact, because one
+/// clock timed all polls.
 ///
-/// A poll whose process was stopped in the middle of it counts until then: between a check and an act no library can stop anybody.
+/// If a process was frozen during a poll, that poll counts only until the freeze. No library can
+/// stop a process between its check of the grant and its next step.
 pub(super) fn check_overlap(outputs: &Outputs) -> Check {
     let mut polls = outputs.all_polls();
     for (frozen, node, _) in outputs.faults().filter(|(_, _, fault)| *fault == Fault::Frozen) {
@@ -24,7 +27,8 @@ pub(super) fn check_overlap(outputs: &Outputs) -> Check {
     }
     let mut problems = Vec::new();
     for (sensor, polls) in by_sensor(&polls) {
-        // Of the polls so far, the one that ended last, and the one of another holder that ended last.
+        // `last` is the poll that ended last so far. `other` is the same among other holders'
+        // polls.
         let mut last: Option<&PollRecord> = None;
         let mut other: Option<&PollRecord> = None;
         for poll in polls {
@@ -49,7 +53,7 @@ pub(super) fn check_overlap(outputs: &Outputs) -> Check {
     Check::new("no sensor is polled by two nodes at once", seen, problems)
 }
 
-/// Checks that nobody polls after somebody with a larger token.
+/// Checks that no poll follows a poll with a larger token.
 pub(super) fn check_tokens(outputs: &Outputs) -> Check {
     let polls = outputs.all_polls();
     let mut problems = Vec::new();
@@ -78,14 +82,14 @@ pub(super) fn check_tokens(outputs: &Outputs) -> Check {
     Check::new("polls of a sensor carry growing tokens", seen, problems)
 }
 
-/// Checks that every sensor is polled all the time, but for the time that it takes to replace a lost node.
+/// Checks that every sensor is polled continuously, except while a lost node is being replaced.
 pub(super) fn check_gaps(outputs: &Outputs) -> Check {
     let mut longest = Duration::ZERO;
     let mut problems = Vec::new();
     let mut polls = by_sensor(&outputs.polls);
     let (mut beginning, mut start_up) = (Moment::default(), Duration::ZERO);
     if outputs.run.daemons {
-        // How soon a machine starts all the daemons is no promise of theirs.
+        // The daemons make no promise about how fast a machine starts them all.
         let is_start = |record: &&EventRecord| matches!(record.event, Event::Started { .. });
         let last = outputs.events.iter().filter(is_start).take(outputs.run.nodes.len()).last();
         (beginning, start_up) = (last.map_or(beginning, |record| record.at), START_UP);
@@ -119,7 +123,7 @@ fn same_holder(a: &PollRecord, b: &PollRecord) -> bool {
     a.node == b.node && a.token == b.token
 }
 
-/// The polls of each sensor, by their start.
+/// Groups the polls by sensor, ordered by their start.
 fn by_sensor(polls: &[PollRecord]) -> BTreeMap<&str, Vec<&PollRecord>> {
     let mut by_sensor: BTreeMap<&str, Vec<&PollRecord>> = BTreeMap::new();
     for poll in polls {

@@ -1,9 +1,9 @@
-//! The sensors have seen the world as it is: the last reading of each agrees with it.
+//! Checks that the last reading of each sensor matches its target.
 
 use super::Check;
 use super::outputs::Outputs;
 
-/// Checks the last readings.
+/// Checks that the last reading of each sensor matches its target.
 pub(super) fn check(outputs: &Outputs) -> Check {
     let mut problems = Vec::new();
     for sensor in &outputs.run.inputs.sensors {
@@ -20,7 +20,7 @@ pub(super) fn check(outputs: &Outputs) -> Check {
                 ));
             }
             (_, None) => problems.push(format!("{name} was never read")),
-            (None, _) => problems.push(format!("nothing is known about what {name} watches")),
+            (None, _) => problems.push(format!("the target of {name} has no record")),
         }
     }
     let seen = format!("{} changes in the world", outputs.world.len());

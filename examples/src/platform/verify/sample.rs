@@ -1,4 +1,4 @@
-//! A run of ten seconds in which everything holds, for tests that break one thing.
+//! A correct run of ten seconds, for tests that break one thing in it.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::platform::records::{
 use crate::platform::schedule::Tick;
 use crate::platform::timeline::{Event, EventRecord, Fault};
 
-/// So many milliseconds after the start.
+/// Returns the moment `millis` after the start.
 pub(super) fn at(millis: u64) -> Moment {
     Moment::from_start(Duration::from_millis(millis))
 }
@@ -22,11 +22,17 @@ pub(super) fn complains(check: &Check, text: &str) {
     assert!(check.problems.iter().any(|problem| problem.contains(text)), "{text:?} in {:?}", check.problems);
 }
 
-/// `a` leads until it is killed at 3 s, `b` until it is cut off at 6 s, `c` until it hands over to `a` at 9 s, which is shut down; at last
-/// `b` is frozen. The trackers `t1` and `t3` hash a file each, and `t1` the one that `t2` was at, which is killed at 2.5 s. The ttl is 2 s.
+/// Returns the run. Its ttl is 2 s.
+///
+/// Node `a` leads until it is killed at 3 s, and `b` until it is cut off at 6 s. Node `c` hands
+/// over to `a` at 9 s. Then `a` is shut down, and `b` is frozen.
+///
+/// The trackers `t1` and `t3` hash one file each. Tracker `t2` is killed at 2.5 s, and `t1` takes
+/// over its file.
 pub(super) fn sample() -> Outputs {
     let inputs = serde_json::from_str(
-        r#"{"timers":[{"name":"clock","every_ms":100}],"sensors":[{"name":"web","every_ms":100,"watch":"port"}]}"#,
+        r#"{"timers":[{"name":"clock","every_ms":100}],
+            "sensors":[{"name":"web","every_ms":100,"watch":"port"}]}"#,
     );
     let reading = Reading::Open(true);
     Outputs {
@@ -92,7 +98,7 @@ fn events() -> Vec<EventRecord> {
     events.into_iter().map(|(millis, event)| EventRecord { at: at(millis), event }).collect()
 }
 
-/// Tick by tick, but for the ticks that `b` catches up with.
+/// Makes a tick that is on time, unless `b` emits it late after its take-over.
 fn tick(number: u64) -> TickRecord {
     let (due, token) = (number * 100, if number <= 30 { 10 } else { 20 });
     let emitted = if (31..=49).contains(&number) { 4_900 } else { due };

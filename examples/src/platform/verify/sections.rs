@@ -1,9 +1,8 @@
-//! Critical sections do not overlap, and the counter that they share has lost none of them.
+//! Checks that critical sections do not overlap, and that their shared counter lost no update.
 
 use super::Check;
 use super::outputs::Outputs;
 
-/// Checks the critical sections and their counter.
 pub(super) fn check(outputs: &Outputs) -> Check {
     let mut problems = Vec::new();
     let sections = &outputs.sections;

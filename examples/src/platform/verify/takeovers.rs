@@ -1,4 +1,5 @@
-//! Each loss of a holder, of the timers or of a sensor, is followed by a successor, within its bound.
+//! Checks take-overs. Each lost holder of the timers or of a sensor has a successor within its
+//! bound.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,33 +10,34 @@ use crate::platform::clock::Moment;
 use crate::platform::records::{SENSOR, TIMERS};
 use crate::platform::timeline::{Event, Fault};
 
-/// How much later than it knows of its loss a process may say so: the thread that says it is one of several. Whether anybody *worked* in that time
-/// is checked to the microsecond, by polls and tokens.
+/// How late a process may report a loss that it has noticed, because the reporting thread is one of
+/// several. The checks of polls and tokens prove to the microsecond that it did no work meanwhile.
 const SAID_WITHIN: Duration = Duration::from_millis(100);
 
 /// One change of holder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TakeOver {
-    /// What was taken over: the timers, or a sensor.
+    /// The name of the grant: the timers, or a sensor.
     pub thing: String,
-    /// The node that had it.
+    /// The previous holder.
     pub from: String,
-    /// What became of it: `killed`, `frozen`, `cut_off`, `hands_over`, `shuts_down`, or `let_go` for its own decision.
+    /// Why it lost the grant: `killed`, `frozen`, `cut_off`, `hands_over`, `shuts_down`, or
+    /// `let_go` if it released the grant by itself.
     pub cause: &'static str,
-    /// When that was, since the start.
+    /// When it lost the grant, since the start of the run.
     pub at: Duration,
-    /// The node that has it next, if there is one.
+    /// The next holder, if there is one.
     pub to: Option<String>,
-    /// After how long it does.
+    /// How long the take-over took.
     pub after: Option<Duration>,
-    /// After how long it has to.
+    /// How long the take-over may take.
     pub bound: Duration,
     /// Whether no node had to wait for a session to expire.
     pub planned: bool,
 }
 
-/// What one node had, from the grant to its end as the node itself noticed it.
+/// One node's term as a holder, from the grant until the node noticed its end.
 #[derive(Debug)]
 struct Term<'a> {
     node: &'a str,
@@ -44,7 +46,7 @@ struct Term<'a> {
     end: Option<Moment>,
 }
 
-/// All changes of holders, in the order of time.
+/// Finds all changes of holders, in order of time.
 pub(super) fn find(outputs: &Outputs) -> Vec<TakeOver> {
     let mut found = Vec::new();
     for (thing, terms) in terms(outputs) {
@@ -78,7 +80,8 @@ pub(super) fn find(outputs: &Outputs) -> Vec<TakeOver> {
     found
 }
 
-/// Checks the bounds, and that every lost node had a successor everywhere.
+/// Checks that each lost grant had a successor within its bound, and that each kind of fault
+/// occurred.
 pub(super) fn check(outputs: &Outputs, take_overs: &[TakeOver]) -> Check {
     let mut problems = Vec::new();
     for TakeOver { thing, from, cause, at, to, after, bound, .. } in take_overs {
@@ -86,11 +89,12 @@ pub(super) fn check(outputs: &Outputs, take_overs: &[TakeOver]) -> Check {
         let seconds = bound.as_secs_f64();
         match (to, after) {
             (Some(to), Some(after)) if after > bound => problems.push(format!(
-                "{to} took {thing} over from {from} ({cause} at {at}) after {:.3} s; the bound is {seconds:.3} s",
+                "{to} took {thing} over from {from} ({cause} at {at}) after {:.3} s; \
+                 the bound is {seconds:.3} s",
                 after.as_secs_f64()
             )),
             (Some(_), Some(_)) => {}
-            // Too close to the end to be late.
+            // The run ended before the bound did.
             _ if outputs.stopping.since(at) <= *bound => {}
             _ => problems.push(format!("nobody took {thing} over from {from} ({cause} at {at})")),
         }
@@ -119,7 +123,7 @@ pub(super) fn check(outputs: &Outputs, take_overs: &[TakeOver]) -> Check {
     Check::new("each take-over is within its bound", seen, problems)
 }
 
-/// Checks that whoever was able to notice its loss did so before its successor was granted anything.
+/// Checks that each holder that was still running noticed its loss before its successor's grant.
 pub(super) fn check_order(outputs: &Outputs) -> Check {
     let mut problems = Vec::new();
     let mut pairs = 0;
@@ -144,7 +148,7 @@ pub(super) fn check_order(outputs: &Outputs) -> Check {
     Check::new("a holder knows its loss before its successor begins", seen, problems)
 }
 
-/// How what `term` is about was lost before `until`: when, why, and whether that was planned.
+/// Returns how `term` ended before `until`.
 fn loss(
     outputs: &Outputs,
     thing: &str,
@@ -166,7 +170,8 @@ fn loss(
     fault.or_else(let_go)
 }
 
-/// Whether a sensor that was let go of may have had to wait until there was somebody again who assigns sensors: any node can, so any loss can be the loss of that one.
+/// Returns whether a released sensor may have had to wait for a new assignor. Any node can be the
+/// assignor, so any recent loss of a node counts.
 fn waits_for_assignor(outputs: &Outputs, thing: &str, since: Moment, until: Moment) -> bool {
     let from = Moment::from_start(since.since_start().saturating_sub(outputs.crash_bound()));
     let is_loss = |fault| cause(fault).is_some_and(|(_, planned)| !planned);
@@ -174,7 +179,7 @@ fn waits_for_assignor(outputs: &Outputs, thing: &str, since: Moment, until: Mome
     thing.starts_with(SENSOR) && outputs.faults().any(lost)
 }
 
-/// What a fault makes of leadership, and whether that is planned.
+/// Returns the cause that a fault gives a take-over, and whether that is planned.
 fn cause(fault: Fault) -> Option<(&'static str, bool)> {
     match fault {
         Fault::Killed => Some(("killed", false)),
@@ -186,7 +191,7 @@ fn cause(fault: Fault) -> Option<(&'static str, bool)> {
     }
 }
 
-/// Whether nothing of `node` ran at `at`.
+/// Returns whether `node` was dead or frozen at `at`.
 fn is_down(outputs: &Outputs, node: &str, at: Moment) -> bool {
     let faults = outputs.faults().filter(|(when, name, _)| *name == node && *when <= at);
     faults.fold(false, |down, (_, _, fault)| match fault {
@@ -196,7 +201,7 @@ fn is_down(outputs: &Outputs, node: &str, at: Moment) -> bool {
     })
 }
 
-/// The terms of each thing, by token.
+/// Returns the terms of the timers and of each sensor, ordered by token.
 fn terms(outputs: &Outputs) -> BTreeMap<&str, Vec<Term<'_>>> {
     let mut terms: BTreeMap<&str, Vec<Term<'_>>> = BTreeMap::new();
     for record in &outputs.events {
@@ -227,7 +232,8 @@ mod tests {
     use crate::platform::verify::sample::{at, complains, sample};
     use std::time::Duration;
 
-    /// When `b` follows `a`, in the sample: the kill is at 3 s, the ttl is 2 s.
+    /// Checks the sample with `b` succeeding `a` at `millis`. The kill is at 3 s, and the ttl is 2
+    /// s.
     fn follow(millis: u64) -> super::Check {
         let mut outputs = sample();
         for record in &mut outputs.events {
@@ -253,7 +259,7 @@ mod tests {
                     record.at = at(millis);
                 }
             }
-            // Half of it was before the kill.
+            // Half of the stall lies before the kill.
             let stall = Event::Stalled { since: at(2_500) };
             outputs.events.insert(4, EventRecord { at: at(3_500), event: stall });
             find(&outputs).remove(0)
@@ -294,7 +300,8 @@ mod tests {
         complains(&check(&outputs, &find(&outputs)), "no leader of the timers was lost by killed");
     }
 
-    /// `sensor/web` goes from `a` to `b`, which is granted it at `next`, after `a` has let go of it at 5.9 s and, in the second case, `c` was lost meanwhile.
+    /// Returns the take-over in which `a` releases `sensor/web` at 5.9 s and `b` gets it at `next`.
+    /// With `lost`, node `c` is frozen in between.
     fn give_up(next: u64, lost: bool) -> TakeOver {
         let mut outputs = sample();
         let thing = || "sensor/web".to_owned();

@@ -1,4 +1,4 @@
-//! Each tick of each timer is emitted once, not early, and none is missing.
+//! Checks that each tick of each timer is emitted exactly once, and never early.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,10 +8,9 @@ use super::outputs::Outputs;
 use crate::platform::clock::Moment;
 use crate::platform::schedule::{due_at, number_at};
 
-/// How late the last tick before the end may be: nothing is wrong with the platform by then.
+/// How late the last tick before the end may be. No fault is active by then.
 const LATE_AT_THE_END: Duration = Duration::from_secs(1);
 
-/// Checks the ticks.
 pub(super) fn check(outputs: &Outputs) -> Check {
     let mut problems = Vec::new();
     let before = |moment: Moment, by: Duration| Moment::from_start(moment.since_start().saturating_sub(by));

@@ -1,4 +1,4 @@
-//! The work of the daemons: triggers, executions, notifications, events and collections.
+//! Checks the work of the daemons: triggers, executions, notifications, events and collections.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +41,7 @@ fn notifications(work: &WorkRecord) -> Check {
     let (recorded, arrived) = (ids(&work.notifications), count(&work.seen.notified));
     for id in ids(&work.executions) {
         if !recorded.contains(id) || !arrived.contains_key(id) {
-            problems.push(format!("the hook was not told of {id}"));
+            problems.push(format!("the hook was not notified of {id}"));
         }
     }
     let again = work.seen.notified.len() - arrived.len();
@@ -53,8 +53,8 @@ fn stream(work: &WorkRecord) -> Check {
     let streamed = &work.seen.streamed;
     let got = |at: usize| streamed.get(at).map(|(id, _)| id);
     let first_wrong = (0..work.events.len().max(streamed.len())).find(|at| work.events.get(*at) != got(*at));
-    let problem = first_wrong
-        .map(|at| format!("the client got {:?} in the place of {:?}", got(at), work.events.get(at)));
+    let problem =
+        first_wrong.map(|at| format!("the client got {:?} instead of {:?}", got(at), work.events.get(at)));
     let moves = streamed.windows(2).filter(|pair| pair[0].1 != pair[1].1).count();
     let seen = format!("{} events; the client moved {moves} times", streamed.len());
     Check::new("a client of the stream gets each event once", seen, problem.into_iter().collect())
@@ -66,7 +66,7 @@ fn collections(work: &WorkRecord) -> Check {
         problems.push(format!("the collector ran for {} after {}", pair[1], pair[0]));
     }
     if work.collections.len() < 2 {
-        problems.push("the collector has not gone on".into());
+        problems.push("the collector ran fewer than two times".into());
     }
     Check::new("the collector runs once in an interval", format!("{} runs", work.collections.len()), problems)
 }

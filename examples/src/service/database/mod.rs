@@ -1,9 +1,10 @@
-//! The records: SQL in a SQLite file or in PostgreSQL, behind one small interface.
+//! The daemons' records, in a SQLite file or in PostgreSQL, behind one small SQL interface.
 //!
-//! A process has one thread that reads and one that writes. The writer commits all changes that
-//! wait in one transaction, so a flush to the disk serves many callers. One transaction at a time
-//! writes to the database. Sequence numbers therefore grow in the order of commits, and a reader
-//! that goes on behind the last number that it has seen misses no row.
+//! Each process has one thread that reads and one that writes. The writer commits all waiting
+//! changes in one transaction, so one flush to the disk serves many callers.
+//!
+//! Only one transaction writes to the database at a time, so sequence numbers grow in commit order.
+//! A reader that resumes after the last number that it has seen therefore misses no row.
 
 #[cfg(feature = "postgres")]
 mod postgresql;
@@ -20,12 +21,13 @@ use tokio::sync::oneshot;
 const SCHEMA: &str = include_str!("schema.sql");
 /// How long a caller waits for an answer.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The most changes in one transaction, during which other processes cannot write.
+/// The most changes in one transaction. Other processes cannot write while it runs.
 const BATCH: usize = 256;
-/// The most requests that wait. A database that hangs takes none of them, while callers try again.
+/// The most requests in the queue. Without a bound, retries would pile up behind a hung database.
 const WAITING: usize = 2_048;
 
-/// Makes a [`Statement`](crate::service::database::Statement) of SQL and the values of `$1`, `$2`, ….
+/// Makes a [`Statement`](crate::service::database::Statement) from SQL and the values of `$1`,
+/// `$2`, ….
 #[macro_export]
 macro_rules! sql {
     ($text:expr $(, $value:expr)* $(,)?) => {
@@ -33,7 +35,7 @@ macro_rules! sql {
     };
 }
 
-/// The connection of a process to the records. Cheap to clone. It connects again by itself.
+/// A process's connection to the database. It reconnects by itself. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Database {
     reads: mpsc::SyncSender<Request<Statement, Vec<Row>>>,
@@ -61,7 +63,7 @@ impl Database {
     /// Runs a query.
     ///
     /// # Errors
-    /// When the database is away, or refuses the query.
+    /// When the database is unreachable, or refuses the query.
     pub async fn read(&self, query: Statement) -> Result<Vec<Row>> {
         ask(&self.reads, query).await.context("cannot read the records")
     }
@@ -74,18 +76,19 @@ impl Database {
         Ok(self.read(query).await?.into_iter().next())
     }
 
-    /// Commits a change. Returns how many rows its last statement has touched, or `None` if one of
-    /// its conditions failed.
+    /// Commits a change. Returns how many rows its last statement affected, or `None` if one of its
+    /// conditions failed.
     ///
     /// # Errors
-    /// When the database is away, or refuses a statement. The change may have been committed.
+    /// When the database is unreachable, or refuses a statement. The change may have been
+    /// committed.
     pub async fn write(&self, change: Change) -> Result<Option<u64>> {
         let written = ask(&self.writes, change).await;
         self.cannot_write.store(written.is_err(), Ordering::Relaxed);
         written.context("cannot write the records")
     }
 
-    /// Makes sure that the database answers. It takes the write lock only after a failed write.
+    /// Checks that the database answers. The check takes the write lock only after a failed write.
     pub(super) async fn check(&self) -> Result<()> {
         if self.cannot_write.load(Ordering::Relaxed) {
             self.write(Change::default()).await?;
@@ -108,7 +111,7 @@ pub struct Change(Vec<Step>);
 #[derive(Clone, Debug)]
 enum Step {
     Always(Statement),
-    /// `otherwise` gets the time of the refusal as its last value.
+    /// If `statement` affects no row, `otherwise` runs, with the current time as its last value.
     Condition {
         statement: Statement,
         otherwise: Option<Statement>,
@@ -116,11 +119,13 @@ enum Step {
 }
 
 impl Change {
-    /// A change that applies only if no larger token has written under `name`. From then on smaller
-    /// tokens are refused. A refusal is recorded, with `what` the late writer wanted.
+    /// Starts a change that applies only if no larger token has written under `name`. From then on
+    /// the database refuses smaller tokens. It records each refusal, with `what` the late writer
+    /// tried to write.
     pub fn fenced(name: &str, node: &str, token: u64, what: &Json) -> Self {
         let statement = sql!(
-            "INSERT INTO fences VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET token = $2 WHERE fences.token <= $2",
+            "INSERT INTO fences VALUES ($1, $2) \
+             ON CONFLICT (name) DO UPDATE SET token = $2 WHERE fences.token <= $2",
             name,
             token,
         );
@@ -134,7 +139,7 @@ impl Change {
         Self(vec![Step::Condition { statement, otherwise }])
     }
 
-    /// Adds a statement. Those behind it run only if it touches a row.
+    /// Adds a condition: the following statements run only if this one affects a row.
     pub fn only_if(mut self, statement: Statement) -> Self {
         self.0.push(Step::Condition { statement, otherwise: None });
         self
@@ -171,7 +176,7 @@ pub struct Statement {
 }
 
 impl Statement {
-    /// `text`, with the values of `$1`, `$2`, ….
+    /// Makes a statement from `text` and the values of `$1`, `$2`, ….
     #[must_use]
     pub fn new(text: &'static str, values: Vec<Value>) -> Self {
         Self { text, values }
@@ -182,7 +187,7 @@ impl Statement {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Value {
-    /// A `BIGINT`. The database refuses a number that it cannot compare.
+    /// A `BIGINT`. A statement with a number above `i64::MAX` fails.
     Number(u64),
     /// A `TEXT`.
     Text(String),
@@ -212,7 +217,7 @@ impl From<&Json> for Value {
     }
 }
 
-/// A row of an answer. Columns count from 0.
+/// A row of a query's result. Columns count from 0.
 #[derive(Clone, Debug)]
 pub struct Row(Vec<Value>);
 
@@ -236,16 +241,17 @@ impl Row {
     }
 }
 
-/// What differs between the databases. Dropping a connection rolls its transaction back.
+/// The operations that differ between the databases. Dropping a connection rolls back its
+/// transaction.
 trait Connection: Send {
-    /// Begins a transaction, and waits until no other one writes.
+    /// Waits until no other transaction writes, and begins one.
     fn begin(&mut self) -> Result<()>;
     fn commit(&mut self) -> Result<()>;
     fn execute(&mut self, statement: &Statement) -> Result<u64>;
     fn query(&mut self, statement: &Statement) -> Result<Vec<Row>>;
 }
 
-/// A connection that is opened when it is needed, and dropped after any error.
+/// A connection that opens on first use, and is dropped after any error.
 struct Link {
     open: Box<dyn Fn() -> Result<Box<dyn Connection>> + Send>,
     connection: Option<Box<dyn Connection>>,
@@ -260,7 +266,8 @@ impl Link {
                 Box::new(move || Ok(Box::new(postgresql::Postgres::open(&config)?)))
             }
             Some((scheme, _)) => anyhow::bail!(
-                "cannot keep records at {scheme}://; name a file, or postgres:// in a build with the feature `postgres`"
+                "cannot keep records at {scheme}://; \
+                 name a file, or postgres:// in a build with the feature `postgres`"
             ),
             None => {
                 anyhow::ensure!(!place.is_empty(), "the name of the database is empty");
@@ -313,7 +320,7 @@ impl Link {
                         .zip(outcomes)
                         .for_each(|((_, answer), outcome)| drop(answer.send(Ok(outcome))));
                 }
-                // Nothing was committed, so the other changes are tried again without this one.
+                // The transaction was rolled back. Retry the batch without the change that failed.
                 (Err(error), Some(at)) => drop(batch.remove(at).1.send(Err(error))),
                 (Err(error), None) => {
                     batch.drain(..).for_each(|(_, answer)| drop(answer.send(Err(anyhow!("{error:#}")))));

@@ -12,8 +12,8 @@ use super::{Connection, Row, SCHEMA, Statement, Value};
 /// The number of the advisory lock is arbitrary.
 const BEGIN: &str = "BEGIN; SELECT pg_advisory_xact_lock(7215)";
 
-/// The server ends the transaction of a writer that is frozen or cut off, so others wait two
-/// seconds at most.
+/// The server aborts the transaction of a writer that is frozen or cut off. Other writers therefore
+/// wait at most two seconds.
 const SESSION: &str = "SET idle_in_transaction_session_timeout = '2s'; SET statement_timeout = '8s'";
 
 /// How long a server may be silent before the connection counts as broken.

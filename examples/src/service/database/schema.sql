@@ -8,15 +8,15 @@ CREATE TABLE IF NOT EXISTS refusals (
     node TEXT NOT NULL, token BIGINT NOT NULL, at BIGINT NOT NULL
 );
 
--- The records that a daemon still has to work on. `token` is that of the latest claim
--- that has begun a command.
+-- The records that a daemon still has to work on. `token` belongs to the latest claim that started
+-- a command.
 CREATE TABLE IF NOT EXISTS queue (
     seq SERIAL_KEY, kind TEXT NOT NULL, id TEXT NOT NULL,
     offered BIGINT NOT NULL DEFAULT 0, token BIGINT NOT NULL DEFAULT 0, UNIQUE (kind, id)
 );
 CREATE INDEX IF NOT EXISTS queue_by_offer ON queue (kind, offered, seq);
 
--- How far each timer and each sensor has come, and how far events were deleted.
+-- The progress of each timer and each sensor, and the id of the last deleted event.
 CREATE TABLE IF NOT EXISTS cursors (
     name TEXT PRIMARY KEY, value TEXT NOT NULL, node TEXT NOT NULL, token BIGINT NOT NULL
 );

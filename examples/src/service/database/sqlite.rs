@@ -1,6 +1,6 @@
 //! The records in a file, for the daemons of one machine.
 //!
-//! A process that is frozen inside a transaction keeps all others from writing until it goes on.
+//! A process that is frozen inside a transaction blocks all other writers until it resumes.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ impl Sqlite {
             let mut connection = rusqlite::Connection::open(path)?;
             connection.busy_handler(Some(wait_for_lock))?;
             connection.set_prepared_statement_cache_capacity(64);
-            // Processes that create the file together can be refused without the busy handler.
+            // When processes create the file together, SQLite can skip the busy handler and fail.
             let mut tries = 0;
             while let Err(error) =
                 connection.execute_batch("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL")
@@ -44,7 +44,7 @@ impl Sqlite {
             Value::Text(text) => Ok(Sql::Text(text.clone())),
         };
         let values = statement.values.iter().map(convert).collect::<Result<Vec<_>>>()?;
-        // SQLite would number `$2` by where it first stands.
+        // SQLite treats `$2` as a name and numbers it by first use, whereas `?2` is a position.
         Ok((self.0.prepare_cached(&statement.text.replace('$', "?"))?, params_from_iter(values)))
     }
 }
@@ -77,8 +77,8 @@ impl Connection for Sqlite {
     }
 }
 
-/// Tries every millisecond, for five seconds at least. SQLite's own handler sleeps up to a tenth of
-/// a second, in which a busier process takes the lock again and again.
+/// The busy handler: retries every millisecond, for at least five seconds. SQLite's own handler
+/// sleeps up to 100 ms, and a busier process would keep taking the lock in between.
 fn wait_for_lock(tries: i32) -> bool {
     std::thread::sleep(Duration::from_millis(1));
     tries < 5_000

@@ -29,7 +29,7 @@ struct Tracker {
 }
 
 impl Crew {
-    /// Starts the trackers, which wait until they are told to [begin](Self::begin).
+    /// Starts the trackers, which wait for [`begin`](Self::begin).
     pub(super) fn start(site: &Site) -> Result<Self, Failure> {
         let (say, said) = mpsc::unbounded_channel();
         let mut trackers = Vec::new();
@@ -40,7 +40,7 @@ impl Crew {
             std::thread::spawn(move || {
                 listen(name, output, &timeline, |heard| say.send((place, heard)).is_ok());
                 child.wait();
-                // Nobody may listen any more.
+                // The receiver may be gone.
                 say.send((place, Heard::Ended)).ok();
             });
             trackers.push(Tracker { process, is_ready: false, has_ended: false });
@@ -48,54 +48,54 @@ impl Crew {
         Ok(Self { trackers, said })
     }
 
-    /// How many there are.
     pub(super) fn len(&self) -> usize {
         self.trackers.len()
     }
 
-    /// What is said next, and by which of them.
+    /// Waits for the next message, and returns it with the index of its tracker.
     pub(super) async fn hear(&mut self) -> Option<(usize, Heard)> {
         self.said.recv().await
     }
 
-    /// Notes that one can begin.
+    /// Records that a tracker is ready to begin.
     pub(super) fn is_ready(&mut self, tracker: usize) {
         self.trackers[tracker].is_ready = true;
     }
 
-    /// Notes that one is gone.
+    /// Records that a tracker has exited.
     pub(super) fn has_ended(&mut self, tracker: usize) {
         self.trackers[tracker].has_ended = true;
     }
 
-    /// Whether nobody has to be waited for any more before the others can begin.
+    /// Returns whether every tracker is ready or has exited.
     pub(super) fn is_complete(&self) -> bool {
         self.trackers.iter().all(|tracker| tracker.is_ready || tracker.has_ended)
     }
 
-    /// Whether all are gone.
+    /// Returns whether all trackers have exited.
     pub(super) fn is_over(&self) -> bool {
         self.trackers.iter().all(|tracker| tracker.has_ended)
     }
 
-    /// Opens the gate in front of which they all stand.
+    /// Lets all trackers begin at once.
     pub(super) fn begin(&self) {
         self.trackers.iter().for_each(|tracker| tracker.process.say(&ToTracker::Begin));
     }
 
-    /// Asks them to shut down.
+    /// Asks all trackers to shut down.
     pub(super) fn end(&self) {
         self.trackers.iter().for_each(|tracker| tracker.process.say(&ToTracker::ShutDown));
     }
 
-    /// Tells one that its step is in the book.
+    /// Confirms to a tracker that its step is logged.
     pub(super) fn written(&self, tracker: usize, number: u64) {
         self.trackers[tracker].process.say(&ToTracker::Written(number));
     }
 
-    /// Kills one; when that was.
+    /// Kills a tracker, and returns the time of the kill.
     pub(super) fn kill(&self, site: &Site, tracker: usize) -> Moment {
-        // First the note: a store that sees the death of a process gives its claims to others in no time.
+        // Record the fault first: a store that detects the death of a process frees its claims at
+        // once.
         let at = site.clock.now();
         site.timeline.record(Event::Fault { node: TRACKERS[tracker].into(), fault: Fault::Killed });
         self.trackers[tracker].process.kill();
@@ -120,7 +120,8 @@ fn errand(site: &Site, name: &str) -> Errand {
     }
 }
 
-/// Hears all that a process says, for as long as somebody wants to know. What it was saying when it was killed is lost.
+/// Reads a tracker's messages until it exits or `hear` returns false. A line that a kill has cut
+/// short is dropped.
 fn listen(name: &str, output: ChildStdout, timeline: &Timeline, hear: impl Fn(Heard) -> bool) {
     let (mut output, mut line) = (BufReader::new(output), String::new());
     while output.read_line(&mut line).is_ok() && line.ends_with('\n') {
@@ -132,7 +133,7 @@ fn listen(name: &str, output: ChildStdout, timeline: &Timeline, hear: impl Fn(He
             Ok(FromTracker::Ready) => hear(Heard::Ready),
             Ok(FromTracker::Step { number, record }) => hear(Heard::Step { number, record }),
             Err(error) => {
-                let message = format!("it said what nobody understands: {error}");
+                let message = format!("cannot parse its message: {error}");
                 timeline.record(Event::Trouble { node: Some(name.into()), message });
                 true
             }

@@ -1,4 +1,4 @@
-//! The files that the trackers hash: the same in every run, of every size from nothing on.
+//! The files that the trackers hash. They are the same in every run, and vary in size.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -9,16 +9,16 @@ use sha2::{Digest as _, Sha256};
 
 use crate::platform::failure::Failure;
 
-/// The longest file.
+/// The size limit of a file.
 const BYTES_MAX: u64 = 32 * 1024;
 
-/// Makes `count` files in a new `folder`; their names.
+/// Creates `count` files in a new `folder`, and returns their names.
 pub(super) fn make(folder: &Path, count: u32) -> Result<Vec<String>, Failure> {
     std::fs::create_dir(folder).map_err(|error| Failure::at("create", folder, error))?;
     let mut names = Vec::new();
     for number in 0..count {
         let (name, mut numbers) = (format!("file-{number:03}"), Numbers(u64::from(number)));
-        // The first one is empty: whoever hashes has to cope with that.
+        // The first file is empty, to cover that edge case.
         let size = if number == 0 { 0 } else { numbers.next() % BYTES_MAX };
         let contents: Vec<u8> = (0..size).map(|_| numbers.next().to_le_bytes()[0]).collect();
         let path = folder.join(&name);
@@ -55,7 +55,7 @@ pub(crate) fn hash_all(folder: &Path) -> Result<BTreeMap<String, (String, u64)>,
     Ok(hashes)
 }
 
-/// Numbers that look random and are the same in every run: SplitMix64.
+/// SplitMix64: pseudo-random numbers that are the same in every run.
 struct Numbers(u64);
 
 impl Numbers {
@@ -87,7 +87,7 @@ mod tests {
         assert_eq!(one.values().collect::<BTreeSet<_>>().len(), 40);
         let sizes: Vec<u64> = one.values().map(|(_, size)| *size).collect();
         assert!(sizes.iter().all(|size| *size < BYTES_MAX) && sizes.iter().any(|size| *size > BYTES_MAX / 2));
-        // What everybody's SHA-256 of nothing is.
+        // The well-known SHA-256 of the empty input.
         assert_eq!(one["file-000"].0, "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
     }
 }

@@ -1,4 +1,5 @@
-//! What the operator knows of the executions while they go on: enough to choose the moment of a death, and to tell how it went.
+//! What the operator knows of the executions while they go on: enough to choose the moment of a
+//! death, and to tell how it went.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,39 +7,39 @@ use crate::platform::clock::Moment;
 use crate::platform::records::{ExecutionRecord, Outcome, Step};
 use crate::platform::timeline::Event;
 
-/// The executions so far.
+/// The executions so far. The rig uses them to time the kill, and to report the outcome.
 #[derive(Debug)]
 pub(super) struct Ledger {
-    /// After so many results somebody is killed.
+    /// A tracker is killed after this many results.
     middle: u32,
     /// How many results of each tracker were accepted.
     accepted: BTreeMap<String, u64>,
-    /// Who was killed, and when.
+    /// The killed tracker, and the time of the kill.
     dead: Option<(String, Moment)>,
-    /// Who began what, and when.
+    /// The tracker, the item and the start time of each execution.
     begun: Vec<(String, String, Moment)>,
-    /// Who has begun what and not ended it.
+    /// The tracker and the item of each unfinished execution.
     open: BTreeSet<(String, String)>,
 }
 
 impl Ledger {
-    /// One in which a tracker dies after so many results.
     pub(super) fn new(middle: u32) -> Self {
         Self { middle, accepted: BTreeMap::new(), dead: None, begun: Vec::new(), open: BTreeSet::new() }
     }
 
-    /// Whether this is the moment to kill whoever takes this step. It waits for its step to be written, so its claim is still held and dies with it.
+    /// Returns whether to kill the tracker that sent this step. The tracker is waiting for the step
+    /// to be logged, so it still holds its claim and dies with it.
     pub(super) fn is_to_be_killed(&self, record: &ExecutionRecord) -> bool {
         let accepted: u64 = self.accepted.values().sum();
         self.dead.is_none() && record.step == Step::Begun && accepted >= u64::from(self.middle)
     }
 
-    /// Notes a death.
+    /// Records the kill.
     pub(super) fn killed(&mut self, tracker: &str, at: Moment) {
         self.dead = Some((tracker.into(), at));
     }
 
-    /// Notes a step.
+    /// Records a step.
     pub(super) fn note(&mut self, record: &ExecutionRecord) {
         let place = (record.tracker.clone(), record.execution.item.clone());
         match &record.step {
@@ -55,7 +56,7 @@ impl Ledger {
         }
     }
 
-    /// What became of the claims of the dead tracker.
+    /// Returns the event that reports the take-over of the dead tracker's claims.
     pub(super) fn rescued(&self) -> Option<Event> {
         let (dead, at) = self.dead.as_ref()?;
         let died = |item: &str| self.open.contains(&(dead.clone(), item.to_owned()));
@@ -65,7 +66,7 @@ impl Ledger {
         Some(Event::Rescued { from: dead.clone(), files: after.len(), after_ms: last })
     }
 
-    /// Who has hashed how many files.
+    /// Returns the event that reports how many files each tracker hashed.
     pub(super) fn drained(&self) -> Event {
         Event::Hashed { files: self.accepted.clone() }
     }

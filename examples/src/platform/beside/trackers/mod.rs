@@ -1,7 +1,9 @@
-//! The trackers: processes that share a list of files to hash, and of which one is killed in the middle.
+//! The rig's side of the trackers: processes that share a list of files to hash. The rig kills one
+//! of them half-way.
 //!
-//! The list is a work-set that is full before anybody starts. All trackers begin at the same instant, which is where trackers without one all pick up the
-//! same work; here each file is hashed once, and what the killed tracker was at is hashed by the others.
+//! The list is a work-set that is filled before any tracker starts. All trackers begin at the same
+//! instant, so without a work-set they would all pick the same files. Here each file is hashed
+//! once, and the other trackers take over the files of the killed one.
 
 mod crew;
 mod files;
@@ -25,16 +27,16 @@ use wire::Heard;
 pub(crate) use files::hash_all;
 pub use tracker::track;
 
-/// The work-set.
+/// The name of the work-set.
 const WORK: &str = "hashes";
 /// How many files there are.
 const COUNT: u32 = 150;
 /// How much longer than a ttl any step may take. The verification is stricter.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// How long the intake waits before it tries again what servers that are being lost could not do.
+/// How long the rig waits before it retries a call that failed while the store lost a server.
 const AGAIN: Duration = Duration::from_millis(50);
 
-/// Makes the files, lets the trackers hash them, kills one, and keeps the results.
+/// Creates the files, lets the trackers hash them, kills one tracker, and saves the results.
 pub(super) async fn play(site: Site) -> Result<(), Failure> {
     let names = files::make(&site.folder.join(FILES), COUNT)?;
     let mut book = Book::create(&site)?;
@@ -57,13 +59,13 @@ pub(super) async fn play(site: Site) -> Result<(), Failure> {
     Ok(intake.shutdown(PATIENCE).await?)
 }
 
-/// Adds an item for each file: one that is there already is not begun again, so trying again is safe.
+/// Adds an item for each file. Adding a known item changes nothing, so a retry is safe.
 async fn fill(site: &Site, work: &WorkSet<String>, names: &[String]) -> Result<(), Failure> {
     trying(site, || work.add_all(names.iter().map(|name| Item::new(name, name.clone())))).await?;
     Ok(())
 }
 
-/// Writes down what the work-set knows of each file in the end.
+/// Saves the final state of each file in the work-set.
 async fn keep_results(site: &Site, work: &WorkSet<String>, names: &[String]) -> Result<(), Failure> {
     let mut results = OutputFile::create(&site.folder, RESULTS)?;
     for item in names {
@@ -78,7 +80,7 @@ async fn keep_results(site: &Site, work: &WorkSet<String>, names: &[String]) -> 
     results.check()
 }
 
-/// Does it, again while the store cannot be reached.
+/// Runs `step`, and retries it for a bounded time while the store is unreachable.
 async fn trying<T, F>(site: &Site, mut step: impl FnMut() -> F) -> Result<T, Error>
 where
     F: Future<Output = Result<T, Error>>,
@@ -92,7 +94,7 @@ where
     }
 }
 
-/// Whether it may work when it is tried again.
+/// Returns whether a retry may succeed.
 fn is_passing(error: &Error) -> bool {
     matches!(
         error.kind(),
@@ -104,7 +106,7 @@ fn patience(site: &Site) -> Duration {
     site.ttl + site.patience + PATIENCE
 }
 
-/// What is written down of the executions.
+/// Logs the steps of the executions.
 struct Book {
     executions: OutputFile,
     ledger: Ledger,
@@ -116,19 +118,19 @@ impl Book {
         Ok(Self { executions, ledger: Ledger::new(COUNT / 2) })
     }
 
-    /// Keeps the book until the crew is so. Whatever does not come in time, the verification misses.
+    /// Logs steps until `is_so` holds. After a timeout, the verification reports the missing steps.
     async fn keep_until(&mut self, site: &Site, crew: &mut Crew, is_so: impl Fn(&Crew) -> bool) {
         let give_up = tokio::time::Instant::now() + patience(site);
         while !is_so(crew) {
             let Ok(Some((tracker, heard))) = tokio::time::timeout_at(give_up, crew.hear()).await else {
-                let message = "a tracker keeps the others waiting".into();
+                let message = "a tracker did not start or stop in time".into();
                 return site.timeline.record(Event::Trouble { node: None, message });
             };
             self.note(site, crew, tracker, heard);
         }
     }
 
-    /// Keeps the book for as long as `work` lasts.
+    /// Logs steps until `work` completes.
     async fn keep_during<T>(
         &mut self,
         site: &Site,
@@ -145,7 +147,7 @@ impl Book {
                     let message = match result {
                         Ok(Ok(_)) => return,
                         Ok(Err(error)) => error.to_string(),
-                        Err(_) => "the trackers do not come to their end".into(),
+                        Err(_) => "the trackers did not finish in time".into(),
                     };
                     return site.timeline.record(Event::Trouble { node: None, message });
                 }
@@ -153,7 +155,8 @@ impl Book {
         }
     }
 
-    /// Writes down what a tracker says, and lets it go on: nothing is begun that is not in the book. Half way, the one that is about to begin is killed.
+    /// Logs a tracker's step and lets it continue, so that no execution starts unlogged. Half-way
+    /// through the files, it kills the tracker that is about to start one.
     fn note(&mut self, site: &Site, crew: &mut Crew, tracker: usize, heard: Heard) {
         match heard {
             Heard::Ready => crew.is_ready(tracker),
@@ -171,7 +174,7 @@ impl Book {
         }
     }
 
-    /// Tells how it went.
+    /// Records the outcome in the timeline.
     fn tell(&self, site: &Site) {
         if let Some(event) = self.ledger.rescued() {
             site.timeline.record(event);

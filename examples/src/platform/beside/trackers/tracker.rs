@@ -21,15 +21,15 @@ use crate::platform::timeline::{Event, EventRecord, report, say};
 
 /// How many files a tracker works on at once.
 const IN_FLIGHT: usize = 8;
-/// How long a tracker waits before it tries again to hand in a result that the store could not take.
+/// How long a tracker waits before it retries a completion that the store could not take.
 const AGAIN: Duration = Duration::from_millis(50);
 /// How long a shutdown waits for the tracker's own work to end.
 const SHUTDOWN: Duration = Duration::from_secs(1);
 
-/// Lives as a tracker that an operator has started, until it is asked to shut down or the operator is gone.
+/// Runs this process as a tracker of the rig, until the rig asks it to shut down or exits.
 ///
 /// # Errors
-/// When it cannot begin. What it meets later is told to the operator.
+/// When the tracker cannot start. Later errors are reported to the rig.
 pub fn track() -> Result<(), Failure> {
     in_a_child(async {
         let mut orders = listen();
@@ -90,7 +90,7 @@ struct Inner {
 }
 
 impl Tracker {
-    /// Executes what it can claim, from the word to begin until that to end.
+    /// Executes claims from the command `Begin` until the command `ShutDown`.
     async fn work(&self) {
         let ended = tokio::select! {
             biased;
@@ -113,7 +113,7 @@ impl Tracker {
                 Some(_) = executions.join_next() => {}
             }
         }
-        // What was begun is ended.
+        // Finish the executions that have started.
         drop(executions.join_all().await);
         Ok(())
     }
@@ -121,13 +121,14 @@ impl Tracker {
     async fn execute(self, claim: InFlight<String>) {
         let token = claim.token().as_u64();
         let execution = Execution { item: claim.id().into(), token, attempt: claim.attempt() };
-        // What is not in the book is not begun: the verification sees every execution.
+        // Log the step before the work starts, so that the verification sees every execution.
         self.write(&execution, Step::Begun).await;
         let outcome = self.hash(&claim).await;
         self.write(&execution, Step::Ended(outcome)).await;
     }
 
-    /// Hashes the file, and hands in the result: the claim's token is what it is accepted by, or not.
+    /// Hashes the file and completes the claim. The work-set accepts the result by the claim's
+    /// token.
     async fn hash(&self, claim: &Claim<String>) -> Outcome {
         let path = self.0.errand.files.join(claim.item());
         let hashing = tokio::task::spawn_blocking(move || files::hash(&path));
@@ -141,7 +142,7 @@ impl Tracker {
                 let (tracker, token) = (self.0.errand.tracker.clone(), claim.token().as_u64());
                 self.complete(claim, &Hashed { sha256, bytes, tracker, token }).await
             }
-            // Dropped, the claim is given back.
+            // Dropping the claim releases it.
             Err(error) => Outcome::Failed(error.to_string()),
         }
     }
@@ -153,14 +154,14 @@ impl Tracker {
                 Ok(Settled::AlreadyDone(_)) => return Outcome::AlreadyDone,
                 Ok(_) => return Outcome::Stale,
                 Err(error) if error.effect() == Effect::Unknown => return Outcome::Unknown,
-                // The claim is held for as long as the session is not lost.
+                // The claim stays valid for as long as the session does.
                 Err(error) if is_passing(&error) && claim.is_valid() => self.0.clock.sleep(AGAIN).await,
                 Err(_) => return Outcome::Lost,
             }
         }
     }
 
-    /// Has a step written down.
+    /// Sends a step to the rig, and waits until it is logged.
     async fn write(&self, execution: &Execution, step: Step) {
         let (at, tracker) = (self.0.clock.now(), self.0.errand.tracker.clone());
         let record = ExecutionRecord { at, tracker, execution: execution.clone(), step };
@@ -177,7 +178,7 @@ impl Tracker {
     }
 }
 
-/// The operator's book, as a tracker has it.
+/// The tracker's end of the rig's execution log.
 #[derive(Debug, Default)]
 struct Book {
     last: AtomicU64,
@@ -185,7 +186,7 @@ struct Book {
 }
 
 impl Book {
-    /// Returns once the step is written. Without an operator it never is, and the process ends.
+    /// Returns once the rig has logged the step. Without a rig it waits until the process ends.
     async fn write(&self, record: ExecutionRecord) {
         let (sender, written) = oneshot::channel();
         let number = self.last.fetch_add(1, Ordering::Relaxed);
@@ -198,7 +199,7 @@ impl Book {
 
     fn written(&self, number: u64) {
         let sender = self.waiting.lock().unwrap_or_else(PoisonError::into_inner).remove(&number);
-        // Whoever waited may be gone.
+        // The writer may have stopped waiting.
         sender.into_iter().for_each(|sender| sender.send(()).unwrap_or_default());
     }
 }

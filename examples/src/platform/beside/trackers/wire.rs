@@ -1,4 +1,5 @@
-//! What the operator's process and that of a tracker say to each other: a message per line, as JSON, on the tracker's standard streams.
+//! What the operator's process and that of a tracker say to each other: a message per line, as
+//! JSON, on the tracker's standard streams.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -8,44 +9,44 @@ use serde::{Deserialize, Serialize};
 use crate::platform::records::ExecutionRecord;
 use crate::platform::timeline::EventRecord;
 
-/// To a tracker.
+/// A message from the rig to a tracker.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum ToTracker {
-    /// What it is there for. The first message, once.
+    /// The tracker's configuration. It is the first message, and comes once.
     Track(Box<Errand>),
-    /// All are ready: begin.
+    /// All trackers are ready, so begin.
     Begin,
-    /// The step of this number is in the book.
+    /// The step with this number is logged.
     Written(u64),
-    /// The operator asks it to shut down.
+    /// Shut down.
     ShutDown,
 }
 
-/// From a tracker.
+/// A message from a tracker to the rig.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum FromTracker {
-    /// Something happened there.
+    /// An event happened in the tracker.
     Event(EventRecord),
-    /// It can begin.
+    /// The tracker is ready to begin.
     Ready,
-    /// A step of an execution, to be written down.
+    /// A step of an execution, for the rig to log.
     Step { number: u64, record: ExecutionRecord },
 }
 
-/// What the operator hears of a tracker, besides events.
+/// A notice from the thread that reads a tracker's messages.
 #[derive(Debug)]
 pub(super) enum Heard {
-    /// It can begin.
+    /// The tracker is ready to begin.
     Ready,
     /// A step of an execution.
     Step { number: u64, record: ExecutionRecord },
-    /// Its process is gone, and everything that it said was heard.
+    /// The tracker has exited, and all its messages were read.
     Ended,
 }
 
-/// What a tracker is there for.
+/// The configuration of a tracker.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Errand {
     pub(super) tracker: String,
@@ -55,6 +56,6 @@ pub(super) struct Errand {
     pub(super) ttl: Duration,
     /// When the run started, on the clock of the machine.
     pub(super) start: Duration,
-    /// Where the files are.
+    /// The folder with the files to hash.
     pub(super) files: PathBuf,
 }
