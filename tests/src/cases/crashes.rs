@@ -76,8 +76,8 @@ async fn a_waiter_that_dies_in_the_queue_promotes_nobody(cx: Context) {
         let queued = async || places(&*judge, "deploy").await.len() == at + 2;
         cx.until("the waiter is queued", 10, queued).await;
     }
-    let place = places(&*judge, "deploy").await.remove(1);
-    judge.end(place.owner().unwrap()).await.unwrap();
+    let entry = places(&*judge, "deploy").await.remove(1);
+    judge.end(entry.owner().unwrap()).await.unwrap();
     let mut next = waiting.remove(1);
     cx.not_within("the waiter behind the dead node", cx.ttl() * 2, &mut next).await;
     assert!(held.is_valid());
@@ -91,8 +91,8 @@ async fn a_waiter_whose_place_is_deleted_queues_again(cx: Context) {
     let mutex = waiter.mutex("deploy").unwrap();
     let waiting = tokio::spawn(async move { mutex.acquire().await.unwrap() });
     cx.until("the waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
-    let place = places(&*judge, "deploy").await.remove(1);
-    judge.apply(Txn::new().delete(place.stamp().clone())).await;
+    let entry = places(&*judge, "deploy").await.remove(1);
+    judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     held.release().await.unwrap();
     let guard = cx.within("the waiter has the lock", 10, waiting).await.unwrap();
     let head = places(&*judge, "deploy").await.remove(0);
@@ -101,7 +101,7 @@ async fn a_waiter_whose_place_is_deleted_queues_again(cx: Context) {
         guard.token().as_u64(),
         "the token must belong to the new queue entry"
     );
-    assert!(head.created() > place.created());
+    assert!(head.created() > entry.created());
 }
 
 /// The holder ahead of this waiter had to wait too, so it may send a release notice. The waiter may
@@ -122,8 +122,8 @@ async fn a_waiter_whose_place_is_deleted_is_not_left_with_the_lock(cx: Context) 
     }
     held.release().await.unwrap();
     let second = cx.within("the second node has the lock", 10, waiting.pop_front().unwrap()).await.unwrap();
-    let place = places(&*judge, "deploy").await.remove(1);
-    judge.apply(Txn::new().delete(place.stamp().clone())).await;
+    let entry = places(&*judge, "deploy").await.remove(1);
+    judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     second.release().await.unwrap();
     let (robbed, last) = (waiting.pop_front().unwrap(), waiting.pop_front().unwrap());
     let last = cx.within("the last node has the lock", 10, last).await.unwrap();

@@ -158,12 +158,12 @@ async fn a_watch_tells_of_it_and_shows_the_older_state(cx: Context) {
     let first = cx.within("a snapshot arrives", 20, stream.next()).await.unwrap();
     assert!(matches!(first, WatchEvent::Snapshot { .. }), "{first:?}");
     forget(&cx, LONG).await;
-    let (mut told, mut shown) = (None, None);
+    let (mut reported, mut shown) = (None, None);
     while shown.is_none() {
         match cx.within("the watch reports the rollback", 20, stream.next()).await.unwrap() {
-            WatchEvent::Discontinuity(lineage) => told = Some(lineage),
+            WatchEvent::Discontinuity(lineage) => reported = Some(lineage),
             WatchEvent::Snapshot { entries, lineage, .. } => {
-                assert_eq!(Some(lineage.generation()), told.map(|told| told.generation()));
+                assert_eq!(Some(lineage.generation()), reported.map(|reported| reported.generation()));
                 shown = Some(entries);
             }
             WatchEvent::Interrupted => {}

@@ -170,8 +170,8 @@ async fn a_downgrade_after_the_session_is_lost_says_so(cx: Context) {
 async fn a_downgrade_of_a_place_that_was_deleted_says_so(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let writing = node.rw_lock("config").unwrap().write().await.unwrap();
-    let place = places(&*judge, "config").await.remove(0);
-    judge.apply(Txn::new().delete(place.stamp().clone())).await;
+    let entry = places(&*judge, "config").await.remove(0);
+    judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     refused(cx.within("the call returns", 10, writing.downgrade()).await, ErrorKind::SessionLost);
     drop(cx.within("the lock is free", 10, node.rw_lock("config").unwrap().write()).await.unwrap());
 }

@@ -292,7 +292,7 @@ async fn requests_of_a_node_that_is_cut_off_are_done_once(cx: Context) {
 async fn dropped_everywhere(
     cx: &Context,
     mut txn: impl FnMut(usize) -> Txn,
-    mut look: impl AsyncFnMut(usize, Option<Stamp>),
+    mut check: impl AsyncFnMut(usize, Option<Stamp>),
 ) {
     let session = cx.session_of("node").await;
     cx.inject(Fault::YieldAlways(name("node"))).await;
@@ -304,7 +304,7 @@ async fn dropped_everywhere(
             committed.stamps.into_iter().flatten().next().unwrap()
         });
         ended += usize::from(stamp.is_some());
-        look(polls, stamp).await;
+        check(polls, stamp).await;
         if ended == 3 {
             assert!(polls > 3, "the commit finished too soon to be dropped midway");
             return;

@@ -189,14 +189,14 @@ async fn an_event_tells_of_the_hold(cx: Context) {
     let mut events = node.events();
     cx.inject(Fault::Record).await;
     forget(&cx, hold(&cx)).await;
-    let told = loop {
+    let reported = loop {
         if let Event::Discontinuity { hold, .. } =
             cx.within("the event arrives", 10, events.next()).await.unwrap()
         {
             break hold;
         }
     };
-    assert!(told > Duration::ZERO && told <= hold(&cx), "{told:?} of {:?}", hold(&cx));
+    assert!(reported > Duration::ZERO && reported <= hold(&cx), "{reported:?} of {:?}", hold(&cx));
     assert!(node.health().recovering);
     cx.until("the hold is over", 6, async || !node.health().recovering).await;
 }

@@ -38,7 +38,7 @@ async fn held_by(node: &Coordinator) -> ha_core::lock::MutexGuard {
 }
 
 /// The reason of the loss, if `grant` reports one already. Does not wait.
-async fn is_told(grant: &Grant) -> Option<LossReason> {
+async fn reported_loss(grant: &Grant) -> Option<LossReason> {
     let lost = std::pin::pin!(grant.lost());
     poll_once(lost).await
 }
@@ -54,7 +54,7 @@ async fn passes_after_loss(cx: &Context, fault: Fault) {
     cx.inject(fault).await;
     let next = cx.within("the next node has the lock", 10, waiting).await.unwrap();
     assert!(!guard.is_valid(), "two nodes hold the lock");
-    assert_eq!(is_told(&guard).await, Some(LossReason::Expired), "the loss must be reported first");
+    assert_eq!(reported_loss(&guard).await, Some(LossReason::Expired), "the loss must be reported first");
     assert!(guard.cancellation().is_cancelled() && guard.remaining() == Duration::ZERO);
     assert!(next.is_valid() && next.token() > guard.token());
 }
@@ -75,7 +75,7 @@ async fn a_leader_that_cannot_renew_loses_before_the_next_leads(cx: Context) {
     cx.inject(Fault::FailRenewals(name("first"))).await;
     let next = cx.within("the next node leads", 10, waiting).await.unwrap();
     assert!(!leading.is_valid(), "two nodes lead");
-    assert_eq!(is_told(&leading).await, Some(LossReason::Expired), "the loss must be reported first");
+    assert_eq!(reported_loss(&leading).await, Some(LossReason::Expired), "the loss must be reported first");
     assert!(next.token() > leading.token());
 }
 

@@ -88,7 +88,7 @@ async fn last_run(node: &Coordinator) -> LastRun {
 
 /// Lets the node hold the job for half a ttl, in which it must not begin a run.
 async fn waits(cx: &Context, node: &Coordinator, interval: Duration) {
-    let has_looked = async {
+    let has_waited = async {
         let holder = async || node.inspect().job("j").await.unwrap().found.and_then(|job| job.holder);
         cx.until("the node holds the job", 20, async || holder().await.is_some()).await;
         tokio::time::sleep(cx.ttl() / 2).await;
@@ -96,7 +96,7 @@ async fn waits(cx: &Context, node: &Coordinator, interval: Duration) {
     let job = job(node, interval);
     tokio::select! {
         run = job.next() => panic!("an unexpected run began for {}", run.unwrap().due()),
-        () = has_looked => {}
+        () = has_waited => {}
     }
 }
 
@@ -113,13 +113,13 @@ async fn an_edited_schedule_makes_up_only_for_its_own_times(cx: Context) {
 }
 
 async fn a_record_of_an_earlier_release_tells_its_schedule_by_its_time(cx: Context) {
-    let (clock, hand) = (WallClock::new(&cx).await, cx.session().await);
+    let (clock, admin) = (WallClock::new(&cx).await, cx.session().await);
     let node = clock.node(&cx, "node").await;
     let one_o_clock = clock.millis() + HOUR.as_secs() * 1_000;
     for job in ["j", "hourly"] {
         let key = Collection::parse(&["job", job, "runs"]).unwrap().key(name("last"));
         let record = format!(r#"{{"due":{one_o_clock},"node":"old","token":1,"began":1,"finished":2}}"#);
-        hand.apply(Txn::new().create_persistent(key, record, Naming::Reusable)).await;
+        admin.apply(Txn::new().create_persistent(key, record, Naming::Reusable)).await;
     }
     clock.advance(HOUR * 15 + HOUR / 2);
     waits(&cx, &node, HOUR * 12).await;

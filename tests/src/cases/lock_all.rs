@@ -193,7 +193,7 @@ async fn a_session_that_is_lost_on_the_way_begins_anew(cx: Context) {
     queued(&cx, &*judge, "b", 2).await;
     let old = places(&*judge, "a").await.remove(0).created();
     judge.end(&holder_session(&*judge, "a").await).await.unwrap();
-    let again = async || places(&*judge, "a").await.first().is_some_and(|place| place.created() > old);
+    let again = async || places(&*judge, "a").await.first().is_some_and(|entry| entry.created() > old);
     cx.until("the first lock is acquired again", 20, again).await;
     queued(&cx, &*judge, "b", 2).await;
     held.release().await.unwrap();
@@ -208,7 +208,7 @@ async fn the_fence_of_several_asks_for_all_of_them(cx: Context) {
     let write = |entry: &str| Txn::new().create_persistent(cx.key("c", entry), "", Naming::Reusable);
     assert!(judge.commit(all.fence(write("in time"))).await.unwrap().committed().is_some());
     // An administrator deletes one of the two queue entries.
-    let place = places(&*judge, "b").await.remove(0);
-    judge.apply(Txn::new().delete(place.stamp().clone())).await;
+    let entry = places(&*judge, "b").await.remove(0);
+    judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     assert!(judge.commit(all.fence(write("late"))).await.unwrap().committed().is_none());
 }

@@ -60,7 +60,7 @@ async fn a_dead_member_is_out_of_every_view_within_its_ttl_and_not_before(cx: Co
 }
 
 /// Follows the changes of a group for ever, and fails if a member leaves or restarts.
-async fn assert_nobody_leaves(changes: &mut ha_core::group::Changes) {
+async fn assert_no_member_leaves(changes: &mut ha_core::group::Changes) {
     loop {
         match changes.next().await {
             Some(Change::Left(member)) => panic!("{member:?} is reported to have left"),
@@ -87,7 +87,7 @@ async fn pauses_of_a_third_of_the_validity_remove_nobody(cx: Context) {
     };
     tokio::select! {
         () = pauses => {}
-        () = assert_nobody_leaves(&mut changes) => {}
+        () = assert_no_member_leaves(&mut changes) => {}
     }
     assert_eq!(membership.incarnation(), before);
 }
@@ -97,7 +97,8 @@ async fn a_member_that_renews_stays_for_many_ttl(cx: Context) {
     let membership = join(&member).await;
     until_members(&cx, &group(&watching), &["member"]).await;
     let (before, mut changes) = (membership.incarnation(), group(&watching).changes());
-    cx.not_within("the wait for a member to leave", cx.ttl() * 8, assert_nobody_leaves(&mut changes)).await;
+    cx.not_within("the wait for a member to leave", cx.ttl() * 8, assert_no_member_leaves(&mut changes))
+        .await;
     assert_eq!(membership.incarnation(), before);
 }
 
@@ -116,7 +117,7 @@ async fn a_member_whose_session_was_ended_joins_again(cx: Context) {
         let again =
             |view: &View| view.get("member").is_some_and(|m| Some(m.incarnation) > before && m.weight == 6);
         cx.within("the view shows the member again", 20, group(&watching).wait_until(again)).await.unwrap();
-        let told = async {
+        let reported = async {
             let (mut left, mut joined) = (None, None);
             while joined.is_none() {
                 match events.next().await.unwrap() {
@@ -127,7 +128,7 @@ async fn a_member_whose_session_was_ended_joins_again(cx: Context) {
             }
             (left, joined)
         };
-        let (left, joined) = cx.within("the member reports its return", 20, told).await;
+        let (left, joined) = cx.within("the member reports its return", 20, reported).await;
         assert_eq!(left, before.map(|before| (LossReason::SessionLost, before)));
         assert_eq!(joined, membership.incarnation());
     }
@@ -140,11 +141,11 @@ async fn a_member_that_was_cut_off_joins_again_with_what_it_said_meanwhile(cx: C
     cx.inject(Fault::Cut(name("member"))).await;
     until_members(&cx, &group(&watching), &[]).await;
     assert_eq!(membership.incarnation(), None);
-    let saying = membership.update(|profile| profile.weight(8));
-    let mut saying = Box::pin(saying);
-    cx.not_within("an update while the node is cut off", cx.ttl(), &mut saying).await;
+    let update_call = membership.update(|profile| profile.weight(8));
+    let mut update_call = Box::pin(update_call);
+    cx.not_within("an update while the node is cut off", cx.ttl(), &mut update_call).await;
     cx.inject(Fault::Heal(name("member"))).await;
-    cx.within("the update returns", 20, saying).await.unwrap();
+    cx.within("the update returns", 20, update_call).await.unwrap();
     let view = until_members(&cx, &group(&watching), &["member"]).await;
     assert_eq!(view.get("member").unwrap().weight, 8);
 }
@@ -180,7 +181,7 @@ async fn a_gap_of_a_watch_is_told_as_the_whole_view(cx: Context) {
     first.leave().await.unwrap();
     let _second = join(&nodes[1]).await;
     // Changes before the gap arrive one by one. After the gap the whole view arrives.
-    let told = async {
+    let reported = async {
         loop {
             match changes.next().await.unwrap() {
                 Change::Resynced(view) => return view,
@@ -190,7 +191,7 @@ async fn a_gap_of_a_watch_is_told_as_the_whole_view(cx: Context) {
             }
         }
     };
-    let view = cx.within("the whole view arrives", 20, told).await;
+    let view = cx.within("the whole view arrives", 20, reported).await;
     assert!(view.members().all(|member| ["a", "b"].contains(&member.node.as_str())));
     until_members(&cx, &group(&watching), &["b"]).await;
 }

@@ -299,14 +299,14 @@ async fn a_shutdown_leaves_the_group_and_answers_who_waits(cx: Context) {
     refused(group(&a).join(Profile::new()).await, ErrorKind::Closed);
     refused(membership.set_ready(false).await, ErrorKind::Closed);
     assert_eq!(membership.incarnation(), None);
-    let told = async {
+    let reported = async {
         loop {
             if let Event::Left { reason, .. } = events.next().await.unwrap() {
                 return reason;
             }
         }
     };
-    assert_eq!(cx.within("the event arrives", 20, told).await, ha_core::LossReason::Shutdown);
+    assert_eq!(cx.within("the event arrives", 20, reported).await, ha_core::LossReason::Shutdown);
 }
 
 async fn a_join_an_update_and_a_leave_cost_one_commit_each(cx: Context) {

@@ -294,8 +294,8 @@ async fn many_waiters_of_one_node_take_two_places_at_most(cx: Context) {
     assert_eq!(places(&*judge, "deploy").await.len(), 2, "all waiters must share one queue entry");
     held.release().await.unwrap();
     while !tasks.is_empty() {
-        let places = places(&*judge, "deploy").await.len();
-        assert!(places <= 2, "one node has {places} queue entries");
+        let entries = places(&*judge, "deploy").await.len();
+        assert!(entries <= 2, "one node has {entries} queue entries");
         while tasks.try_join_next().is_some() {}
         tokio::task::yield_now().await;
     }
@@ -337,11 +337,11 @@ async fn asking_twice_waits(cx: Context) {
 }
 
 /// Puts an entry that no mutex wrote into the queue of the lock, and connects a node.
-async fn foreign_place(cx: &Context, value: &'static str) -> Coordinator {
+async fn with_foreign_entry(cx: &Context, value: &'static str) -> Coordinator {
     let session = cx.session().await;
     let queue = Collection::parse(&["lock", "deploy"]).unwrap();
-    let place = queue.key(name(&format!("{}-1", session.id())));
-    session.apply(Txn::new().create_owned(place, value, Naming::Unique)).await;
+    let entry = queue.key(name(&format!("{}-1", session.id())));
+    session.apply(Txn::new().create_owned(entry, value, Naming::Unique)).await;
     cx.node("node").await
 }
 
@@ -358,7 +358,7 @@ async fn a_lock_used_as_another_kind_is_a_clear_error(cx: Context) {
 }
 
 async fn an_entry_that_is_no_place_is_a_clear_error(cx: Context) {
-    let node = foreign_place(&cx, "by hand").await;
+    let node = with_foreign_entry(&cx, "by hand").await;
     let error = cx.within("the call returns", 20, node.mutex("deploy").unwrap().acquire()).await;
     assert!(refused(error, ErrorKind::Corrupt).to_string().contains("deploy"));
 }

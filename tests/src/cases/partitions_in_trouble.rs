@@ -133,7 +133,7 @@ async fn leaving_ends_once_all_work_has_ended(cx: Context) {
 
 async fn a_join_that_is_dropped_leaves_no_member(cx: Context) {
     let (a, judge) = (cx.node("a").await, cx.session().await);
-    let nobody_is_left = async || {
+    let no_member_is_left = async || {
         let gone = async || {
             let acks = entries(&*judge, "acks").await;
             entries(&*judge, "members").await.is_empty() && acks.is_empty()
@@ -142,14 +142,14 @@ async fn a_join_that_is_dropped_leaves_no_member(cx: Context) {
     };
     for polls in 0..12 {
         drop(abandon_after(polls, partitions(&a, 2).join()).await);
-        nobody_is_left().await;
+        no_member_is_left().await;
     }
     // Now each join is the first of its process, which has no state yet. It is dropped as its
     // answer arrives.
     for round in 0..40 {
         let node = cx.node(&format!("n{round}")).await;
         drop(abandon_after(2 + round % 2, partitions(&node, 2).join()).await);
-        nobody_is_left().await;
+        no_member_is_left().await;
     }
 }
 

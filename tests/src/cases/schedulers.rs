@@ -25,7 +25,7 @@ const KILL_EVERY: usize = 80;
 
 /// The state of each request, and which schedulers are dead.
 #[derive(Debug, Default)]
-struct Desk {
+struct Requests {
     waiting: BTreeSet<u32>,
     running: BTreeMap<u32, usize>,
     done: BTreeSet<u32>,
@@ -33,55 +33,55 @@ struct Desk {
 }
 
 #[derive(Debug)]
-struct Site {
-    desk: Mutex<Desk>,
+struct Cluster {
+    requests: Mutex<Requests>,
     shares: Shares,
 }
 
-impl Site {
-    fn desk(&self) -> std::sync::MutexGuard<'_, Desk> {
-        self.desk.lock().unwrap_or_else(PoisonError::into_inner)
+impl Cluster {
+    fn requests(&self) -> std::sync::MutexGuard<'_, Requests> {
+        self.requests.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn next(&self, scheduler: usize) -> Option<u32> {
-        let mut desk = self.desk();
-        if desk.dead.contains(&scheduler) {
+        let mut requests = self.requests();
+        if requests.dead.contains(&scheduler) {
             return None;
         }
-        let request = desk.waiting.pop_first()?;
-        desk.running.insert(request, scheduler);
+        let request = requests.waiting.pop_first()?;
+        requests.running.insert(request, scheduler);
         Some(request)
     }
 
     /// Marks a scheduler as dead, and puts its requests back for the others.
-    fn bury(&self, scheduler: usize) {
-        let mut desk = self.desk();
-        desk.dead.insert(scheduler);
+    fn mark_dead(&self, scheduler: usize) {
+        let mut requests = self.requests();
+        requests.dead.insert(scheduler);
         let (dead, alive) =
-            std::mem::take(&mut desk.running).into_iter().partition(|(_, other)| *other == scheduler);
-        desk.running = alive;
+            std::mem::take(&mut requests.running).into_iter().partition(|(_, other)| *other == scheduler);
+        requests.running = alive;
         let dead: BTreeMap<u32, usize> = dead;
-        desk.waiting.extend(dead.into_keys());
+        requests.waiting.extend(dead.into_keys());
     }
 
     /// Records the end of an execution. A request whose permit was lost meanwhile is executed
     /// again.
     fn executed(&self, scheduler: usize, request: u32, valid: bool) {
-        let mut desk = self.desk();
-        if desk.dead.contains(&scheduler) {
+        let mut requests = self.requests();
+        if requests.dead.contains(&scheduler) {
             // The request was put back when the scheduler died.
             return;
         }
-        desk.running.remove(&request);
+        requests.running.remove(&request);
         if valid {
-            desk.done.insert(request);
+            requests.done.insert(request);
         } else {
-            desk.waiting.insert(request);
+            requests.waiting.insert(request);
         }
     }
 
     fn is_over(&self) -> bool {
-        self.desk().done.len() == REQUESTS as usize
+        self.requests().done.len() == REQUESTS as usize
     }
 }
 
@@ -95,30 +95,30 @@ struct Scheduler {
 }
 
 impl Scheduler {
-    async fn start(cx: &Context, id: usize, site: &Arc<Site>) -> Self {
+    async fn start(cx: &Context, id: usize, cluster: &Arc<Cluster>) -> Self {
         let (node, thread) = cx.doomed_node(&format!("scheduler-{id}")).await;
         let dead = Arc::new(AtomicBool::new(false));
         let mut tasks = tokio::task::JoinSet::new();
         for _ in 0..4 {
             let semaphore = node.semaphore("policy", THRESHOLD).unwrap();
-            tasks.spawn(work(id, semaphore, Arc::clone(site), Arc::clone(&dead)));
+            tasks.spawn(work(id, semaphore, Arc::clone(cluster), Arc::clone(&dead)));
         }
         Self { id, dead, thread: Some(thread), tasks, _node: node }
     }
 
-    fn kill(&mut self, site: &Site) {
+    fn kill(&mut self, cluster: &Cluster) {
         self.dead.store(true, Ordering::SeqCst);
         if let Some(thread) = self.thread.take() {
             thread.stop();
         }
-        site.bury(self.id);
+        cluster.mark_dead(self.id);
     }
 }
 
-async fn work(id: usize, semaphore: Semaphore, site: Arc<Site>, dead: Arc<AtomicBool>) {
+async fn work(id: usize, semaphore: Semaphore, cluster: Arc<Cluster>, dead: Arc<AtomicBool>) {
     let gone = || dead.load(Ordering::SeqCst);
     loop {
-        let Some(request) = site.next(id) else {
+        let Some(request) = cluster.next(id) else {
             tokio::time::sleep(Duration::from_millis(1)).await;
             continue;
         };
@@ -130,7 +130,7 @@ async fn work(id: usize, semaphore: Semaphore, site: Arc<Site>, dead: Arc<Atomic
             }
         };
         if !gone() {
-            site.shares.enter(&guard, 1);
+            cluster.shares.enter(&guard, 1);
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
         if gone() {
@@ -138,37 +138,37 @@ async fn work(id: usize, semaphore: Semaphore, site: Arc<Site>, dead: Arc<Atomic
             std::future::pending::<()>().await;
         }
         let valid = guard.is_valid();
-        site.shares.leave(&guard);
+        cluster.shares.leave(&guard);
         let released = guard.release().await;
         assert!(released.is_ok() || gone(), "{released:?}");
-        site.executed(id, request, valid);
+        cluster.executed(id, request, valid);
     }
 }
 
 async fn a_threshold_holds_and_no_permit_is_lost_while_schedulers_are_killed(cx: Context) {
-    let desk = Desk { waiting: (0..REQUESTS).collect(), ..Desk::default() };
-    let site = Arc::new(Site { desk: Mutex::new(desk), shares: Shares::new(THRESHOLD.into()) });
+    let requests = Requests { waiting: (0..REQUESTS).collect(), ..Requests::default() };
+    let cluster = Arc::new(Cluster { requests: Mutex::new(requests), shares: Shares::new(THRESHOLD.into()) });
     let mut schedulers = Vec::new();
     for id in 0..SCHEDULERS {
-        schedulers.push(Scheduler::start(&cx, id, &site).await);
+        schedulers.push(Scheduler::start(&cx, id, &cluster).await);
     }
     let mut kills = 0;
-    while !site.is_over() {
+    while !cluster.is_over() {
         let until = KILL_EVERY * (kills + 1);
         cx.until("the schedulers make progress", 50, async || {
-            site.desk().done.len() >= until || site.is_over()
+            cluster.requests().done.len() >= until || cluster.is_over()
         })
         .await;
-        if site.is_over() {
+        if cluster.is_over() {
             break;
         }
         let next = SCHEDULERS + kills;
-        schedulers[kills].kill(&site);
-        schedulers.push(Scheduler::start(&cx, next, &site).await);
+        schedulers[kills].kill(&cluster);
+        schedulers.push(Scheduler::start(&cx, next, &cluster).await);
         kills += 1;
     }
     assert!(kills >= 5, "{kills} kills are too few to judge by");
-    assert_eq!(site.shares.busiest(), u64::from(THRESHOLD));
+    assert_eq!(cluster.shares.busiest(), u64::from(THRESHOLD));
     // No killed scheduler keeps a permit, so all permits are free again soon.
     let (node, judge) = (cx.node("auditor").await, cx.session().await);
     let semaphore = node.semaphore("policy", THRESHOLD).unwrap();

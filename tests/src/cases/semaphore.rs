@@ -361,8 +361,8 @@ async fn many_waiters_of_one_node_take_few_places(cx: Context) {
         tasks.spawn(use_permits(here.clone(), Arc::clone(&shares), vec![1]));
     }
     cx.until("the waiters are queued", 20, async || places(&*judge, "runs").await.len() > 1).await;
-    let places_of_waiters = cx.settled("the waiters are idle", || tasks.len()).await;
-    assert_eq!(places_of_waiters, 300);
+    let waiters = cx.settled("the waiters are idle", || tasks.len()).await;
+    assert_eq!(waiters, 300);
     assert!(places(&*judge, "runs").await.len() <= 4, "waiters must have at most one entry per permit");
     held.release().await.unwrap();
     while !tasks.is_empty() {

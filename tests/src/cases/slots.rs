@@ -80,15 +80,15 @@ async fn a_slot_that_is_given_back_is_issued_again_with_a_larger_token(cx: Conte
 }
 
 async fn the_slot_of_a_dead_holder_is_issued_again(cx: Context) {
-    let heir = cx.node("heir").await;
+    let successor = cx.node("successor").await;
     let (dying, thread) = cx.doomed_node("dying").await;
     let lost = slots(&dying).acquire().await.unwrap();
-    let _others = [slots(&heir).acquire().await.unwrap(), slots(&heir).acquire().await.unwrap()];
+    let _others = [slots(&successor).acquire().await.unwrap(), slots(&successor).acquire().await.unwrap()];
     let dead = Stopwatch::start();
     thread.stop();
-    let slot = cx.within("the dead node's slot is free", 10, slots(&heir).acquire()).await.unwrap();
+    let slot = cx.within("the dead node's slot is free", 10, slots(&successor).acquire()).await.unwrap();
     let latest = cx.ttl().max(dying.granted_ttl().unwrap_or_default())
-        + heir.capabilities().expiry_slack
+        + successor.capabilities().expiry_slack
         + cx.margin();
     assert!(dead.elapsed() <= latest);
     assert_eq!(slot.ordinal(), lost.ordinal());

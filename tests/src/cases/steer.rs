@@ -31,12 +31,12 @@ crate::case::cases! {
 
 /// Fails unless the answer, as text, begins with `kind` and contains `words`.
 #[track_caller]
-fn says(answer: Result<Answer, Error>, kind: &str, words: &str) {
+fn assert_answer(answer: Result<Answer, Error>, kind: &str, words: &str) {
     let text = answer.unwrap().to_string();
     assert!(text.starts_with(kind) && text.contains(words), "{text}");
 }
 
-async fn wishes(node: &Coordinator) -> usize {
+async fn pending_commands(node: &Coordinator) -> usize {
     node.inspect().wishes().await.unwrap().found.len()
 }
 
@@ -57,14 +57,14 @@ async fn a_leader_hands_over_to_the_named_node_or_the_next_once_its_work_has_end
         assert_eq!(tokio::join!(steering.hand_over("e", to), holder).0.unwrap(), Answer::Done);
         leading = successor.await.unwrap();
     }
-    assert_eq!(wishes(&a).await, 0);
+    assert_eq!(pending_commands(&a).await, 0);
 }
 
 async fn holders_of_locks_and_slots_let_go_and_nothing_is_taken_by_force(cx: Context) {
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let (steering, lock) = (b.steer(), a.rw_lock("l").unwrap());
     let (asked, other) = (lock.read().await.unwrap(), lock.read().await.unwrap());
-    says(
+    assert_answer(
         b.steer().timeout(cx.ttl() * 2).let_go(Kind::Lock, "l", asked.token()).await,
         "unknown",
         "not let go",
@@ -75,16 +75,16 @@ async fn holders_of_locks_and_slots_let_go_and_nothing_is_taken_by_force(cx: Con
     assert!(b.rw_lock("l").unwrap().try_write().await.unwrap().is_none(), "unsafe: a reader still works");
 
     let writer = a.rw_lock("w").unwrap().write().await.unwrap();
-    let wish = steering.let_go(Kind::Lock, "w", writer.token());
+    let command = steering.let_go(Kind::Lock, "w", writer.token());
     let stubborn = async move {
         writer.lost().await;
         refused(writer.downgrade().await, ErrorKind::SessionLost)
     };
-    assert_eq!(tokio::join!(wish, stubborn).0.unwrap(), Answer::Done);
+    assert_eq!(tokio::join!(command, stubborn).0.unwrap(), Answer::Done);
 
     let slot = a.slots("s", 1).unwrap().acquire().await.unwrap();
-    let wish = steering.let_go(Kind::Slots, "s", slot.token());
-    let (answer, reason) = tokio::join!(wish, async move { slot.lost().await });
+    let command = steering.let_go(Kind::Slots, "s", slot.token());
+    let (answer, reason) = tokio::join!(command, async move { slot.lost().await });
     assert_eq!((answer.unwrap(), reason), (Answer::Done, LossReason::Requested));
 }
 
@@ -94,10 +94,14 @@ async fn a_caller_that_is_asked_to_let_go_before_it_has_woken_up_queues_again(cx
     let mut call = Box::pin(mutex.acquire());
     cx.not_within("an acquire of the held lock", cx.ttl() / 4, &mut call).await;
     first.release().await.unwrap();
-    let look = async || b.inspect().lock("m").await.unwrap().found;
-    cx.until("the caller has its turn", 20, async || look().await.is_some()).await;
-    let token = look().await.unwrap().holders[0].holder.token;
-    says(b.steer().timeout(cx.ttl() * 2).let_go(Kind::Lock, "m", token).await, "unknown", "not let go");
+    let inspect = async || b.inspect().lock("m").await.unwrap().found;
+    cx.until("the caller has its turn", 20, async || inspect().await.is_some()).await;
+    let token = inspect().await.unwrap().holders[0].holder.token;
+    assert_answer(
+        b.steer().timeout(cx.ttl() * 2).let_go(Kind::Lock, "m", token).await,
+        "unknown",
+        "not let go",
+    );
     assert!(cx.within("the caller is served again", 10, call).await.unwrap().token() > token);
 }
 
@@ -107,16 +111,16 @@ async fn a_wish_that_cannot_be_fulfilled_is_refused_and_writes_nothing(cx: Conte
     let earlier = a.election("e").unwrap().campaign().await.unwrap().token();
     let leading = a.election("e").unwrap().campaign().await.unwrap();
     let (steering, before) = (b.steer(), counts.commits());
-    says(steering.hand_over("e", Some("b")).await, "refused", "\"b\" does not stand");
-    says(steering.hand_over("e", None).await, "refused", "no other node");
-    says(steering.hand_over("x", None).await, "refused", "not there");
-    says(steering.let_go(Kind::Election, "e", earlier).await, "refused", "no holder");
-    says(steering.drain("x").await, "refused", "not there");
-    says(steering.undrain("x").await, "refused", "not there");
-    says(steering.pause("x").await, "refused", "not there");
-    says(steering.end_dead_node("x", "0").await, "refused", "not there");
-    says(steering.end_dead_node("b", "0").await, "refused", "this very process");
-    says(steering.end_dead_node("a", "earlier").await, "refused", "another session");
+    assert_answer(steering.hand_over("e", Some("b")).await, "refused", "\"b\" does not stand");
+    assert_answer(steering.hand_over("e", None).await, "refused", "no other node");
+    assert_answer(steering.hand_over("x", None).await, "refused", "not there");
+    assert_answer(steering.let_go(Kind::Election, "e", earlier).await, "refused", "no holder");
+    assert_answer(steering.drain("x").await, "refused", "not there");
+    assert_answer(steering.undrain("x").await, "refused", "not there");
+    assert_answer(steering.pause("x").await, "refused", "not there");
+    assert_answer(steering.end_dead_node("x", "0").await, "refused", "not there");
+    assert_answer(steering.end_dead_node("b", "0").await, "refused", "this very process");
+    assert_answer(steering.end_dead_node("a", "earlier").await, "refused", "another session");
     assert_eq!((counts.commits(), leading.is_valid()), (before, true));
 }
 
@@ -126,12 +130,16 @@ async fn a_wish_is_visible_while_it_is_pending_and_is_not_obeyed_once_it_is_with
     let (steering, token) = (b.steer(), guard.token());
     cx.inject(Fault::Cut(name("a"))).await;
     let call = tokio::spawn(async move { steering.let_go(Kind::Lock, "m", token).await });
-    cx.until("the command is pending", 20, async || wishes(&b).await == 1).await;
-    let wish = b.inspect().lock("m").await.unwrap().wishes.remove(0);
-    assert_eq!((wish.action, wish.by.as_str(), wish.of.as_deref()), (Action::LetGo, "b", Some("a")));
+    cx.until("the command is pending", 20, async || pending_commands(&b).await == 1).await;
+    let command = b.inspect().lock("m").await.unwrap().wishes.remove(0);
+    assert_eq!((command.action, command.by.as_str(), command.of.as_deref()), (Action::LetGo, "b", Some("a")));
     call.abort();
-    cx.until("the command is withdrawn", 20, async || wishes(&b).await == 0).await;
-    says(b.steer().timeout(Duration::ZERO).let_go(Kind::Lock, "m", token).await, "refused", "did not accept");
+    cx.until("the command is withdrawn", 20, async || pending_commands(&b).await == 0).await;
+    assert_answer(
+        b.steer().timeout(Duration::ZERO).let_go(Kind::Lock, "m", token).await,
+        "refused",
+        "did not accept",
+    );
     cx.inject(Fault::Heal(name("a"))).await;
     cx.not_within("the loss by a withdrawn command", cx.ttl(), guard.lost()).await;
 }
@@ -143,17 +151,17 @@ async fn a_drain_is_done_when_the_node_has_given_up_all_its_work(cx: Context) {
     let _member = a.group("g").unwrap().join(Profile::new()).await.unwrap();
     let mut owner = a.partitions("p", 1).unwrap().join().await.unwrap();
     let owned = owner.next().await.unwrap();
-    let mut heir = b.partitions("p", 1).unwrap().join().await.unwrap();
+    let mut successor = b.partitions("p", 1).unwrap().join().await.unwrap();
     let work = a.work_set::<u8>("w").unwrap();
     assert!(work.add("begun", &1).await.unwrap().is_new());
     let claim = work.next(1).await.unwrap().remove(0);
 
-    says(b.steer().timeout(Duration::ZERO).drain("box").await, "unknown", "it is stored");
+    assert_answer(b.steer().timeout(Duration::ZERO).drain("box").await, "unknown", "it is stored");
     assert_eq!((leading.lost().await, slot.lost().await), (LossReason::Drained, LossReason::Drained));
     owned.revoked().await;
     drop((leading, slot, owned));
-    let _moved = heir.next().await.unwrap();
-    says(b.steer().timeout(cx.ttl() * 2).drain("box").await, "unknown", "work-set \"w\"");
+    let _moved = successor.next().await.unwrap();
+    assert_answer(b.steer().timeout(cx.ttl() * 2).drain("box").await, "unknown", "work-set \"w\"");
     let machine = b.inspect().node("box").await.unwrap().found.unwrap();
     assert!(machine.holdings.iter().any(|it| it.node == "box/a" && it.kind == Kind::WorkSet));
     assert!(claim.complete(&()).await.unwrap().is_applied());
@@ -163,7 +171,7 @@ async fn a_drain_is_done_when_the_node_has_given_up_all_its_work(cx: Context) {
     assert!(b.inspect().node("box/a").await.unwrap().found.unwrap().drained);
     assert_eq!(b.group("g").unwrap().read().await.unwrap().get("box/a").unwrap().status, Status::Drained);
     assert!(a.mutex("m").unwrap().try_acquire().await.unwrap().is_some(), "a drain must not affect locks");
-    says(b.steer().undrain("box/a").await, "refused", "a part of \"box\"");
+    assert_answer(b.steer().undrain("box/a").await, "refused", "a part of \"box\"");
 }
 
 async fn a_drained_node_gets_nothing_after_a_restart_until_it_is_undrained(cx: Context) {
@@ -186,7 +194,7 @@ async fn a_drained_node_gets_nothing_after_a_restart_until_it_is_undrained(cx: C
     assert_eq!(b.steer().undrain(&long).await.unwrap(), Answer::Done);
     assert!(campaign.await.unwrap().is_valid());
     group.wait_until(|view| view.available().count() == 1).await.unwrap();
-    assert_eq!(wishes(&b).await, 0);
+    assert_eq!(pending_commands(&b).await, 0);
 }
 
 async fn a_paused_work_set_takes_items_and_hands_none_out(cx: Context) {
@@ -230,7 +238,11 @@ async fn a_node_pays_one_watch_and_a_backend_that_can_do_less_says_so(cx: Contex
     assert_eq!((cx.settled("the node is idle", || counts.others()).await, counts.watches()), (before, 1));
 
     refused(a.inspect().names(Kind::Lock).next().await, ErrorKind::Unsupported);
-    says(a.steer().end_dead_node("b", &session_of(&cx, "b").await).await, "refused", "cannot end sessions");
-    says(a.steer().drain("b").await, "unknown", "cannot tell which collections");
+    assert_answer(
+        a.steer().end_dead_node("b", &session_of(&cx, "b").await).await,
+        "refused",
+        "cannot end sessions",
+    );
+    assert_answer(a.steer().drain("b").await, "unknown", "cannot tell which collections");
     assert!(b.health().drained);
 }

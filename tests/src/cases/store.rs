@@ -165,27 +165,27 @@ async fn a_collection_of_the_name_of_a_lock_is_another_one(cx: Context) {
 async fn records_of_recipes_are_out_of_reach(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let _guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
-    let place = places(&*judge, "deploy").await.remove(0);
-    let queue = place.key().collection().clone();
+    let queue_entry = places(&*judge, "deploy").await.remove(0);
+    let queue = queue_entry.key().collection().clone();
     let deeper = Collection::parse(&["store", "c", "d"]).unwrap();
     let bare = Collection::parse(&["store"]).unwrap();
     let stranger = |collection: &Collection| collection.key(name("stranger"));
     for txn in [
-        Txn::new().delete(place.stamp().clone()),
-        Txn::new().update(place.stamp().clone(), "mine"),
+        Txn::new().delete(queue_entry.stamp().clone()),
+        Txn::new().update(queue_entry.stamp().clone(), "mine"),
         Txn::new().create(stranger(&queue), ""),
         Txn::new().create(stranger(&deeper), ""),
         Txn::new().create(stranger(&bare), ""),
         Txn::new().read_back(queue.clone(), Page::by_name(10)),
-        Txn::new().create(key("a"), "").delete(place.stamp().clone()),
+        Txn::new().create(key("a"), "").delete(queue_entry.stamp().clone()),
     ] {
         let error = refused(node.store().commit(txn.clone()).await, ErrorKind::InvalidInput);
         assert_eq!(error.effect(), Effect::NotApplied, "{txn:?}");
     }
     let all = entries(&node);
-    refused(all.delete(place.stamp()).await, ErrorKind::InvalidInput);
-    refused(all.update(place.stamp(), "").await, ErrorKind::InvalidInput);
-    assert_eq!(places(&*judge, "deploy").await, [place]);
+    refused(all.delete(queue_entry.stamp()).await, ErrorKind::InvalidInput);
+    refused(all.update(queue_entry.stamp(), "").await, ErrorKind::InvalidInput);
+    assert_eq!(places(&*judge, "deploy").await, [queue_entry]);
     assert_eq!(all.get("a").await.unwrap(), None);
 }
 

@@ -190,7 +190,7 @@ async fn many_changes_of_one_transaction_reach_whoever_watches(cx: Context) {
     let change = |txn: Txn, (at, stamp): (usize, Stamp)| {
         if at % 2 == 0 { txn.delete(stamp) } else { txn.update(stamp, "changed") }
     };
-    let mut told = async || {
+    let mut reported = async || {
         let stored = writer.all(&collection).await;
         cx.within("the watch shows the collection", 20, all.until(|all| all.entries() == stored)).await;
         let entry = stored.into_iter().find(|entry| *entry.key() == one);
@@ -201,10 +201,10 @@ async fn many_changes_of_one_transaction_reach_whoever_watches(cx: Context) {
         )
         .await;
     };
-    told().await;
+    reported().await;
     let changes = created.stamps.into_iter().flatten().enumerate().fold(Txn::new(), change);
     writer.apply(changes).await;
-    told().await;
+    reported().await;
 }
 
 async fn stamps_come_in_the_order_of_the_operations(cx: Context) {

@@ -209,8 +209,9 @@ async fn re_created_unseen(cx: &Context, target: WatchTarget) {
         delete(&*writer, &last).await;
         last = writer.own(&key, "same").await;
     }
-    let told = mirror.until(|mirror| mirror.entry(&key).map(|entry| entry.created()) == Some(last.created()));
-    cx.within("the watch shows the last incarnation", 20, told).await;
+    let reported =
+        mirror.until(|mirror| mirror.entry(&key).map(|entry| entry.created()) == Some(last.created()));
+    cx.within("the watch shows the last incarnation", 20, reported).await;
     let shown = mirror.incarnations(&key);
     assert_eq!(shown.first(), Some(&first.created()));
     assert!(shown.is_sorted(), "incarnations must come in order: {shown:?}");

@@ -233,22 +233,22 @@ async fn each_claim_has_a_larger_token_and_its_fence(cx: Context) {
 async fn numbers_and_items_can_be_looked_at_by_observers(cx: Context) {
     let node = cx.node("node").await;
     let observer = cx.builder("observer").observer().connect().await.unwrap();
-    let (work, looking) = (work(&node), work(&observer));
-    assert_eq!(looking.stats().await.unwrap(), Default::default());
-    assert!(looking.get("i-00000").await.unwrap().is_none());
+    let (work, observing) = (work(&node), work(&observer));
+    assert_eq!(observing.stats().await.unwrap(), Default::default());
+    assert!(observing.get("i-00000").await.unwrap().is_none());
     add(&work, 5).await;
     let mut claims = work.claim(3).await.unwrap();
     assert!(claims.pop().unwrap().complete(&1).await.unwrap().is_applied());
     assert!(claims.pop().unwrap().bury("broken").await.unwrap().is_applied());
-    let stats = looking.stats().await.unwrap();
+    let stats = observing.stats().await.unwrap();
     assert_eq!((stats.ready, stats.claimed, stats.done, stats.dead), (2, 1, 1, 1));
-    let letters = looking.dead_letters(None, 10).await.unwrap();
-    assert_eq!((letters.len(), letters[0].reason(), letters[0].attempts()), (1, "broken", 1));
-    assert!(letters[0].payload().unwrap().is_some());
-    let held = looking.get(claims[0].id()).await.unwrap().unwrap();
+    let dead_letters = observing.dead_letters(None, 10).await.unwrap();
+    assert_eq!((dead_letters.len(), dead_letters[0].reason(), dead_letters[0].attempts()), (1, "broken", 1));
+    assert!(dead_letters[0].payload().unwrap().is_some());
+    let held = observing.get(claims[0].id()).await.unwrap().unwrap();
     assert_eq!((held.status(), held.payload().unwrap()), (Status::Claimed, Some(*claims[0].item())));
-    assert!(refused(looking.claim(1).await, ErrorKind::Unsupported).to_string().contains("observer"));
-    assert!(refused(looking.add("x", &1).await, ErrorKind::Unsupported).to_string().contains("observer"));
+    assert!(refused(observing.claim(1).await, ErrorKind::Unsupported).to_string().contains("observer"));
+    assert!(refused(observing.add("x", &1).await, ErrorKind::Unsupported).to_string().contains("observer"));
 }
 
 async fn work_sets_of_different_names_share_nothing(cx: Context) {

@@ -45,30 +45,30 @@ fn assert_in_time(cx: &Context, node: &Coordinator, passed: Duration) {
 }
 
 async fn claims_of_a_dead_worker_are_there_again_in_time(cx: Context) {
-    let heir = cx.node("heir").await;
+    let successor = cx.node("successor").await;
     let (dying, thread) = cx.doomed_node("dying").await;
-    add(&work(&heir), 10).await;
+    add(&work(&successor), 10).await;
     let held = work(&dying).claim(10).await.unwrap();
     assert_eq!(held.len(), 10);
     let dead = Stopwatch::start();
     thread.stop();
     let mut again = Vec::new();
     while again.len() < 10 {
-        again.extend(cx.within("the successor has the items", 10, work(&heir).next(10)).await.unwrap());
+        again.extend(cx.within("the successor has the items", 10, work(&successor).next(10)).await.unwrap());
     }
     assert_in_time(&cx, &dying, dead.elapsed());
-    let smallest = held.iter().map(|claim| claim.token()).max();
+    let largest_old = held.iter().map(|claim| claim.token()).max();
     assert!(again.iter().all(|claim| claim.abandonments() == 1 && claim.attempt() == 2));
-    assert!(again.iter().all(|claim| Some(claim.token()) > smallest && claim.failures() == 0));
-    let stats = work(&heir).stats().await.unwrap();
+    assert!(again.iter().all(|claim| Some(claim.token()) > largest_old && claim.failures() == 0));
+    let stats = work(&successor).stats().await.unwrap();
     assert_eq!((stats.ready, stats.claimed), (0, 10));
     std::mem::forget(held);
 }
 
 async fn thousands_of_claims_of_a_dead_worker_are_taken_back(cx: Context) {
-    let heir = cx.node("heir").await;
+    let successor = cx.node("successor").await;
     let (dying, thread) = cx.doomed_node("dying").await;
-    add(&work(&heir), 2_000).await;
+    add(&work(&successor), 2_000).await;
     let mut held = 0;
     while held < 2_000 {
         let claims = work(&dying).claim(500).await.unwrap();
@@ -78,18 +78,18 @@ async fn thousands_of_claims_of_a_dead_worker_are_taken_back(cx: Context) {
     thread.stop();
     let mut again = Vec::new();
     while again.len() < 2_000 {
-        again.extend(cx.within("the successor has the items", 30, work(&heir).next(500)).await.unwrap());
+        again.extend(cx.within("the successor has the items", 30, work(&successor).next(500)).await.unwrap());
     }
-    let done = work(&heir).complete_all(again.iter().map(|claim| (claim, ()))).await;
+    let done = work(&successor).complete_all(again.iter().map(|claim| (claim, ()))).await;
     assert!(done.into_iter().all(|settled| settled.unwrap().is_applied()));
     cx.until("no claim list remains", 20, async || part(&cx, "claim").await.is_empty()).await;
 }
 
 async fn what_workers_die_of_is_a_dead_letter(cx: Context) {
-    let heir = cx.node("heir").await;
+    let successor = cx.node("successor").await;
     let mut retry = Retry::default();
     retry.max_abandons = 2;
-    add(&work(&heir), 1).await;
+    add(&work(&successor), 1).await;
     for round in 0..2 {
         let (dying, thread) = cx.doomed_node(&format!("dying-{round}")).await;
         let claims = cx.within("the item is claimed", 20, work(&dying).retry(retry).next(1)).await.unwrap();
@@ -97,15 +97,15 @@ async fn what_workers_die_of_is_a_dead_letter(cx: Context) {
         std::mem::forget(claims);
         thread.stop();
     }
-    let waiting = work(&heir).retry(retry);
+    let waiting = work(&successor).retry(retry);
     let mut next = std::pin::pin!(waiting.next(1));
-    let looking = work(&heir);
+    let observing = work(&successor);
     cx.until("the item is a dead letter", 20, async || {
         drop(abandon_after(3, next.as_mut()).await);
-        looking.stats().await.unwrap().dead == 1
+        observing.stats().await.unwrap().dead == 1
     })
     .await;
-    let seen = looking.get("i-00000").await.unwrap().unwrap();
+    let seen = observing.get("i-00000").await.unwrap().unwrap();
     assert!(seen.reason().contains("died") && seen.failures() == 0, "{seen:?}");
 }
 
@@ -130,7 +130,7 @@ async fn a_worker_that_comes_first_takes_back_what_was_left(cx: Context) {
 }
 
 async fn numbers_of_dead_workers_are_kept(cx: Context) {
-    let heir = cx.node("heir").await;
+    let successor = cx.node("successor").await;
     for round in 0..5_u32 {
         let (dying, thread) = cx.doomed_node(&format!("dying-{round}")).await;
         assert!(work(&dying).add(&format!("done-{round}"), &round).await.unwrap().is_new());
@@ -138,14 +138,14 @@ async fn numbers_of_dead_workers_are_kept(cx: Context) {
         assert!(claim.complete(&()).await.unwrap().is_applied());
         thread.stop();
     }
-    let waiting = work(&heir);
+    let waiting = work(&successor);
     let mut next = std::pin::pin!(waiting.next(1));
     cx.until("the tallies are merged", 20, async || {
         drop(abandon_after(3, next.as_mut()).await);
         part(&cx, "tally").await.len() <= 1
     })
     .await;
-    let stats = work(&heir).stats().await.unwrap();
+    let stats = work(&successor).stats().await.unwrap();
     assert_eq!((stats.ready, stats.claimed, stats.done, stats.dead), (0, 0, 5, 0));
 }
 
@@ -181,17 +181,17 @@ async fn a_worker_that_lost_its_session_is_stale(cx: Context) {
 }
 
 async fn a_worker_that_was_cut_off_is_stale(cx: Context) {
-    let (cut, heir) = (cx.mortal_node("cut").await, cx.node("heir").await);
-    add(&work(&heir), 2).await;
+    let (cut, successor) = (cx.mortal_node("cut").await, cx.node("successor").await);
+    add(&work(&successor), 2).await;
     let old = work(&cut).claim(2).await.unwrap();
     cx.inject(Fault::Cut(name("cut"))).await;
     let mut again = Vec::new();
     while again.len() < 2 {
-        again.extend(cx.within("the successor has the items", 20, work(&heir).next(2)).await.unwrap());
+        again.extend(cx.within("the successor has the items", 20, work(&successor).next(2)).await.unwrap());
         assert!(old.iter().all(|claim| !claim.is_valid()), "the old claims must be lost first");
     }
     let (done, kept) = (&again[0], &again[1]);
-    assert!(done.complete("heir").await.unwrap().is_applied());
+    assert!(done.complete("successor").await.unwrap().is_applied());
     cx.inject(Fault::Heal(name("cut"))).await;
     // Without a session the node answers `Stale` without reading the store. So the case waits for
     // the next session.
@@ -209,7 +209,7 @@ async fn a_worker_that_was_cut_off_is_stale(cx: Context) {
 }
 
 async fn a_worker_whose_entry_is_deleted_learns_it(cx: Context) {
-    let (node, heir) = (cx.node("node").await, cx.node("heir").await);
+    let (node, successor) = (cx.node("node").await, cx.node("successor").await);
     add(&work(&node), 2).await;
     let held = take(&work(&node)).await;
     let entry = part(&cx, "worker").await.pop().unwrap();
@@ -217,7 +217,7 @@ async fn a_worker_whose_entry_is_deleted_learns_it(cx: Context) {
     assert_eq!(cx.within("the loss is reported", 10, held.lost()).await, LossReason::Removed);
     let mut claims = Vec::new();
     while claims.len() < 2 {
-        claims.extend(cx.within("both items are claimed", 20, work(&heir).next(2)).await.unwrap());
+        claims.extend(cx.within("both items are claimed", 20, work(&successor).next(2)).await.unwrap());
     }
     drop(claims);
     // The node goes on under a new worker id.
@@ -358,18 +358,18 @@ async fn a_release_that_meets_a_broken_connection_is_made_later(cx: Context) {
 
 async fn a_dead_letter_that_was_left_behind_is_in_nobodys_way(cx: Context) {
     use crate::verbs::Verbs;
-    let (node, hand) = (cx.node("node").await, cx.session().await);
+    let (node, admin) = (cx.node("node").await, cx.session().await);
     add(&work(&node), 1).await;
     let claim = take(&work(&node)).await;
     // The store looks as if an administrator had deleted a dead item, but not its dead letter.
-    let letters = ha_core::spi::Collection::parse(&["work", super::work_set::NAME, "dead"]).unwrap();
-    hand.put(&letters.key(ha_core::spi::Name::parse(claim.id()).unwrap()), "of another life").await;
+    let dead_letters = ha_core::spi::Collection::parse(&["work", super::work_set::NAME, "dead"]).unwrap();
+    admin.put(&dead_letters.key(ha_core::spi::Name::parse(claim.id()).unwrap()), "of another life").await;
     let id = claim.id().to_owned();
     let buried = cx.within("the item is buried", 10, claim.bury("never")).await.unwrap();
     assert_eq!(buried, Settled::Applied);
-    let letters = work(&node).dead_letters(None, 9).await.unwrap();
+    let dead_letters = work(&node).dead_letters(None, 9).await.unwrap();
     assert_eq!(
-        letters.iter().map(|letter| (letter.id(), letter.reason())).collect::<Vec<_>>(),
+        dead_letters.iter().map(|letter| (letter.id(), letter.reason())).collect::<Vec<_>>(),
         [(&*id, "never")]
     );
     assert_eq!(work(&node).redrive([&*id]).await.unwrap(), [true]);

@@ -180,17 +180,17 @@ async fn options_beyond_reason_mean_the_nearest_that_has_one(cx: Context) {
 }
 
 async fn entries_that_nobody_can_read_are_in_nobodys_way(cx: Context) {
-    let (node, hand) = (cx.node("node").await, cx.session().await);
+    let (node, admin) = (cx.node("node").await, cx.session().await);
     let part = |part: &str| Collection::parse(&["work", NAME, part]).unwrap();
     let key = |of: &str, name: &str| part(of).key(Name::parse(name).unwrap());
     for of in ["ready", "later", "claim", "worker", "idle", "done", "dead", "tally", "item"] {
         for name in ["0", "127-000000000000-nobody.00000001", "nobody-1.00000001"] {
-            hand.put(&key(of, name), "\u{1}\u{7f}nothing").await;
+            admin.put(&key(of, name), "\u{1}\u{7f}nothing").await;
         }
     }
-    hand.put(&key("item", "odd"), "no record").await;
+    admin.put(&key("item", "odd"), "no record").await;
     // This ready list names the unreadable item, and one that does not exist.
-    hand.put(&key("ready", "000-000000000000-nobody.00000002"), "\u{1}\0\u{2}\u{3}odd\u{4}none").await;
+    admin.put(&key("ready", "000-000000000000-nobody.00000002"), "\u{1}\0\u{2}\u{3}odd\u{4}none").await;
     let work = work(&node);
     add(&work, 3).await;
     let claims = cx.within("the readable items are claimed", 10, work.claim(9)).await.unwrap();

@@ -44,7 +44,7 @@ async fn a_process_with_a_shorter_retention_forgets_nothing_early(cx: Context) {
 }
 
 async fn a_process_that_only_adds_forgets_nothing_of_an_earlier_release(cx: Context) {
-    let (hand, producer, worker) = (cx.session().await, cx.node("producer").await, cx.node("worker").await);
+    let (admin, producer, worker) = (cx.session().await, cx.node("producer").await, cx.node("worker").await);
     // An item that was done in 1970, and its list. Neither states a retention.
     let key = |of, name| Collection::parse(&["work", NAME, of]).unwrap().key(name);
     let entries: [(_, _, &[u8]); 2] = [
@@ -53,7 +53,7 @@ async fn a_process_that_only_adds_forgets_nothing_of_an_earlier_release(cx: Cont
     ];
     for (of, name, value) in entries {
         let key = key(of, crate::context::name(name));
-        hand.apply(Txn::new().create_persistent(key, value.to_vec(), Naming::Reusable)).await;
+        admin.apply(Txn::new().create_persistent(key, value.to_vec(), Naming::Reusable)).await;
     }
     let (adding, work) = (work(&producer), work(&worker));
     add(&adding, 1).await;

@@ -133,7 +133,7 @@ async fn an_item_that_kills_its_workers_takes_no_other_with_it(cx: Context) {
     let all = work(&producer);
     add(&all, 6).await;
     // A process that dies drops nothing, so the case keeps its node and its claims.
-    let mut corpses = Vec::new();
+    let mut dead_workers = Vec::new();
     for life in 0..2 {
         let (node, thread) = cx.doomed_node(&format!("worker-{life}")).await;
         let work = work(&node).retry(Retry::default().max_abandons(2));
@@ -141,7 +141,7 @@ async fn an_item_that_kills_its_workers_takes_no_other_with_it(cx: Context) {
             let claims = cx.within("items are claimed", 20, work.next(10)).await.unwrap();
             if claims.iter().any(|claim| *claim.item() == 3) {
                 thread.stop();
-                corpses.push((node, claims));
+                dead_workers.push((node, claims));
                 break;
             }
             work.complete_all(claims.iter().map(|claim| (claim, ()))).await;

@@ -79,9 +79,12 @@ async fn what_is_buried_is_a_dead_letter_at_once(cx: Context) {
     assert!(work.add("e", &1).await.unwrap().is_new());
     let reason = "ü".repeat(9_000);
     assert!(take(&work).await.bury(&reason).await.unwrap().is_applied());
-    let letters = work.dead_letters(None, 10).await.unwrap();
-    assert!(letters.len() == 1 && reason.starts_with(letters[0].reason()), "the reason must be truncated");
-    assert!(!letters[0].reason().is_empty());
+    let dead_letters = work.dead_letters(None, 10).await.unwrap();
+    assert!(
+        dead_letters.len() == 1 && reason.starts_with(dead_letters[0].reason()),
+        "the reason must be truncated"
+    );
+    assert!(!dead_letters[0].reason().is_empty());
 }
 
 async fn a_dead_letter_that_is_redriven_begins_anew(cx: Context) {

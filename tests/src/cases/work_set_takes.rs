@@ -21,13 +21,13 @@ crate::case::cases! {
 
 /// Restores lists to an earlier state, as a rollback does.
 async fn bring_back(cx: &Context, lists: Vec<Entry>) {
-    let hand = cx.session().await;
+    let admin = cx.session().await;
     for list in lists {
-        let txn = match hand.read(list.key()).await {
+        let txn = match admin.read(list.key()).await {
             Some(left) => Txn::new().update(left.stamp().clone(), list.value().clone()),
             None => Txn::new().create_persistent(list.key().clone(), list.value().clone(), Naming::Reusable),
         };
-        hand.apply(txn).await;
+        admin.apply(txn).await;
     }
 }
 
