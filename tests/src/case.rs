@@ -106,7 +106,7 @@ impl Need {
 macro_rules! cases {
     ($module:literal; $($name:ident { guarantee: $guarantee:literal $(, needs: [$($need:expr),* $(,)?])? $(,)? })*) => {
         /// The cases of this file.
-        pub(super) const CASES: &[$crate::Case] = &[
+        pub(in crate::cases) const CASES: &[$crate::Case] = &[
             $($crate::Case::new(
                 concat!($module, "::", stringify!($name)),
                 $guarantee,

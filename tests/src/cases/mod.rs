@@ -1,121 +1,98 @@
-//! The registry: every case, by file. A backend lists none of them.
+//! All cases of the suite. A backend runs them through [`run`](crate::run), and lists none itself.
+//!
+//! A case is an async function that checks one numbered guarantee of the guide, and fails by
+//! panicking. Each file begins with a table of its cases, their guarantees and their needs.
+//!
+//! The name of a case is the prefix in that table and the name of its function, as in
+//! `guards::absent_refuses_an_existing_entry`. Filters and mutants use these names, so the prefix
+//! does not depend on the path of the file. The `mod.rs` of each folder lists its prefixes.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `contract` | the backend alone: transactions, listings, sessions and watches |
+//! | `session` | the coordinator: connecting, grants, takeover and shutdown |
+//! | `lock` | mutexes, read-write locks and semaphores |
+//! | `election` | leader elections |
+//! | `group` | members, views and barriers |
+//! | `partition` | assigning and moving partitions |
+//! | `store` | the entries of the service itself |
+//! | `work_set` | work-sets and slots |
+//! | `operator` | probes, reports and commands |
+//! | `job` | scheduled jobs |
 
-mod barrier;
-mod cancellation;
-mod collections;
-mod connecting;
-mod coordinator;
-mod crashes;
-mod discontinuity;
-mod downgrade;
+mod contract;
 mod election;
-mod exactly_once;
-mod expiry;
-mod forgetting;
-mod grants;
-mod guards;
-mod incarnations;
-mod inspect;
+mod group;
 mod job;
-mod leadership;
-mod lock_all;
-mod members_in_trouble;
-mod membership;
-mod mutex;
-mod names;
-mod partitions;
-mod partitions_counts;
-mod partitions_in_trouble;
-mod partitions_moving;
-mod probe;
-mod reads;
-mod rw_lock;
-mod schedulers;
-mod semaphore;
-mod sessions;
-mod sharing;
-mod slots;
-mod steer;
+mod lock;
+mod operator;
+mod partition;
+mod session;
 mod store;
-mod store_doubt;
-mod store_fence;
-mod store_watch;
-mod takeover;
-mod txn;
-mod views;
-mod watch;
 mod work_set;
-mod work_set_forgetting;
-mod work_set_in_trouble;
-mod work_set_input;
-mod work_set_model;
-mod work_set_options;
-mod work_set_order;
-mod work_set_settling;
-mod work_set_takes;
-mod work_set_waiting;
 
 use crate::case::Case;
 
-/// The cases of each file.
+/// The cases of each file. The order matters: the short selection takes the first case of each
+/// guarantee.
 const REGISTRY: &[&[Case]] = &[
-    guards::CASES,
-    incarnations::CASES,
-    txn::CASES,
-    reads::CASES,
-    names::CASES,
-    collections::CASES,
-    sessions::CASES,
-    expiry::CASES,
-    watch::CASES,
-    exactly_once::CASES,
-    discontinuity::CASES,
-    connecting::CASES,
-    coordinator::CASES,
-    grants::CASES,
-    mutex::CASES,
-    rw_lock::CASES,
-    downgrade::CASES,
-    semaphore::CASES,
-    sharing::CASES,
-    schedulers::CASES,
-    lock_all::CASES,
-    election::CASES,
-    leadership::CASES,
-    takeover::CASES,
-    membership::CASES,
-    views::CASES,
-    members_in_trouble::CASES,
-    partitions::CASES,
-    partitions_moving::CASES,
-    partitions_in_trouble::CASES,
-    partitions_counts::CASES,
-    cancellation::CASES,
-    crashes::CASES,
-    forgetting::CASES,
-    store::CASES,
-    store_doubt::CASES,
-    store_fence::CASES,
-    store_watch::CASES,
-    probe::CASES,
-    work_set::CASES,
-    slots::CASES,
-    work_set_settling::CASES,
-    work_set_waiting::CASES,
-    work_set_in_trouble::CASES,
-    work_set_input::CASES,
-    work_set_forgetting::CASES,
-    work_set_takes::CASES,
-    work_set_order::CASES,
-    work_set_model::CASES,
-    work_set_options::CASES,
-    inspect::CASES,
-    steer::CASES,
+    contract::guards::CASES,
+    contract::incarnations::CASES,
+    contract::txn::CASES,
+    contract::reads::CASES,
+    contract::names::CASES,
+    contract::collections::CASES,
+    contract::sessions::CASES,
+    contract::expiry::CASES,
+    contract::watch::CASES,
+    contract::exactly_once::CASES,
+    contract::rollback::CASES,
+    session::connecting::CASES,
+    session::coordinator::CASES,
+    session::grants::CASES,
+    lock::mutex::CASES,
+    lock::rw_lock::CASES,
+    lock::downgrade::CASES,
+    lock::semaphore::CASES,
+    lock::shared_faults::CASES,
+    lock::schedulers::CASES,
+    lock::lock_all::CASES,
+    election::terms::CASES,
+    election::leadership::CASES,
+    session::takeover::CASES,
+    group::membership::CASES,
+    group::views::CASES,
+    group::faults::CASES,
+    partition::assignment::CASES,
+    partition::moves::CASES,
+    partition::faults::CASES,
+    partition::counts::CASES,
+    lock::cancellation::CASES,
+    lock::crashes::CASES,
+    lock::rollback::CASES,
+    store::entries::CASES,
+    store::faults::CASES,
+    store::fence::CASES,
+    store::watch::CASES,
+    operator::probe::CASES,
+    work_set::claims::CASES,
+    work_set::slots::CASES,
+    work_set::settling::CASES,
+    work_set::waiting::CASES,
+    work_set::faults::CASES,
+    work_set::input::CASES,
+    work_set::rollback::CASES,
+    work_set::takes::CASES,
+    work_set::order::CASES,
+    work_set::model::CASES,
+    work_set::options::CASES,
+    operator::inspect::CASES,
+    operator::steer::CASES,
     job::CASES,
-    barrier::CASES,
+    group::barrier::CASES,
 ];
 
-/// All cases.
+/// All cases, always in the same order.
 // Inlined in optimised builds, so that only a program that runs the cases generates their code.
 // Benchmarks and the simulator do not. Debug builds generate it once, for all test programs.
 #[cfg_attr(not(debug_assertions), inline)]

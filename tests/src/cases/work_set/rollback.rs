@@ -4,7 +4,7 @@ use ha_core::spi::Txn;
 use ha_core::work_set::{Claim, Settled};
 use ha_core::{ErrorKind, LossReason};
 
-use super::work_set::{add, take, work};
+use super::claims::{add, take, work};
 use crate::case::Need;
 use crate::clock::Stopwatch;
 use crate::context::Context;

@@ -3,7 +3,7 @@
 use ha_core::spi::{Change, WatchEvent, WatchStream};
 use ha_core::store::Watch;
 
-use super::store::{entries, key};
+use super::entries::{entries, key};
 use crate::case::Need;
 use crate::context::{Context, name};
 use crate::faults::{Fault, FaultKind};

@@ -9,7 +9,7 @@ use ha_core::election::Predecessor;
 use ha_core::spi::{Collection, Naming, Session, Txn};
 use ha_core::{ErrorKind, Grant, LossReason};
 
-use super::election::{TRIES, best_leads, campaign, campaign_in};
+use super::terms::{TRIES, best_leads, campaign, campaign_in};
 use crate::case::Need;
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha_core::spi::{Entry, Naming, Txn};
 use ha_core::work_set::Item;
 
-use super::work_set::{add, ids, part, take, work};
+use super::claims::{add, ids, part, take, work};
 use crate::context::Context;
 use crate::counting::Counting;
 use crate::verbs::Verbs;

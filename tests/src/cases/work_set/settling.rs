@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha_core::work_set::{Claim, Item, Retention, Retry, Settled, Status, WorkSet};
 use ha_core::{Coordinator, LossReason};
 
-use super::work_set::{NAME, add, ids, part, take, work};
+use super::claims::{NAME, add, ids, part, take, work};
 use crate::context::Context;
 
 crate::case::cases! {
@@ -175,7 +175,7 @@ async fn a_claim_that_ended_is_stale(cx: Context) {
     let late = take(&work).await;
     cx.within("the claim is overdue", 10, late.lost()).await;
     let again = cx
-        .within("the item is claimed again", 10, super::work_set::work(&b).next(1))
+        .within("the item is claimed again", 10, super::claims::work(&b).next(1))
         .await
         .unwrap()
         .pop()

@@ -7,7 +7,7 @@ use std::time::Duration;
 use ha_core::partition::{DrainPolicy, OwnedPartition};
 use ha_core::{Coordinator, LossReason};
 
-use super::partitions::{partitions, work};
+use super::assignment::{partitions, work};
 use crate::clock::Stopwatch;
 use crate::context::Context;
 use crate::floor::{Floor, Worker};

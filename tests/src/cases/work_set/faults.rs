@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha_core::work_set::{Added, Item, Retry, Settled, Status};
 use ha_core::{Coordinator, ErrorKind, LossReason};
 
-use super::work_set::{add, part, take, work};
+use super::claims::{add, part, take, work};
 use crate::case::Need;
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
@@ -362,7 +362,7 @@ async fn a_dead_letter_that_was_left_behind_is_in_nobodys_way(cx: Context) {
     add(&work(&node), 1).await;
     let claim = take(&work(&node)).await;
     // The store looks as if an administrator had deleted a dead item, but not its dead letter.
-    let dead_letters = ha_core::spi::Collection::parse(&["work", super::work_set::NAME, "dead"]).unwrap();
+    let dead_letters = ha_core::spi::Collection::parse(&["work", super::claims::NAME, "dead"]).unwrap();
     admin.put(&dead_letters.key(ha_core::spi::Name::parse(claim.id()).unwrap()), "of another life").await;
     let id = claim.id().to_owned();
     let buried = cx.within("the item is buried", 10, claim.bury("never")).await.unwrap();

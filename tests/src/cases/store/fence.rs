@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha_core::spi::{Session, Txn};
 use ha_core::{Coordinator, Effect, ErrorKind, FencingGate, Grant, Token};
 
-use super::store::{entries, key};
+use super::entries::{entries, key};
 use crate::case::Need;
 use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault, FaultKind};

@@ -8,7 +8,7 @@ use ha_core::spi::{Session, SessionId, Txn};
 use ha_core::store::{Documents, Entries, Written};
 use ha_core::{Coordinator, Effect, Error, ErrorKind};
 
-use super::store::{entries, key};
+use super::entries::{entries, key};
 use crate::case::Need;
 use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault, FaultKind};

@@ -8,7 +8,7 @@ use ha_core::ErrorKind;
 use ha_core::group::Profile;
 use ha_core::spi::{Collection, Session};
 
-use super::partitions::{NAME, partitions, work};
+use super::assignment::{NAME, partitions, work};
 use crate::case::Need;
 use crate::context::{Context, name};
 use crate::faults::{Fault, FaultKind};

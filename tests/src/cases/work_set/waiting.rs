@@ -6,7 +6,7 @@ use std::time::Duration;
 use ha_core::LossReason;
 use ha_core::work_set::Item;
 
-use super::work_set::{add, ids, work};
+use super::claims::{add, ids, work};
 use crate::context::Context;
 use crate::counting::Counting;
 

@@ -8,7 +8,7 @@ use ha_core::spi::{Collection, Naming, Txn};
 use ha_core::work_set::{Retention, Retry, Status, WorkSet};
 use serde_json::value::RawValue;
 
-use super::work_set::{NAME, add, part, take, work};
+use super::claims::{NAME, add, part, take, work};
 use crate::context::Context;
 use crate::verbs::{Verbs, refused};
 use crate::wall_clock::{DAY, HOUR, WallClock};

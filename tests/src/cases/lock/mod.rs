@@ -1,0 +1,30 @@
+//! Mutexes, read-write locks and semaphores.
+//!
+//! All three keep a queue with one entry for each holder or waiter. A case reads that queue through
+//! a plain session, the `judge`, to learn that a waiter is queued or that nothing is left behind.
+//! The last three files break a mutex and an election in the same ways, so they hold the cases of
+//! both.
+//!
+//! | file | names begin with | subject |
+//! |---|---|---|
+//! | [`mutex`] | `mutex::` | exclusion, order, tries and releases |
+//! | [`rw_lock`] | `rw_lock::` | readers and writers |
+//! | [`downgrade`] | `downgrade::` | a writer that goes on as a reader |
+//! | [`semaphore`] | `semaphore::` | permits |
+//! | [`shared_faults`] | `sharing::` | read-write locks and semaphores under faults |
+//! | [`schedulers`] | `schedulers::` | a semaphore among processes that are killed |
+//! | [`lock_all`] | `lock_all::` | several mutexes at once |
+//! | [`cancellation`] | `cancellation::` | calls that are dropped at each await |
+//! | [`crashes`] | `crashes::` | dead nodes, broken connections, deleted entries |
+//! | [`rollback`] | `forgetting::` | a store that has lost commits |
+
+pub(super) mod cancellation;
+pub(super) mod crashes;
+pub(super) mod downgrade;
+pub(super) mod lock_all;
+pub(super) mod mutex;
+pub(super) mod rollback;
+pub(super) mod rw_lock;
+pub(super) mod schedulers;
+pub(super) mod semaphore;
+pub(super) mod shared_faults;

@@ -1,0 +1,14 @@
+//! The tools of an operator: probes, reports and commands.
+//!
+//! A case lets nodes hold locks, lead or work. It then inspects or steers them, mostly from another
+//! node, as `hactl` does.
+//!
+//! | file | names begin with | subject |
+//! |---|---|---|
+//! | [`probe`] | `probe::` | the answers of health and leader probes |
+//! | [`inspect`] | `inspect::` | reports of what exists and who holds it |
+//! | [`steer`] | `steer::` | commands: hand over, let go, drain, pause |
+
+pub(super) mod inspect;
+pub(super) mod probe;
+pub(super) mod steer;

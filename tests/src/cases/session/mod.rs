@@ -1,0 +1,17 @@
+//! The coordinator and its session, on which every recipe stands.
+//!
+//! A node connects, registers its name, renews its session, and replaces it after a loss. Each
+//! grant is valid only as long as that session is. These cases use a mutex or an election merely as
+//! an example of a grant.
+//!
+//! | file | names begin with | subject |
+//! |---|---|---|
+//! | [`connecting`] | `connecting::` | settings, their errors, and the record of a namespace |
+//! | [`coordinator`] | `coordinator::` | replacing a session, heartbeats, idle cost, shutdown |
+//! | [`grants`] | `grants::` | validity, loss and fences |
+//! | [`takeover`] | `takeover::` | the name of a node after a restart, and duplicates |
+
+pub(super) mod connecting;
+pub(super) mod coordinator;
+pub(super) mod grants;
+pub(super) mod takeover;
