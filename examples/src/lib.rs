@@ -1,19 +1,26 @@
-//! The services of an automation platform, and a program that runs and breaks them.
+//! Services that use the toolkit, and a chaos rig that breaks them.
 //!
-//! | module | what it is |
-//! |---|---|
-//! | [`service`] | the skeleton of a daemon; copy it for a service of your own |
-//! | [`daemons`] | nine daemons on that skeleton |
-//! | [`platform`] | starts three boxes of them, breaks them, and judges their records |
-//! | all others | parts of the short programs that show one recipe each |
+//! * **To copy** (`src/to_copy`): [`service`] is the skeleton of a daemon, and [`daemons`] has nine
+//!   daemons built on it.
+//! * **A first look** (`src/first_look`): short programs that show one recipe each. They use
+//!   [`fencing`], [`garbage`], [`policy`], [`rules`] and [`stand_in`].
+//! * **The chaos rig** (`src/chaos_rig`): [`platform`] runs the daemons, breaks them, and verifies
+//!   their records.
 
-pub mod daemons;
-#[cfg(test)]
-mod doomed;
-pub mod fencing;
-pub mod garbage;
-pub mod platform;
-pub mod policy;
-pub mod rules;
-pub mod service;
-pub mod stand_in;
+mod chaos_rig;
+mod first_look;
+mod to_copy;
+
+pub use first_look::{fencing, garbage, policy, rules, stand_in};
+pub use to_copy::{daemons, service};
+
+/// The chaos rig behind the program `platform`.
+///
+/// [`run`](platform::run) starts three boxes of the [`daemons`], and kills, freezes and cuts off
+/// their leader. [`verify`](platform::verify) then judges the run by its output files alone.
+pub mod platform {
+    pub use crate::chaos_rig::{
+        Check, Command, Failure, HELP, Options, Sabotage, TakeOver, Verdict, act, live, parse, run, show,
+        track, verify,
+    };
+}

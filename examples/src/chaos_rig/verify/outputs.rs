@@ -1,0 +1,131 @@
+//! The output files of a run, read back.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use crate::chaos_rig::beside::{hash_all, read_counter};
+use crate::chaos_rig::clock::Moment;
+use crate::chaos_rig::failure::Failure;
+use crate::chaos_rig::records::{
+    Change, EVENTS, EXECUTIONS, ExecutionRecord, FILES, POLLS, PollRecord, REFUSED, RESULTS, RUN,
+    RefusedRecord, ResultRecord, RunRecord, SECTIONS, SectionRecord, TICKS, TickRecord, WORK, WORLD,
+    WorkRecord, Write, read_lines,
+};
+use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
+
+/// The allowance for a busy machine, on top of the ttl, until a crashed node is replaced.
+const SLACK: Duration = Duration::from_secs(1);
+
+/// The contents of all output files.
+#[derive(Clone, Debug)]
+pub(super) struct Outputs {
+    pub(super) run: RunRecord,
+    pub(super) events: Vec<EventRecord>,
+    pub(super) ticks: Vec<TickRecord>,
+    pub(super) polls: Vec<PollRecord>,
+    pub(super) sections: Vec<SectionRecord>,
+    pub(super) refused: Vec<RefusedRecord>,
+    pub(super) world: Vec<Change>,
+    pub(super) executions: Vec<ExecutionRecord>,
+    pub(super) results: Vec<ResultRecord>,
+    /// The hash and the size of each of the trackers' files, computed again by the verifier.
+    pub(super) hashes: BTreeMap<String, (String, u64)>,
+    /// The work of the daemons. `None` for a run with `--beside`.
+    pub(super) work: Option<WorkRecord>,
+    pub(super) counter: u64,
+    /// When the final shutdown began.
+    pub(super) stopping: Moment,
+}
+
+impl Outputs {
+    /// Reads the files in `folder`.
+    pub(super) fn read(folder: &Path) -> Result<Self, Failure> {
+        let run = read_lines::<RunRecord>(folder, RUN)?;
+        let run =
+            run.into_iter().next().ok_or_else(|| Failure::at("use", &folder.join(RUN), "it is empty"))?;
+        let events: Vec<EventRecord> = read_lines(folder, EVENTS)?;
+        let stopping = events.iter().find(|record| record.event == Event::Stopping).map(|record| record.at);
+        let unfinished = || Failure::at("use", &folder.join(EVENTS), "the run did not finish");
+        let mut outputs = Self {
+            run,
+            stopping: stopping.ok_or_else(unfinished)?,
+            events,
+            ticks: read_lines(folder, TICKS)?,
+            polls: read_lines(folder, POLLS)?,
+            sections: read_lines(folder, SECTIONS)?,
+            refused: read_lines(folder, REFUSED)?,
+            world: read_lines(folder, WORLD)?,
+            executions: Vec::new(),
+            results: Vec::new(),
+            hashes: BTreeMap::new(),
+            work: None,
+            counter: read_counter(folder)?,
+        };
+        if outputs.run.daemons {
+            let empty = || Failure::at("use", &folder.join(WORK), "it is empty");
+            outputs.work = Some(read_lines(folder, WORK)?.pop().ok_or_else(empty)?);
+        } else {
+            outputs.executions = read_lines(folder, EXECUTIONS)?;
+            outputs.results = read_lines(folder, RESULTS)?;
+            outputs.hashes = hash_all(&folder.join(FILES))?;
+        }
+        Ok(outputs)
+    }
+
+    /// Returns the time within which a successor must take over from a node that fails silently.
+    pub(super) fn crash_bound(&self) -> Duration {
+        self.run.ttl() + SLACK + self.run.patience()
+    }
+
+    /// Returns that bound for a killed process.
+    pub(super) fn death_bound(&self) -> Duration {
+        if self.run.sees_deaths { self.planned_bound() } else { self.crash_bound() }
+    }
+
+    /// Returns that bound for a planned change. Such a change needs only a few messages, and the
+    /// rest allows for a busy machine. A change that waits for an expiry still exceeds it.
+    pub(super) fn planned_bound(&self) -> Duration {
+        self.run.ttl() / 2 + self.run.patience()
+    }
+
+    /// Returns how long the machine stalled between two instants. The time bounds exclude that
+    /// time.
+    pub(super) fn stalled(&self, from: Moment, until: Moment) -> Duration {
+        let stalls = self.events.iter().filter_map(|record| match record.event {
+            Event::Stalled { since } => Some(record.at.min(until).since(since.max(from))),
+            _ => None,
+        });
+        stalls.sum()
+    }
+
+    /// Returns every poll, whether the resource accepted it or not.
+    pub(super) fn all_polls(&self) -> Vec<PollRecord> {
+        let refused = self.refused.iter().filter_map(|refused| match &refused.write {
+            Write::Poll(poll) => {
+                Some(PollRecord { poll: poll.clone(), node: refused.node.clone(), token: refused.token })
+            }
+            Write::Ticks(_) | Write::Section(_) => None,
+        });
+        self.polls.iter().cloned().chain(refused).collect()
+    }
+
+    /// Returns the faults that were injected into nodes, with their times.
+    pub(super) fn faults(&self) -> impl Iterator<Item = (Moment, &str, Fault)> {
+        let is_node = |name: &str| self.run.nodes.iter().any(|node| node == name);
+        self.all_faults().filter(move |(_, name, _)| is_node(name))
+    }
+
+    /// When the tracker was killed, if it was.
+    pub(super) fn death_of(&self, tracker: &str) -> Option<Moment> {
+        let killed = |(_, name, fault): &(Moment, &str, Fault)| *name == tracker && *fault == Fault::Killed;
+        self.all_faults().find(killed).map(|(at, ..)| at)
+    }
+
+    fn all_faults(&self) -> impl Iterator<Item = (Moment, &str, Fault)> {
+        self.events.iter().filter_map(|record| match &record.event {
+            Event::Fault { node, fault } => Some((record.at, node.as_str(), *fault)),
+            _ => None,
+        })
+    }
+}
