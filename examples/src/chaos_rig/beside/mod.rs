@@ -4,20 +4,25 @@
 //! commands on their standard input and send their writes to the rig. The processes here speak the
 //! same protocol. So old and new processes share elections, partitions, locks, groups and a
 //! work-set, as in a rolling upgrade.
+//!
+//! `wire` is that protocol. `node`, `trackers` and `resource` run in the rig. `node_process` with
+//! its `services`, and `tracker_process` with its `files`, run in the child processes.
 
-mod gate;
-mod maintenance;
-mod member;
+mod files;
 mod node;
-mod outbox;
+mod node_process;
 mod resource;
-mod sensors;
-mod timers;
+mod services;
+mod tracker_process;
 mod trackers;
 mod wire;
 
+use std::io::BufRead as _;
 use std::sync::Arc;
 
+use rustix::process::{Signal, set_parent_process_death_signal};
+use serde::de::DeserializeOwned;
+use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 use super::clock::Moment;
@@ -29,10 +34,10 @@ use super::story::Crew;
 use node::Node;
 use resource::Resource;
 
-pub use member::live;
+pub(super) use files::hash_all;
+pub use node_process::live;
 pub(super) use resource::read_counter;
-pub(super) use trackers::hash_all;
-pub use trackers::track;
+pub use tracker_process::track;
 
 /// Four nodes and three trackers.
 pub(super) struct Mixed {
@@ -80,4 +85,29 @@ impl Crew for Mixed {
         }
         self.resource.check()
     }
+}
+
+/// Runs `life` on this thread, in a child process that dies with the rig.
+fn in_a_child(life: impl Future<Output = Result<(), Failure>>) -> Result<(), Failure> {
+    // If the rig died, no process would be left to resume a frozen child.
+    let failed = |error| Failure::new(format!("cannot set the parent death signal: {error}"));
+    set_parent_process_death_signal(Some(Signal::KILL)).map_err(failed)?;
+    let failed = |error| Failure::new(format!("cannot start a tokio runtime: {error}"));
+    let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
+    tokio.block_on(life)
+}
+
+/// Returns the commands that the rig sends, until it closes this process's input.
+fn listen<T: DeserializeOwned + Send + 'static>() -> mpsc::UnboundedReceiver<T> {
+    let (heard, orders) = mpsc::unbounded_channel();
+    std::thread::spawn(move || {
+        let lines = std::io::stdin().lock().lines().map_while(Result::ok);
+        let messages = lines.map_while(|line| serde_json::from_str(&line).ok());
+        for message in messages {
+            if heard.send(message).is_err() {
+                return;
+            }
+        }
+    });
+    orders
 }

@@ -9,7 +9,7 @@ use rustix::io::ioctl_fionread;
 use tokio::sync::oneshot;
 
 use super::resource::Resource;
-use super::wire::{Answer, Errand, FromNode, Question, ToNode};
+use super::wire::{Answer, FromNode, NodeConfig, Question, ToNode};
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::options::NODE;
 use crate::chaos_rig::process::Process;
@@ -99,8 +99,8 @@ impl Drop for Node {
     }
 }
 
-fn errand(site: &Site, name: &str) -> Errand {
-    Errand {
+fn errand(site: &Site, name: &str) -> NodeConfig {
+    NodeConfig {
         node: name.to_owned(),
         url: site.store.url(name),
         namespace: site.namespace.clone(),

@@ -9,7 +9,6 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::gate::{Gate, Stale};
 use crate::chaos_rig::clock::{Clock, Moment};
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::records::{
@@ -147,6 +146,44 @@ impl fmt::Debug for Resource {
     }
 }
 
+/// The highest token seen for each grant.
+///
+/// A frozen holder, or one with a delayed request, still acts on a grant that has moved on. Its own
+/// process cannot prevent that. The resource can, because a later holder has a larger token.
+#[derive(Debug, Default)]
+struct Gate {
+    highest: BTreeMap<String, u64>,
+}
+
+/// A refused request: the gate has seen a larger token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Stale {
+    pub(super) highest: u64,
+}
+
+impl Gate {
+    /// Admits a request for `thing` with `token`, and refuses smaller tokens from then on.
+    fn admit(&mut self, thing: &str, token: u64) -> Result<(), Stale> {
+        match self.highest.get_mut(thing) {
+            Some(highest) if token < *highest => Err(Stale { highest: *highest }),
+            Some(highest) => {
+                *highest = token;
+                Ok(())
+            }
+            None => {
+                self.highest.insert(thing.to_owned(), token);
+                Ok(())
+            }
+        }
+    }
+}
+
+impl fmt::Display for Stale {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "token {} was seen before", self.highest)
+    }
+}
+
 /// Reads the number in the counter file.
 pub(in crate::chaos_rig) fn read_counter(folder: &Path) -> Result<u64, Failure> {
     let path = folder.join(COUNTER);
@@ -157,4 +194,20 @@ pub(in crate::chaos_rig) fn read_counter(folder: &Path) -> Result<u64, Failure> 
 fn write_counter(folder: &Path, value: u64) -> Result<(), Failure> {
     let path = folder.join(COUNTER);
     std::fs::write(&path, format!("{value}\n")).map_err(|error| Failure::at("write", &path, error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Gate, Stale};
+
+    #[test]
+    fn a_token_is_refused_once_a_larger_one_was_seen_for_the_same_thing() {
+        let mut gate = Gate::default();
+        assert_eq!(gate.admit("timers", 7), Ok(()));
+        assert_eq!(gate.admit("timers", 7), Ok(()), "a holder may write again");
+        assert_eq!(gate.admit("timers", 9), Ok(()));
+        assert_eq!(gate.admit("timers", 8), Err(Stale { highest: 9 }));
+        assert_eq!(gate.admit("timers", 9), Ok(()), "a refusal changes nothing");
+        assert_eq!(gate.admit("sensor/web", 3), Ok(()), "each grant has its own tokens");
+    }
 }

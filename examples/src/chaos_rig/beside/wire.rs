@@ -4,6 +4,7 @@
 //! Released programs speak this protocol too. The names of variants and fields must not change,
 //! here or in the types that these messages contain.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use ha_core::runtime::Instant;
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chaos_rig::inputs::Inputs;
 use crate::chaos_rig::options::Sabotage;
-use crate::chaos_rig::records::Write;
+use crate::chaos_rig::records::{ExecutionRecord, Write};
 use crate::chaos_rig::schedule::Emitted;
 use crate::chaos_rig::timeline::EventRecord;
 use crate::chaos_rig::world::Places;
@@ -21,7 +22,7 @@ use crate::chaos_rig::world::Places;
 #[serde(rename_all = "snake_case")]
 pub(super) enum ToNode {
     /// The node's configuration. It is the first message, and comes once.
-    Live(Box<Errand>),
+    Live(Box<NodeConfig>),
     /// The resource answers the question with this number.
     Answer { number: u64, answer: Answer },
     /// Hand the timers over to this node.
@@ -70,7 +71,7 @@ pub(super) enum Answer {
 
 /// The configuration of a node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Errand {
+pub(super) struct NodeConfig {
     pub(super) node: String,
     /// The store, as this node reaches it.
     pub(super) url: String,
@@ -83,7 +84,7 @@ pub(super) struct Errand {
     pub(super) sabotage: Option<Sabotage>,
 }
 
-impl Errand {
+impl NodeConfig {
     /// When the run started.
     pub(super) fn start(&self) -> Instant {
         Instant::from_start(self.start)
@@ -93,4 +94,44 @@ impl Errand {
     pub(super) fn is_sabotaged(&self, sabotage: Sabotage) -> bool {
         self.sabotage == Some(sabotage)
     }
+}
+
+/// A message from the rig to a tracker.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum ToTracker {
+    /// The tracker's configuration. It is the first message, and comes once.
+    Track(Box<TrackerConfig>),
+    /// All trackers are ready, so begin.
+    Begin,
+    /// The step with this number is logged.
+    Written(u64),
+    /// Shut down.
+    ShutDown,
+}
+
+/// A message from a tracker to the rig.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum FromTracker {
+    /// An event happened in the tracker.
+    Event(EventRecord),
+    /// The tracker is ready to begin.
+    Ready,
+    /// A step of an execution, for the rig to log.
+    Step { number: u64, record: ExecutionRecord },
+}
+
+/// The configuration of a tracker.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct TrackerConfig {
+    pub(super) tracker: String,
+    /// The store, as this tracker reaches it.
+    pub(super) url: String,
+    pub(super) namespace: String,
+    pub(super) ttl: Duration,
+    /// When the run started, on the clock of the machine.
+    pub(super) start: Duration,
+    /// The folder with the files to hash.
+    pub(super) files: PathBuf,
 }

@@ -10,7 +10,6 @@ mod fence;
 mod members;
 mod outputs;
 mod polls;
-mod readings;
 mod sections;
 mod takeovers;
 mod ticks;
@@ -98,6 +97,6 @@ fn judge(folder: &Path, outputs: &Outputs) -> Verdict {
             executions::check_rescue(outputs),
         ]),
     }
-    checks.push(readings::check(outputs));
+    checks.push(polls::check_readings(outputs));
     Verdict { output: folder.into(), checks, take_overs }
 }

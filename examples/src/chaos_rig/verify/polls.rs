@@ -119,6 +119,30 @@ pub(super) fn check_gaps(outputs: &Outputs) -> Check {
     Check::new("every sensor is polled all the time", seen, problems)
 }
 
+/// Checks that the last reading of each sensor matches its target.
+pub(super) fn check_readings(outputs: &Outputs) -> Check {
+    let mut problems = Vec::new();
+    for sensor in &outputs.run.inputs.sensors {
+        let name = &sensor.name;
+        let truth = outputs.world.iter().rfind(|change| change.sensor == *name);
+        let polls = outputs.polls.iter().filter(|record| record.poll.sensor == *name);
+        let last = polls.max_by_key(|record| record.poll.end);
+        match (truth, last) {
+            (Some(truth), Some(last)) if truth.reading == last.poll.reading => {}
+            (Some(truth), Some(last)) => {
+                problems.push(format!(
+                    "{name} was last read as {:?}, and is {:?}",
+                    last.poll.reading, truth.reading
+                ));
+            }
+            (_, None) => problems.push(format!("{name} was never read")),
+            (None, _) => problems.push(format!("the target of {name} has no record")),
+        }
+    }
+    let seen = format!("{} changes in the world", outputs.world.len());
+    Check::new("sensors see the world as it is", seen, problems)
+}
+
 fn same_holder(a: &PollRecord, b: &PollRecord) -> bool {
     a.node == b.node && a.token == b.token
 }
@@ -137,8 +161,8 @@ fn by_sensor(polls: &[PollRecord]) -> BTreeMap<&str, Vec<&PollRecord>> {
 
 #[cfg(test)]
 mod tests {
-    use super::{check_gaps, check_overlap, check_tokens};
-    use crate::chaos_rig::records::{RefusedRecord, Write};
+    use super::{check_gaps, check_overlap, check_readings, check_tokens};
+    use crate::chaos_rig::records::{Reading, RefusedRecord, Write};
     use crate::chaos_rig::verify::sample::{at, complains, sample};
 
     #[test]
@@ -218,5 +242,19 @@ mod tests {
         complains(&check_gaps(&outputs), "web is not polled from 5.9");
         outputs.polls.clear();
         complains(&check_gaps(&outputs), "web is not polled from 0.000 s");
+    }
+
+    #[test]
+    fn a_sensor_that_sees_what_is_not_there_is_found() {
+        let mut outputs = sample();
+        outputs.polls.last_mut().unwrap().poll.reading = Reading::Open(false);
+        complains(&check_readings(&outputs), "web was last read as Open(false), and is Open(true)");
+    }
+
+    #[test]
+    fn a_sensor_that_sees_nothing_is_found() {
+        let mut outputs = sample();
+        outputs.polls.clear();
+        complains(&check_readings(&outputs), "web was never read");
     }
 }

@@ -1,25 +1,25 @@
 //! The process of one node: its coordinator, its connection to the resource, and the rig's
 //! commands.
 
-use std::io::BufRead as _;
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ha_core::group::Profile;
 use ha_core::runtime::TokioRuntime;
 use ha_core::{Coordinator, Error, ErrorKind};
-use rustix::process::{Signal, set_parent_process_death_signal};
-use serde::de::DeserializeOwned;
+use rustix::process::Signal;
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
-use super::outbox::Outbox;
-use super::wire::{Errand, ToNode};
-use super::{maintenance, sensors, timers};
+use super::resource::Stale;
+use super::wire::{Answer, FromNode, NodeConfig, Question, ToNode};
+use super::{in_a_child, listen, services};
 use crate::chaos_rig::clock::Clock;
 use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::records::{PLATFORM, TIMERS};
-use crate::chaos_rig::timeline::{Event, report};
+use crate::chaos_rig::records::{PLATFORM, TIMERS, Write};
+use crate::chaos_rig::schedule::Emitted;
+use crate::chaos_rig::timeline::{Event, EventRecord, report, say};
 
 /// How long a shutdown waits for the node's own work to end.
 const SHUTDOWN: Duration = Duration::from_secs(1);
@@ -38,41 +38,16 @@ pub fn live() -> Result<(), Failure> {
     })
 }
 
-/// Runs `life` on this thread, in a child process that dies with the rig.
-pub(super) fn in_a_child(life: impl Future<Output = Result<(), Failure>>) -> Result<(), Failure> {
-    // If the rig died, no process would be left to resume a frozen child.
-    let failed = |error| Failure::new(format!("cannot set the parent death signal: {error}"));
-    set_parent_process_death_signal(Some(Signal::KILL)).map_err(failed)?;
-    let failed = |error| Failure::new(format!("cannot start a tokio runtime: {error}"));
-    let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
-    tokio.block_on(life)
-}
-
-/// Returns the commands that the rig sends, until it closes this process's input.
-pub(super) fn listen<T: DeserializeOwned + Send + 'static>() -> mpsc::UnboundedReceiver<T> {
-    let (heard, orders) = mpsc::unbounded_channel();
-    std::thread::spawn(move || {
-        let lines = std::io::stdin().lock().lines().map_while(Result::ok);
-        let messages = lines.map_while(|line| serde_json::from_str(&line).ok());
-        for message in messages {
-            if heard.send(message).is_err() {
-                return;
-            }
-        }
-    });
-    orders
-}
-
 /// The handles that the services of a node share.
 #[derive(Clone, Debug)]
 pub(super) struct Member {
-    pub(super) errand: Arc<Errand>,
+    pub(super) errand: Arc<NodeConfig>,
     pub(super) clock: Clock,
     pub(super) coordinator: Coordinator,
     pub(super) outbox: Outbox,
 }
 
-async fn serve(errand: Errand, orders: mpsc::UnboundedReceiver<ToNode>) -> Result<(), Failure> {
+async fn serve(errand: NodeConfig, orders: mpsc::UnboundedReceiver<ToNode>) -> Result<(), Failure> {
     let clock = Clock::started(Arc::new(TokioRuntime::current()?), errand.start());
     let outbox = Outbox::new(clock.clone());
     // With a handler for SIGXFSZ, a write beyond the file size limit fails instead of killing the
@@ -92,9 +67,9 @@ async fn serve(errand: Errand, orders: mpsc::UnboundedReceiver<ToNode>) -> Resul
     member.tell(Event::Started { node: member.node() });
     let teller = member.clone();
     tokio::spawn(report(member.node(), member.coordinator.events(), move |event| teller.tell(event)));
-    member.serve(timers::serve(member.clone()));
-    member.serve(sensors::serve(member.clone()));
-    member.serve(maintenance::serve(member.clone()));
+    member.serve(services::timers(member.clone()));
+    member.serve(services::sensors(member.clone()));
+    member.serve(services::maintenance(member.clone()));
     member.serve(belong(member.clone()));
     obey(&member, orders).await;
     Ok(())
@@ -173,4 +148,119 @@ async fn obey(member: &Member, mut orders: mpsc::UnboundedReceiver<ToNode>) {
 
 async fn hand_over(coordinator: &Coordinator, to: &str) -> Result<(), Error> {
     coordinator.election(TIMERS)?.transfer_to(to).await
+}
+
+/// How long a write takes to arrive.
+const ON_ITS_WAY: Duration = Duration::from_millis(15);
+
+/// Sends writes to the resource, and events to the rig.
+///
+/// A write cannot be taken back once it is sent. The loss of leadership ends the task that waits
+/// for the answer, but the bytes stay in the connection. So checking the grant before sending is
+/// not enough, and the resource must check the token.
+#[derive(Clone, Debug)]
+pub(super) struct Outbox {
+    clock: Clock,
+    asked: Arc<Mutex<Asked>>,
+}
+
+/// The questions that wait for an answer, by number.
+#[derive(Debug, Default)]
+struct Asked {
+    last: u64,
+    waiting: BTreeMap<u64, oneshot::Sender<Answer>>,
+}
+
+impl Outbox {
+    fn new(clock: Clock) -> Self {
+        Self { clock, asked: Arc::default() }
+    }
+
+    /// Reports to the rig that `event` happens now.
+    fn tell(&self, event: Event) {
+        say(&FromNode::Event(EventRecord { at: self.clock.now(), event }));
+    }
+
+    /// Asks which ticks were emitted, as a new leader with this token.
+    pub(super) async fn emitted(&self, token: u64) -> Result<Emitted, Stale> {
+        match self.ask(token, Question::Emitted).await {
+            Answer::Emitted(emitted) => Ok(emitted),
+            Answer::Stale(highest) => Err(Stale { highest }),
+            // The resource never answers this way, and the caller could not continue.
+            Answer::Counter(_) | Answer::Written => std::future::pending().await,
+        }
+    }
+
+    /// Reads the counter, as a new holder of the maintenance mutex with this token.
+    pub(super) async fn counter(&self, token: u64) -> Result<u64, Stale> {
+        match self.ask(token, Question::Counter).await {
+            Answer::Counter(counter) => Ok(counter),
+            Answer::Stale(highest) => Err(Stale { highest }),
+            Answer::Emitted(_) | Answer::Written => std::future::pending().await,
+        }
+    }
+
+    /// Sends a write. Waiting for its answer is optional.
+    pub(super) fn send(&self, token: u64, write: Write) -> Sent {
+        let (answer, answered) = oneshot::channel();
+        let outbox = self.clone();
+        let delivery = async move {
+            if matches!(write, Write::Ticks(_)) {
+                // This is the worst moment for the sender to be frozen, so the rig waits for it.
+                say(&FromNode::TicksUnderWay);
+            }
+            outbox.clock.sleep(ON_ITS_WAY).await;
+            // The sender may have stopped waiting.
+            answer.send(outbox.ask(token, Question::Write(write)).await).ok();
+        };
+        tokio::spawn(delivery);
+        Sent(answered)
+    }
+
+    /// Delivers the resource's answer to the question with this number.
+    fn answered(&self, number: u64, answer: Answer) {
+        if let Some(waiting) = self.lock().waiting.remove(&number) {
+            // The caller may have stopped waiting.
+            waiting.send(answer).ok();
+        }
+    }
+
+    async fn ask(&self, token: u64, question: Question) -> Answer {
+        let (answer, answered) = oneshot::channel();
+        let number = {
+            let mut asked = self.lock();
+            asked.last += 1;
+            let number = asked.last;
+            asked.waiting.insert(number, answer);
+            number
+        };
+        say(&FromNode::Ask { number, token, question });
+        arrived(answered).await
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Asked> {
+        self.asked.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A write that was sent.
+#[derive(Debug)]
+pub(super) struct Sent(oneshot::Receiver<Answer>);
+
+impl Sent {
+    /// Waits for the answer.
+    pub(super) async fn wait(self) -> Result<(), Stale> {
+        match arrived(self.0).await {
+            Answer::Stale(highest) => Err(Stale { highest }),
+            _ => Ok(()),
+        }
+    }
+}
+
+async fn arrived(answered: oneshot::Receiver<Answer>) -> Answer {
+    match answered.await {
+        Ok(answer) => answer,
+        // The connection is gone, and the process ends.
+        Err(_) => std::future::pending().await,
+    }
 }

@@ -1,14 +1,18 @@
+//! The three services that each node runs: timers under an election, sensors as partitions, and
+//! maintenance under a mutex.
+
 use std::time::Duration;
 
+use ha_core::election::{Leadership, Predecessor};
 use ha_core::partition::Partition;
 use ha_core::{Error, Grant, Standing};
 
-use super::member::Member;
-use super::outbox::Outbox;
-use crate::chaos_rig::clock::Clock;
+use super::node_process::{Member, Outbox};
+use crate::chaos_rig::clock::{Clock, Moment};
 use crate::chaos_rig::inputs::Sensor;
 use crate::chaos_rig::options::Sabotage;
-use crate::chaos_rig::records::{Poll, SENSORS, Write, sensor_thing};
+use crate::chaos_rig::records::{MAINTENANCE, Poll, SENSORS, Section, TIMERS, Write, sensor_thing};
+use crate::chaos_rig::schedule::{Schedule, Tick};
 use crate::chaos_rig::timeline::Event;
 
 /// The time between the two reads of a poll, in which a changing target settles.
@@ -16,10 +20,70 @@ const SETTLE: Duration = Duration::from_millis(20);
 /// How many nodes must be present before sensors are first assigned. With two, the first node does
 /// not get them all, and a node that fails to start blocks no other.
 const ENOUGH: usize = 2;
+/// How long a node waits between two critical sections.
+const PAUSE: Duration = Duration::from_millis(350);
+/// How long maintenance takes: long enough to reveal a second node in the critical section.
+const WORK: Duration = Duration::from_millis(10);
+
+/// The timer service: campaigns, emits ticks while it leads, and campaigns again after a loss.
+///
+/// `Election::run` would do this loop. The long form suits a service that wants to know how its
+/// predecessor ended, and to finish its work before it resigns.
+pub(super) async fn timers(member: Member) -> Result<(), Error> {
+    let election = member.coordinator.election(TIMERS)?;
+    loop {
+        let leadership = election.campaign().await?;
+        emit(&member, &leadership).await;
+        leadership.resign().await?;
+    }
+}
+
+/// Emits the due ticks that no leader has emitted yet, until leadership is lost.
+async fn emit(member: &Member, leadership: &Leadership) {
+    let schedule = Schedule::new(member.errand.inputs.timers.clone());
+    let clock = &member.clock;
+    let token = leadership.token().as_u64();
+    // A refusal means that there is a newer leader already.
+    let Ok(mut emitted) = member.outbox.emitted(token).await else { return };
+    if member.errand.is_sabotaged(Sabotage::SkipMissed) {
+        emitted = schedule.skip_to(clock.now());
+    }
+    tell_missed(member, leadership, &schedule.due(&emitted, clock.now()), clock.now());
+    while leadership.is_valid() {
+        let due = schedule.due(&emitted, clock.now());
+        if due.is_empty() {
+            tokio::select! {
+                biased;
+                _ = leadership.lost() => return,
+                () = clock.sleep_until(schedule.next(&emitted)) => continue,
+            }
+        }
+        if member.outbox.send(token, Write::Ticks(due.clone())).wait().await.is_err() {
+            return;
+        }
+        due.iter().for_each(|tick| emitted.note(tick));
+    }
+}
+
+/// Reports the ticks that a vanished predecessor missed. One that resigned has missed none.
+fn tell_missed(member: &Member, leadership: &Leadership, missed: &[Tick], now: Moment) {
+    let (Some(oldest), Predecessor::Vanished { node: predecessor }) =
+        (missed.first(), leadership.predecessor())
+    else {
+        return;
+    };
+    let late = now.since(oldest.due).as_millis();
+    member.tell(Event::CatchesUp {
+        node: member.errand.node.clone(),
+        ticks: missed.len(),
+        oldest_late_ms: u64::try_from(late).unwrap_or(u64::MAX),
+        predecessor: predecessor.clone(),
+    });
+}
 
 /// The sensor service: polls the sensors that this node owns, until it shuts down. Each sensor is a
 /// partition. They are spread evenly, and move when nodes join and leave.
-pub(super) async fn serve(member: Member) -> Result<(), Error> {
+pub(super) async fn sensors(member: Member) -> Result<(), Error> {
     // All nodes read the same list, so a partition's id is an index into it.
     let sensors = &member.errand.inputs.sensors;
     let count = u32::try_from(sensors.len()).unwrap_or(u32::MAX);
@@ -121,5 +185,28 @@ struct Report {
 impl Drop for Report {
     fn drop(&mut self) {
         drop(self.outbox.send(self.token, Write::Poll(self.poll.clone())));
+    }
+}
+
+/// The maintenance service: increments a counter under a mutex, again and again, until the node
+/// shuts down.
+pub(super) async fn maintenance(member: Member) -> Result<(), Error> {
+    let mutex = member.coordinator.mutex(MAINTENANCE)?;
+    let clock = &member.clock;
+    loop {
+        let guard = mutex.acquire().await?;
+        let start = clock.now();
+        let token = guard.token().as_u64();
+        // The read raises the fence, so no write of an earlier holder can land after it.
+        if let Ok(counter) = member.outbox.counter(token).await {
+            clock.sleep(WORK).await;
+            if guard.is_valid() {
+                let section = Section { start, value: counter + 1 };
+                // A refusal is harmless: a later holder has read the counter without this write.
+                member.outbox.send(token, Write::Section(section)).wait().await.ok();
+            }
+        }
+        guard.release().await?;
+        clock.sleep(PAUSE).await;
     }
 }

@@ -11,9 +11,9 @@ use ha_core::{Coordinator, Effect, Error};
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::task::JoinSet;
 
-use super::wire::{Errand, FromTracker, ToTracker};
-use super::{WORK, files, is_passing};
-use crate::chaos_rig::beside::member::{in_a_child, listen};
+use super::trackers::{WORK, is_passing};
+use super::wire::{FromTracker, ToTracker, TrackerConfig};
+use super::{files, in_a_child, listen};
 use crate::chaos_rig::clock::Clock;
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::records::{Execution, ExecutionRecord, Hashed, Outcome, Step};
@@ -40,7 +40,7 @@ pub fn track() -> Result<(), Failure> {
     })
 }
 
-async fn serve(errand: Errand, mut orders: mpsc::UnboundedReceiver<ToTracker>) -> Result<(), Failure> {
+async fn serve(errand: TrackerConfig, mut orders: mpsc::UnboundedReceiver<ToTracker>) -> Result<(), Failure> {
     let clock = Clock::started(Arc::new(TokioRuntime::current()?), Instant::from_start(errand.start));
     let builder = ha::builder().namespace(errand.namespace.as_str()).node(errand.tracker.as_str());
     let coordinator = match builder.ttl(errand.ttl).connect(&errand.url).await {
@@ -81,7 +81,7 @@ struct Tracker(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
-    errand: Errand,
+    errand: TrackerConfig,
     clock: Clock,
     coordinator: Coordinator,
     book: Book,
