@@ -61,7 +61,7 @@ async fn every_daemon_survives_a_kill_a_freeze_and_restarts_of_the_store_and_the
     let etcd = need(Etcd::builder().start());
     let mut postgres = Postgres::start(&Address::free(&[5_432]).to_string());
     let (outside, url) = Outside::start().await;
-    outside.with(|heard| heard.is_open = true);
+    outside.with(|traffic| traffic.is_open = true);
     let tables = format!(
         "[timers.t]\nevery = '500ms'\n[sensors.run.s]\ncommand = {COUNTING}\n[collector]\nevery = '1s'\n\
          [actions.job]\ncommand = ['cat']\nattempts = 50\noutside = true\n[tracker]\nallow = ['{url}/']\n\
@@ -127,7 +127,7 @@ async fn nothing_is_lost_or_doubled(site: &Site, outside: &Outside) {
     ] {
         assert_eq!(site.count(query).await, ticks, "{query}");
     }
-    assert_eq!(outside.with(|heard| BTreeSet::from_iter(heard.posts.clone()).len()) as u64, ticks);
+    assert_eq!(outside.with(|traffic| BTreeSet::from_iter(traffic.posts.clone()).len()) as u64, ticks);
     assert_eq!(site.count("SELECT count(*) FROM triggers WHERE evaluated_by = ''").await, 0);
     assert!(!site.text("box-1-collector.log").contains("db error: ERROR"), "PostgreSQL refused a statement");
 }

@@ -24,7 +24,7 @@ use ha_examples::service::database::Database;
 use ha_examples::sql;
 use serde_json::{Value, json};
 use site::postgres::{Postgres, run};
-use site::{BOXES, LONG, Outside, assert_complete, place_of, program, until};
+use site::{BOXES, LONG, Outside, assert_complete, index_of, program, until};
 
 const TEST: &str = "the_client_is_served_while_a_host_dies_a_cable_is_cut_and_a_box_is_upgraded";
 /// Set in the process that has a network namespace of its own.
@@ -129,8 +129,8 @@ impl Deployment {
         }
         let (folder, postgres) = (Folder::new("deployment"), Postgres::start("192.0.2.10"));
         let (outside, _) = Outside::start_at("192.0.2.20:8065").await;
-        outside.with(|heard| heard.is_open = true);
-        let mut hosts = [0, 1, 2].map(|place| Host::new(place, folder.path()));
+        outside.with(|traffic| traffic.is_open = true);
+        let mut hosts = [0, 1, 2].map(|index| Host::new(index, folder.path()));
         hosts.iter_mut().for_each(Host::boot);
         let console = ha::builder().namespace("platform").observer().connect_timeout(LONG).connect(STORE);
         let (console, database) = (console.await.unwrap(), Database::open(&postgres.url).unwrap());
@@ -143,17 +143,17 @@ impl Deployment {
     async fn leader(&self, election: &str) -> usize {
         let observer = self.console.election(election).unwrap().observe();
         until(election, async || match observer.current() {
-            Observation::Leader(leader) => Some(place_of(&leader.node)),
+            Observation::Leader(leader) => Some(index_of(&leader.node)),
             _ => None,
         })
         .await
     }
 
     /// Moves all singletons to one host, so that a fault there hits them all.
-    async fn gather_on(&self, place: usize) {
+    async fn gather_on(&self, index: usize) {
         for election in SINGLETONS {
-            if self.leader(election).await != place {
-                hactl(&["transfer", election, "--to", BOXES[place]]).await;
+            if self.leader(election).await != index {
+                hactl(&["transfer", election, "--to", BOXES[index]]).await;
             }
         }
     }
@@ -171,19 +171,19 @@ impl Deployment {
         until("all hosts are candidates", stands).await;
     }
 
-    async fn goes_on_without(&self, place: usize, load: &Load) {
+    async fn goes_on_without(&self, index: usize, load: &Load) {
         for election in SINGLETONS {
-            until(election, async || (self.leader(election).await != place).then_some(())).await;
+            until(election, async || (self.leader(election).await != index).then_some(())).await;
         }
-        for host in self.hosts.iter().filter(|host| host.place != place) {
-            let lost = &self.hosts[place].ip;
+        for host in self.hosts.iter().filter(|host| host.index != index) {
+            let lost = &self.hosts[index].ip;
             until("new upstreams", async || (!host.text("upstreams.conf").contains(lost)).then_some(()))
                 .await;
         }
         until("the other hosts have both slots", async || {
             let slots = self.console.inspect().slots("replica").await.ok()?.found?;
             let holders = json!(slots).to_string();
-            (0..3).all(|host| holders.contains(BOXES[host]) != (host == place)).then_some(())
+            (0..3).all(|host| holders.contains(BOXES[host]) != (host == index)).then_some(())
         })
         .await;
         self.serves(load).await;
@@ -209,8 +209,8 @@ impl Deployment {
 
     async fn has_lost_nothing(&self, accepted: u64) {
         let told = |by: &str| {
-            self.outside.with(|heard| {
-                heard.posts.iter().filter(|key| key.starts_with(by)).collect::<BTreeSet<_>>().len()
+            self.outside.with(|traffic| {
+                traffic.posts.iter().filter(|key| key.starts_with(by)).collect::<BTreeSet<_>>().len()
             })
         };
         for by in ["request-", "chat-"] {
@@ -229,7 +229,7 @@ impl Deployment {
 }
 
 struct Host {
-    place: usize,
+    index: usize,
     ip: String,
     folder: PathBuf,
     daemons: Vec<Process>,
@@ -239,8 +239,8 @@ struct Host {
 }
 
 impl Host {
-    fn new(place: usize, above: &Path) -> Self {
-        let (name, folder) = (BOXES[place], above.join(BOXES[place]));
+    fn new(index: usize, above: &Path) -> Self {
+        let (name, folder) = (BOXES[index], above.join(BOXES[index]));
         run(&[
             "cp",
             "-r",
@@ -256,15 +256,15 @@ impl Host {
         }
         ip(&[], &format!("link add to-{name} type veth peer name eth0 netns {}", namespace.id()));
         ip(&[], &format!("link set to-{name} master br0"));
-        let address = format!("192.0.2.{}", place + 1);
+        let address = format!("192.0.2.{}", index + 1);
         for step in ["link set lo up", &format!("address add {address}/24 dev eth0"), "link set eth0 up"] {
             ip(&["nsenter", &format!("--net={its}")], step);
         }
-        Self { place, ip: address, folder, daemons: Vec::new(), others: Vec::new(), namespace }
+        Self { index, ip: address, folder, daemons: Vec::new(), others: Vec::new(), namespace }
     }
 
     fn cable(&self, state: &str) {
-        ip(&[], &format!("link set to-{} {state}", BOXES[self.place]));
+        ip(&[], &format!("link set to-{} {state}", BOXES[self.index]));
     }
 
     fn start(&self, program: &Path, arguments: &str) -> Process {
@@ -274,7 +274,7 @@ impl Host {
             format!("--wd={}", self.folder.display()),
             "env".into(),
             format!("PATH={}:{}", nginx.path().parent().unwrap().display(), std::env::var("PATH").unwrap()),
-            format!("HA_NODE={}", BOXES[self.place]),
+            format!("HA_NODE={}", BOXES[self.index]),
             format!("HA_ADVERTISE={}", self.ip),
             program.display().to_string(),
         ];
@@ -284,7 +284,7 @@ impl Host {
 
     fn boot(&mut self) {
         self.cable("up");
-        let (name, ip) = (BOXES[self.place], &self.ip);
+        let (name, ip) = (BOXES[self.index], &self.ip);
         let etcd = format!(
             "--name {name} --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379 \
              --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380 --pre-vote \
@@ -376,13 +376,13 @@ impl Load {
 async fn affinity() -> Vec<usize> {
     let client = Client::new(Duration::from_secs(2));
     let round = async || {
-        let mut places = Vec::new();
+        let mut indexes = Vec::new();
         for name in 0..12 {
             let request = Request::get(format!("http://{VIP}/health")).header("x-client", name);
             let (_, health) = client.send(request.header("connection", "close"), None).await.ok()?;
-            places.push(place_of(health["store"]["node"].as_str()?));
+            indexes.push(index_of(health["store"]["node"].as_str()?));
         }
-        Some(places)
+        Some(indexes)
     };
     until("clients stay with their boxes", async || round().await.zip(round().await).filter(|(a, b)| a == b))
         .await
@@ -404,7 +404,7 @@ impl Witness {
             for thing in SINGLETONS.into_iter().cycle() {
                 // Sample twice, so that a move during one sample raises no false alarm.
                 let (first, second) = (holders(thing, &hosts), holders(thing, &hosts));
-                let both = first.into_iter().filter(|place| second.contains(place)).collect();
+                let both = first.into_iter().filter(|index| second.contains(index)).collect();
                 let Some(_) = keep.lock().unwrap().as_mut().map(|seen| seen.insert((thing, both))) else {
                     return;
                 };

@@ -15,7 +15,7 @@ use ha_examples::service::database::Change;
 use ha_examples::service::now;
 use ha_examples::sql;
 use serde_json::{Value, json};
-use site::{BOXES, COUNTING, LONG, Outside, Site, assert_complete, place_of, program, until};
+use site::{BOXES, COUNTING, LONG, Outside, Site, assert_complete, index_of, program, until};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 /// An action that records the process ids of itself and its child, and waits for the file `go`.
@@ -77,7 +77,7 @@ async fn the_shipped_settings_start_every_daemon() {
     let site = Site::local("").await;
     let flags =
         ["--config", concat!(env!("CARGO_MANIFEST_DIR"), "/deploy/one-box.toml"), "--listen", "127.0.0.1:0"];
-    let variables = [format!("HA_URL={}", site.url), format!("HA_DATABASE={}", site.place)];
+    let variables = [format!("HA_URL={}", site.url), format!("HA_DATABASE={}", site.location)];
     let mut daemons = ROLES.map(|role| site.launch("box-1", role, &[&variables[0], &variables[1]], &flags));
     let mut digests = BTreeSet::new();
     for role in ROLES {
@@ -122,24 +122,24 @@ async fn a_daemon_works_while_its_port_is_in_use_and_is_ready_once_it_is_free() 
     let address = Address::free(&[8_080]).port(8_080).to_string();
     let (taken, manager) = (std::net::TcpListener::bind(&address).unwrap(), site.file("notify"));
     let systemd = UnixDatagram::bind(&manager).unwrap();
-    let heard = Arc::new(Mutex::new(BTreeSet::new()));
-    let (hearing, mut state) = (Arc::clone(&heard), [0; 32]);
+    let received = Arc::new(Mutex::new(BTreeSet::new()));
+    let (receiving, mut state) = (Arc::clone(&received), [0; 32]);
     systemd.set_read_timeout(Some(LONG)).unwrap();
     std::thread::spawn(move || {
         while let Ok(length) = systemd.recv(&mut state) {
-            hearing.lock().unwrap().insert(String::from_utf8_lossy(&state[..length]).into_owned());
+            receiving.lock().unwrap().insert(String::from_utf8_lossy(&state[..length]).into_owned());
         }
     });
-    let has_heard = |state: &str| heard.lock().unwrap().contains(state);
+    let has_received = |state: &str| received.lock().unwrap().contains(state);
     let variables = ["HA_LISTEN=the flag wins", &format!("NOTIFY_SOCKET={}", manager.display())];
     let mut timers = site.launch("box-1", "timers", &variables, &["--listen", &address]);
     site.logs("box-1", "timers", "cannot listen on").await;
     site.reaches("SELECT count(*) FROM triggers", 2).await;
-    assert!(site.member("box-1", "timers").await.is_none() && !has_heard("READY=1"));
+    assert!(site.member("box-1", "timers").await.is_none() && !has_received("READY=1"));
     drop(taken);
     assert_eq!(site.address("box-1", "timers").await, format!("http://{address}"));
     assert_eq!(timers.terminate(LONG).unwrap().code(), Some(0));
-    let all = async || ["READY=1", "WATCHDOG=1", "STOPPING=1"].into_iter().all(has_heard).then_some(());
+    let all = async || ["READY=1", "WATCHDOG=1", "STOPPING=1"].into_iter().all(has_received).then_some(());
     until("systemd has got all notifications", all).await;
 }
 
@@ -335,7 +335,7 @@ async fn a_policy_bounds_the_commands_of_all_runners_and_no_permit_dies_with_one
         site.request(&api, json!({ "action": "two" })).await;
     }
     let running = async || site.rows("SELECT node FROM executions WHERE state = 'running'").await.pop();
-    runners[place_of(until("a command runs", running).await.text(0))].kill();
+    runners[index_of(until("a command runs", running).await.text(0))].kill();
     site.reaches("SELECT count(*) FROM executions WHERE state = 'succeeded'", 20).await;
     let steps = site.text("steps");
     let ended = steps.lines().filter(|step| steps.contains(&step.replacen('+', "-", 1)));
@@ -360,11 +360,11 @@ async fn timers_go_on_beside_a_bad_one_and_when_their_leader_is_killed() {
     let mut timers = site.three("timers").await;
     site.logs("box-1", "timers", "never fires").await;
     site.reaches("SELECT count(*) FROM triggers WHERE kind = 'timer.second'", 2).await;
-    let leader = place_of(site.rows("SELECT node FROM triggers ORDER BY seq DESC").await[0].text(0));
-    for (place, host) in BOXES.into_iter().enumerate() {
+    let leader = index_of(site.rows("SELECT node FROM triggers ORDER BY seq DESC").await[0].text(0));
+    for (index, host) in BOXES.into_iter().enumerate() {
         let address = site.address(host, "timers").await;
         let (status, answer) = site.client.get(&format!("{address}/leader")).await.unwrap();
-        assert_eq!(status.is_success(), place == leader, "{answer}");
+        assert_eq!(status.is_success(), index == leader, "{answer}");
         let metrics = site.client.get(&format!("{address}/metrics")).await.unwrap().1;
         assert!(
             metrics
@@ -421,21 +421,21 @@ async fn outside_jobs_and_their_hooks_outlive_a_tracker_and_a_notifier() {
     }
     let mut first = [site.start("box-1", "tracker"), site.start("box-1", "notifier")];
     until("polls and posts", async || {
-        outside.with(|heard| heard.polls > 3 && heard.refused > 2).then_some(())
+        outside.with(|traffic| traffic.polls > 3 && traffic.refused > 2).then_some(())
     })
     .await;
     for process in &mut first {
         process.kill();
     }
     let _others = (site.three("tracker").await, site.three("notifier").await);
-    outside.with(|heard| heard.is_open = true);
+    outside.with(|traffic| traffic.is_open = true);
     site.reaches("SELECT count(*) FROM notifications WHERE state = 'sent'", 4).await;
     assert_eq!(site.ended(&api, "a").await["state"], "succeeded");
     assert_eq!(site.ended(&api, "b").await["result"], json!({ "state": "failed" }));
     for id in ["c", "d"] {
         assert!(site.ended(&api, id).await["result"]["error"].as_str().unwrap().contains("allowed"));
     }
-    let posts = outside.with(|heard| BTreeSet::from_iter(heard.posts.clone()));
+    let posts = outside.with(|traffic| BTreeSet::from_iter(traffic.posts.clone()));
     assert_eq!(Vec::from_iter(posts), ["a", "b", "c", "d"]);
 }
 
@@ -444,7 +444,7 @@ async fn the_backup_scheduler_offers_again_what_the_store_has_lost() {
     let (site, _api, api) = with_api("[actions.noop]\n[notifier]\nreschedule = '500ms'").await;
     let mut notifiers = site.three("notifier").await;
     site.reaches("SELECT count(*) FROM runs", 1).await;
-    notifiers[place_of(site.rows("SELECT node FROM runs").await[0].text(0))].kill();
+    notifiers[index_of(site.rows("SELECT node FROM runs").await[0].text(0))].kill();
     site.request(&api, json!({ "id": "a", "action": "noop" })).await;
     // Mark the row as offered, although the work-set does not have it.
     site.database
@@ -473,8 +473,8 @@ async fn a_client_of_the_stream_resumes_at_another_node_and_is_told_of_a_gap() {
         }
         let last = until("five more events", async || got.lock().unwrap().get(round * 5 - 1).cloned()).await;
         match round {
-            1 => drop(streams[place_of(&last.node)].kill()),
-            2 => site.freeze(&mut streams[place_of(&last.node)]),
+            1 => drop(streams[index_of(&last.node)].kill()),
+            2 => site.freeze(&mut streams[index_of(&last.node)]),
             _ => {}
         }
     }
@@ -516,7 +516,7 @@ async fn collectors_delete_only_what_is_old_and_finished_once_per_interval() {
     site.database.write(Change::default().then(sql!(fill, now()))).await.unwrap();
     let mut collectors = site.three("collector").await;
     site.reaches("SELECT count(*) <= 2 FROM executions", 1).await;
-    let last = place_of(site.rows("SELECT node FROM runs ORDER BY due DESC").await[0].text(0));
+    let last = index_of(site.rows("SELECT node FROM runs ORDER BY due DESC").await[0].text(0));
     collectors[last].kill();
     collectors[(last + 1) % 3].kill();
     site.reaches("SELECT count(*) FROM runs", site.count("SELECT count(*) FROM runs").await + 3).await;
@@ -574,7 +574,7 @@ async fn when_the_assigning_box_dies_only_its_sensors_move_and_lose_no_event() {
     let before =
         owners(&site, |owners| ["1", "2", "3"].iter().all(|host| owners.matches(host).count() == 2)).await;
     let report = site.console.inspect().partitions(ha_examples::daemons::sensors::PARTITIONS).await.unwrap();
-    let dead = place_of(&report.found.unwrap().assignor.unwrap().node);
+    let dead = index_of(&report.found.unwrap().assignor.unwrap().node);
     let tokens = async || {
         let rows = site.rows("SELECT name, token FROM fences").await;
         BTreeMap::from_iter(rows.iter().map(|row| (row.text(0).to_owned(), row.number(1))))
@@ -675,10 +675,11 @@ async fn benchmark() {
         // Use the disk, because the folders of other tests are in memory.
         let disk = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("benchmark-{}", now()));
         std::fs::create_dir_all(&disk).unwrap();
-        let (url, place) =
+        let (url, location) =
             (format!("local://{}/ha.db", disk.display()), format!("{}/records.db", disk.display()));
         let tables = "[runner]\nparallel = 256\n[actions]\nnoop = {}\ntrue.command = ['true']";
-        let site = Site::new(ha_conformance::servers::Folder::new("benchmark"), &url, &place, tables).await;
+        let site =
+            Site::new(ha_conformance::servers::Folder::new("benchmark"), &url, &location, tables).await;
         site.database.write(Change::default().then(sql!(fill, old))).await.unwrap();
         let daemons = [site.start("box-1", "api"), site.start("box-1", "runner")];
         let (api, _) = (site.address("box-1", "api").await, site.address("box-1", "runner").await);
@@ -709,9 +710,9 @@ async fn benchmark() {
 
 #[tokio::test]
 async fn a_sensor_starts_again_although_a_stray_process_keeps_its_output_open() {
-    let stray = "['sh', '-c', 'setsid sh -c \"echo >FOLDER/left; while echo; do sleep 3; done\" & \
+    let orphan = "['sh', '-c', 'setsid sh -c \"echo >FOLDER/left; while echo; do sleep 3; done\" & \
                  until [ -e FOLDER/left ]; do sleep 0.1; done']";
-    let site = Site::local(&format!("[sensors.run]\nleaky.command = {stray}")).await;
+    let site = Site::local(&format!("[sensors.run]\nleaky.command = {orphan}")).await;
     let _sensors = site.start("box-1", "sensors");
     site.logs("box-1", "sensors", "starts the sensor \"leaky\" again").await;
 }
@@ -726,7 +727,7 @@ async fn a_stream_ends_when_its_node_cannot_read() {
     let mut status = [0; 12];
     client.read_exact(&mut status).await.unwrap();
     assert!(status.ends_with(b"200"));
-    let records = rusqlite::Connection::open(&site.place).unwrap();
+    let records = rusqlite::Connection::open(&site.location).unwrap();
     records.execute_batch("ALTER TABLE events RENAME COLUMN seq TO broken").unwrap();
     let ended = tokio::time::timeout(LONG, client.read_to_end(&mut Vec::new())).await;
     assert!(ended.is_ok(), "the stream stays open without events");

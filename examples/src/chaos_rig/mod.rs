@@ -1,10 +1,15 @@
-//! A small automation platform that loses its nodes and goes on.
+//! The chaos rig: it runs the daemons, breaks them, and verifies what they recorded. It is a test
+//! of the toolkit, so a service needs none of this code. `main.rs` is its program, `platform`.
 //!
-//! [`run`] starts three boxes of the [daemons](crate::daemons), and tells a story in which boxes
-//! are killed, frozen and cut off. [`verify()`] judges the run by its output files alone.
+//! [`run`] prepares a `site`: the `store`, the `clock`, and the `world` that the sensors watch. The
+//! `scenario` then starts a cluster, and kills, freezes and cuts off its leader. That cluster is
+//! normally `boxes`, three boxes of the real daemons. With `--beside` it is `beside`, whose
+//! processes mix with those of another release.
 //!
-//! Read `story` for what is done to the boxes, and `boxes` for how. `pulse` tells a slow platform
-//! from a machine that stood still. Bounds in time excuse such a pause; no other check does.
+//! Each event goes to the `timeline`, and each write to the output files that `records` defines.
+//! Afterwards [`verify()`] judges the run by those files alone. Its time bounds excuse the `stalls`
+//! of the whole machine, but its other checks do not. `narrator` prints the events, and `report`
+//! prints the verdict.
 
 mod beside;
 mod boxes;
@@ -14,13 +19,13 @@ mod inputs;
 mod narrator;
 mod options;
 mod process;
-mod pulse;
 mod records;
 mod report;
+mod scenario;
 mod schedule;
 mod site;
+mod stalls;
 mod store;
-mod story;
 mod timeline;
 mod verify;
 mod world;
@@ -59,7 +64,7 @@ pub fn run(options: &Options, colour: bool, output: Box<dyn Write + Send>) -> Re
     let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
     let timeline = tokio.block_on(play(options, inputs, &folder, colour, output))?;
     let verdict = verify(&folder);
-    timeline.say(&if options.json { report::json(&verdict) } else { report::text(&verdict, colour) });
+    timeline.print(&if options.json { report::json(&verdict) } else { report::text(&verdict, colour) });
     Ok(verdict)
 }
 
@@ -81,16 +86,16 @@ async fn play(
     let wall_start = crate::service::now();
     let view = if options.json { View::Json } else { View::Text(Narrator::new(colour)) };
     let timeline = Timeline::create(folder, clock.clone(), view, output)?;
-    pulse::watch(folder, clock.clone(), timeline.clone())?;
+    stalls::watch(folder, clock.clone(), timeline.clone())?;
     let world = World::create(folder, &inputs.sensors, clock.clone())?;
     if !options.json {
-        timeline.say(&report::opening(options, &inputs, folder));
+        timeline.print(&report::opening(options, &inputs, folder));
     }
     runtime.spawn("world", Box::pin(Arc::clone(&world).turn()));
     runtime.spawn("narrator", Box::pin(narrate(clock.clone(), timeline.clone())));
     let run = format!("{:016x}", runtime.random());
-    let seats: Vec<&str> = NODES.into_iter().chain(BOXES).chain(TRACKERS).chain([CONSOLE, INTAKE]).collect();
-    let store = Store::open(options.url.as_deref(), &seats, &run).await?;
+    let nodes: Vec<&str> = NODES.into_iter().chain(BOXES).chain(TRACKERS).chain([CONSOLE, INTAKE]).collect();
+    let store = Store::open(options.url.as_deref(), &nodes, &run).await?;
     record_run(options, &inputs, &store, folder)?;
     let site = Site {
         store,
@@ -108,9 +113,9 @@ async fn play(
         sabotage: options.sabotage,
     };
     if options.beside.is_some() {
-        story::tell(beside::Mixed::new(&site)?, site).await?;
+        scenario::run(beside::Mixed::new(&site)?, site).await?;
     } else {
-        story::tell(boxes::Boxes::new(&site).await?, site).await?;
+        scenario::run(boxes::Boxes::new(&site).await?, site).await?;
     }
     world.check()?;
     timeline.check()?;
@@ -120,7 +125,7 @@ async fn play(
 /// Prints the lines that the narrator has buffered, at short intervals.
 async fn narrate(clock: Clock, timeline: Timeline) {
     loop {
-        clock.sleep(narrator::TOGETHER).await;
+        clock.sleep(narrator::BUFFER_TIME).await;
         timeline.flush();
     }
 }

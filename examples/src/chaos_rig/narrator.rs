@@ -8,7 +8,7 @@ use super::records::{SENSOR, TIMERS};
 use super::timeline::{Event, EventRecord, Fault};
 
 /// How long the moves of sensors are buffered, so that they can share one line.
-pub(super) const TOGETHER: Duration = Duration::from_millis(50);
+pub(super) const BUFFER_TIME: Duration = Duration::from_millis(50);
 
 /// Turns events into lines. It tracks the holders, so that a line can name the predecessor and the
 /// duration of a take-over.
@@ -16,7 +16,7 @@ pub(super) const TOGETHER: Duration = Duration::from_millis(50);
 pub(super) struct Narrator {
     colour: bool,
     terms: BTreeMap<String, Term>,
-    kept_back: Vec<Moved>,
+    buffered: Vec<Moved>,
     ending: bool,
 }
 
@@ -49,11 +49,11 @@ enum Paint {
 
 impl Narrator {
     pub(super) fn new(colour: bool) -> Self {
-        Self { colour, terms: BTreeMap::new(), kept_back: Vec::new(), ending: false }
+        Self { colour, terms: BTreeMap::new(), buffered: Vec::new(), ending: false }
     }
 
     /// Returns the lines to print for an event.
-    pub(super) fn tell(&mut self, record: &EventRecord) -> Vec<String> {
+    pub(super) fn format(&mut self, record: &EventRecord) -> Vec<String> {
         let EventRecord { at, event } = record;
         if self.ending && matches!(event, Event::Granted { .. } | Event::Ended { .. }) {
             // At the end, each stopping node passes its grants to the next. Those moves are noise.
@@ -62,7 +62,7 @@ impl Narrator {
         if let Event::Granted { node, thing, .. } = event {
             let from = self.new_term(*at, node, thing);
             if let Some(sensor) = thing.strip_prefix(SENSOR) {
-                self.keep_back(*at, node, sensor, from);
+                self.buffer(*at, node, sensor, from);
                 return Vec::new();
             }
             let text = format!("leads {thing}{}", after(from.as_ref()));
@@ -78,22 +78,22 @@ impl Narrator {
 
     /// Returns the buffered lines, and empties the buffer.
     pub(super) fn flush(&mut self) -> Vec<String> {
-        let kept_back = std::mem::take(&mut self.kept_back);
+        let buffered = std::mem::take(&mut self.buffered);
         let line = |moved: &Moved| {
             let text = format!("polls {}{}", moved.sensors.join(", "), after(moved.from.as_ref()));
             self.line(moved.at, &moved.node, &text, Paint::Dim)
         };
-        kept_back.iter().map(line).collect()
+        buffered.iter().map(line).collect()
     }
 
-    fn keep_back(&mut self, at: Moment, node: &str, sensor: &str, from: Option<(String, Duration)>) {
+    fn buffer(&mut self, at: Moment, node: &str, sensor: &str, from: Option<(String, Duration)>) {
         let whom = |from: &Option<(String, Duration)>| from.as_ref().map(|(whom, _)| whom.clone());
         let same = |moved: &&mut Moved| moved.node == node && whom(&moved.from) == whom(&from);
-        if let Some(moved) = self.kept_back.iter_mut().find(same) {
+        if let Some(moved) = self.buffered.iter_mut().find(same) {
             moved.sensors.push(sensor.into());
             moved.from = moved.from.take().max(from);
         } else {
-            self.kept_back.push(Moved { at, node: node.into(), sensors: vec![sensor.into()], from });
+            self.buffered.push(Moved { at, node: node.into(), sensors: vec![sensor.into()], from });
         }
     }
 
@@ -242,9 +242,9 @@ mod tests {
     use super::{Event, EventRecord, Fault, Moment, Narrator};
     use std::time::Duration;
 
-    fn tell(narrator: &mut Narrator, millis: u64, event: Event) -> Vec<String> {
+    fn format(narrator: &mut Narrator, millis: u64, event: Event) -> Vec<String> {
         let at = Moment::from_start(Duration::from_millis(millis));
-        narrator.tell(&EventRecord { at, event })
+        narrator.format(&EventRecord { at, event })
     }
 
     fn granted(node: &str, thing: &str) -> Event {
@@ -259,12 +259,12 @@ mod tests {
     #[test]
     fn a_line_says_who_takes_over_from_whom_and_after_how_long() {
         let mut narrator = Narrator::new(false);
-        assert_eq!(tell(&mut narrator, 5, granted("a", "timers")), ["  0.005  a         leads timers"]);
-        tell(&mut narrator, 1_000, Event::Fault { node: "a".into(), fault: Fault::Killed });
-        let lines = tell(&mut narrator, 2_990, granted("b", "timers"));
+        assert_eq!(format(&mut narrator, 5, granted("a", "timers")), ["  0.005  a         leads timers"]);
+        format(&mut narrator, 1_000, Event::Fault { node: "a".into(), fault: Fault::Killed });
+        let lines = format(&mut narrator, 2_990, granted("b", "timers"));
         assert_eq!(lines, ["  2.990  b         leads timers, 1.99 s after a was killed"]);
-        tell(&mut narrator, 4_000, ended("b", "timers"));
-        let lines = tell(&mut narrator, 4_002, granted("c", "timers"));
+        format(&mut narrator, 4_000, ended("b", "timers"));
+        let lines = format(&mut narrator, 4_002, granted("c", "timers"));
         assert_eq!(lines, ["  4.002  c         leads timers, 2.0 ms after b let go"]);
     }
 
@@ -272,14 +272,14 @@ mod tests {
     fn sensors_that_move_together_share_a_line_before_what_comes_next() {
         let mut narrator = Narrator::new(false);
         for sensor in ["sensor/x", "sensor/y", "sensor/z"] {
-            assert_eq!(tell(&mut narrator, 5, granted("a", sensor)), [""; 0]);
+            assert_eq!(format(&mut narrator, 5, granted("a", sensor)), [""; 0]);
         }
         assert_eq!(narrator.flush(), ["  0.005  a         polls x, y, z"]);
-        tell(&mut narrator, 1_000, Event::Fault { node: "a".into(), fault: Fault::Frozen });
+        format(&mut narrator, 1_000, Event::Fault { node: "a".into(), fault: Fault::Frozen });
         for (millis, node, sensor) in [(2_900, "b", "x"), (2_901, "c", "y"), (2_910, "b", "z")] {
-            tell(&mut narrator, millis, granted(node, &format!("sensor/{sensor}")));
+            format(&mut narrator, millis, granted(node, &format!("sensor/{sensor}")));
         }
-        let lines = tell(&mut narrator, 3_000, Event::Stopping);
+        let lines = format(&mut narrator, 3_000, Event::Stopping);
         assert_eq!(
             lines,
             [
@@ -288,13 +288,13 @@ mod tests {
                 "  3.000            The run ends.",
             ]
         );
-        assert_eq!(tell(&mut narrator, 3_001, granted("c", "timers")), [""; 0]);
+        assert_eq!(format(&mut narrator, 3_001, granted("c", "timers")), [""; 0]);
     }
 
     #[test]
     fn colour_is_for_terminals() {
         let event = || Event::Fault { node: "a".into(), fault: Fault::Frozen };
-        assert!(!tell(&mut Narrator::new(false), 0, event())[0].contains('\u{1b}'));
-        assert!(tell(&mut Narrator::new(true), 0, event())[0].starts_with("\u{1b}[31m"));
+        assert!(!format(&mut Narrator::new(false), 0, event())[0].contains('\u{1b}'));
+        assert!(format(&mut Narrator::new(true), 0, event())[0].starts_with("\u{1b}[31m"));
     }
 }

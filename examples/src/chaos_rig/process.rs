@@ -46,7 +46,7 @@ impl Process {
 
     /// Writes a line of JSON to the process's input. The message is dropped if the process has
     /// exited.
-    pub(super) fn say(&self, message: &impl Serialize) {
+    pub(super) fn send(&self, message: &impl Serialize) {
         if let (Ok(text), Some(input)) = (serde_json::to_string(message), &mut self.lock().input) {
             drop(writeln!(input, "{text}"));
         }

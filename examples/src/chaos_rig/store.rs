@@ -24,10 +24,10 @@ pub(super) enum Store {
         temporary: Option<Arc<Temporary>>,
     },
     /// Servers, with the route of each node.
-    Servers(Arc<BTreeMap<String, Way>>),
+    Servers(Arc<BTreeMap<String, Route>>),
     /// Servers that the nodes discover through sentinels or a cluster. The nodes connect to them
     /// directly, bypassing any forwarder.
-    Found(String),
+    Discovered(String),
 }
 
 /// A folder that is removed with its contents when this is dropped.
@@ -36,7 +36,7 @@ pub(super) struct Temporary(PathBuf);
 
 /// One node's route to the servers.
 #[derive(Debug)]
-pub(super) struct Way {
+pub(super) struct Route {
     url: String,
     is_cut: watch::Sender<bool>,
 }
@@ -52,22 +52,22 @@ impl Store {
             let backend = LocalBackend::new(LocalConfig::from_url(&parsed)?);
             return Ok(Self::File { url, backend, temporary: temporary.map(Arc::new) });
         }
-        if is_found(parsed.scheme()) {
-            return Ok(Self::Found(url));
+        if is_discovered(parsed.scheme()) {
+            return Ok(Self::Discovered(url));
         }
-        let mut ways = BTreeMap::new();
+        let mut routes = BTreeMap::new();
         for node in nodes {
-            ways.insert((*node).to_owned(), Way::open(&url, &parsed).await?);
+            routes.insert((*node).to_owned(), Route::open(&url, &parsed).await?);
         }
-        Ok(Self::Servers(Arc::new(ways)))
+        Ok(Self::Servers(Arc::new(routes)))
     }
 
     /// The URL of the store as `node` sees it.
     pub(super) fn url(&self, node: &str) -> String {
         match self {
             Self::File { url, .. } => url.clone(),
-            Self::Servers(ways) => ways.get(node).map(|way| way.url.clone()).unwrap_or_default(),
-            Self::Found(url) => url.clone(),
+            Self::Servers(routes) => routes.get(node).map(|route| route.url.clone()).unwrap_or_default(),
+            Self::Discovered(url) => url.clone(),
         }
     }
 
@@ -75,21 +75,21 @@ impl Store {
     pub(super) fn temporary_folder(&self) -> Option<&Path> {
         match self {
             Self::File { temporary, .. } => temporary.as_ref().map(|temporary| temporary.0.as_path()),
-            Self::Servers(_) | Self::Found(_) => None,
+            Self::Servers(_) | Self::Discovered(_) => None,
         }
     }
 
     /// Returns whether the rig can cut a node off from this store.
     pub(super) fn can_be_cut_off(&self) -> bool {
-        !matches!(self, Self::Found(_))
+        !matches!(self, Self::Discovered(_))
     }
 
     /// Cuts the connections of `node` to the servers, or allows them again.
     pub(super) fn set_cut(&self, node: &str, is_cut: bool) {
-        if let Self::Servers(ways) = self
-            && let Some(way) = ways.get(node)
+        if let Self::Servers(routes) = self
+            && let Some(route) = routes.get(node)
         {
-            way.is_cut.send_replace(is_cut);
+            route.is_cut.send_replace(is_cut);
         }
     }
 
@@ -102,7 +102,7 @@ impl Store {
     pub(super) fn is_being_written_by(&self, process: u32) -> bool {
         match self {
             Self::File { backend, .. } => backend.writer().is_ok_and(|writer| writer == Some(process)),
-            Self::Servers(_) | Self::Found(_) => false,
+            Self::Servers(_) | Self::Discovered(_) => false,
         }
     }
 }
@@ -131,7 +131,7 @@ impl Drop for Temporary {
     }
 }
 
-impl Way {
+impl Route {
     /// Starts a forwarder for each host of `url`, and builds the URL that leads through them.
     async fn open(url: &str, parsed: &StoreUrl) -> Result<Self, Failure> {
         let Some(port) = parsed.scheme().default_port() else {
@@ -153,7 +153,7 @@ impl Way {
 }
 
 /// Returns whether the hosts of such a URL only tell clients where the servers are.
-fn is_found(scheme: Scheme) -> bool {
+fn is_discovered(scheme: Scheme) -> bool {
     matches!(
         scheme,
         Scheme::RedisSentinel | Scheme::RedissSentinel | Scheme::RedisCluster | Scheme::RedissCluster

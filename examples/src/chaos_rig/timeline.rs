@@ -134,7 +134,7 @@ impl Timeline {
     }
 
     /// Prints text that is not an event.
-    pub(super) fn say(&self, text: &str) {
+    pub(super) fn print(&self, text: &str) {
         self.flush();
         self.with(|inner| show(&mut inner.output, text));
     }
@@ -162,7 +162,7 @@ impl Inner {
     fn note(&mut self, record: &EventRecord) {
         self.file.append(record);
         let lines: Vec<String> = match &mut self.view {
-            View::Text(narrator) => narrator.tell(record),
+            View::Text(narrator) => narrator.format(record),
             View::Json => serde_json::to_string(record).into_iter().collect(),
         };
         lines.iter().for_each(|line| show(&mut self.output, line));
@@ -175,12 +175,12 @@ impl fmt::Debug for Timeline {
     }
 }
 
-/// Passes a coordinator's events about its elections and its session to `tell`.
-pub(super) async fn report(name: String, mut events: Events, tell: impl Fn(Event) + Send) {
+/// Passes a coordinator's events about its elections and its session to `sink`.
+pub(super) async fn forward_events(name: String, mut events: Events, sink: impl Fn(Event) + Send) {
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     while let Some(event) = events.next().await {
         let node = name.clone();
-        tell(match event {
+        sink(match event {
             ha_core::Event::Granted { kind: "election", name, token } => {
                 Event::Granted { node, thing: name, token: token.as_u64() }
             }
@@ -208,7 +208,7 @@ pub(super) async fn report(name: String, mut events: Events, tell: impl Fn(Event
 
 /// Sends a line of JSON from a child process to the rig. Errors are ignored, because a child dies
 /// with the rig.
-pub(super) fn say(message: &impl Serialize) {
+pub(super) fn send_to_rig(message: &impl Serialize) {
     if let Ok(text) = serde_json::to_string(message) {
         let mut output = std::io::stdout().lock();
         drop(writeln!(output, "{text}").and_then(|()| output.flush()));

@@ -29,17 +29,17 @@ const BACKLOG: u32 = 128;
 /// The files and ports of one run.
 #[derive(Debug)]
 pub(super) struct World {
-    places: Places,
+    targets: Targets,
     state: Mutex<State>,
     clock: Clock,
 }
 
 /// The file or port of each sensor, by the sensor's name.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Places(BTreeMap<String, Place>);
+pub(super) struct Targets(BTreeMap<String, Target>);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-enum Place {
+enum Target {
     File(PathBuf),
     Port(SocketAddr),
 }
@@ -66,29 +66,29 @@ impl World {
     pub(super) fn create(folder: &Path, sensors: &[Sensor], clock: Clock) -> Result<Arc<Self>, Failure> {
         let files = folder.join("world");
         std::fs::create_dir(&files).map_err(|error| Failure::at("create", &files, error))?;
-        let mut places = BTreeMap::new();
+        let mut targets = BTreeMap::new();
         let mut ports = BTreeMap::new();
         for sensor in sensors {
-            let place = match &sensor.watch {
+            let target = match &sensor.watch {
                 Watched::File(name) => {
                     let path = files.join(name);
                     std::fs::write(&path, "").map_err(|error| Failure::at("create", &path, error))?;
-                    Place::File(path)
+                    Target::File(path)
                 }
                 Watched::Port => {
                     let failed = |error| Failure::new(format!("cannot open a port of this machine: {error}"));
                     let socket = keep((Ipv4Addr::LOCALHOST, 0).into()).map_err(failed)?;
                     let address = socket.local_addr().map_err(failed)?;
                     ports.insert(sensor.name.clone(), Port::Open(socket.listen(BACKLOG).map_err(failed)?));
-                    Place::Port(address)
+                    Target::Port(address)
                 }
             };
-            places.insert(sensor.name.clone(), place);
+            targets.insert(sensor.name.clone(), target);
         }
         let changes = OutputFile::create(folder, WORLD)?;
         let state = State { lines: BTreeMap::new(), ports, changes, failed: None, stopped: false };
-        let places = Places(places);
-        let world = Arc::new(Self { places, state: Mutex::new(state), clock });
+        let targets = Targets(targets);
+        let world = Arc::new(Self { targets, state: Mutex::new(state), clock });
         for sensor in sensors {
             world.note(&mut world.lock(), &sensor.name);
         }
@@ -103,11 +103,11 @@ impl World {
             let now = self.clock.now().since_start();
             if now >= next_line {
                 next_line = now + LINE_EVERY;
-                self.change(|place| matches!(place, Place::File(_)));
+                self.change(|target| matches!(target, Target::File(_)));
             }
             if now >= next_phase {
                 next_phase = now + PORT_PHASE;
-                self.change(|place| matches!(place, Place::Port(_)));
+                self.change(|target| matches!(target, Target::Port(_)));
             }
         }
     }
@@ -117,8 +117,8 @@ impl World {
         self.lock().stopped = true;
     }
 
-    pub(super) fn places(&self) -> Places {
-        self.places.clone()
+    pub(super) fn targets(&self) -> Targets {
+        self.targets.clone()
     }
 
     /// Fails if a target could not be changed.
@@ -128,15 +128,15 @@ impl World {
         state.failed.take().map_or(Ok(()), Err)
     }
 
-    fn change(&self, which: impl Fn(&Place) -> bool) {
+    fn change(&self, which: impl Fn(&Target) -> bool) {
         let mut state = self.lock();
         if state.stopped {
             return;
         }
-        for (sensor, place) in self.places.0.iter().filter(|(_, place)| which(place)) {
-            match place {
-                Place::File(path) => state.append_line(sensor, path),
-                Place::Port(address) => state.toggle(sensor, *address),
+        for (sensor, target) in self.targets.0.iter().filter(|(_, target)| which(target)) {
+            match target {
+                Target::File(path) => state.append_line(sensor, path),
+                Target::Port(address) => state.toggle(sensor, *address),
             }
             self.note(&mut state, sensor);
         }
@@ -144,8 +144,8 @@ impl World {
 
     /// Records the true state of a sensor's target from memory, without reading the target.
     fn note(&self, state: &mut State, sensor: &str) {
-        let reading = match self.places.0.get(sensor) {
-            Some(Place::File(_)) => Reading::Lines(state.lines.get(sensor).copied().unwrap_or(0)),
+        let reading = match self.targets.0.get(sensor) {
+            Some(Target::File(_)) => Reading::Lines(state.lines.get(sensor).copied().unwrap_or(0)),
             _ => Reading::Open(matches!(state.ports.get(sensor), Some(Port::Open(_)))),
         };
         state.changes.append(&Change { at: self.clock.now(), sensor: sensor.into(), reading });
@@ -156,15 +156,15 @@ impl World {
     }
 }
 
-impl Places {
+impl Targets {
     /// Reads the current state of the target of `sensor`.
-    pub(super) fn look(&self, sensor: &str) -> Reading {
+    pub(super) fn read(&self, sensor: &str) -> Reading {
         match self.0.get(sensor) {
-            Some(Place::File(path)) => {
+            Some(Target::File(path)) => {
                 let text = std::fs::read_to_string(path).unwrap_or_default();
                 Reading::Lines(u64::try_from(text.lines().count()).unwrap_or(u64::MAX))
             }
-            Some(Place::Port(address)) => Reading::Open(is_open(*address)),
+            Some(Target::Port(address)) => Reading::Open(is_open(*address)),
             None => Reading::Open(false),
         }
     }

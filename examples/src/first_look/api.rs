@@ -14,13 +14,13 @@ use ha::{Coordinator, Error};
 
 const TTL: Duration = Duration::from_secs(1);
 /// Bounds each wait. Every event here comes within little more than a ttl.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The state of one API node, which would be a process in a real deployment.
 struct Api {
     membership: Membership,
     /// The thread that renews the node's session. Stopping it simulates a crash.
-    life: IoThread,
+    thread: IoThread,
 }
 
 #[tokio::main]
@@ -28,7 +28,7 @@ async fn main() -> Result<(), Error> {
     // With a store on the network, these nodes would be processes. Only the URL would differ.
     let node = connect("router").await?;
     let router = node.group("api")?;
-    tokio::spawn(tell_changes(router.clone()));
+    tokio::spawn(print_changes(router.clone()));
     let mut nodes = Vec::new();
     for number in 1..=3 {
         nodes.push(start(number).await?);
@@ -41,7 +41,7 @@ async fn main() -> Result<(), Error> {
 
     println!("-- box-1 dies");
     let dead = nodes.remove(0);
-    dead.life.stop();
+    dead.thread.stop();
     route(&router, &["box-2", "box-3"]).await?;
 
     println!("-- an operator drains box-2");
@@ -67,9 +67,9 @@ async fn connect(node: &str) -> Result<Coordinator, Error> {
 
 /// Starts an API node, which is not ready at first.
 async fn start(number: u16) -> Result<Api, Error> {
-    let life = IoThread::start()?;
+    let thread = IoThread::start()?;
     let node = ha::builder().namespace("example").node(format!("box-{number}")).ttl(TTL);
-    let node = node.runtime(Arc::new(life.runtime())).connect("memory:api").await?;
+    let node = node.runtime(Arc::new(thread.runtime())).connect("memory:api").await?;
     let address = format!("10.0.0.{number}:8080");
     let profile = Profile::new().address(address).role("rest").label("version", "1.4").ready(false);
     let membership = node.group("api")?.join(profile.state("starting")).await?;
@@ -78,11 +78,11 @@ async fn start(number: u16) -> Result<Api, Error> {
         std::future::pending::<()>().await;
         drop(node);
     });
-    Ok(Api { membership, life })
+    Ok(Api { membership, thread })
 }
 
 /// Prints each change of the router's view.
-async fn tell_changes(router: Group) {
+async fn print_changes(router: Group) {
     let mut changes = router.changes();
     while let Some(change) = changes.next().await {
         match change {
@@ -111,7 +111,7 @@ async fn route(router: &Group, nodes: &[&str]) -> Result<(), Error> {
 }
 
 async fn expect(router: &Group, what: &str, wanted: impl FnMut(&View) -> bool) -> Result<View, Error> {
-    let waiting = tokio::time::timeout(PATIENCE, router.wait_until(wanted));
+    let waiting = tokio::time::timeout(TIMEOUT, router.wait_until(wanted));
     waiting.await.unwrap_or_else(|_| {
         Err(Error::new(ha::ErrorKind::Timeout, "wait for the view")
             .on(what)

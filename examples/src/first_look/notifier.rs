@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 
 const TTL: Duration = Duration::from_secs(2);
 /// Bounds each wait. Every event here comes within little more than a ttl.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 const NOTIFIERS: [&str; 3] = ["box-1", "box-2", "box-3"];
 /// The recipients. The mail server of `ops` works, that of `busy` fails at first, and that of `new`
 /// is not set up yet.
@@ -27,11 +27,11 @@ const EXECUTIONS: usize = 12;
 /// The first scheduler dies after it has scheduled this many notifications.
 const MIDDLE: usize = 5;
 /// The delay before a notification is sent. Scheduling it twice in that time yields one message.
-const LATER: Duration = Duration::from_millis(200);
+const DELAY: Duration = Duration::from_millis(200);
 /// How often the leader scans for finished executions.
-const EVERY: Duration = Duration::from_secs(1);
+const SCAN_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the scan takes for each execution.
-const LOOK: Duration = Duration::from_millis(5);
+const SCAN_TIME: Duration = Duration::from_millis(5);
 
 /// A message to send. The id of its item is the deduplication key: execution and recipient.
 #[derive(Debug, Serialize, Deserialize)]
@@ -46,39 +46,39 @@ struct Notification {
 async fn main() -> Result<(), Error> {
     let console = connect("console", Arc::new(TokioRuntime::current()?)).await?;
     let work = notifications(&console)?;
-    let (post, mut news) = Post::new();
+    let (mail, mut events) = Mail::new();
     let mut notifiers = BTreeMap::new();
     for name in NOTIFIERS {
         let process = StandIn::start(Arc::new(TokioRuntime::current()?));
-        let life = Notifier::live(name, process.clone(), post.clone());
-        process.spawn("notifier", Box::pin(async move { ends(name, life.await) }));
+        let task = Notifier::live(name, process.clone(), mail.clone());
+        process.spawn("notifier", Box::pin(async move { report_end(name, task.await) }));
         notifiers.insert(name, process);
     }
     let mut first = "";
     for _ in 0..MIDDLE {
-        let News::Scheduled(by) = heard(&mut news).await? else { return Err(unexpected()) };
+        let Event::Scheduled(by) = next_event(&mut events).await? else { return Err(unexpected()) };
         first = by;
     }
     notifiers[first].kill();
     println!("-- {first} dies in the middle of {EXECUTIONS} executions");
     let backup = loop {
-        if let News::Looked { by, new } = heard(&mut news).await? {
+        if let Event::Scanned { by, new } = next_event(&mut events).await? {
             println!("{by} schedules: {new} notifications were missing");
             break by;
         }
     };
-    in_time(work.wait_drained()).await?;
+    with_timeout(work.wait_drained()).await?;
 
-    let letters = work.dead_letters(None, EXECUTIONS).await?;
-    for letter in &letters {
+    let dead_letters = work.dead_letters(None, EXECUTIONS).await?;
+    for letter in &dead_letters {
         println!("{} is put aside after {} failures: {}", letter.id(), letter.failures(), letter.reason());
     }
     println!("-- the mail server of `new` is set up");
-    post.set_up();
-    let again = work.redrive(letters.iter().map(|letter| letter.id())).await?;
+    mail.set_up();
+    let again = work.redrive(dead_letters.iter().map(|letter| letter.id())).await?;
     println!("{} notifications are tried again", again.iter().filter(|was_dead| **was_dead).count());
-    in_time(work.wait_drained()).await?;
-    post.judge()?;
+    with_timeout(work.wait_drained()).await?;
+    mail.check()?;
     println!("{backup} schedules what comes next");
     console.shutdown(TTL).await
 }
@@ -99,43 +99,43 @@ struct Notifier {
     name: &'static str,
     process: StandIn,
     work: WorkSet<Notification>,
-    post: Post,
+    mail: Mail,
 }
 
 impl Notifier {
     /// Runs one node: it always sends, and schedules while it leads.
-    async fn live(name: &'static str, process: StandIn, post: Post) -> Result<(), Error> {
+    async fn live(name: &'static str, process: StandIn, mail: Mail) -> Result<(), Error> {
         let node = connect(name, Arc::new(process.clone())).await?;
-        let notifier = Self { name, process, work: notifications(&node)?, post };
+        let notifier = Self { name, process, work: notifications(&node)?, mail };
         let sending = notifier.clone().send();
-        notifier.process.spawn("send", Box::pin(async move { ends(name, sending.await) }));
+        notifier.process.spawn("send", Box::pin(async move { report_end(name, sending.await) }));
         node.election("scheduler")?.run(|_term| notifier.clone().schedule()).await
     }
 
     /// Scans for finished executions periodically, for as long as this node leads.
     async fn schedule(self) {
         loop {
-            match self.look().await {
-                Ok(new) => self.post.tell(News::Looked { by: self.name, new }),
+            match self.scan().await {
+                Ok(new) => self.mail.publish(Event::Scanned { by: self.name, new }),
                 Err(error) => println!("{} cannot scan the executions: {error}", self.name),
             }
-            self.process.sleep_until(self.process.now() + EVERY).await;
+            self.process.sleep_until(self.process.now() + SCAN_INTERVAL).await;
         }
     }
 
     /// Schedules a notification for each execution, and returns how many were new. An earlier
     /// leader may have scheduled some already. That is harmless, because the work-set adds each id
     /// once.
-    async fn look(&self) -> Result<usize, Error> {
+    async fn scan(&self) -> Result<usize, Error> {
         let mut new = 0;
         for (execution, address) in (1..=EXECUTIONS).zip(ADDRESSES.into_iter().cycle()) {
-            self.process.sleep_until(self.process.now() + LOOK).await;
+            self.process.sleep_until(self.process.now() + SCAN_TIME).await;
             let text = format!("execution {execution} has ended");
             let notification = Notification { to: address.into(), text };
-            let item = Item::new(format!("{execution}/{address}"), notification).after(LATER);
+            let item = Item::new(format!("{execution}/{address}"), notification).after(DELAY);
             if self.work.add_all([item]).await?.iter().all(Added::is_new) {
                 new += 1;
-                self.post.tell(News::Scheduled(self.name));
+                self.mail.publish(Event::Scheduled(self.name));
             }
         }
         Ok(new)
@@ -146,7 +146,7 @@ impl Notifier {
         let mut claims = self.work.stream(4);
         loop {
             let claim = claims.next().await?;
-            let settled = match self.post.deliver(claim.id(), claim.item(), claim.failures()) {
+            let settled = match self.mail.deliver(claim.id(), claim.item(), claim.failures()) {
                 Ok(()) => claim.complete("sent").await,
                 Err(reason) => claim.into_claim().fail(reason).await,
             };
@@ -164,40 +164,40 @@ impl Notifier {
 /// The mail servers of all recipients. They drop a message whose key they have seen, because a
 /// notifier can die after it sends and before it completes the claim.
 #[derive(Clone)]
-struct Post {
-    letters: Arc<Mutex<Letters>>,
-    news: mpsc::UnboundedSender<News>,
+struct Mail {
+    mailboxes: Arc<Mutex<Mailboxes>>,
+    events: mpsc::UnboundedSender<Event>,
 }
 
 #[derive(Default)]
-struct Letters {
+struct Mailboxes {
     /// How often each key was sent.
     sent: BTreeMap<String, u32>,
     is_new_set_up: bool,
 }
 
 /// The events that `main` waits for.
-enum News {
+enum Event {
     /// This node scheduled a notification.
     Scheduled(&'static str),
     /// A node finished a scan, in which `new` notifications were new.
-    Looked { by: &'static str, new: usize },
+    Scanned { by: &'static str, new: usize },
 }
 
-impl Post {
-    fn new() -> (Self, mpsc::UnboundedReceiver<News>) {
-        let (news, heard) = mpsc::unbounded_channel();
-        (Self { letters: Arc::default(), news }, heard)
+impl Mail {
+    fn new() -> (Self, mpsc::UnboundedReceiver<Event>) {
+        let (events, receiver) = mpsc::unbounded_channel();
+        (Self { mailboxes: Arc::default(), events }, receiver)
     }
 
     fn deliver(&self, key: &str, notification: &Notification, failures: u32) -> Result<(), &'static str> {
-        let mut letters = self.lock();
+        let mut mailboxes = self.lock();
         match notification.to.as_str() {
             "busy" if failures < 2 => return Err("the mail server is busy"),
-            "new" if !letters.is_new_set_up => return Err("there is no mail server"),
+            "new" if !mailboxes.is_new_set_up => return Err("there is no mail server"),
             _ => {}
         }
-        let sent = letters.sent.entry(key.into()).or_default();
+        let sent = mailboxes.sent.entry(key.into()).or_default();
         *sent += 1;
         match (*sent, failures) {
             (1, 0) => println!("sent: {}", notification.text),
@@ -211,44 +211,44 @@ impl Post {
         self.lock().is_new_set_up = true;
     }
 
-    fn tell(&self, news: News) {
+    fn publish(&self, event: Event) {
         // `main` may have stopped listening.
-        self.news.send(news).ok();
+        self.events.send(event).ok();
     }
 
     /// Checks that each notification arrived.
-    fn judge(&self) -> Result<(), Error> {
-        let letters = self.lock();
-        let twice = letters.sent.values().filter(|times| **times > 1).count();
-        if letters.sent.len() != EXECUTIONS {
+    fn check(&self) -> Result<(), Error> {
+        let mailboxes = self.lock();
+        let twice = mailboxes.sent.values().filter(|times| **times > 1).count();
+        if mailboxes.sent.len() != EXECUTIONS {
             return Err(
-                unexpected().because(format_args!("{} of {EXECUTIONS} were sent", letters.sent.len()))
+                unexpected().because(format_args!("{} of {EXECUTIONS} were sent", mailboxes.sent.len()))
             );
         }
         println!("{EXECUTIONS} notifications were sent, {twice} of them more than once");
         Ok(())
     }
 
-    fn lock(&self) -> MutexGuard<'_, Letters> {
-        self.letters.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, Mailboxes> {
+        self.mailboxes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-async fn heard(news: &mut mpsc::UnboundedReceiver<News>) -> Result<News, Error> {
-    in_time(async { news.recv().await.ok_or_else(unexpected) }).await
+async fn next_event(events: &mut mpsc::UnboundedReceiver<Event>) -> Result<Event, Error> {
+    with_timeout(async { events.recv().await.ok_or_else(unexpected) }).await
 }
 
-async fn in_time<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+async fn with_timeout<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     let late =
         |_| Err(Error::new(ErrorKind::Timeout, "wait for the notifiers").because("they made no progress"));
-    tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(late)
+    tokio::time::timeout(TIMEOUT, waiting).await.unwrap_or_else(late)
 }
 
 fn unexpected() -> Error {
     Error::new(ErrorKind::Corrupt, "notify")
 }
 
-fn ends(name: &str, ended: Result<(), Error>) {
+fn report_end(name: &str, ended: Result<(), Error>) {
     if let Err(error) = ended {
         println!("{name} ends: {error}");
     }

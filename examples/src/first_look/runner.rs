@@ -21,7 +21,7 @@ const TTL: Duration = Duration::from_secs(2);
 /// How long an action may take, unless its handler extends the deadline.
 const DEADLINE: Duration = Duration::from_secs(1);
 /// Bounds each wait. Every event here comes within little more than a ttl and a deadline.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 const RUNNERS: [&str; 5] = ["box-1", "box-2", "box-3", "box-4", "box-5"];
 /// The virtual environments, one for each active runner.
 const CONFIGURATIONS: [&str; 3] = ["venv-a", "venv-b", "venv-c"];
@@ -43,45 +43,45 @@ enum Action {
 async fn main() -> Result<(), Error> {
     let console = connect("console", Arc::new(TokioRuntime::current()?)).await?;
     let work = console.work_set::<Action>("actions")?;
-    let (stage, news) = Stage::new();
+    let (shared, events) = Shared::new();
     let mut runners = BTreeMap::new();
     for name in RUNNERS {
         let process = StandIn::start(Arc::new(TokioRuntime::current()?));
-        let life = live(name, process.clone(), stage.clone());
-        process.spawn("runner", Box::pin(async move { ends(name, life.await) }));
+        let task = live(name, process.clone(), shared.clone());
+        process.spawn("runner", Box::pin(async move { report_end(name, task.await) }));
         runners.insert(name, process);
     }
-    let mut story = Story { news, holders: BTreeMap::new() };
-    while story.holders.len() < CONFIGURATIONS.len() {
-        story.next().await?;
+    let mut progress = Progress { events, holders: BTreeMap::new() };
+    while progress.holders.len() < CONFIGURATIONS.len() {
+        progress.next().await?;
     }
     println!("{} others wait", RUNNERS.len() - CONFIGURATIONS.len());
     let quick = |number| Item::new(format!("a-{number}"), Action::Quick);
     let added = work.add_all((1..=ACTIONS).map(quick)).await?;
-    in_time(work.wait_drained()).await?;
+    with_timeout(work.wait_drained()).await?;
     println!("{} actions were run", added.len());
     work.add("a-long", &Action::Long).await.map(drop)?;
-    in_time(work.wait_drained()).await?;
+    with_timeout(work.wait_drained()).await?;
     println!("{}", outcome(&work, "a-long").await?);
 
     work.add("a-hangs", &Action::Hangs).await.map(drop)?;
-    let hung = story.hanging().await?;
+    let hung = progress.hanging().await?;
     println!("-- a handler of {hung} hangs");
-    in_time(work.wait_drained()).await?;
+    with_timeout(work.wait_drained()).await?;
     println!("{}", outcome(&work, "a-hangs").await?);
-    stage.wake_up.send_replace(true);
-    let late = story.refused().await?;
+    shared.wake_up.send_replace(true);
+    let late = progress.refused().await?;
     println!("{late} wakes up, and what its handler does is refused");
 
-    stage.wake_up.send_replace(false);
+    shared.wake_up.send_replace(false);
     work.add("a-fatal", &Action::Hangs).await.map(drop)?;
-    let dead = story.hanging().await?;
+    let dead = progress.hanging().await?;
     runners[dead].kill();
     println!("-- {dead} dies at its work");
-    while story.holders.values().any(|(holder, _)| *holder == dead) {
-        story.next().await?;
+    while progress.holders.values().any(|(holder, _)| *holder == dead) {
+        progress.next().await?;
     }
-    in_time(work.wait_drained()).await?;
+    with_timeout(work.wait_drained()).await?;
     println!("{}", outcome(&work, "a-fatal").await?);
     console.shutdown(TTL).await
 }
@@ -91,14 +91,14 @@ async fn connect(name: &str, runtime: Arc<dyn Runtime>) -> Result<Coordinator, E
 }
 
 /// The runner service: waits for a configuration, and runs actions for as long as it holds it.
-async fn live(name: &'static str, process: StandIn, stage: Stage) -> Result<(), Error> {
+async fn live(name: &'static str, process: StandIn, shared: Shared) -> Result<(), Error> {
     let node = connect(name, Arc::new(process.clone())).await?;
     let slots = node.slots("configurations", CONFIGURATIONS.len() as u32)?;
     let work = node.work_set::<Action>("actions")?.deadline(DEADLINE);
     loop {
         let slot = slots.acquire().await?;
         let token = slot.token().as_u64();
-        stage.tell(News::Configured { by: name, ordinal: slot.ordinal(), token });
+        shared.publish(Event::Configured { by: name, ordinal: slot.ordinal(), token });
         let mut claims = work.stream(4);
         loop {
             let claim = tokio::select! {
@@ -106,8 +106,8 @@ async fn live(name: &'static str, process: StandIn, stage: Stage) -> Result<(), 
                 _ = slot.lost() => break,
                 claim = claims.next() => claim?,
             };
-            let run = run(name, node.clone(), process.clone(), stage.clone(), claim);
-            process.spawn("action", Box::pin(async move { ends(name, run.await) }));
+            let run = run(name, node.clone(), process.clone(), shared.clone(), claim);
+            process.spawn("action", Box::pin(async move { report_end(name, run.await) }));
         }
     }
 }
@@ -118,7 +118,7 @@ async fn run(
     name: &'static str,
     node: Coordinator,
     process: StandIn,
-    stage: Stage,
+    shared: Shared,
     claim: InFlight<Action>,
 ) -> Result<(), Error> {
     match claim.item() {
@@ -131,10 +131,10 @@ async fn run(
                 }
             }
         }
-        Action::Hangs if stage.is_first(claim.id()) => {
-            stage.tell(News::Hangs(name));
+        Action::Hangs if shared.is_first(claim.id()) => {
+            shared.publish(Event::Hangs(name));
             // This handler is faulty on purpose: it does not watch for the loss of its claim.
-            drop(stage.wake_up.subscribe().wait_for(|awake| *awake).await);
+            drop(shared.wake_up.subscribe().wait_for(|awake| *awake).await);
         }
         Action::Hangs => {}
     }
@@ -144,22 +144,22 @@ async fn run(
     // Complete even if the entry existed: an earlier attempt may have died after writing it.
     let is_completed = claim.complete(name).await?.is_applied();
     if !is_written && !is_completed {
-        stage.tell(News::Refused(name));
+        shared.publish(Event::Refused(name));
     }
     Ok(())
 }
 
 /// The state that the handlers share with `main`.
 #[derive(Clone)]
-struct Stage {
+struct Shared {
     /// The actions that have hung.
     hung: Arc<Mutex<BTreeSet<String>>>,
     wake_up: watch::Sender<bool>,
-    news: mpsc::UnboundedSender<News>,
+    events: mpsc::UnboundedSender<Event>,
 }
 
 /// The events that `main` waits for.
-enum News {
+enum Event {
     /// A runner acquired a configuration.
     Configured { by: &'static str, ordinal: u32, token: u64 },
     /// A handler of the runner hangs.
@@ -168,10 +168,10 @@ enum News {
     Refused(&'static str),
 }
 
-impl Stage {
-    fn new() -> (Self, mpsc::UnboundedReceiver<News>) {
-        let (news, heard) = mpsc::unbounded_channel();
-        (Self { hung: Arc::default(), wake_up: watch::Sender::new(false), news }, heard)
+impl Shared {
+    fn new() -> (Self, mpsc::UnboundedReceiver<Event>) {
+        let (events, receiver) = mpsc::unbounded_channel();
+        (Self { hung: Arc::default(), wake_up: watch::Sender::new(false), events }, receiver)
     }
 
     /// Returns whether this is the first attempt at the action.
@@ -179,9 +179,9 @@ impl Stage {
         self.hung.lock().unwrap_or_else(PoisonError::into_inner).insert(id.into())
     }
 
-    fn tell(&self, news: News) {
+    fn publish(&self, event: Event) {
         // `main` may have stopped listening.
-        self.news.send(news).ok();
+        self.events.send(event).ok();
     }
 }
 
@@ -198,30 +198,30 @@ async fn outcome(work: &WorkSet<Action>, id: &str) -> Result<String, Error> {
 }
 
 /// Follows the runners' events for `main`.
-struct Story {
-    news: mpsc::UnboundedReceiver<News>,
+struct Progress {
+    events: mpsc::UnboundedReceiver<Event>,
     /// The holder of each configuration, with its token.
     holders: BTreeMap<u32, (&'static str, u64)>,
 }
 
-impl Story {
+impl Progress {
     /// Waits for the next event, and checks that a reassigned configuration has a larger token.
-    async fn next(&mut self) -> Result<News, Error> {
-        let news = in_time(async { self.news.recv().await.ok_or_else(unexpected) }).await?;
-        if let News::Configured { by, ordinal, token } = news {
+    async fn next(&mut self) -> Result<Event, Error> {
+        let event = with_timeout(async { self.events.recv().await.ok_or_else(unexpected) }).await?;
+        if let Event::Configured { by, ordinal, token } = event {
             println!("{by} works with {}, token {token}", CONFIGURATIONS[ordinal as usize]);
             let before = self.holders.insert(ordinal, (by, token));
             if before.is_some_and(|(_, before)| token <= before) {
                 return Err(unexpected().because("the token of a configuration has not grown"));
             }
         }
-        Ok(news)
+        Ok(event)
     }
 
     /// Waits until a handler hangs, and returns its runner.
     async fn hanging(&mut self) -> Result<&'static str, Error> {
         loop {
-            if let News::Hangs(runner) = self.next().await? {
+            if let Event::Hangs(runner) = self.next().await? {
                 return Ok(runner);
             }
         }
@@ -230,24 +230,24 @@ impl Story {
     /// Waits until a handler's writes are refused, and returns its runner.
     async fn refused(&mut self) -> Result<&'static str, Error> {
         loop {
-            if let News::Refused(runner) = self.next().await? {
+            if let Event::Refused(runner) = self.next().await? {
                 return Ok(runner);
             }
         }
     }
 }
 
-async fn in_time<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+async fn with_timeout<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     let late =
         |_| Err(Error::new(ErrorKind::Timeout, "wait for the runners").because("they made no progress"));
-    tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(late)
+    tokio::time::timeout(TIMEOUT, waiting).await.unwrap_or_else(late)
 }
 
 fn unexpected() -> Error {
     Error::new(ErrorKind::Corrupt, "run actions")
 }
 
-fn ends(name: &str, ended: Result<(), Error>) {
+fn report_end(name: &str, ended: Result<(), Error>) {
     if let Err(error) = ended {
         println!("{name} ends: {error}");
     }

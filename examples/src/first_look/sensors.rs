@@ -14,7 +14,7 @@ use ha::{Coordinator, Error, ErrorKind};
 
 const TTL: Duration = Duration::from_millis(500);
 /// Bounds each wait. Every event here comes within little more than a ttl.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 const SENSORS: u32 = 12;
 const NODES: [&str; 3] = ["box-1", "box-2", "box-3"];
 
@@ -83,11 +83,11 @@ async fn show(strategy: Strategy) -> Result<(), Error> {
     let store = Arc::new(MemoryBackend::new());
     let mut nodes = Vec::new();
     for name in NODES {
-        let life = IoThread::start()?;
+        let thread = IoThread::start()?;
         let builder = Coordinator::builder(store.clone()).namespace("sensors").node(name).ttl(TTL);
-        let node = builder.runtime(Arc::new(life.runtime())).connect().await?;
+        let node = builder.runtime(Arc::new(thread.runtime())).connect().await?;
         let sensors = strategy.apply(node.partitions("sensors", SENSORS)?.min_members(NODES.len()))?;
-        nodes.push((life, tokio::spawn(poll(node, sensors))));
+        nodes.push((thread, tokio::spawn(poll(node, sensors))));
     }
     let observer =
         Coordinator::builder(store).namespace("sensors").node("observer").observer().connect().await?;
@@ -151,6 +151,6 @@ async fn until(sensors: &Partitions, wanted: impl Fn(&Layout) -> bool) -> Result
         }
         None
     };
-    let found = tokio::time::timeout(PATIENCE, looking).await.ok().flatten();
+    let found = tokio::time::timeout(TIMEOUT, looking).await.ok().flatten();
     found.ok_or_else(|| Error::new(ErrorKind::Timeout, "wait for the sensors to be assigned"))
 }

@@ -17,13 +17,13 @@ use tokio::sync::{Barrier, mpsc, watch};
 
 const TTL: Duration = Duration::from_secs(2);
 /// Bounds each wait. Every event here comes within little more than a ttl.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 const TRACKERS: [&str; 4] = ["box-1", "box-2", "box-3", "box-4"];
 const EXECUTIONS: u32 = 1_000;
 /// How many executions a tracker polls at once.
-const TOGETHER: usize = 20;
+const BATCH: usize = 20;
 /// How long one poll takes.
-const QUESTION: Duration = Duration::from_millis(10);
+const POLL_TIME: Duration = Duration::from_millis(10);
 /// The id of an execution whose result takes long.
 const SLOW: &str = "e-slow";
 
@@ -42,32 +42,32 @@ async fn main() -> Result<(), Error> {
     let new = |added: &[Added]| added.iter().filter(|added| added.is_new()).count();
     println!("{} executions are added; once more, which adds {}", new(&added), new(&again));
 
-    let (system, mut news) = System::new();
+    let (system, mut events) = System::new();
     let start = Arc::new(Barrier::new(TRACKERS.len()));
     let mut trackers = BTreeMap::new();
     for name in TRACKERS {
         let process = StandIn::start(Arc::new(TokioRuntime::current()?));
-        let life = track(name, process.clone(), Arc::clone(&start), system.clone());
-        let told = move |ended: Error| println!("{name} ends: {ended}");
-        process.spawn("tracker", Box::pin(async move { life.await.unwrap_or_else(told) }));
+        let task = track(name, process.clone(), Arc::clone(&start), system.clone());
+        let report_end = move |ended: Error| println!("{name} ends: {ended}");
+        process.spawn("tracker", Box::pin(async move { task.await.unwrap_or_else(report_end) }));
         trackers.insert(name, process);
     }
-    in_time(work.wait_drained()).await?;
-    system.judge()?;
+    with_timeout(work.wait_drained()).await?;
+    system.check()?;
 
     work.add(SLOW, &"https://mistral/slow".to_owned()).await.map(drop)?;
-    let first = asked(&mut news).await?;
+    let first = asked(&mut events).await?;
     trackers[first].freeze();
     println!("-- {first} freezes while it waits for the result of {SLOW}");
-    let second = asked(&mut news).await?;
+    let second = asked(&mut events).await?;
     println!("{second} asks for it as well");
     system.answer.send_replace(true);
-    in_time(work.wait_drained()).await?;
+    with_timeout(work.wait_drained()).await?;
     println!("{SLOW} has the result of {}", author(&work).await?);
 
     println!("-- {first} goes on");
     trackers[first].resume();
-    let (late, why) = refused(&mut news).await?;
+    let (late, why) = refused(&mut events).await?;
     println!("{late} was refused: {why}; {SLOW} has the result of {}", author(&work).await?);
     scheduler.shutdown(TTL).await
 }
@@ -88,8 +88,8 @@ async fn track(
     start.wait().await;
     loop {
         // This waits for work without polling the store.
-        let claims = work.next(TOGETHER).await?;
-        process.sleep_until(process.now() + QUESTION).await;
+        let claims = work.next(BATCH).await?;
+        process.sleep_until(process.now() + POLL_TIME).await;
         let mut results = Vec::new();
         for claim in &claims {
             results.push((claim, system.ask(name, claim.id()).await));
@@ -111,11 +111,11 @@ struct System {
     asked: Arc<Mutex<BTreeMap<String, Vec<&'static str>>>>,
     /// Whether the result of the slow execution is available.
     answer: watch::Sender<bool>,
-    news: mpsc::UnboundedSender<News>,
+    events: mpsc::UnboundedSender<Event>,
 }
 
 /// The events that `main` waits for.
-enum News {
+enum Event {
     /// A tracker polled the slow execution.
     Asked(&'static str),
     /// The result of a tracker was refused.
@@ -123,16 +123,16 @@ enum News {
 }
 
 impl System {
-    fn new() -> (Self, mpsc::UnboundedReceiver<News>) {
-        let (news, heard) = mpsc::unbounded_channel();
-        (Self { asked: Arc::default(), answer: watch::Sender::new(false), news }, heard)
+    fn new() -> (Self, mpsc::UnboundedReceiver<Event>) {
+        let (events, receiver) = mpsc::unbounded_channel();
+        (Self { asked: Arc::default(), answer: watch::Sender::new(false), events }, receiver)
     }
 
     /// Returns the result of an execution, which here is the name of the tracker that asked.
     async fn ask(&self, tracker: &'static str, id: &str) -> String {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner).entry(id.into()).or_default().push(tracker);
         if id == SLOW {
-            self.tell(News::Asked(tracker));
+            self.publish(Event::Asked(tracker));
             // The wait cannot fail, because `self` holds the sender.
             drop(self.answer.subscribe().wait_for(|answers| *answers).await);
         }
@@ -140,16 +140,16 @@ impl System {
     }
 
     fn refused(&self, tracker: &'static str, why: &str) {
-        self.tell(News::Refused(tracker, why.into()));
+        self.publish(Event::Refused(tracker, why.into()));
     }
 
-    fn tell(&self, news: News) {
+    fn publish(&self, event: Event) {
         // `main` may have stopped listening.
-        self.news.send(news).ok();
+        self.events.send(event).ok();
     }
 
     /// Checks that each execution was polled once, although all trackers began with the same list.
-    fn judge(&self) -> Result<(), Error> {
+    fn check(&self) -> Result<(), Error> {
         let asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
         let mut shares: BTreeMap<&str, u32> = BTreeMap::new();
         for (id, trackers) in asked.iter() {
@@ -174,31 +174,31 @@ async fn author(work: &WorkSet<Execution>) -> Result<String, Error> {
 }
 
 /// Waits until a tracker polls the slow execution, and returns that tracker.
-async fn asked(news: &mut mpsc::UnboundedReceiver<News>) -> Result<&'static str, Error> {
+async fn asked(events: &mut mpsc::UnboundedReceiver<Event>) -> Result<&'static str, Error> {
     loop {
-        if let News::Asked(tracker) = heard(news).await? {
+        if let Event::Asked(tracker) = next_event(events).await? {
             return Ok(tracker);
         }
     }
 }
 
 /// Waits until a tracker's result is refused, and returns that tracker and the reason.
-async fn refused(news: &mut mpsc::UnboundedReceiver<News>) -> Result<(&'static str, String), Error> {
+async fn refused(events: &mut mpsc::UnboundedReceiver<Event>) -> Result<(&'static str, String), Error> {
     loop {
-        if let News::Refused(tracker, why) = heard(news).await? {
+        if let Event::Refused(tracker, why) = next_event(events).await? {
             return Ok((tracker, why));
         }
     }
 }
 
-async fn heard(news: &mut mpsc::UnboundedReceiver<News>) -> Result<News, Error> {
-    in_time(async { news.recv().await.ok_or_else(unexpected) }).await
+async fn next_event(events: &mut mpsc::UnboundedReceiver<Event>) -> Result<Event, Error> {
+    with_timeout(async { events.recv().await.ok_or_else(unexpected) }).await
 }
 
-async fn in_time<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+async fn with_timeout<T>(waiting: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     let late =
         |_| Err(Error::new(ErrorKind::Timeout, "wait for the trackers").because("they made no progress"));
-    tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(late)
+    tokio::time::timeout(TIMEOUT, waiting).await.unwrap_or_else(late)
 }
 
 fn unexpected() -> Error {

@@ -23,11 +23,11 @@ use serde_json::{Value, json};
 /// The bound of every wait: many times the longest wait on an idle machine.
 pub(crate) const LONG: Duration = Duration::from_secs(90);
 
-/// Polls `look` until it returns a value.
-pub(crate) async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
+/// Polls `probe` until it returns a value.
+pub(crate) async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Option<T>) -> T {
     let looking = async {
         loop {
-            match look().await {
+            match probe().await {
                 Some(found) => return found,
                 None => tokio::time::sleep(Duration::from_millis(50)).await,
             }
@@ -43,7 +43,7 @@ pub(crate) fn program(role: &str) -> PathBuf {
 pub(crate) struct Site {
     pub(crate) folder: Folder,
     pub(crate) url: String,
-    pub(crate) place: String,
+    pub(crate) location: String,
     pub(crate) database: Database,
     pub(crate) console: ha::Coordinator,
     pub(crate) client: Client,
@@ -58,13 +58,13 @@ impl Site {
         Self::new(folder, &format!("local://{path}/ha.db"), &format!("{path}/records.db"), tables).await
     }
 
-    pub(crate) async fn new(folder: Folder, url: &str, place: &str, tables: &str) -> Self {
+    pub(crate) async fn new(folder: Folder, url: &str, location: &str, tables: &str) -> Self {
         let tables = tables.replace("FOLDER", folder.path().to_str().unwrap());
-        let file = format!("[store]\nurl = '{url}'\n[service]\ndatabase = '{place}'\n{tables}");
+        let file = format!("[store]\nurl = '{url}'\n[service]\ndatabase = '{location}'\n{tables}");
         std::fs::write(folder.path().join("settings.toml"), file).unwrap();
         let console = ha::builder().node("console").connect_timeout(LONG).connect(url).await.unwrap();
-        let (database, client) = (Database::open(place).unwrap(), Client::new(Duration::from_secs(30)));
-        Self { folder, url: url.into(), place: place.into(), database, console, client }
+        let (database, client) = (Database::open(location).unwrap(), Client::new(Duration::from_secs(30)));
+        Self { folder, url: url.into(), location: location.into(), database, console, client }
     }
 
     pub(crate) fn file(&self, name: &str) -> PathBuf {
@@ -147,7 +147,7 @@ impl Site {
     pub(crate) fn freeze(&self, process: &mut Process) {
         let store =
             LocalBackend::new(LocalConfig::from_url(&ha::StoreUrl::parse(&self.url).unwrap()).unwrap());
-        let records = rusqlite::Connection::open(&self.place).unwrap();
+        let records = rusqlite::Connection::open(&self.location).unwrap();
         records.busy_timeout(LONG).unwrap();
         records.execute_batch("BEGIN IMMEDIATE").unwrap();
         process.stop();
@@ -162,16 +162,16 @@ impl Site {
 pub(crate) const BOXES: [&str; 3] = ["box-1", "box-2", "box-3"];
 
 /// Returns the index in [`BOXES`] of a node's box.
-pub(crate) fn place_of(node: &str) -> usize {
+pub(crate) fn index_of(node: &str) -> usize {
     BOXES.iter().position(|host| node.starts_with(host)).unwrap()
 }
 
 /// A server outside of the platform, with a hook and with jobs.
 #[derive(Clone, Default)]
-pub(crate) struct Outside(Arc<Mutex<Heard>>);
+pub(crate) struct Outside(Arc<Mutex<Traffic>>);
 
 #[derive(Default)]
-pub(crate) struct Heard {
+pub(crate) struct Traffic {
     /// While this is false, the hook fails and no job ends.
     pub(crate) is_open: bool,
     pub(crate) refused: usize,
@@ -188,19 +188,19 @@ impl Outside {
 
     pub(crate) async fn start_at(address: &str) -> (Self, String) {
         let hook = async |State(outside): State<Self>, headers: HeaderMap| {
-            outside.with(|heard| {
-                if !heard.is_open {
-                    heard.refused += 1;
+            outside.with(|traffic| {
+                if !traffic.is_open {
+                    traffic.refused += 1;
                     return StatusCode::SERVICE_UNAVAILABLE;
                 }
-                heard.posts.push(headers["idempotency-key"].to_str().unwrap().into());
+                traffic.posts.push(headers["idempotency-key"].to_str().unwrap().into());
                 StatusCode::OK
             })
         };
         let job = async |State(outside): State<Self>, Part(end): Part<String>| {
-            outside.with(|heard| {
-                heard.polls += 1;
-                Json(json!({ "state": if heard.is_open { &end } else { "running" } }))
+            outside.with(|traffic| {
+                traffic.polls += 1;
+                Json(json!({ "state": if traffic.is_open { &end } else { "running" } }))
             })
         };
         let (outside, listener) = (Self::default(), tokio::net::TcpListener::bind(address).await.unwrap());
@@ -210,8 +210,8 @@ impl Outside {
         (outside, url)
     }
 
-    pub(crate) fn with<T>(&self, look: impl FnOnce(&mut Heard) -> T) -> T {
-        look(&mut self.0.lock().unwrap())
+    pub(crate) fn with<T>(&self, access: impl FnOnce(&mut Traffic) -> T) -> T {
+        access(&mut self.0.lock().unwrap())
     }
 }
 

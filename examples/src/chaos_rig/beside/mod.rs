@@ -29,8 +29,8 @@ use super::clock::Moment;
 use super::failure::Failure;
 use super::options::Sabotage;
 use super::records::PLATFORM;
+use super::scenario::Cluster;
 use super::site::{NODES, Site};
-use super::story::Crew;
 use node::Node;
 use resource::Resource;
 
@@ -54,7 +54,7 @@ impl Mixed {
     }
 }
 
-impl Crew for Mixed {
+impl Cluster for Mixed {
     type Node = Node;
 
     const NAMES: &'static [&'static str] = &NODES;
@@ -81,7 +81,7 @@ impl Crew for Mixed {
 
     async fn finish(self, nodes: &mut [Node]) -> Result<(), Failure> {
         for node in nodes {
-            super::story::Node::shut_down(node).await;
+            super::scenario::Node::shut_down(node).await;
         }
         self.resource.check()
     }
@@ -99,15 +99,15 @@ fn in_a_child(life: impl Future<Output = Result<(), Failure>>) -> Result<(), Fai
 
 /// Returns the commands that the rig sends, until it closes this process's input.
 fn listen<T: DeserializeOwned + Send + 'static>() -> mpsc::UnboundedReceiver<T> {
-    let (heard, orders) = mpsc::unbounded_channel();
+    let (sender, commands) = mpsc::unbounded_channel();
     std::thread::spawn(move || {
         let lines = std::io::stdin().lock().lines().map_while(Result::ok);
         let messages = lines.map_while(|line| serde_json::from_str(&line).ok());
         for message in messages {
-            if heard.send(message).is_err() {
+            if sender.send(message).is_err() {
                 return;
             }
         }
     });
-    orders
+    commands
 }

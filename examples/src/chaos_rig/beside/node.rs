@@ -13,9 +13,9 @@ use super::wire::{Answer, FromNode, NodeConfig, Question, ToNode};
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::options::NODE;
 use crate::chaos_rig::process::Process;
+use crate::chaos_rig::scenario::{self, PATIENCE};
 use crate::chaos_rig::site::Site;
 use crate::chaos_rig::store::Store;
-use crate::chaos_rig::story::{self, PATIENCE};
 use crate::chaos_rig::timeline::{Event, Fault, Timeline};
 
 /// A node. Its process is killed when this is dropped.
@@ -31,7 +31,7 @@ pub(in crate::chaos_rig) struct Node {
 impl Node {
     pub(super) fn start(site: &Site, resource: &Arc<Resource>, name: &'static str) -> Result<Self, Failure> {
         let (process, output) = Process::start(&site.programs, NODE)?;
-        process.say(&ToNode::Live(Box::new(errand(site, name))));
+        process.send(&ToNode::Live(Box::new(config(site, name))));
         let freeze = Arc::default();
         let (end, ended) = oneshot::channel();
         let listener = Listener {
@@ -53,7 +53,7 @@ impl Node {
     }
 }
 
-impl story::Node for Node {
+impl scenario::Node for Node {
     fn name(&self) -> &'static str {
         self.name
     }
@@ -76,16 +76,16 @@ impl story::Node for Node {
     fn set_cut(&self, store: &Store, is_cut: bool) {
         match store {
             Store::File { .. } => self.process.forbid_files(is_cut),
-            Store::Servers(_) | Store::Found(_) => store.set_cut(self.name, is_cut),
+            Store::Servers(_) | Store::Discovered(_) => store.set_cut(self.name, is_cut),
         }
     }
 
     async fn hand_over(&self, to: &str) {
-        self.process.say(&ToNode::HandOver { to: to.to_owned() });
+        self.process.send(&ToNode::HandOver { to: to.to_owned() });
     }
 
     async fn shut_down(&mut self) {
-        self.process.say(&ToNode::ShutDown);
+        self.process.send(&ToNode::ShutDown);
         if let Some(ended) = self.ended.take() {
             // The listener thread signals once the process has exited.
             drop(ended.await);
@@ -99,7 +99,7 @@ impl Drop for Node {
     }
 }
 
-fn errand(site: &Site, name: &str) -> NodeConfig {
+fn config(site: &Site, name: &str) -> NodeConfig {
     NodeConfig {
         node: name.to_owned(),
         url: site.store.url(name),
@@ -107,7 +107,7 @@ fn errand(site: &Site, name: &str) -> NodeConfig {
         ttl: site.ttl,
         start: site.clock.beginning().since_start(),
         inputs: site.inputs.clone(),
-        places: site.world.places(),
+        targets: site.world.targets(),
         sabotage: site.sabotage,
     }
 }
@@ -132,7 +132,7 @@ impl Listener {
                 Ok(FromNode::TicksUnderWay) => self.freeze_if_wanted(&output),
                 Ok(FromNode::Ask { number, token, question }) => {
                     let answer = self.answer(token, question);
-                    self.process.say(&ToNode::Answer { number, answer });
+                    self.process.send(&ToNode::Answer { number, answer });
                 }
                 Err(error) => {
                     let message = format!("cannot parse its message: {error}");

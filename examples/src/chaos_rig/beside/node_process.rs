@@ -19,7 +19,7 @@ use crate::chaos_rig::clock::Clock;
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::records::{PLATFORM, TIMERS, Write};
 use crate::chaos_rig::schedule::Emitted;
-use crate::chaos_rig::timeline::{Event, EventRecord, report, say};
+use crate::chaos_rig::timeline::{Event, EventRecord, forward_events, send_to_rig};
 
 /// How long a shutdown waits for the node's own work to end.
 const SHUTDOWN: Duration = Duration::from_secs(1);
@@ -30,9 +30,9 @@ const SHUTDOWN: Duration = Duration::from_secs(1);
 /// When the node cannot start. Later errors are reported to the rig.
 pub fn live() -> Result<(), Failure> {
     in_a_child(async {
-        let mut orders = listen();
-        match orders.recv().await {
-            Some(ToNode::Live(errand)) => serve(*errand, orders).await,
+        let mut commands = listen();
+        match commands.recv().await {
+            Some(ToNode::Live(config)) => serve(*config, commands).await,
             _ => Err(Failure::new("--node is for processes that the platform starts itself")),
         }
     })
@@ -41,44 +41,46 @@ pub fn live() -> Result<(), Failure> {
 /// The handles that the services of a node share.
 #[derive(Clone, Debug)]
 pub(super) struct Member {
-    pub(super) errand: Arc<NodeConfig>,
+    pub(super) config: Arc<NodeConfig>,
     pub(super) clock: Clock,
     pub(super) coordinator: Coordinator,
     pub(super) outbox: Outbox,
 }
 
-async fn serve(errand: NodeConfig, orders: mpsc::UnboundedReceiver<ToNode>) -> Result<(), Failure> {
-    let clock = Clock::started(Arc::new(TokioRuntime::current()?), errand.start());
+async fn serve(config: NodeConfig, commands: mpsc::UnboundedReceiver<ToNode>) -> Result<(), Failure> {
+    let clock = Clock::started(Arc::new(TokioRuntime::current()?), config.start());
     let outbox = Outbox::new(clock.clone());
     // With a handler for SIGXFSZ, a write beyond the file size limit fails instead of killing the
     // process.
     let failed = |error| Failure::new(format!("cannot handle a signal: {error}"));
     let _survives = signal(SignalKind::from_raw(Signal::XFSZ.as_raw())).map_err(failed)?;
-    let builder = ha::builder().namespace(errand.namespace.as_str()).node(errand.node.as_str());
+    let builder = ha::builder().namespace(config.namespace.as_str()).node(config.node.as_str());
     // The connection and the renewals run on a thread of their own, as in any service.
-    let coordinator = match builder.ttl(errand.ttl).connect(&errand.url).await {
+    let coordinator = match builder.ttl(config.ttl).connect(&config.url).await {
         Ok(coordinator) => coordinator,
         Err(error) => {
-            outbox.tell(Event::Trouble { node: Some(errand.node), message: error.to_string() });
+            outbox.report(Event::Trouble { node: Some(config.node), message: error.to_string() });
             return Ok(());
         }
     };
-    let member = Member { errand: Arc::new(errand), clock, coordinator, outbox };
-    member.tell(Event::Started { node: member.node() });
-    let teller = member.clone();
-    tokio::spawn(report(member.node(), member.coordinator.events(), move |event| teller.tell(event)));
+    let member = Member { config: Arc::new(config), clock, coordinator, outbox };
+    member.report(Event::Started { node: member.node() });
+    let reporter = member.clone();
+    tokio::spawn(forward_events(member.node(), member.coordinator.events(), move |event| {
+        reporter.report(event)
+    }));
     member.serve(services::timers(member.clone()));
     member.serve(services::sensors(member.clone()));
     member.serve(services::maintenance(member.clone()));
-    member.serve(belong(member.clone()));
-    obey(&member, orders).await;
+    member.serve(stay_member(member.clone()));
+    execute_commands(&member, commands).await;
     Ok(())
 }
 
 impl Member {
     /// The name of the node.
     pub(super) fn node(&self) -> String {
-        self.errand.node.clone()
+        self.config.node.clone()
     }
 
     /// Spawns a service of this node. Reports the error that stops it, unless that is a shutdown.
@@ -86,40 +88,40 @@ impl Member {
         let member = self.clone();
         tokio::spawn(async move {
             match service.await {
-                Err(error) if error.kind() != ErrorKind::Closed => member.complain(&error),
+                Err(error) if error.kind() != ErrorKind::Closed => member.report_error(&error),
                 _ => {}
             }
         });
     }
 
-    fn complain(&self, error: &Error) {
-        self.tell(Event::Trouble { node: Some(self.node()), message: error.to_string() });
+    fn report_error(&self, error: &Error) {
+        self.report(Event::Trouble { node: Some(self.node()), message: error.to_string() });
     }
 
     /// Reports an event to the rig.
-    pub(super) fn tell(&self, event: Event) {
-        self.outbox.tell(event);
+    pub(super) fn report(&self, event: Event) {
+        self.outbox.report(event);
     }
 }
 
 /// Keeps the node in the platform's group for as long as it lives, across sessions.
-async fn belong(member: Member) -> Result<(), Error> {
+async fn stay_member(member: Member) -> Result<(), Error> {
     let profile = Profile::new().role("timers").role("sensors");
     let _membership = member.coordinator.group(PLATFORM)?.join(profile).await?;
     std::future::pending().await
 }
 
 /// Executes the rig's commands until a shutdown.
-async fn obey(member: &Member, mut orders: mpsc::UnboundedReceiver<ToNode>) {
-    while let Some(order) = orders.recv().await {
-        match order {
+async fn execute_commands(member: &Member, mut commands: mpsc::UnboundedReceiver<ToNode>) {
+    while let Some(command) = commands.recv().await {
+        match command {
             ToNode::Answer { number, answer } => member.outbox.answered(number, answer),
             ToNode::HandOver { to } => {
                 let member = member.clone();
                 // Spawn it, because the hand-over waits for work that needs this loop's answers.
                 tokio::spawn(async move {
                     if let Err(error) = hand_over(&member.coordinator, &to).await {
-                        member.complain(&error);
+                        member.report_error(&error);
                     }
                 });
             }
@@ -129,17 +131,17 @@ async fn obey(member: &Member, mut orders: mpsc::UnboundedReceiver<ToNode>) {
                     tokio::select! {
                         biased;
                         result = &mut shutdown => break result,
-                        Some(order) = orders.recv() => {
-                            if let ToNode::Answer { number, answer } = order {
+                        Some(command) = commands.recv() => {
+                            if let ToNode::Answer { number, answer } = command {
                                 member.outbox.answered(number, answer);
                             }
                         }
                     }
                 };
                 if let Err(error) = result {
-                    member.complain(&error);
+                    member.report_error(&error);
                 }
-                return member.tell(Event::Stopped { node: member.node() });
+                return member.report(Event::Stopped { node: member.node() });
             }
             ToNode::Live(_) => {}
         }
@@ -177,8 +179,8 @@ impl Outbox {
     }
 
     /// Reports to the rig that `event` happens now.
-    fn tell(&self, event: Event) {
-        say(&FromNode::Event(EventRecord { at: self.clock.now(), event }));
+    fn report(&self, event: Event) {
+        send_to_rig(&FromNode::Event(EventRecord { at: self.clock.now(), event }));
     }
 
     /// Asks which ticks were emitted, as a new leader with this token.
@@ -207,7 +209,7 @@ impl Outbox {
         let delivery = async move {
             if matches!(write, Write::Ticks(_)) {
                 // This is the worst moment for the sender to be frozen, so the rig waits for it.
-                say(&FromNode::TicksUnderWay);
+                send_to_rig(&FromNode::TicksUnderWay);
             }
             outbox.clock.sleep(ON_ITS_WAY).await;
             // The sender may have stopped waiting.
@@ -234,7 +236,7 @@ impl Outbox {
             asked.waiting.insert(number, answer);
             number
         };
-        say(&FromNode::Ask { number, token, question });
+        send_to_rig(&FromNode::Ask { number, token, question });
         arrived(answered).await
     }
 

@@ -40,15 +40,15 @@ pub(super) async fn timers(member: Member) -> Result<(), Error> {
 
 /// Emits the due ticks that no leader has emitted yet, until leadership is lost.
 async fn emit(member: &Member, leadership: &Leadership) {
-    let schedule = Schedule::new(member.errand.inputs.timers.clone());
+    let schedule = Schedule::new(member.config.inputs.timers.clone());
     let clock = &member.clock;
     let token = leadership.token().as_u64();
     // A refusal means that there is a newer leader already.
     let Ok(mut emitted) = member.outbox.emitted(token).await else { return };
-    if member.errand.is_sabotaged(Sabotage::SkipMissed) {
+    if member.config.is_sabotaged(Sabotage::SkipMissed) {
         emitted = schedule.skip_to(clock.now());
     }
-    tell_missed(member, leadership, &schedule.due(&emitted, clock.now()), clock.now());
+    report_missed(member, leadership, &schedule.due(&emitted, clock.now()), clock.now());
     while leadership.is_valid() {
         let due = schedule.due(&emitted, clock.now());
         if due.is_empty() {
@@ -66,15 +66,15 @@ async fn emit(member: &Member, leadership: &Leadership) {
 }
 
 /// Reports the ticks that a vanished predecessor missed. One that resigned has missed none.
-fn tell_missed(member: &Member, leadership: &Leadership, missed: &[Tick], now: Moment) {
+fn report_missed(member: &Member, leadership: &Leadership, missed: &[Tick], now: Moment) {
     let (Some(oldest), Predecessor::Vanished { node: predecessor }) =
         (missed.first(), leadership.predecessor())
     else {
         return;
     };
     let late = now.since(oldest.due).as_millis();
-    member.tell(Event::CatchesUp {
-        node: member.errand.node.clone(),
+    member.report(Event::CatchesUp {
+        node: member.config.node.clone(),
         ticks: missed.len(),
         oldest_late_ms: u64::try_from(late).unwrap_or(u64::MAX),
         predecessor: predecessor.clone(),
@@ -85,7 +85,7 @@ fn tell_missed(member: &Member, leadership: &Leadership, missed: &[Tick], now: M
 /// partition. They are spread evenly, and move when nodes join and leave.
 pub(super) async fn sensors(member: Member) -> Result<(), Error> {
     // All nodes read the same list, so a partition's id is an index into it.
-    let sensors = &member.errand.inputs.sensors;
+    let sensors = &member.config.inputs.sensors;
     let count = u32::try_from(sensors.len()).unwrap_or(u32::MAX);
     let partitions = member.coordinator.partitions(SENSORS, count)?.min_members(ENOUGH);
     partitions
@@ -102,8 +102,8 @@ pub(super) async fn sensors(member: Member) -> Result<(), Error> {
 
 /// Polls a sensor until it is revoked. If the grant is lost first, `run` drops this future.
 async fn own(member: &Member, sensor: &Sensor, partition: &Partition, grant: &Grant) {
-    let _told = Told::granted(member, sensor, grant);
-    if member.errand.is_sabotaged(Sabotage::IgnoreLoss) {
+    let _report = GrantReport::granted(member, sensor, grant);
+    if member.config.is_sabotaged(Sabotage::IgnoreLoss) {
         // The planted defect: `run` does not drop a spawned task, and this one ignores the grant.
         let (member, sensor, grant) = (member.clone(), sensor.clone(), grant.clone());
         tokio::spawn(async move {
@@ -127,62 +127,62 @@ async fn own(member: &Member, sensor: &Sensor, partition: &Partition, grant: &Gr
 }
 
 /// Reports that a sensor was granted and, when dropped, that the grant has ended.
-struct Told<'a> {
+struct GrantReport<'a> {
     member: &'a Member,
     sensor: &'a Sensor,
     grant: &'a Grant,
 }
 
-impl<'a> Told<'a> {
+impl<'a> GrantReport<'a> {
     fn granted(member: &'a Member, sensor: &'a Sensor, grant: &'a Grant) -> Self {
         let (thing, token) = (sensor_thing(&sensor.name), grant.token().as_u64());
-        member.tell(Event::Granted { node: member.node(), thing, token });
+        member.report(Event::Granted { node: member.node(), thing, token });
         Self { member, sensor, grant }
     }
 }
 
-impl Drop for Told<'_> {
+impl Drop for GrantReport<'_> {
     fn drop(&mut self) {
         let (thing, token) = (sensor_thing(&self.sensor.name), self.grant.token().as_u64());
         let reason = match self.grant.standing() {
             Standing::Lost(reason) => reason.to_string(),
             _ => "given up".into(),
         };
-        self.member.tell(Event::Ended { node: self.member.node(), thing, token, reason });
+        self.member.report(Event::Ended { node: self.member.node(), thing, token, reason });
     }
 }
 
 /// Polls once, and checks the grant before each read.
 async fn poll(member: &Member, sensor: &Sensor, grant: &Grant, settle: Duration) {
-    let world = &member.errand.places;
-    let may_look = || grant.is_valid() || member.errand.is_sabotaged(Sabotage::IgnoreLoss);
+    let world = &member.config.targets;
+    let may_read = || grant.is_valid() || member.config.is_sabotaged(Sabotage::IgnoreLoss);
     let clock = member.clock.clone();
     // Take the time before the check, because the process can be frozen between any two steps.
     let start = clock.now();
-    if !may_look() {
+    if !may_read() {
         return;
     }
-    let reading = world.look(&sensor.name);
+    let reading = world.read(&sensor.name);
     let end = clock.now();
     let poll = Poll { sensor: sensor.name.clone(), start, end, reading };
-    let mut report = Report { outbox: member.outbox.clone(), clock, token: grant.token().as_u64(), poll };
+    let mut report = PollReport { outbox: member.outbox.clone(), clock, token: grant.token().as_u64(), poll };
     member.clock.sleep(settle).await;
-    if may_look() {
-        report.poll.reading = world.look(&sensor.name);
+    if may_read() {
+        report.poll.reading = world.read(&sensor.name);
         report.poll.end = report.clock.now();
     }
 }
 
 /// Sends a poll to the resource when dropped. A poll that a lost grant cuts short must show in the
 /// output too.
-struct Report {
+struct PollReport {
     outbox: Outbox,
     clock: Clock,
     token: u64,
     poll: Poll,
 }
 
-impl Drop for Report {
+impl Drop for PollReport {
     fn drop(&mut self) {
         drop(self.outbox.send(self.token, Write::Poll(self.poll.clone())));
     }

@@ -11,18 +11,18 @@ use ha_core::{Coordinator, Effect, Error};
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::task::JoinSet;
 
-use super::trackers::{WORK, is_passing};
+use super::trackers::{WORK, is_transient};
 use super::wire::{FromTracker, ToTracker, TrackerConfig};
 use super::{files, in_a_child, listen};
 use crate::chaos_rig::clock::Clock;
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::records::{Execution, ExecutionRecord, Hashed, Outcome, Step};
-use crate::chaos_rig::timeline::{Event, EventRecord, report, say};
+use crate::chaos_rig::timeline::{Event, EventRecord, forward_events, send_to_rig};
 
 /// How many files a tracker works on at once.
 const IN_FLIGHT: usize = 8;
 /// How long a tracker waits before it retries a completion that the store could not take.
-const AGAIN: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// How long a shutdown waits for the tracker's own work to end.
 const SHUTDOWN: Duration = Duration::from_secs(1);
 
@@ -32,37 +32,40 @@ const SHUTDOWN: Duration = Duration::from_secs(1);
 /// When the tracker cannot start. Later errors are reported to the rig.
 pub fn track() -> Result<(), Failure> {
     in_a_child(async {
-        let mut orders = listen();
-        match orders.recv().await {
-            Some(ToTracker::Track(errand)) => serve(*errand, orders).await,
+        let mut commands = listen();
+        match commands.recv().await {
+            Some(ToTracker::Track(config)) => serve(*config, commands).await,
             _ => Err(Failure::new("--tracker is for processes that the platform starts itself")),
         }
     })
 }
 
-async fn serve(errand: TrackerConfig, mut orders: mpsc::UnboundedReceiver<ToTracker>) -> Result<(), Failure> {
-    let clock = Clock::started(Arc::new(TokioRuntime::current()?), Instant::from_start(errand.start));
-    let builder = ha::builder().namespace(errand.namespace.as_str()).node(errand.tracker.as_str());
-    let coordinator = match builder.ttl(errand.ttl).connect(&errand.url).await {
+async fn serve(
+    config: TrackerConfig,
+    mut commands: mpsc::UnboundedReceiver<ToTracker>,
+) -> Result<(), Failure> {
+    let clock = Clock::started(Arc::new(TokioRuntime::current()?), Instant::from_start(config.start));
+    let builder = ha::builder().namespace(config.namespace.as_str()).node(config.tracker.as_str());
+    let coordinator = match builder.ttl(config.ttl).connect(&config.url).await {
         Ok(coordinator) => coordinator,
         Err(error) => {
-            let event = Event::Trouble { node: Some(errand.tracker), message: error.to_string() };
-            say(&FromTracker::Event(EventRecord { at: clock.now(), event }));
+            let event = Event::Trouble { node: Some(config.tracker), message: error.to_string() };
+            send_to_rig(&FromTracker::Event(EventRecord { at: clock.now(), event }));
             return Ok(());
         }
     };
-    let (book, begin, end) = (Book::default(), Notify::new(), Notify::new());
-    let tracker = Tracker(Arc::new(Inner { errand, clock, coordinator, book, begin, end }));
-    let (node, teller) = (tracker.0.errand.tracker.clone(), tracker.clone());
-    tokio::spawn(report(node, tracker.0.coordinator.events(), move |event| teller.tell(event)));
-    say(&FromTracker::Ready);
+    let (log, begin, end) = (ExecutionLog::default(), Notify::new(), Notify::new());
+    let tracker = Tracker(Arc::new(Inner { config, clock, coordinator, log, begin, end }));
+    let (node, reporter) = (tracker.0.config.tracker.clone(), tracker.clone());
+    tokio::spawn(forward_events(node, tracker.0.coordinator.events(), move |event| reporter.report(event)));
+    send_to_rig(&FromTracker::Ready);
     let mut work = std::pin::pin!(tracker.work());
     loop {
         tokio::select! {
             biased;
-            order = orders.recv() => match order {
+            command = commands.recv() => match command {
                 Some(ToTracker::Begin) => tracker.0.begin.notify_one(),
-                Some(ToTracker::Written(number)) => tracker.0.book.written(number),
+                Some(ToTracker::Written(number)) => tracker.0.log.written(number),
                 Some(ToTracker::ShutDown) => tracker.0.end.notify_one(),
                 Some(ToTracker::Track(_)) => {}
                 None => break,
@@ -71,7 +74,7 @@ async fn serve(errand: TrackerConfig, mut orders: mpsc::UnboundedReceiver<ToTrac
         }
     }
     if let Err(error) = tracker.0.coordinator.shutdown(SHUTDOWN).await {
-        tracker.complain(&error);
+        tracker.report_error(&error);
     }
     Ok(())
 }
@@ -81,10 +84,10 @@ struct Tracker(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
-    errand: TrackerConfig,
+    config: TrackerConfig,
     clock: Clock,
     coordinator: Coordinator,
-    book: Book,
+    log: ExecutionLog,
     begin: Notify,
     end: Notify,
 }
@@ -98,7 +101,7 @@ impl Tracker {
             () = self.0.begin.notified() => self.claim_and_execute().await,
         };
         if let Err(error) = ended {
-            self.complain(&error);
+            self.report_error(&error);
         }
     }
 
@@ -130,7 +133,7 @@ impl Tracker {
     /// Hashes the file and completes the claim. The work-set accepts the result by the claim's
     /// token.
     async fn hash(&self, claim: &Claim<String>) -> Outcome {
-        let path = self.0.errand.files.join(claim.item());
+        let path = self.0.config.files.join(claim.item());
         let hashing = tokio::task::spawn_blocking(move || files::hash(&path));
         let hashed = tokio::select! {
             biased;
@@ -139,7 +142,7 @@ impl Tracker {
         };
         match hashed {
             Ok((sha256, bytes)) => {
-                let (tracker, token) = (self.0.errand.tracker.clone(), claim.token().as_u64());
+                let (tracker, token) = (self.0.config.tracker.clone(), claim.token().as_u64());
                 self.complete(claim, &Hashed { sha256, bytes, tracker, token }).await
             }
             // Dropping the claim releases it.
@@ -155,7 +158,9 @@ impl Tracker {
                 Ok(_) => return Outcome::Stale,
                 Err(error) if error.effect() == Effect::Unknown => return Outcome::Unknown,
                 // The claim stays valid for as long as the session does.
-                Err(error) if is_passing(&error) && claim.is_valid() => self.0.clock.sleep(AGAIN).await,
+                Err(error) if is_transient(&error) && claim.is_valid() => {
+                    self.0.clock.sleep(RETRY_DELAY).await
+                }
                 Err(_) => return Outcome::Lost,
             }
         }
@@ -163,35 +168,35 @@ impl Tracker {
 
     /// Sends a step to the rig, and waits until it is logged.
     async fn write(&self, execution: &Execution, step: Step) {
-        let (at, tracker) = (self.0.clock.now(), self.0.errand.tracker.clone());
+        let (at, tracker) = (self.0.clock.now(), self.0.config.tracker.clone());
         let record = ExecutionRecord { at, tracker, execution: execution.clone(), step };
-        self.0.book.write(record).await;
+        self.0.log.write(record).await;
     }
 
-    fn complain(&self, error: &Error) {
-        let node = Some(self.0.errand.tracker.clone());
-        self.tell(Event::Trouble { node, message: error.to_string() });
+    fn report_error(&self, error: &Error) {
+        let node = Some(self.0.config.tracker.clone());
+        self.report(Event::Trouble { node, message: error.to_string() });
     }
 
-    fn tell(&self, event: Event) {
-        say(&FromTracker::Event(EventRecord { at: self.0.clock.now(), event }));
+    fn report(&self, event: Event) {
+        send_to_rig(&FromTracker::Event(EventRecord { at: self.0.clock.now(), event }));
     }
 }
 
 /// The tracker's end of the rig's execution log.
 #[derive(Debug, Default)]
-struct Book {
+struct ExecutionLog {
     last: AtomicU64,
     waiting: Mutex<BTreeMap<u64, oneshot::Sender<()>>>,
 }
 
-impl Book {
+impl ExecutionLog {
     /// Returns once the rig has logged the step. Without a rig it waits until the process ends.
     async fn write(&self, record: ExecutionRecord) {
         let (sender, written) = oneshot::channel();
         let number = self.last.fetch_add(1, Ordering::Relaxed);
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner).insert(number, sender);
-        say(&FromTracker::Step { number, record });
+        send_to_rig(&FromTracker::Step { number, record });
         if written.await.is_err() {
             std::future::pending().await
         }

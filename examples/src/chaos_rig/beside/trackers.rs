@@ -33,42 +33,42 @@ const COUNT: u32 = 150;
 /// How much longer than a ttl any step may take. The verification is stricter.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// How long the rig waits before it retries a call that failed while the store lost a server.
-const AGAIN: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Creates the files, lets the trackers hash them, kills one tracker, and saves the results.
 pub(super) async fn play(site: Site) -> Result<(), Failure> {
     let names = files::make(&site.folder.join(FILES), COUNT)?;
-    let mut book = Book::create(&site)?;
+    let mut log = ExecutionLog::create(&site)?;
     let intake = site.connect(INTAKE, |builder| builder).await?;
     let work = intake.work_set::<String>(WORK)?;
     fill(&site, &work, &names).await?;
 
-    let mut crew = Crew::start(&site)?;
-    book.keep_until(&site, &mut crew, Crew::is_complete).await;
-    site.timeline.record(Event::TrackersStart { trackers: crew.len(), files: names.len() });
-    crew.begin();
+    let mut pool = Pool::start(&site)?;
+    log.log_until(&site, &mut pool, Pool::is_complete).await;
+    site.timeline.record(Event::TrackersStart { trackers: pool.len(), files: names.len() });
+    pool.begin();
     let drained = work.wait_drained();
-    book.keep_during(&site, &mut crew, drained).await;
-    crew.end();
-    book.keep_until(&site, &mut crew, Crew::is_over).await;
+    log.log_during(&site, &mut pool, drained).await;
+    pool.end();
+    log.log_until(&site, &mut pool, Pool::is_over).await;
 
-    book.tell(&site);
-    keep_results(&site, &work, &names).await?;
-    book.executions.check()?;
+    log.report(&site);
+    save_results(&site, &work, &names).await?;
+    log.executions.check()?;
     Ok(intake.shutdown(PATIENCE).await?)
 }
 
 /// Adds an item for each file. Adding a known item changes nothing, so a retry is safe.
 async fn fill(site: &Site, work: &WorkSet<String>, names: &[String]) -> Result<(), Failure> {
-    trying(site, || work.add_all(names.iter().map(|name| Item::new(name, name.clone())))).await?;
+    retry(site, || work.add_all(names.iter().map(|name| Item::new(name, name.clone())))).await?;
     Ok(())
 }
 
 /// Saves the final state of each file in the work-set.
-async fn keep_results(site: &Site, work: &WorkSet<String>, names: &[String]) -> Result<(), Failure> {
+async fn save_results(site: &Site, work: &WorkSet<String>, names: &[String]) -> Result<(), Failure> {
     let mut results = OutputFile::create(&site.folder, RESULTS)?;
     for item in names {
-        let Some(seen) = trying(site, || work.get(item)).await? else { continue };
+        let Some(seen) = retry(site, || work.get(item)).await? else { continue };
         let hashed: Option<Hashed> = match seen.status() {
             Status::Done(result) => Some(result.decode()?),
             _ => None,
@@ -80,21 +80,23 @@ async fn keep_results(site: &Site, work: &WorkSet<String>, names: &[String]) -> 
 }
 
 /// Runs `step`, and retries it for a bounded time while the store is unreachable.
-async fn trying<T, F>(site: &Site, mut step: impl FnMut() -> F) -> Result<T, Error>
+async fn retry<T, F>(site: &Site, mut step: impl FnMut() -> F) -> Result<T, Error>
 where
     F: Future<Output = Result<T, Error>>,
 {
     let give_up = site.clock.now() + patience(site);
     loop {
         match step().await {
-            Err(error) if is_passing(&error) && site.clock.now() < give_up => site.clock.sleep(AGAIN).await,
+            Err(error) if is_transient(&error) && site.clock.now() < give_up => {
+                site.clock.sleep(RETRY_DELAY).await
+            }
             result => return result,
         }
     }
 }
 
 /// Returns whether a retry may succeed.
-pub(super) fn is_passing(error: &Error) -> bool {
+pub(super) fn is_transient(error: &Error) -> bool {
     matches!(
         error.kind(),
         ErrorKind::Unavailable | ErrorKind::Recovering | ErrorKind::Timeout | ErrorKind::SessionLost
@@ -106,34 +108,36 @@ fn patience(site: &Site) -> Duration {
 }
 
 /// Logs the steps of the executions.
-struct Book {
+struct ExecutionLog {
     executions: OutputFile,
-    ledger: Ledger,
+    progress: Progress,
 }
 
-impl Book {
+impl ExecutionLog {
     fn create(site: &Site) -> Result<Self, Failure> {
         let executions = OutputFile::create(&site.folder, EXECUTIONS)?;
-        Ok(Self { executions, ledger: Ledger::new(COUNT / 2) })
+        Ok(Self { executions, progress: Progress::new(COUNT / 2) })
     }
 
-    /// Logs steps until `is_so` holds. After a timeout, the verification reports the missing steps.
-    async fn keep_until(&mut self, site: &Site, crew: &mut Crew, is_so: impl Fn(&Crew) -> bool) {
+    /// Logs steps until `is_done` holds. After a timeout, the verification reports the missing
+    /// steps.
+    async fn log_until(&mut self, site: &Site, pool: &mut Pool, is_done: impl Fn(&Pool) -> bool) {
         let give_up = tokio::time::Instant::now() + patience(site);
-        while !is_so(crew) {
-            let Ok(Some((tracker, heard))) = tokio::time::timeout_at(give_up, crew.hear()).await else {
+        while !is_done(pool) {
+            let Ok(Some((tracker, notice))) = tokio::time::timeout_at(give_up, pool.next_notice()).await
+            else {
                 let message = "a tracker did not start or stop in time".into();
                 return site.timeline.record(Event::Trouble { node: None, message });
             };
-            self.note(site, crew, tracker, heard);
+            self.note(site, pool, tracker, notice);
         }
     }
 
     /// Logs steps until `work` completes.
-    async fn keep_during<T>(
+    async fn log_during<T>(
         &mut self,
         site: &Site,
-        crew: &mut Crew,
+        pool: &mut Pool,
         work: impl Future<Output = Result<T, Error>>,
     ) {
         let work = tokio::time::timeout(patience(site), work);
@@ -141,7 +145,7 @@ impl Book {
         loop {
             tokio::select! {
                 biased;
-                Some((tracker, heard)) = crew.hear() => self.note(site, crew, tracker, heard),
+                Some((tracker, notice)) = pool.next_notice() => self.note(site, pool, tracker, notice),
                 result = &mut work => {
                     let message = match result {
                         Ok(Ok(_)) => return,
@@ -156,35 +160,35 @@ impl Book {
 
     /// Logs a tracker's step and lets it continue, so that no execution starts unlogged. Half-way
     /// through the files, it kills the tracker that is about to start one.
-    fn note(&mut self, site: &Site, crew: &mut Crew, tracker: usize, heard: Heard) {
-        match heard {
-            Heard::Ready => crew.is_ready(tracker),
-            Heard::Ended => crew.has_ended(tracker),
-            Heard::Step { number, record } => {
+    fn note(&mut self, site: &Site, pool: &mut Pool, tracker: usize, notice: Notice) {
+        match notice {
+            Notice::Ready => pool.mark_ready(tracker),
+            Notice::Ended => pool.mark_ended(tracker),
+            Notice::Step { number, record } => {
                 self.executions.append(&record);
-                if self.ledger.is_to_be_killed(&record) {
-                    let at = crew.kill(site, tracker);
-                    self.ledger.killed(&record.tracker, at);
+                if self.progress.is_to_be_killed(&record) {
+                    let at = pool.kill(site, tracker);
+                    self.progress.killed(&record.tracker, at);
                 } else {
-                    crew.written(tracker, number);
+                    pool.written(tracker, number);
                 }
-                self.ledger.note(&record);
+                self.progress.note(&record);
             }
         }
     }
 
     /// Records the outcome in the timeline.
-    fn tell(&self, site: &Site) {
-        if let Some(event) = self.ledger.rescued() {
+    fn report(&self, site: &Site) {
+        if let Some(event) = self.progress.rescued() {
             site.timeline.record(event);
         }
-        site.timeline.record(self.ledger.drained());
+        site.timeline.record(self.progress.drained());
     }
 }
 
 /// The executions so far. The rig uses them to time the kill, and to report the outcome.
 #[derive(Debug)]
-struct Ledger {
+struct Progress {
     /// A tracker is killed after this many results.
     middle: u32,
     /// How many results of each tracker were accepted.
@@ -197,7 +201,7 @@ struct Ledger {
     open: BTreeSet<(String, String)>,
 }
 
-impl Ledger {
+impl Progress {
     fn new(middle: u32) -> Self {
         Self { middle, accepted: BTreeMap::new(), dead: None, begun: Vec::new(), open: BTreeSet::new() }
     }
@@ -216,16 +220,16 @@ impl Ledger {
 
     /// Records a step.
     fn note(&mut self, record: &ExecutionRecord) {
-        let place = (record.tracker.clone(), record.execution.item.clone());
+        let index = (record.tracker.clone(), record.execution.item.clone());
         match &record.step {
             Step::Begun => {
-                self.begun.push((place.0.clone(), place.1.clone(), record.at));
-                self.open.insert(place);
+                self.begun.push((index.0.clone(), index.1.clone(), record.at));
+                self.open.insert(index);
             }
             Step::Ended(outcome) => {
-                self.open.remove(&place);
+                self.open.remove(&index);
                 if *outcome == Outcome::Accepted {
-                    *self.accepted.entry(place.0).or_default() += 1;
+                    *self.accepted.entry(index.0).or_default() += 1;
                 }
             }
         }
@@ -249,9 +253,9 @@ impl Ledger {
 
 /// All trackers. Their processes are killed when this is dropped.
 #[derive(Debug)]
-struct Crew {
+struct Pool {
     trackers: Vec<Tracker>,
-    said: mpsc::UnboundedReceiver<(usize, Heard)>,
+    notices: mpsc::UnboundedReceiver<(usize, Notice)>,
 }
 
 #[derive(Debug)]
@@ -263,7 +267,7 @@ struct Tracker {
 
 /// A notice from the thread that reads a tracker's messages.
 #[derive(Debug)]
-enum Heard {
+enum Notice {
     /// The tracker is ready to begin.
     Ready,
     /// A step of an execution.
@@ -272,24 +276,24 @@ enum Heard {
     Ended,
 }
 
-impl Crew {
+impl Pool {
     /// Starts the trackers, which wait for [`begin`](Self::begin).
     fn start(site: &Site) -> Result<Self, Failure> {
-        let (say, said) = mpsc::unbounded_channel();
+        let (sender, notices) = mpsc::unbounded_channel();
         let mut trackers = Vec::new();
-        for (place, name) in TRACKERS.into_iter().enumerate() {
+        for (index, name) in TRACKERS.into_iter().enumerate() {
             let (process, output) = Process::start(&site.programs, TRACKER)?;
-            process.say(&ToTracker::Track(Box::new(errand(site, name))));
-            let (timeline, say, child) = (site.timeline.clone(), say.clone(), process.clone());
+            process.send(&ToTracker::Track(Box::new(config(site, name))));
+            let (timeline, sender, child) = (site.timeline.clone(), sender.clone(), process.clone());
             std::thread::spawn(move || {
-                listen(name, output, &timeline, |heard| say.send((place, heard)).is_ok());
+                listen(name, output, &timeline, |notice| sender.send((index, notice)).is_ok());
                 child.wait();
                 // The receiver may be gone.
-                say.send((place, Heard::Ended)).ok();
+                sender.send((index, Notice::Ended)).ok();
             });
             trackers.push(Tracker { process, is_ready: false, has_ended: false });
         }
-        Ok(Self { trackers, said })
+        Ok(Self { trackers, notices })
     }
 
     fn len(&self) -> usize {
@@ -297,17 +301,17 @@ impl Crew {
     }
 
     /// Waits for the next message, and returns it with the index of its tracker.
-    async fn hear(&mut self) -> Option<(usize, Heard)> {
-        self.said.recv().await
+    async fn next_notice(&mut self) -> Option<(usize, Notice)> {
+        self.notices.recv().await
     }
 
     /// Records that a tracker is ready to begin.
-    fn is_ready(&mut self, tracker: usize) {
+    fn mark_ready(&mut self, tracker: usize) {
         self.trackers[tracker].is_ready = true;
     }
 
     /// Records that a tracker has exited.
-    fn has_ended(&mut self, tracker: usize) {
+    fn mark_ended(&mut self, tracker: usize) {
         self.trackers[tracker].has_ended = true;
     }
 
@@ -323,17 +327,17 @@ impl Crew {
 
     /// Lets all trackers begin at once.
     fn begin(&self) {
-        self.trackers.iter().for_each(|tracker| tracker.process.say(&ToTracker::Begin));
+        self.trackers.iter().for_each(|tracker| tracker.process.send(&ToTracker::Begin));
     }
 
     /// Asks all trackers to shut down.
     fn end(&self) {
-        self.trackers.iter().for_each(|tracker| tracker.process.say(&ToTracker::ShutDown));
+        self.trackers.iter().for_each(|tracker| tracker.process.send(&ToTracker::ShutDown));
     }
 
     /// Confirms to a tracker that its step is logged.
     fn written(&self, tracker: usize, number: u64) {
-        self.trackers[tracker].process.say(&ToTracker::Written(number));
+        self.trackers[tracker].process.send(&ToTracker::Written(number));
     }
 
     /// Kills a tracker, and returns the time of the kill.
@@ -347,13 +351,13 @@ impl Crew {
     }
 }
 
-impl Drop for Crew {
+impl Drop for Pool {
     fn drop(&mut self) {
         self.trackers.iter().for_each(|tracker| tracker.process.kill());
     }
 }
 
-fn errand(site: &Site, name: &str) -> TrackerConfig {
+fn config(site: &Site, name: &str) -> TrackerConfig {
     TrackerConfig {
         tracker: name.to_owned(),
         url: site.store.url(name),
@@ -364,9 +368,9 @@ fn errand(site: &Site, name: &str) -> TrackerConfig {
     }
 }
 
-/// Reads a tracker's messages until it exits or `hear` returns false. A line that a kill has cut
+/// Reads a tracker's messages until it exits or `forward` returns false. A line that a kill has cut
 /// short is dropped.
-fn listen(name: &str, output: ChildStdout, timeline: &Timeline, hear: impl Fn(Heard) -> bool) {
+fn listen(name: &str, output: ChildStdout, timeline: &Timeline, forward: impl Fn(Notice) -> bool) {
     let (mut output, mut line) = (BufReader::new(output), String::new());
     while output.read_line(&mut line).is_ok() && line.ends_with('\n') {
         let goes_on = match serde_json::from_str(&line) {
@@ -374,8 +378,8 @@ fn listen(name: &str, output: ChildStdout, timeline: &Timeline, hear: impl Fn(He
                 timeline.note(&record);
                 true
             }
-            Ok(FromTracker::Ready) => hear(Heard::Ready),
-            Ok(FromTracker::Step { number, record }) => hear(Heard::Step { number, record }),
+            Ok(FromTracker::Ready) => forward(Notice::Ready),
+            Ok(FromTracker::Step { number, record }) => forward(Notice::Step { number, record }),
             Err(error) => {
                 let message = format!("cannot parse its message: {error}");
                 timeline.record(Event::Trouble { node: Some(name.into()), message });
@@ -391,7 +395,7 @@ fn listen(name: &str, output: ChildStdout, timeline: &Timeline, hear: impl Fn(He
 
 #[cfg(test)]
 mod tests {
-    use super::Ledger;
+    use super::Progress;
     use crate::chaos_rig::clock::Moment;
     use crate::chaos_rig::records::{Execution, ExecutionRecord, Outcome, Step};
     use crate::chaos_rig::timeline::Event;
@@ -405,7 +409,7 @@ mod tests {
 
     #[test]
     fn whoever_begins_in_the_middle_is_killed_and_only_the_first_one() {
-        let (mut ledger, ended) = (Ledger::new(1), Step::Ended(Outcome::Accepted));
+        let (mut progress, ended) = (Progress::new(1), Step::Ended(Outcome::Accepted));
         let steps = [
             (step("a", "x", 1, Step::Begun), false),
             (step("b", "y", 2, Step::Begun), false),
@@ -414,15 +418,15 @@ mod tests {
             (step("b", "z", 5, Step::Begun), true),
         ];
         for (record, is_killed) in steps {
-            assert_eq!(ledger.is_to_be_killed(&record), is_killed, "{record:?}");
-            ledger.note(&record);
+            assert_eq!(progress.is_to_be_killed(&record), is_killed, "{record:?}");
+            progress.note(&record);
         }
-        ledger.killed("b", Moment::from_start(Duration::from_millis(6)));
+        progress.killed("b", Moment::from_start(Duration::from_millis(6)));
         let again = step("a", "z", 46, Step::Begun);
-        assert!(!ledger.is_to_be_killed(&again));
-        ledger.note(&again);
-        ledger.note(&step("a", "z", 47, Step::Ended(Outcome::Accepted)));
-        assert_eq!(ledger.rescued(), Some(Event::Rescued { from: "b".into(), files: 1, after_ms: 40 }));
-        assert_eq!(ledger.drained(), Event::Hashed { files: [("a".into(), 2)].into() });
+        assert!(!progress.is_to_be_killed(&again));
+        progress.note(&again);
+        progress.note(&step("a", "z", 47, Step::Ended(Outcome::Accepted)));
+        assert_eq!(progress.rescued(), Some(Event::Rescued { from: "b".into(), files: 1, after_ms: 40 }));
+        assert_eq!(progress.drained(), Event::Hashed { files: [("a".into(), 2)].into() });
     }
 }

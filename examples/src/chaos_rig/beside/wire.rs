@@ -15,7 +15,7 @@ use crate::chaos_rig::options::Sabotage;
 use crate::chaos_rig::records::{ExecutionRecord, Write};
 use crate::chaos_rig::schedule::Emitted;
 use crate::chaos_rig::timeline::EventRecord;
-use crate::chaos_rig::world::Places;
+use crate::chaos_rig::world::Targets;
 
 /// A message from the rig to a node.
 #[derive(Debug, Serialize, Deserialize)]
@@ -80,7 +80,8 @@ pub(super) struct NodeConfig {
     /// When the run started, on the clock of the machine, which all its processes share.
     pub(super) start: Duration,
     pub(super) inputs: Inputs,
-    pub(super) places: Places,
+    #[serde(rename = "places")]
+    pub(super) targets: Targets,
     pub(super) sabotage: Option<Sabotage>,
 }
 

@@ -4,22 +4,22 @@ use anyhow::{Context as _, Result};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::role::STRAYS;
-use super::{RECORDS, Stage, plain};
+use super::role::ORPHANS;
+use super::{RECORDS, Shared, plain};
 use crate::chaos_rig::records::{
     COUNTER, Done, MAINTENANCE, OutputFile, POLLS, Poll, PollRecord, REFUSED, RefusedRecord, SECTIONS,
     Section, SectionRecord, Seen, TICKS, TickRecord, WORK, WorkRecord, Write,
 };
+use crate::chaos_rig::scenario::box_of;
 use crate::chaos_rig::schedule::{Tick, number_at};
-use crate::chaos_rig::story::box_of;
 use crate::service::database::Row;
 use crate::sql;
 
-pub(super) async fn write(stage: &Stage, seen: Seen) -> Result<()> {
+pub(super) async fn write(shared: &Shared, seen: Seen) -> Result<()> {
     let (mut ticks, mut polls, mut sections) = (Vec::new(), Vec::new(), Vec::new());
-    for row in rows(stage, "SELECT kind, payload, node, token, at FROM triggers ORDER BY seq").await? {
-        let (node, token, at) = (box_of(row.text(2)).to_owned(), row.number(3), stage.moment(row.number(4)));
-        match what(stage, row.text(0), row.json(1))? {
+    for row in rows(shared, "SELECT kind, payload, node, token, at FROM triggers ORDER BY seq").await? {
+        let (node, token, at) = (box_of(row.text(2)).to_owned(), row.number(3), shared.moment(row.number(4)));
+        match what(shared, row.text(0), row.json(1))? {
             Some(Write::Ticks(all)) => {
                 ticks.extend(all.into_iter().map(|tick| TickRecord { tick, at, node: node.clone(), token }));
             }
@@ -28,19 +28,19 @@ pub(super) async fn write(stage: &Stage, seen: Seen) -> Result<()> {
             None => {}
         }
     }
-    let strays = std::fs::read_to_string(stage.folder().join(STRAYS)).unwrap_or_default();
-    polls.extend(strays.lines().filter_map(|line| serde_json::from_str::<PollRecord>(line).ok()));
-    save(stage, TICKS, &ticks)?;
-    save(stage, POLLS, &polls)?;
-    save(stage, SECTIONS, &sections)?;
-    save(stage, REFUSED, &refused(stage).await?)?;
+    let orphans = std::fs::read_to_string(shared.folder().join(ORPHANS)).unwrap_or_default();
+    polls.extend(orphans.lines().filter_map(|line| serde_json::from_str::<PollRecord>(line).ok()));
+    save(shared, TICKS, &ticks)?;
+    save(shared, POLLS, &polls)?;
+    save(shared, SECTIONS, &sections)?;
+    save(shared, REFUSED, &refused(shared).await?)?;
     let counter =
-        stage.database.first(sql!("SELECT value FROM datastore WHERE name = $1", MAINTENANCE)).await?;
-    save(stage, COUNTER, &[counter.map_or(0.into(), |row| row.json(0))])?;
-    save(stage, WORK, &[work(stage, seen).await?])?;
-    let copy = stage.folder().join(RECORDS);
-    if copy != stage.records {
-        rusqlite::Connection::open(&stage.records)?.execute("VACUUM INTO ?1", [copy.to_string_lossy()])?;
+        shared.database.first(sql!("SELECT value FROM datastore WHERE name = $1", MAINTENANCE)).await?;
+    save(shared, COUNTER, &[counter.map_or(0.into(), |row| row.json(0))])?;
+    save(shared, WORK, &[work(shared, seen).await?])?;
+    let copy = shared.folder().join(RECORDS);
+    if copy != shared.records {
+        rusqlite::Connection::open(&shared.records)?.execute("VACUUM INTO ?1", [copy.to_string_lossy()])?;
     }
     Ok(())
 }
@@ -50,12 +50,12 @@ pub(super) fn poll(payload: Value) -> Result<Poll> {
 }
 
 /// Converts a trigger into the write that it represents.
-fn what(stage: &Stage, kind: &str, payload: Value) -> Result<Option<Write>> {
+fn what(shared: &Shared, kind: &str, payload: Value) -> Result<Option<Write>> {
     let number = |field: &str| payload[field].as_u64().with_context(|| format!("{kind} has no {field}"));
     Ok(Some(match kind.split_once('.') {
         Some(("timer", name)) => {
-            let timer = stage.site.inputs.timers.iter().find(|timer| plain(&timer.name) == name);
-            let (timer, due) = (timer.context("a tick has no timer")?, stage.moment(number("due")?));
+            let timer = shared.site.inputs.timers.iter().find(|timer| plain(&timer.name) == name);
+            let (timer, due) = (timer.context("a tick has no timer")?, shared.moment(number("due")?));
             Write::Ticks(vec![Tick {
                 timer: timer.name.clone(),
                 number: number_at(timer.interval(), due),
@@ -64,21 +64,21 @@ fn what(stage: &Stage, kind: &str, payload: Value) -> Result<Option<Write>> {
         }
         Some(("sensor", _)) => Write::Poll(poll(payload)?),
         Some(("key", _)) => {
-            Write::Section(Section { start: stage.moment(number("locked")?), value: number("value")? })
+            Write::Section(Section { start: shared.moment(number("locked")?), value: number("value")? })
         }
         _ => return Ok(None),
     }))
 }
 
-async fn refused(stage: &Stage) -> Result<Vec<RefusedRecord>> {
+async fn refused(shared: &Shared) -> Result<Vec<RefusedRecord>> {
     let mut refused = Vec::new();
-    for row in rows(stage, "SELECT what, node, token, highest, at FROM refusals ORDER BY at").await? {
+    for row in rows(shared, "SELECT what, node, token, highest, at FROM refusals ORDER BY at").await? {
         for trigger in row.json(0).as_array().into_iter().flatten() {
             let write =
-                what(stage, trigger["kind"].as_str().unwrap_or_default(), trigger["payload"].clone())?;
+                what(shared, trigger["kind"].as_str().unwrap_or_default(), trigger["payload"].clone())?;
             // Round up, because the records hold whole milliseconds.
             refused.extend(write.map(|write| RefusedRecord {
-                at: stage.moment(row.number(4) + 2),
+                at: shared.moment(row.number(4) + 2),
                 node: box_of(row.text(1)).into(),
                 token: row.number(2),
                 highest: row.number(3),
@@ -89,20 +89,20 @@ async fn refused(stage: &Stage) -> Result<Vec<RefusedRecord>> {
     Ok(refused)
 }
 
-async fn work(stage: &Stage, seen: Seen) -> Result<WorkRecord> {
+async fn work(shared: &Shared, seen: Seen) -> Result<WorkRecord> {
     let done = async |query| {
         let done = |row: &Row| Done {
             id: row.text(0).into(),
             state: row.text(1).into(),
             node: box_of(row.text(2)).into(),
         };
-        anyhow::Ok(rows(stage, query).await?.iter().map(done).collect())
+        anyhow::Ok(rows(shared, query).await?.iter().map(done).collect())
     };
     let triggers = "SELECT id, CASE evaluated_by WHEN '' THEN 'pending' ELSE 'evaluated' END, evaluated_by
                     FROM triggers WHERE evaluated_token > 0 OR evaluated_by = ''";
-    let ends = rows(stage, "SELECT body FROM events WHERE kind = 'execution'").await?;
+    let ends = rows(shared, "SELECT body FROM events WHERE kind = 'execution'").await?;
     let numbers =
-        async |query| anyhow::Ok(rows(stage, query).await?.iter().map(|row| row.number(0)).collect());
+        async |query| anyhow::Ok(rows(shared, query).await?.iter().map(|row| row.number(0)).collect());
     Ok(WorkRecord {
         triggers: done(triggers).await?,
         executions: done("SELECT id, state, node FROM executions").await?,
@@ -114,12 +114,12 @@ async fn work(stage: &Stage, seen: Seen) -> Result<WorkRecord> {
     })
 }
 
-async fn rows(stage: &Stage, query: &'static str) -> Result<Vec<Row>> {
-    stage.database.read(sql!(query)).await
+async fn rows(shared: &Shared, query: &'static str) -> Result<Vec<Row>> {
+    shared.database.read(sql!(query)).await
 }
 
-fn save(stage: &Stage, name: &str, records: &[impl Serialize]) -> Result<()> {
-    let mut file = OutputFile::create(stage.folder(), name)?;
+fn save(shared: &Shared, name: &str, records: &[impl Serialize]) -> Result<()> {
+    let mut file = OutputFile::create(shared.folder(), name)?;
     records.iter().for_each(|record| file.append(record));
     Ok(file.check()?)
 }

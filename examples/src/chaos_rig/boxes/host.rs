@@ -11,24 +11,24 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use tokio::sync::oneshot;
 
-use super::{DAEMON, SETTINGS, Stage, plain};
+use super::{DAEMON, SETTINGS, Shared, plain};
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::process::Process;
 use crate::chaos_rig::records::{SENSOR, TIMERS, sensor_thing};
+use crate::chaos_rig::scenario::{Node, wait_for};
 use crate::chaos_rig::store::Store;
-use crate::chaos_rig::story::{Node, wait_for};
 use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
 use crate::daemons::ROLES;
 use crate::daemons::http::Client;
 use crate::service::Settings;
 
-const LOOK: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A box. Its processes are killed when this is dropped.
 #[derive(Debug)]
 pub(in crate::chaos_rig) struct Host {
     name: &'static str,
-    stage: Arc<Stage>,
+    shared: Arc<Shared>,
     daemons: BTreeMap<&'static str, Daemon>,
 }
 
@@ -40,8 +40,8 @@ struct Daemon {
 }
 
 impl Host {
-    pub(super) fn start(stage: &Arc<Stage>, name: &'static str) -> Result<Self, Failure> {
-        let mut host = Self { name, stage: Arc::clone(stage), daemons: BTreeMap::new() };
+    pub(super) fn start(shared: &Arc<Shared>, name: &'static str) -> Result<Self, Failure> {
+        let mut host = Self { name, shared: Arc::clone(shared), daemons: BTreeMap::new() };
         for role in ROLES {
             host.daemons.insert(role, host.start_daemon(role)?);
         }
@@ -49,8 +49,8 @@ impl Host {
     }
 
     fn start_daemon(&self, role: &'static str) -> Result<Daemon> {
-        let (stage, name) = (Arc::clone(&self.stage), self.name);
-        let site = &stage.site;
+        let (shared, name) = (Arc::clone(&self.shared), self.name);
+        let site = &shared.site;
         let mut command = Command::new(std::env::current_exe()?);
         for variable in Settings::variables() {
             command.env_remove(variable);
@@ -59,22 +59,22 @@ impl Host {
         command.args([DAEMON, role, &start.to_string(), "--node", name, "--ttl", &format!("{ttl}ms")]);
         command.args(["--namespace", &site.namespace, "--config"]).arg(site.folder.join(SETTINGS));
         command.env("HA_URL", site.store.url(name));
-        command.stderr(File::options().create(true).append(true).open(stage.log(name, role))?);
+        command.stderr(File::options().create(true).append(true).open(shared.log(name, role))?);
         let (process, output) = Process::spawn(command)?;
         let (is_to_end, (end, ended)) = (Arc::new(AtomicBool::new(false)), oneshot::channel());
         let daemon =
             Daemon { process: process.clone(), is_to_end: Arc::clone(&is_to_end), ended: Some(ended) };
         std::thread::spawn(move || {
-            listen(&stage, output);
+            listen(&shared, output);
             process.wait();
             if !is_to_end.load(Ordering::SeqCst) {
-                let log = std::fs::read_to_string(stage.log(name, role)).unwrap_or_default();
+                let log = std::fs::read_to_string(shared.log(name, role)).unwrap_or_default();
                 let message = format!("its daemon {role} exited: {}", log.lines().last().unwrap_or_default());
-                stage.site.timeline.record(Event::Trouble { node: Some(name.into()), message });
+                shared.site.timeline.record(Event::Trouble { node: Some(name.into()), message });
             }
             // The last owner of this handle removes the temporary folder. Drop it before the rig
             // can exit.
-            drop(stage);
+            drop(shared);
             end.send(()).ok();
         });
         Ok(daemon)
@@ -97,12 +97,13 @@ impl Host {
     /// tick. The box then cannot hold that lock when it is frozen, which would block all other
     /// boxes.
     async fn hold_up_a_tick(&self) -> Result<rusqlite::Connection> {
-        let members = self.stage.operator.group(TIMERS)?;
+        let members = self.shared.operator.group(TIMERS)?;
         let name = format!("{}/{TIMERS}", self.name);
         let address = async || members.read().await.ok()?.get(&name)?.address.clone();
-        let address =
-            wait_for(&self.stage.site, LOOK, address).await.context("the leader is not a member")?;
-        let records = self.stage.records.clone();
+        let address = wait_for(&self.shared.site, POLL_INTERVAL, address)
+            .await
+            .context("the leader is not a member")?;
+        let records = self.shared.records.clone();
         let locking = tokio::task::spawn_blocking(move || {
             let lock = rusqlite::Connection::open(records)?;
             lock.busy_timeout(Duration::from_secs(30))?;
@@ -115,8 +116,10 @@ impl Host {
         };
         // Wait twice: the first write in flight may have committed just before the lock was taken.
         for _ in 0..2 {
-            tokio::time::sleep(LOOK * 4).await;
-            wait_for(&self.stage.site, LOOK, is_writing).await.context("the leader writes no tick")?;
+            tokio::time::sleep(POLL_INTERVAL * 4).await;
+            wait_for(&self.shared.site, POLL_INTERVAL, is_writing)
+                .await
+                .context("the leader writes no tick")?;
         }
         Ok(lock)
     }
@@ -135,7 +138,7 @@ impl Node for Host {
     }
 
     async fn freeze_while_it_emits(&self) -> bool {
-        let site = &self.stage.site;
+        let site = &self.shared.site;
         let lock = match self.hold_up_a_tick().await {
             Ok(lock) => lock,
             Err(error) => {
@@ -167,22 +170,22 @@ impl Node for Host {
             Store::File { .. } => {
                 self.daemons.values().for_each(|daemon| daemon.process.forbid_files(is_cut))
             }
-            Store::Servers(_) | Store::Found(_) => store.set_cut(self.name, is_cut),
+            Store::Servers(_) | Store::Discovered(_) => store.set_cut(self.name, is_cut),
         }
     }
 
     async fn hand_over(&self, to: &str) {
-        let (steering, to) = (self.stage.operator.steer(), format!("{to}/{TIMERS}"));
+        let (steering, to) = (self.shared.operator.steer(), format!("{to}/{TIMERS}"));
         // The operator command fails while the store is losing a server, so retry it.
         let is_done = async || {
             matches!(steering.hand_over(TIMERS, Some(&to)).await, Ok(ha::steer::Answer::Done)).then_some(())
         };
-        wait_for(&self.stage.site, LOOK * 10, is_done).await;
+        wait_for(&self.shared.site, POLL_INTERVAL * 10, is_done).await;
     }
 
     async fn shut_down(&mut self) {
         self.stop(&ROLES).await;
-        self.stage.site.timeline.record(Event::Stopped { node: self.name.into() });
+        self.shared.site.timeline.record(Event::Stopped { node: self.name.into() });
     }
 }
 
@@ -193,14 +196,14 @@ impl Drop for Host {
 }
 
 /// Records the events that a daemon prints, until it exits.
-fn listen(stage: &Stage, output: ChildStdout) {
+fn listen(shared: &Shared, output: ChildStdout) {
     let lines = BufReader::new(output).lines().map_while(Result::ok);
     for mut record in lines.filter_map(|line| serde_json::from_str::<EventRecord>(&line).ok()) {
         if let Event::Granted { thing, .. } | Event::Ended { thing, .. } = &mut record.event {
             let is_it = |name: &&String| thing.strip_prefix(SENSOR) == Some(&plain(name));
-            let name = stage.site.inputs.sensors.iter().map(|sensor| &sensor.name).find(is_it);
+            let name = shared.site.inputs.sensors.iter().map(|sensor| &sensor.name).find(is_it);
             *thing = name.map_or(thing.clone(), |name| sensor_thing(name));
         }
-        stage.site.timeline.note(&record);
+        shared.site.timeline.note(&record);
     }
 }

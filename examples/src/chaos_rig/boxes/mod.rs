@@ -20,13 +20,13 @@ use super::clock::Moment;
 use super::failure::Failure;
 use super::options::Sabotage;
 use super::records::TIMERS;
+use super::scenario::{Cluster, Node as _, box_of, wait_for};
 use super::site::{BOXES, INTAKE, Site};
-use super::story::{Crew, Node as _, box_of, wait_for};
 use super::timeline::{Event, Timeline};
 use crate::service::database::{Change, Database};
 use crate::sql;
 use host::Host;
-use role::Errand;
+use role::SensorConfig;
 use users::Users;
 
 pub use role::act;
@@ -44,14 +44,14 @@ const OPEN_GATE: &str = "CREATE TRIGGER open_gate AFTER INSERT ON fences BEGIN D
 
 /// The boxes, with their database and their users.
 pub(super) struct Boxes {
-    stage: Arc<Stage>,
+    shared: Arc<Shared>,
     users: Users,
     refusals: JoinHandle<()>,
 }
 
 /// The state that all boxes share.
 #[derive(Debug)]
-struct Stage {
+struct Shared {
     site: Site,
     records: PathBuf,
     database: Database,
@@ -66,33 +66,33 @@ impl Boxes {
         let logs = site.folder.join(LOGS);
         std::fs::create_dir(&logs).map_err(|error| Failure::at("create", &logs, error))?;
         let operator = site.connect(INTAKE, |builder| builder).await?;
-        let stage = Arc::new(Stage { site: site.clone(), records, database, operator });
+        let shared = Arc::new(Shared { site: site.clone(), records, database, operator });
         // The first request creates the tables.
-        stage.database.read(sql!("SELECT token FROM fences")).await?;
+        shared.database.read(sql!("SELECT token FROM fences")).await?;
         if site.sabotage == Some(Sabotage::OpenGate) {
-            stage.database.write(Change::default().then(sql!(OPEN_GATE))).await?;
+            shared.database.write(Change::default().then(sql!(OPEN_GATE))).await?;
         }
-        let users = Users::new(&stage).await?;
+        let users = Users::new(&shared).await?;
         let path = site.folder.join(SETTINGS);
-        std::fs::write(&path, stage.settings(&users.url)?)
+        std::fs::write(&path, shared.settings(&users.url)?)
             .map_err(|error| Failure::at("write", &path, error))?;
-        let refusals = tokio::spawn(tell_refusals(site.timeline.clone(), stage.database.clone()));
-        Ok(Self { stage, users, refusals })
+        let refusals = tokio::spawn(record_refusals(site.timeline.clone(), shared.database.clone()));
+        Ok(Self { shared, users, refusals })
     }
 }
 
-impl Crew for Boxes {
+impl Cluster for Boxes {
     type Node = Host;
 
     const NAMES: &'static [&'static str] = &BOXES;
     const GROUP: &'static str = TIMERS;
 
     fn start(&self, name: &'static str) -> Result<Host, Failure> {
-        Host::start(&self.stage, name)
+        Host::start(&self.shared, name)
     }
 
     fn begin_work(&mut self) {
-        self.users.begin(&self.stage.operator);
+        self.users.begin(&self.shared.operator);
     }
 
     async fn end_work(&mut self) -> Result<(), Failure> {
@@ -104,12 +104,12 @@ impl Crew for Boxes {
             "SELECT payload FROM triggers WHERE kind = $1 ORDER BY seq DESC LIMIT 1",
             &format!("sensor.{}", plain(sensor))
         );
-        let last = self.stage.database.first(last).await.ok().flatten();
+        let last = self.shared.database.first(last).await.ok().flatten();
         last.and_then(|row| export::poll(row.json(0)).ok()).is_some_and(|poll| poll.start > since)
     }
 
     async fn finish(self, hosts: &mut [Host]) -> Result<(), Failure> {
-        let Stage { site, database, .. } = &*self.stage;
+        let Shared { site, database, .. } = &*self.shared;
         for host in &mut *hosts {
             host.stop(&["timers", "sensors"]).await;
         }
@@ -130,12 +130,12 @@ impl Crew for Boxes {
         }
         self.refusals.abort();
         // If the shutdown fails, the session expires with its ttl.
-        drop(self.stage.operator.shutdown(Duration::from_secs(1)).await);
-        Ok(export::write(&self.stage, self.users.seen()).await?)
+        drop(self.shared.operator.shutdown(Duration::from_secs(1)).await);
+        Ok(export::write(&self.shared, self.users.seen()).await?)
     }
 }
 
-impl Stage {
+impl Shared {
     /// Returns the settings file, as an operator would write it.
     fn settings(&self, users: &str) -> anyhow::Result<String> {
         let Site { inputs, sabotage, .. } = &self.site;
@@ -152,8 +152,8 @@ impl Stage {
         }
         let (program, mut sensors) = (std::env::current_exe()?, Map::new());
         for sensor in &inputs.sensors {
-            let errand = serde_json::to_string(&Errand::new(&self.site, sensor))?;
-            sensors.insert(plain(&sensor.name), json!({ "command": [program, SENSOR, errand] }));
+            let config = serde_json::to_string(&SensorConfig::new(&self.site, sensor))?;
+            sensors.insert(plain(&sensor.name), json!({ "command": [program, SENSOR, config] }));
         }
         let settings: Value = json!({
             "service": { "database": self.records },
@@ -186,14 +186,14 @@ impl Stage {
 }
 
 /// Records an event for each write that the database refuses.
-async fn tell_refusals(timeline: Timeline, database: Database) {
-    let mut told = 0;
+async fn record_refusals(timeline: Timeline, database: Database) {
+    let mut last_row = 0;
     loop {
-        let query = sql!("SELECT rowid, name, node, token, highest FROM refusals WHERE rowid > $1", told);
+        let query = sql!("SELECT rowid, name, node, token, highest FROM refusals WHERE rowid > $1", last_row);
         for row in database.read(query).await.unwrap_or_default() {
             let (thing, node) = (row.text(1).replacen('.', "/", 1), box_of(row.text(2)).to_owned());
             timeline.record(Event::Refused { node, thing, token: row.number(3), highest: row.number(4) });
-            told = row.number(0);
+            last_row = row.number(0);
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }

@@ -23,8 +23,8 @@ use crate::chaos_rig::inputs::Sensor;
 use crate::chaos_rig::options::Sabotage;
 use crate::chaos_rig::records::{Poll, PollRecord, TIMERS, sensor_thing};
 use crate::chaos_rig::site::Site;
-use crate::chaos_rig::timeline::{Event, EventRecord, report, say};
-use crate::chaos_rig::world::Places;
+use crate::chaos_rig::timeline::{Event, EventRecord, forward_events, send_to_rig};
+use crate::chaos_rig::world::Targets;
 use crate::service::{self, child};
 
 /// `--daemon ROLE START FLAGS…`
@@ -32,7 +32,7 @@ pub(in crate::chaos_rig) const DAEMON: &str = "--daemon";
 /// `--sensor CONFIG`
 pub(in crate::chaos_rig) const SENSOR: &str = "--sensor";
 /// The file in which the orphaned sensors of `--sabotage ignore-loss` record their polls.
-pub(super) const STRAYS: &str = "strays.jsonl";
+pub(super) const ORPHANS: &str = "strays.jsonl";
 
 /// How long a poll takes.
 const SETTLE: Duration = Duration::from_millis(20);
@@ -42,7 +42,7 @@ const SETTLE: Duration = Duration::from_millis(20);
 pub fn act(arguments: &[String]) -> ExitCode {
     let acted = match arguments {
         [flag, role, start, flags @ ..] if flag == DAEMON => daemon(role, start, flags),
-        [flag, errand, stray @ ..] if flag == SENSOR => sense(errand, !stray.is_empty()),
+        [flag, config, orphan @ ..] if flag == SENSOR => sense(config, !orphan.is_empty()),
         [flag] if flag == child::GUARD => Ok(child::guard()),
         _ => Err(anyhow::anyhow!("that option is for processes that the platform starts itself")),
     };
@@ -59,19 +59,20 @@ fn daemon(role: &str, start: &str, flags: &[String]) -> Result<ExitCode> {
     let (thread, start) = (IoThread::start()?, Duration::from_nanos(start.parse()?));
     let clock = Clock::started(Arc::new(thread.runtime()), Instant::from_start(start));
     let node = flags.iter().skip_while(|flag| *flag != "--node").nth(1).context("--node is missing")?;
-    let teller = Teller { clock, node: node.clone() };
+    let reporter = Reporter { clock, node: node.clone() };
     let logs = tracing_subscriber::fmt().with_writer(std::io::stderr).log_internal_errors(false);
-    logs.finish().with(teller.clone()).try_init()?;
+    logs.finish().with(reporter.clone()).try_init()?;
     Ok(service::main(role, flags.to_vec(), async |service| {
         // With a handler for SIGXFSZ, a write beyond the file size limit fails instead of killing
         // the process.
         let _survives = signal(SignalKind::from_raw(Signal::XFSZ.as_raw()))?;
         let mut reporting = None;
         if role == TIMERS {
-            teller.tell(Event::Started { node: teller.node.clone() });
+            reporter.report(Event::Started { node: reporter.node.clone() });
             let events = service.node.events();
-            reporting =
-                Some(tokio::spawn(report(teller.node.clone(), events, move |event| teller.tell(event))));
+            reporting = Some(tokio::spawn(forward_events(reporter.node.clone(), events, move |event| {
+                reporter.report(event)
+            })));
         }
         let node = service.node.clone();
         crate::daemons::run(role, service).await?;
@@ -86,25 +87,25 @@ fn daemon(role: &str, start: &str, flags: &[String]) -> Result<ExitCode> {
 
 /// Reports the events of a daemon to the rig.
 #[derive(Clone)]
-struct Teller {
+struct Reporter {
     clock: Clock,
     node: String,
 }
 
-impl Teller {
-    fn tell(&self, event: Event) {
-        say(&EventRecord { at: self.clock.now(), event });
+impl Reporter {
+    fn report(&self, event: Event) {
+        send_to_rig(&EventRecord { at: self.clock.now(), event });
     }
 }
 
 /// Turns log lines into events. The daemon `sensors` logs each sensor that it acquires or releases.
-impl<S: tracing::Subscriber> Layer<S> for Teller {
+impl<S: tracing::Subscriber> Layer<S> for Reporter {
     fn on_event(&self, event: &tracing::Event<'_>, _: Context<'_, S>) {
         let mut fields = Fields::default();
         event.record(&mut fields);
         let Fields { sensor: Some(sensor), token, reason } = fields else { return };
         let (node, thing) = (self.node.clone(), sensor_thing(&sensor));
-        self.tell(match reason {
+        self.report(match reason {
             Some(reason) => Event::Ended { node, thing, token, reason },
             None => Event::Granted { node, thing, token },
         });
@@ -138,41 +139,41 @@ impl Visit for Fields {
 
 /// The configuration of a sensor process.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Errand {
+pub(super) struct SensorConfig {
     sensor: Sensor,
-    places: Places,
+    targets: Targets,
     start: Duration,
     /// Set with the defect `ignore-loss`: the orphans' file, and the process whose exit ends them.
-    strays: Option<(PathBuf, u32)>,
+    orphans: Option<(PathBuf, u32)>,
 }
 
-impl Errand {
+impl SensorConfig {
     pub(super) fn new(site: &Site, sensor: &Sensor) -> Self {
-        let strays = (site.sabotage == Some(Sabotage::IgnoreLoss))
-            .then(|| (site.folder.join(STRAYS), std::process::id()));
+        let orphans = (site.sabotage == Some(Sabotage::IgnoreLoss))
+            .then(|| (site.folder.join(ORPHANS), std::process::id()));
         Self {
             sensor: sensor.clone(),
-            places: site.world.places(),
+            targets: site.world.targets(),
             start: site.clock.beginning().since_start(),
-            strays,
+            orphans,
         }
     }
 
     fn poll(&self, clock: &Clock, settle: Duration) -> Poll {
         let start = clock.now();
         std::thread::sleep(settle);
-        let reading = self.places.look(&self.sensor.name);
+        let reading = self.targets.read(&self.sensor.name);
         Poll { sensor: self.sensor.name.clone(), start, end: clock.now(), reading }
     }
 }
 
 /// Runs a sensor, which prints a JSON line for each poll and does not use the store.
-fn sense(text: &str, is_stray: bool) -> Result<ExitCode> {
-    let errand: Errand = serde_json::from_str(text)?;
+fn sense(text: &str, is_orphan: bool) -> Result<ExitCode> {
+    let config: SensorConfig = serde_json::from_str(text)?;
     let thread = IoThread::start()?;
-    let clock = Clock::started(Arc::new(thread.runtime()), Instant::from_start(errand.start));
-    match &errand.strays {
-        Some((path, operator)) if is_stray => {
+    let clock = Clock::started(Arc::new(thread.runtime()), Instant::from_start(config.start));
+    match &config.orphans {
+        Some((path, operator)) if is_orphan => {
             let operator =
                 Pid::from_raw((*operator).try_into()?).context("the rig's process id is invalid")?;
             let (token, mut file) = (
@@ -183,8 +184,8 @@ fn sense(text: &str, is_stray: bool) -> Result<ExitCode> {
             while test_kill_process(operator).is_ok() && clock.now().since_start() < Duration::from_secs(300)
             {
                 let record = PollRecord {
-                    poll: errand.poll(&clock, errand.sensor.interval()),
-                    node: "a stray".into(),
+                    poll: config.poll(&clock, config.sensor.interval()),
+                    node: "an orphan".into(),
                     token,
                 };
                 file.write_all(format!("{}\n", serde_json::to_string(&record)?).as_bytes())?;
@@ -193,13 +194,13 @@ fn sense(text: &str, is_stray: bool) -> Result<ExitCode> {
         }
         // The planted defect: a copy leaves the process group, so the guard cannot kill it.
         Some(_) => {
-            let mut stray = Command::new(std::env::current_exe()?);
-            stray.args([SENSOR, text, "stray"]).process_group(0).stdout(Stdio::null()).spawn()?;
+            let mut orphan = Command::new(std::env::current_exe()?);
+            orphan.args([SENSOR, text, "orphan"]).process_group(0).stdout(Stdio::null()).spawn()?;
         }
         None => {}
     }
     loop {
-        writeln!(std::io::stdout(), "{}", serde_json::to_string(&errand.poll(&clock, SETTLE))?)?;
-        std::thread::sleep(errand.sensor.interval());
+        writeln!(std::io::stdout(), "{}", serde_json::to_string(&config.poll(&clock, SETTLE))?)?;
+        std::thread::sleep(config.sensor.interval());
     }
 }

@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::{Stage, plain};
+use super::{Shared, plain};
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::records::{MAINTENANCE, Seen};
 use crate::chaos_rig::site::BOXES;
@@ -39,7 +39,7 @@ pub(super) struct Users {
 }
 
 impl Users {
-    pub(super) async fn new(stage: &Stage) -> Result<Self> {
+    pub(super) async fn new(shared: &Shared) -> Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let (url, seen) = (format!("http://{}", listener.local_addr()?), Arc::<Mutex<Seen>>::default());
         let (notified, polled) = (Arc::clone(&seen), Arc::new(Mutex::new(BTreeSet::new())));
@@ -53,7 +53,7 @@ impl Users {
         let routes = Router::new().route("/hook", post(hook)).route("/jobs/{id}", get(job));
         let mut others = JoinSet::new();
         others.spawn(async { Ok(axum::serve(listener, routes).await?) });
-        let tick = stage
+        let tick = shared
             .site
             .inputs
             .timers
@@ -65,7 +65,7 @@ impl Users {
         Ok(Self {
             url,
             tick,
-            pause: stage.site.ttl.max(Duration::from_secs(2)) / 3,
+            pause: shared.site.ttl.max(Duration::from_secs(2)) / 3,
             seen,
             stopping: CancellationToken::new(),
             clients: JoinSet::new(),

@@ -102,14 +102,14 @@ pub(super) fn check_rescue(outputs: &Outputs) -> Check {
     let (runs, mut problems) = runs(outputs);
     let (mut died, mut slowest, bound) = (0, Duration::ZERO, outputs.crash_bound());
     for (file, runs) in &runs {
-        for (place, run) in runs.iter().enumerate().filter(|(_, run)| run.outcome.is_none()) {
+        for (index, run) in runs.iter().enumerate().filter(|(_, run)| run.outcome.is_none()) {
             let Some(death) = outputs.death_of(run.tracker) else { continue };
             died += 1;
             let result = outputs.results.iter().find(|result| result.item == *file);
             let is_done_by_it = result
                 .and_then(|result| result.hashed.as_ref())
                 .is_some_and(|hashed| hashed.token == run.token);
-            match runs.get(place + 1).map(|next| (next, next.begun.since(death))) {
+            match runs.get(index + 1).map(|next| (next, next.begun.since(death))) {
                 Some((next, after)) if after <= bound + outputs.stalled(death, next.begun) => {
                     slowest = slowest.max(after);
                 }
@@ -261,10 +261,10 @@ mod tests {
     #[test]
     fn a_duplicate_without_a_crash_is_found_unless_a_session_was_lost() {
         let mut outputs = sample();
-        let place = outputs.executions.iter().position(|record| record.execution.item == "x").unwrap();
+        let index = outputs.executions.iter().position(|record| record.execution.item == "x").unwrap();
         let mut early = [Step::Begun, Step::Ended(Outcome::Lost)].map(|it| step(&outputs, "x", "t3", 3, it));
         early.iter_mut().for_each(|record| (record.at, record.execution.attempt) = (at(1_000), 0));
-        outputs.executions.splice(place..place, early);
+        outputs.executions.splice(index..index, early);
         complains(&check_duplicates(&outputs), "x is begun by t1 (token 5) at 2.000 s, and t3 (token 3)");
         let event = Event::SessionLost { node: "t3".into(), reason: "for a reason".into() };
         outputs.events.push(EventRecord { at: at(1_500), event });

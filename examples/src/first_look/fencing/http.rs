@@ -16,7 +16,7 @@ use super::{Journal, Refusal};
 const HEAD_MAX: u64 = 8 * 1024;
 const BODY_MAX: u64 = 64 * 1024;
 /// The timeout of each connect, read and write.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Accepts `POST` requests with a header `fencing-token`. The status is 204 if the line was
 /// written, 409 for a stale token, 400 for a bad request, and 500 if the write failed.
@@ -66,8 +66,8 @@ impl Drop for Receiver {
 }
 
 fn answer(journal: &Journal, client: TcpStream) -> std::io::Result<()> {
-    client.set_read_timeout(Some(PATIENCE))?;
-    client.set_write_timeout(Some(PATIENCE))?;
+    client.set_read_timeout(Some(TIMEOUT))?;
+    client.set_write_timeout(Some(TIMEOUT))?;
     let (status, body) = match request(&client) {
         Ok((token, text)) => match journal.append(token, &text) {
             Ok(()) => ("204 No Content", String::new()),
@@ -123,8 +123,8 @@ fn request(client: &TcpStream) -> Result<(Token, String), String> {
 /// `Failed` when no response arrives. The line may have been written. Send it again with the same
 /// token, or check the journal.
 pub fn send(receiver: SocketAddr, token: Token, text: &str) -> Result<u16, Refusal> {
-    let mut stream = TcpStream::connect_timeout(&receiver, PATIENCE).map_err(Refusal::failed)?;
-    stream.set_read_timeout(Some(PATIENCE)).map_err(Refusal::failed)?;
+    let mut stream = TcpStream::connect_timeout(&receiver, TIMEOUT).map_err(Refusal::failed)?;
+    stream.set_read_timeout(Some(TIMEOUT)).map_err(Refusal::failed)?;
     let length = text.len();
     write!(
         stream,

@@ -12,7 +12,7 @@ use ha_examples::garbage::{self, GARBAGE, OBJECTS, Object, Report};
 const TTL: Duration = Duration::from_secs(1);
 const INTERVAL: Duration = Duration::from_millis(50);
 /// Bounds each wait. Every event here comes within little more than a ttl.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 #[tokio::main]
 async fn main() -> Result<(), Error> {
@@ -42,11 +42,11 @@ async fn main() -> Result<(), Error> {
 
 /// Starts a collector. Stopping the returned thread simulates its crash.
 async fn start(name: &str) -> Result<IoThread, Error> {
-    let life = IoThread::start()?;
-    let runtime = Arc::new(life.runtime());
+    let thread = IoThread::start()?;
+    let runtime = Arc::new(thread.runtime());
     let node = ha::builder().namespace("garbage").node(name).ttl(TTL).runtime(runtime.clone());
     tokio::spawn(garbage::serve(node.connect("memory:garbage").await?, INTERVAL, runtime));
-    Ok(life)
+    Ok(thread)
 }
 
 async fn put(user: &Coordinator, names: &[&str], kept_until_ms: u64) -> Result<(), Error> {
@@ -80,5 +80,5 @@ async fn collected(user: &Coordinator, count: u64) -> Result<(), Error> {
         }
     };
     let late = || Error::new(ErrorKind::Timeout, "wait for the collectors").because("they collected too few");
-    tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(|_| Err(late()))
+    tokio::time::timeout(TIMEOUT, waiting).await.unwrap_or_else(|_| Err(late()))
 }

@@ -130,7 +130,7 @@ impl Collector {
 #[cfg(test)]
 mod tests {
     use super::{GARBAGE, OBJECTS, Object, Report, serve};
-    use crate::stand_in::cluster::Platform;
+    use crate::stand_in::cluster::Cluster;
     use ha::spi::Page;
     use std::time::Duration;
 
@@ -139,24 +139,24 @@ mod tests {
     #[tokio::test(flavor = "multi_thread")]
     async fn everything_expired_is_collected_once_though_collectors_are_killed_and_what_is_kept_longer_stays()
     {
-        let platform = Platform::new(["box-1", "box-2", "box-3"]).await;
-        let writer = platform.writer();
+        let cluster = Cluster::new(["box-1", "box-2", "box-3"]).await;
+        let writer = cluster.writer();
         let objects = writer.store().documents::<Object>(OBJECTS).unwrap();
         let reports = writer.store().documents::<Report>(GARBAGE).unwrap();
         let kept = Object::kept_until(u64::MAX);
         for at in 0..5 {
             assert!(objects.create(&format!("kept-{at}"), &kept).await.unwrap().is_done());
         }
-        for node in platform.nodes() {
+        for node in cluster.nodes() {
             node.start(|node, clock| Box::pin(async { drop(serve(node, INTERVAL, clock).await) }));
         }
         let collected =
             async || reports.get("report").await.unwrap().map_or(0, |report| report.value().collected);
-        let mut leader = platform.leader(GARBAGE).await;
+        let mut leader = cluster.leader(GARBAGE).await;
         let mut expired = 0;
         for round in 0..3 {
             let is_killed = round < 2;
-            let victim = platform.node(&leader.0);
+            let victim = cluster.node(&leader.0);
             for at in 0..30 {
                 let name = format!("expired-{round}-{at}");
                 assert!(objects.create(&name, &Object::kept_until(0)).await.unwrap().is_done());
@@ -165,7 +165,7 @@ mod tests {
             }
             expired += 30;
             if is_killed {
-                leader = platform.next_leader(GARBAGE, &leader).await;
+                leader = cluster.next_leader(GARBAGE, &leader).await;
             }
             while collected().await < expired {
                 tokio::time::sleep(INTERVAL).await;
@@ -179,12 +179,12 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn an_object_that_is_kept_longer_in_time_is_not_collected() {
-        let platform = Platform::new(["box-1", "box-2"]).await;
-        let objects = platform.writer().store().documents::<Object>(OBJECTS).unwrap();
-        for node in platform.nodes() {
+        let cluster = Cluster::new(["box-1", "box-2"]).await;
+        let objects = cluster.writer().store().documents::<Object>(OBJECTS).unwrap();
+        for node in cluster.nodes() {
             node.start(|node, clock| Box::pin(async { drop(serve(node, INTERVAL, clock).await) }));
         }
-        platform.leader(GARBAGE).await;
+        cluster.leader(GARBAGE).await;
         let mut kept = 0;
         for at in 0..50 {
             let name = format!("object-{at}");

@@ -69,7 +69,7 @@ impl Journal {
 
     /// Returns the requests of a dead scheduler to the inbox. Returns how many of them were
     /// running.
-    pub(super) fn bury(&self, scheduler: &str) -> u32 {
+    pub(super) fn requeue_all_of(&self, scheduler: &str) -> u32 {
         let mut state = self.state();
         let mut died = 0;
         let taken = std::mem::take(&mut state.taken);

@@ -26,9 +26,9 @@ use scheduler::Scheduler;
 /// How long a dead scheduler keeps its permits.
 const TTL: Duration = Duration::from_secs(1);
 /// How often `wait_until` checks its condition.
-const LOOK_EVERY: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The time budget for each request: several times what it takes on a busy machine.
-const PATIENCE: Duration = Duration::from_millis(200);
+const TIME_PER_REQUEST: Duration = Duration::from_millis(200);
 
 /// The parameters of a run.
 #[derive(Clone, Debug)]
@@ -146,10 +146,10 @@ async fn play(options: &Options, output: &mut dyn Write) -> Result<Verdict, Erro
 
 /// Waits until `condition` holds, or the run's time budget is spent.
 async fn wait_until(site: &Site, options: &Options, condition: impl Fn() -> bool) {
-    let limit = PATIENCE * options.requests + TTL * 2 * options.kills;
+    let limit = TIME_PER_REQUEST * options.requests + TTL * 2 * options.kills;
     let deadline: Instant = site.runtime.now() + limit;
     while !condition() && site.runtime.now() < deadline {
-        site.runtime.sleep_until(site.runtime.now() + LOOK_EVERY).await;
+        site.runtime.sleep_until(site.runtime.now() + POLL_INTERVAL).await;
     }
 }
 

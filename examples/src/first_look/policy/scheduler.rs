@@ -37,7 +37,7 @@ impl Scheduler {
     /// Kills the scheduler, and returns how many executions died with it.
     pub(super) fn kill(&self) -> u32 {
         self.process.kill();
-        self.site.journal.bury(&self.name)
+        self.site.journal.requeue_all_of(&self.name)
     }
 }
 

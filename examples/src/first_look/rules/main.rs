@@ -21,34 +21,34 @@ const ALL: usize = 1_000;
 async fn main() -> Result<(), Error> {
     // With a store on the network, these nodes would be processes. Only the URL would differ.
     let reader = ha::builder().namespace("rules").node("reader").ttl(TTL).connect("memory:rules").await?;
-    let mut lives = BTreeMap::new();
+    let mut threads = BTreeMap::new();
     for name in ["box-1", "box-2", "box-3"] {
-        lives.insert(name.to_owned(), start(name).await?);
+        threads.insert(name.to_owned(), start(name).await?);
     }
     let leader = leader(&reader, None).await?;
     tokio::time::sleep(A_WHILE).await;
     println!("-- {leader} dies");
-    if let Some(life) = lives.remove(&leader) {
-        life.stop();
+    if let Some(thread) = threads.remove(&leader) {
+        thread.stop();
     }
     let successor = self::leader(&reader, Some(&leader)).await?;
     tokio::time::sleep(A_WHILE).await;
     let ticks = ticks(&reader.store().documents(TIMERS)?).await?;
-    judge(&ticks)?;
+    check(&ticks)?;
     println!("{} ticks, by {leader} and {successor}: none is missing, none was emitted twice", ticks.len());
     reader.shutdown(TTL).await
 }
 
 /// Starts a node. Stopping the returned thread simulates its crash.
 async fn start(name: &str) -> Result<IoThread, Error> {
-    let life = IoThread::start()?;
-    let runtime = Arc::new(life.runtime());
+    let thread = IoThread::start()?;
+    let runtime = Arc::new(thread.runtime());
     let node = ha::builder().namespace("rules").node(name).ttl(TTL).runtime(runtime.clone());
     let node = node.connect("memory:rules").await?;
     let rules =
         vec![Rule::new("cpu", Duration::from_millis(100)), Rule::new("disk", Duration::from_millis(250))];
     tokio::spawn(rules::serve(node, rules, runtime));
-    Ok(life)
+    Ok(thread)
 }
 
 /// Waits for a leader that is not `other`, and returns its name.
@@ -72,7 +72,7 @@ async fn ticks(all: &Documents<Tick>) -> Result<Vec<Tick>, Error> {
 }
 
 /// Checks that each rule has the ticks 1, 2, 3, … without a gap or a duplicate.
-fn judge(ticks: &[Tick]) -> Result<(), Error> {
+fn check(ticks: &[Tick]) -> Result<(), Error> {
     let mut last: BTreeMap<&str, u64> = BTreeMap::new();
     for tick in ticks {
         let last = last.entry(&tick.rule).or_default();

@@ -177,7 +177,7 @@ fn every_ms(rule: &Rule) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::{Rule, TIMERS, Tick, serve};
-    use crate::stand_in::cluster::Platform;
+    use crate::stand_in::cluster::Cluster;
     use ha::spi::Page;
     use std::collections::BTreeMap;
     use std::time::Duration;
@@ -187,8 +187,8 @@ mod tests {
     }
 
     /// All ticks, in the order in which they were emitted.
-    async fn ticks(platform: &Platform) -> Vec<Tick> {
-        let all = platform.observer().store().documents::<Tick>(TIMERS).unwrap();
+    async fn ticks(cluster: &Cluster) -> Vec<Tick> {
+        let all = cluster.observer().store().documents::<Tick>(TIMERS).unwrap();
         let mut entries = Vec::new();
         let mut page = Page::by_name(Page::MAX_LIMIT);
         loop {
@@ -204,29 +204,29 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn each_tick_is_emitted_once_though_leaders_are_killed_and_frozen() {
-        let platform = Platform::new(["box-1", "box-2", "box-3"]).await;
-        for node in platform.nodes() {
+        let cluster = Cluster::new(["box-1", "box-2", "box-3"]).await;
+        for node in cluster.nodes() {
             node.start(|node, clock| Box::pin(async { drop(serve(node, rules(), clock).await) }));
         }
         let enough = async |count: usize| {
-            while ticks(&platform).await.len() < count {
+            while ticks(&cluster).await.len() < count {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        let mut terms = vec![platform.leader(TIMERS).await];
+        let mut terms = vec![cluster.leader(TIMERS).await];
         enough(10).await;
-        platform.node(&terms[0].0).kill();
-        terms.push(platform.next_leader(TIMERS, &terms[0]).await);
-        let before = ticks(&platform).await.len();
+        cluster.node(&terms[0].0).kill();
+        terms.push(cluster.next_leader(TIMERS, &terms[0]).await);
+        let before = ticks(&cluster).await.len();
         enough(before + 10).await;
         // Freeze the leader at an arbitrary step, and resume it once another node leads.
-        platform.node(&terms[1].0).freeze();
-        terms.push(platform.next_leader(TIMERS, &terms[1]).await);
-        platform.node(&terms[1].0).resume();
-        let before = ticks(&platform).await.len();
+        cluster.node(&terms[1].0).freeze();
+        terms.push(cluster.next_leader(TIMERS, &terms[1]).await);
+        cluster.node(&terms[1].0).resume();
+        let before = ticks(&cluster).await.len();
         enough(before + 60).await;
 
-        let ticks = ticks(&platform).await;
+        let ticks = ticks(&cluster).await;
         let mut last: BTreeMap<&str, u64> = BTreeMap::new();
         for tick in &ticks {
             let last = last.entry(&tick.rule).or_default();

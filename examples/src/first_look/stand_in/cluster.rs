@@ -14,13 +14,13 @@ use crate::stand_in::StandIn;
 const TTL: Duration = Duration::from_millis(300);
 
 /// Several nodes on one store, with a writer and an observer that never fail.
-pub(crate) struct Platform {
+pub(crate) struct Cluster {
     nodes: Vec<Node>,
     writer: Coordinator,
     observer: Coordinator,
 }
 
-impl Platform {
+impl Cluster {
     pub(crate) async fn new<const N: usize>(names: [&'static str; N]) -> Self {
         let store = Arc::new(MemoryBackend::new());
         let mut nodes = Vec::new();

@@ -33,7 +33,7 @@ pub const ROLES: [&str; 9] =
     ["timers", "sensors", "api", "stream", "rules", "runner", "tracker", "notifier", "collector"];
 
 /// How long a daemon waits before it retries a failed call to the database or the store.
-const AGAIN: Duration = Duration::from_millis(250);
+const RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// Runs the daemon of this name.
 ///
@@ -55,7 +55,7 @@ pub async fn run(role: &str, service: crate::service::Service) -> anyhow::Result
 }
 
 /// Retries `step` until it succeeds. Logs each error that differs from the previous one.
-async fn persist<T, F: Future<Output = anyhow::Result<T>>>(mut step: impl FnMut() -> F) -> T {
+async fn retry_forever<T, F: Future<Output = anyhow::Result<T>>>(mut step: impl FnMut() -> F) -> T {
     let mut last = String::new();
     loop {
         let error = match step().await {
@@ -66,6 +66,6 @@ async fn persist<T, F: Future<Output = anyhow::Result<T>>>(mut step: impl FnMut(
             tracing::warn!("retrying after an error: {error}");
             last = error;
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }

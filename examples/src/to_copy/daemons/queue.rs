@@ -16,13 +16,13 @@ use ha::work_set::{Added, InFlight, Item, Retention, Retry, Status, WorkSet};
 use tokio::task::JoinSet;
 
 use super::records::Writer;
-use super::{AGAIN, persist};
+use super::{RETRY_DELAY, retry_forever};
 use crate::service::database::{Change, Row};
 use crate::service::{Service, now};
 use crate::sql;
 
 /// How often a feeder polls an empty queue.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How many rows a feeder offers at once.
 const PAGE: u64 = 500;
 
@@ -63,12 +63,12 @@ impl Queue {
     {
         // The handlers decide from the records when to give up, so the work-set retries for ever.
         let retry = Retry::default().max_failures(u32::MAX).max_abandons(u32::MAX);
-        let retry = retry.backoff(AGAIN.min(self.longest_pause)).backoff_max(self.longest_pause);
+        let retry = retry.backoff(RETRY_DELAY.min(self.longest_pause)).backoff_max(self.longest_pause);
         let retention = Retention::default().time(Duration::from_secs(60)).count(10_000);
         let set = service.node.work_set::<String>(self.kind)?.retry(retry).retention(retention);
         let election = service.election(self.kind)?;
         let feeder = service
-            .until_stopped(async { Ok(election.run(|_| persist(|| self.feed(service, &set))).await?) });
+            .until_stopped(async { Ok(election.run(|_| retry_forever(|| self.feed(service, &set))).await?) });
         let work = async { tokio::try_join!(feeder, self.work(service, &set, handle)).map(drop) };
         Box::pin(service.serve(Router::new(), Some(&election), Box::pin(work))).await
     }
@@ -79,7 +79,7 @@ impl Queue {
             let query = "SELECT seq, id FROM queue WHERE kind = $1 AND offered = 0 ORDER BY seq LIMIT $2";
             let rows = service.database.read(sql!(query, self.kind, PAGE)).await?;
             let Some(last) = rows.last() else {
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
                 continue;
             };
             let added = set.add_all(rows.iter().map(item)).await?;
@@ -164,7 +164,7 @@ impl Task {
         let change =
             result(Change::default().only_if(sql!(delete, self.seq, &self.id, self.grant.token().as_u64())));
         let database = &self.service.database;
-        if persist(|| database.write(change.clone())).await.is_none() {
+        if retry_forever(|| database.write(change.clone())).await.is_none() {
             let row =
                 database.first(sql!("SELECT seq FROM queue WHERE seq = $1 AND id = $2", self.seq, &self.id));
             ensure!(row.await?.is_none(), "a claim with a larger token has started the task");

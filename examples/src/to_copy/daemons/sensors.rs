@@ -42,7 +42,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::records::{self, Trigger, Writer, check_name, commit};
-use super::{AGAIN, persist};
+use super::{RETRY_DELAY, retry_forever};
 use crate::service::Service;
 use crate::service::child::{Child, Started};
 use crate::sql;
@@ -56,7 +56,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 /// How long a sensor may take to end after SIGTERM.
 const TERM_WAIT: Duration = Duration::from_secs(2);
 /// How often the strategy `key` reads its key.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -153,9 +153,9 @@ async fn share(service: &Service, options: &Options) -> Result<()> {
     });
     let following = async {
         while let Strategy::Key(key) = &options.strategy {
-            let map = persist(|| read_map(service, key, options)).await;
+            let map = retry_forever(|| read_map(service, key, options)).await;
             *latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(map);
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
         std::future::pending().await
     };
@@ -186,7 +186,7 @@ fn planned(partitions: Partitions, options: &Options, latest: Arc<Mutex<Option<S
             let hash = Sha256::digest(name);
             boxes.get((usize::from(u16::from_be_bytes([hash[0], hash[1]])) * boxes.len()) >> 16)
         })),
-        Strategy::Key(_) => partitions.replan_every(LOOK).planner(move |problem: &Problem| {
+        Strategy::Key(_) => partitions.replan_every(POLL_INTERVAL).planner(move |problem: &Problem| {
             // No sensor moves until the key has been read.
             let latest = latest.lock().unwrap_or_else(PoisonError::into_inner);
             latest.as_ref().map_or_else(|| Plan::new(problem.owners().to_vec()), |map| map.plan(problem))
@@ -222,11 +222,12 @@ impl<'a> Owner<'a> {
 
     /// Runs the sensor, and restarts it with back-off, until `given_up` completes.
     async fn supervise(&self, command: &[String], given_up: impl Future) {
-        let (mut given_up, mut pause) = (std::pin::pin!(given_up), AGAIN);
+        let (mut given_up, mut pause) = (std::pin::pin!(given_up), RETRY_DELAY);
         loop {
             let began = Instant::now();
             let Err(error) = self.run_once(command, &mut given_up).await else { return };
-            pause = if began.elapsed() > LONGEST_PAUSE { AGAIN } else { (pause * 2).min(LONGEST_PAUSE) };
+            pause =
+                if began.elapsed() > LONGEST_PAUSE { RETRY_DELAY } else { (pause * 2).min(LONGEST_PAUSE) };
             tracing::error!("starts the sensor {:?} again in {pause:?}: {error:#}", self.name);
             if timeout(pause, &mut given_up).await.is_ok() {
                 return;
@@ -239,7 +240,7 @@ impl<'a> Owner<'a> {
         let cursor = tokio::select! {
             biased;
             _ = &mut *given_up => return Ok(()),
-            cursor = persist(|| self.take_over()) => cursor,
+            cursor = retry_forever(|| self.take_over()) => cursor,
         };
         let variables = [("HA_SENSOR", self.name), ("HA_CURSOR", &cursor)];
         let mut child = match Child::start(command, &variables, &self.grant).await? {
@@ -284,7 +285,7 @@ impl<'a> Owner<'a> {
     /// there.
     async fn record_all(&self, output: ChildStdout, is_over: &CancellationToken) {
         let (mut output, mut line) = (BufReader::new(output), Vec::new());
-        let (mut is_whole, mut rubbish) = (true, 0_u64);
+        let (mut is_whole, mut invalid) = (true, 0_u64);
         loop {
             let mut limited = (&mut output).take(LINE_BYTES);
             let read = tokio::select! {
@@ -299,14 +300,14 @@ impl<'a> Owner<'a> {
                 Ok(payload) if payload.is_object() && was_whole => self.record(payload).await,
                 _ if line.trim_ascii().is_empty() => {}
                 _ => {
-                    rubbish += 1;
+                    invalid += 1;
                     metrics::counter!("service_sensor_rubbish_total", "sensor" => self.name.to_owned())
                         .increment(1);
                     // A sensor that prints only invalid lines must not fill the log.
-                    if rubbish.is_power_of_two() {
+                    if invalid.is_power_of_two() {
                         let start = String::from_utf8_lossy(&line[..line.len().min(80)]);
                         tracing::warn!(
-                            "the sensor {:?} prints no JSON object ({rubbish} times): {start:?}",
+                            "the sensor {:?} prints no JSON object ({invalid} times): {start:?}",
                             self.name
                         );
                     }
@@ -333,7 +334,7 @@ impl<'a> Owner<'a> {
         if let Some(id) = id.filter(|id| !id.contains('\0') && id.len() <= 4_096) {
             change = change.then(writer.cursor(&self.kind, &id));
         }
-        persist(|| commit(self.service, change.clone())).await;
+        retry_forever(|| commit(self.service, change.clone())).await;
     }
 }
 

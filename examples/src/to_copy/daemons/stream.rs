@@ -27,12 +27,12 @@ use tokio::time::{sleep, timeout};
 
 use super::api::{Refusal, only_for_users};
 use super::http::Client;
-use super::{AGAIN, records};
+use super::{RETRY_DELAY, records};
 use crate::service::Service;
 use crate::sql;
 
 /// How often a node polls for new events, once for all its clients.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How often a node sends a keep-alive to an idle client.
 const KEEP_ALIVE: Duration = Duration::from_millis(500);
 /// A client moves to another node after this much silence.
@@ -48,15 +48,15 @@ pub async fn run(service: Service) -> Result<()> {
     let (newest, changes) = watch::channel(Some(0));
     let routes = only_for_users(&service, Router::new().route("/events", get(events)))?
         .with_state((service.clone(), changes));
-    let look = async {
+    let poll = async {
         loop {
             // `None` ends the streams, so that the clients move to a node that can read.
             let seq = newest_event(&service).await.ok();
             newest.send_if_modified(|known| std::mem::replace(known, seq) != seq);
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
-    service.serve(routes, None, service.until_stopped(look)).await
+    service.serve(routes, None, service.until_stopped(poll)).await
 }
 
 async fn newest_event(service: &Service) -> Result<u64> {
@@ -171,7 +171,7 @@ pub async fn follow(group: &Group, mut after: u64, mut receive: impl FnMut(Recei
                 tracing::info!("leaving {} after event {after}: {error:#}", member.node);
             }
         }
-        sleep(AGAIN).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 

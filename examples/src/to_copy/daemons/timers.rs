@@ -22,8 +22,8 @@ use ha::{Grant, Timestamp};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::persist;
 use super::records::{self, Trigger, Writer, check_name, commit};
+use super::retry_forever;
 use crate::service::{Service, Span, now};
 
 /// The name of the election and of its fence.
@@ -35,7 +35,7 @@ const LONGEST_SLEEP: u64 = 1_000;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct Options {
     cron: Option<String>,
     zone: Option<String>,
     every: Option<Span>,
@@ -87,7 +87,7 @@ pub async fn run(service: Service) -> Result<()> {
     }
     let election = service.election(TIMERS)?;
     let (service, timers) = (&service, &timers);
-    let leading = election.run(|grant| async move { persist(|| lead(service, timers, &grant)).await });
+    let leading = election.run(|grant| async move { retry_forever(|| lead(service, timers, &grant)).await });
     service.serve(Router::new(), Some(&election), service.until_stopped(async { Ok(leading.await?) })).await
 }
 
@@ -138,7 +138,7 @@ async fn lead(service: &Service, timers: &[Timer], grant: &Grant) -> Result<()> 
 impl Timer {
     fn read(name: &str, table: toml::Value) -> Result<Self> {
         check_name("its name", name)?;
-        let Written { cron, zone, every, at, start, missed, grace } = table.try_into()?;
+        let Options { cron, zone, every, at, start, missed, grace } = table.try_into()?;
         ensure!(zone.is_none() || cron.is_some(), "`zone` goes with `cron` only");
         let times = match (cron, every, at) {
             (Some(cron), None, None) => Times::Cron(Schedule::cron(&cron, zone.as_deref().unwrap_or("UTC"))?),

@@ -55,13 +55,13 @@ use recorder::Recorder;
 pub use settings::{Settings, Span};
 
 /// How often a daemon feeds its heartbeat, checks its database, and retries to connect or listen.
-const PULSE: Duration = Duration::from_secs(1);
+const BEAT_INTERVAL: Duration = Duration::from_secs(1);
 /// A daemon whose main thread blocks for this long gives up all its grants.
-const HUNG: Duration = Duration::from_secs(30);
+const HANG_LIMIT: Duration = Duration::from_secs(30);
 /// A daemon that cannot reach its database for this long is not ready, and does not lead.
 const DATABASE_AWAY: Duration = Duration::from_secs(4);
 /// How long a stopping daemon waits for the store to remove its member, and to end its session.
-const GOODBYE: Duration = Duration::from_secs(3);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Runs `daemon` as the whole process. Exit codes: 0 stopped, 1 failed, 2 bad settings.
 pub fn main<F: Future<Output = Result<()>>>(
@@ -89,9 +89,9 @@ pub fn main<F: Future<Output = Result<()>>>(
     // A full disk must not end the daemon. An embedding program may have set up logs already.
     drop(logs.log_internal_errors(false).try_init());
     let tokio = tokio::runtime::Runtime::new().context("cannot start tokio");
-    match tokio
-        .and_then(|tokio| tokio.block_on(with_pulse(HUNG, async |alive| live(settings, alive, daemon).await)))
-    {
+    match tokio.and_then(|tokio| {
+        tokio.block_on(with_heartbeat(HANG_LIMIT, async |alive| live(settings, alive, daemon).await))
+    }) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!("{error:#}");
@@ -102,18 +102,18 @@ pub fn main<F: Future<Output = Result<()>>>(
 
 /// Runs `work`, and feeds its heartbeat on the same thread. If that thread blocks, the feeding
 /// stops.
-async fn with_pulse(limit: Duration, work: impl AsyncFnOnce(Heartbeat) -> Result<()>) -> Result<()> {
+async fn with_heartbeat(limit: Duration, work: impl AsyncFnOnce(Heartbeat) -> Result<()>) -> Result<()> {
     let alive = Heartbeat::new(limit)?;
-    let pulse = async {
+    let feeding = async {
         loop {
             alive.feed();
-            tell_systemd("WATCHDOG=1");
-            sleep(PULSE).await;
+            notify_systemd("WATCHDOG=1");
+            sleep(BEAT_INTERVAL).await;
         }
     };
     tokio::select! {
         ended = Box::pin(work(alive.clone())) => ended,
-        never = pulse => never,
+        never = feeding => never,
     }
 }
 
@@ -139,7 +139,7 @@ async fn live<F: Future<Output = Result<()>>>(
             Ok(())
         }
     };
-    if let Err(error) = service.node.shutdown(GOODBYE).await {
+    if let Err(error) = service.node.shutdown(CLOSE_TIMEOUT).await {
         tracing::warn!("cannot close the session, so other nodes must wait for the ttl: {error}");
     }
     ended
@@ -155,7 +155,7 @@ fn stop_on_signal() -> Result<CancellationToken> {
             _ = interrupt.recv() => {}
         }
         tracing::info!("the daemon stops on a signal");
-        tell_systemd("STOPPING=1");
+        notify_systemd("STOPPING=1");
         stop.cancel();
     });
     Ok(stopping)
@@ -189,7 +189,7 @@ impl Service {
             match builder.heartbeat(alive.clone()).connect_to(&url).await {
                 Err(error) if error.is_transient() || error.kind() == ha::ErrorKind::Timeout => {
                     tracing::warn!("cannot connect to the store, retrying: {error}");
-                    sleep(PULSE).await;
+                    sleep(BEAT_INTERVAL).await;
                 }
                 connected => break connected?,
             }
@@ -264,13 +264,13 @@ impl Service {
     async fn listen(&self, routes: Router) -> Result<()> {
         let Some(joined) = self.stopping.run_until_cancelled(self.join()).await else { return Ok(()) };
         let (listener, membership) = joined?;
-        tell_systemd("READY=1");
+        notify_systemd("READY=1");
         let left = CancellationToken::new();
         let server = axum::serve(listener, routes).with_graceful_shutdown(left.clone().cancelled_owned());
         let member = async {
             self.stopping.run_until_cancelled(self.keep_up(&membership)).await;
             // Leave first, so that load balancers stop sending requests before the port closes.
-            if !matches!(timeout(GOODBYE, membership.leave()).await, Ok(Ok(()))) {
+            if !matches!(timeout(CLOSE_TIMEOUT, membership.leave()).await, Ok(Ok(()))) {
                 tracing::warn!("cannot leave the group; the member stays until its session ends");
             }
             left.cancel();
@@ -286,7 +286,7 @@ impl Service {
                 Ok(listener) => break listener,
                 Err(error) => tracing::error!("cannot listen on {listen}, retrying: {error}"),
             }
-            sleep(PULSE).await;
+            sleep(BEAT_INTERVAL).await;
         };
         let local = listener.local_addr()?;
         let address = advertise.as_ref().map_or(local.to_string(), |host| format!("{host}:{}", local.port()));
@@ -306,7 +306,7 @@ impl Service {
             if shown != Some(is_ready) {
                 shown = membership.set_ready(is_ready).await.ok().map(|()| is_ready);
             }
-            sleep(PULSE).await;
+            sleep(BEAT_INTERVAL).await;
         }
     }
 
@@ -330,11 +330,11 @@ async fn watch_database(database: Database, has_database: Heartbeat) {
             tracing::info!("the database is back");
         }
         was_away = checked.is_err();
-        sleep(PULSE).await;
+        sleep(BEAT_INTERVAL).await;
     }
 }
 
-fn tell_systemd(state: &str) {
+fn notify_systemd(state: &str) {
     if let Err(error) = ha::systemd::notify(state) {
         tracing::warn!("{error}");
     }
@@ -349,15 +349,15 @@ pub fn now() -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use super::{Duration, PULSE, sleep, with_pulse};
+    use super::{BEAT_INTERVAL, Duration, sleep, with_heartbeat};
 
     #[tokio::test(flavor = "multi_thread")]
     async fn a_daemon_whose_thread_blocks_loses_its_lock_although_other_threads_run() {
-        let limit = PULSE * 3;
+        let limit = BEAT_INTERVAL * 3;
         let daemon = async |alive| {
             let node = ha::builder().node("box-1").heartbeat(alive).connect("memory:").await?;
             let guard = node.mutex("m")?.acquire().await?;
-            sleep(limit + PULSE).await;
+            sleep(limit + BEAT_INTERVAL).await;
             assert!(guard.is_valid(), "a daemon that awaits keeps its lock");
             let (lost, is_lost) = std::sync::mpsc::channel();
             let grant = guard.grant().clone();
@@ -365,6 +365,6 @@ mod tests {
             is_lost.recv_timeout(Duration::from_secs(60)).expect("the lock is lost while the thread blocks");
             Ok(())
         };
-        with_pulse(limit, daemon).await.unwrap();
+        with_heartbeat(limit, daemon).await.unwrap();
     }
 }

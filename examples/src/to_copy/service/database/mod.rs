@@ -20,7 +20,7 @@ use tokio::sync::oneshot;
 
 const SCHEMA: &str = include_str!("schema.sql");
 /// How long a caller waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// The most changes in one transaction. Other processes cannot write while it runs.
 const BATCH: usize = 256;
 /// The most requests in the queue. Without a bound, retries would pile up behind a hung database.
@@ -46,15 +46,15 @@ pub struct Database {
 type Request<Q, A> = (Q, oneshot::Sender<Result<A>>);
 
 impl Database {
-    /// Uses the SQLite file or the `postgres://` URL at `place`. The first request connects, and
+    /// Uses the SQLite file or the `postgres://` URL at `location`. The first request connects, and
     /// creates the tables.
     ///
     /// # Errors
-    /// When `place` names no database that this build can use.
-    pub fn open(place: &str) -> Result<Self> {
+    /// When `location` names no database that this build can use.
+    pub fn open(location: &str) -> Result<Self> {
         let ((reads, to_read), (writes, to_write)) =
             (mpsc::sync_channel(WAITING), mpsc::sync_channel(WAITING));
-        let (reader, writer) = (Link::to(place)?, Link::to(place)?);
+        let (reader, writer) = (LazyConnection::to(location)?, LazyConnection::to(location)?);
         std::thread::Builder::new().name("sql-reads".into()).spawn(move || reader.read_all(&to_read))?;
         std::thread::Builder::new().name("sql-writes".into()).spawn(move || writer.write_all(&to_write))?;
         Ok(Self { reads, writes, cannot_write: Arc::default() })
@@ -100,7 +100,7 @@ impl Database {
 async fn ask<Q, A>(thread: &mpsc::SyncSender<Request<Q, A>>, question: Q) -> Result<A> {
     let (sender, answer) = oneshot::channel();
     thread.try_send((question, sender)).ok().context("too many requests wait for the database")?;
-    tokio::time::timeout(PATIENCE, answer).await.context("the database does not answer")??
+    tokio::time::timeout(TIMEOUT, answer).await.context("the database does not answer")??
 }
 
 /// Statements that are committed together.
@@ -252,17 +252,17 @@ trait Connection: Send {
 }
 
 /// A connection that opens on first use, and is dropped after any error.
-struct Link {
+struct LazyConnection {
     open: Box<dyn Fn() -> Result<Box<dyn Connection>> + Send>,
     connection: Option<Box<dyn Connection>>,
 }
 
-impl Link {
-    fn to(place: &str) -> Result<Self> {
-        let open: Box<dyn Fn() -> Result<Box<dyn Connection>> + Send> = match place.split_once("://") {
+impl LazyConnection {
+    fn to(location: &str) -> Result<Self> {
+        let open: Box<dyn Fn() -> Result<Box<dyn Connection>> + Send> = match location.split_once("://") {
             #[cfg(feature = "postgres")]
             Some(("postgres" | "postgresql", _)) => {
-                let config = postgresql::config(place)?;
+                let config = postgresql::config(location)?;
                 Box::new(move || Ok(Box::new(postgresql::Postgres::open(&config)?)))
             }
             Some((scheme, _)) => anyhow::bail!(
@@ -270,8 +270,8 @@ impl Link {
                  name a file, or postgres:// in a build with the feature `postgres`"
             ),
             None => {
-                anyhow::ensure!(!place.is_empty(), "the name of the database is empty");
-                let path = place.to_owned();
+                anyhow::ensure!(!location.is_empty(), "the name of the database is empty");
+                let path = location.to_owned();
                 Box::new(move || Ok(Box::new(sqlite::Sqlite::open(&path)?)))
             }
         };
@@ -304,16 +304,16 @@ impl Link {
 
     fn write(&mut self, mut batch: Vec<Request<Change, Option<u64>>>) {
         while !batch.is_empty() {
-            let mut culprit = None;
+            let mut failed_at = None;
             let committed = self.with(|connection| {
                 connection.begin()?;
                 let apply = |(at, (change, _)): (usize, &Request<Change, _>)| {
-                    change.apply(connection).inspect_err(|_| culprit = Some(at))
+                    change.apply(connection).inspect_err(|_| failed_at = Some(at))
                 };
                 let outcomes = batch.iter().enumerate().map(apply).collect::<Result<Vec<_>>>()?;
                 connection.commit().map(|()| outcomes)
             });
-            match (committed, culprit) {
+            match (committed, failed_at) {
                 (Ok(outcomes), _) => {
                     batch
                         .drain(..)

@@ -15,15 +15,15 @@ use super::store::Store;
 use super::timeline::{Event, Fault, Timeline};
 
 /// How often the scenario checks a condition that it waits for.
-const LOOK: Duration = Duration::from_millis(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// How much longer than a ttl the scenario waits for anything. The verification has stricter
 /// bounds, but it excuses stalls of the machine.
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
 /// How long the last writes need to arrive.
-const LAST_LOOK: Duration = Duration::from_millis(200);
+const LAST_WRITES: Duration = Duration::from_millis(200);
 
 /// The nodes of a run, and the work that they are given.
-pub(super) trait Crew {
+pub(super) trait Cluster {
     type Node: Node;
 
     const NAMES: &'static [&'static str];
@@ -53,9 +53,9 @@ pub(super) trait Node {
 }
 
 /// A running scenario. It plays the operator of the platform.
-struct Story<C: Crew> {
+struct Scenario<C: Cluster> {
     site: Site,
-    crew: C,
+    cluster: C,
     nodes: Vec<C::Node>,
     /// The rig's view of the store. An observer holds no grants and does not count as a node.
     console: Coordinator,
@@ -64,28 +64,28 @@ struct Story<C: Crew> {
 }
 
 /// Starts the nodes, injects each fault into the current leader, and stops the remaining nodes.
-pub(super) async fn tell<C: Crew>(crew: C, site: Site) -> Result<(), Failure> {
+pub(super) async fn run<C: Cluster>(cluster: C, site: Site) -> Result<(), Failure> {
     let runtime = site.runtime.clone();
     let console = site.connect(CONSOLE, |builder| builder.observer().runtime(runtime)).await?;
     let timers = console.election(TIMERS)?.observe();
     let members = console.group(C::GROUP)?;
-    let mut story = Story { site, crew, nodes: Vec::new(), console, timers, members };
-    let watching = watch(story.members.clone(), story.site.timeline.clone());
-    story.site.runtime.spawn("members", Box::pin(watching));
+    let mut scenario = Scenario { site, cluster, nodes: Vec::new(), console, timers, members };
+    let watching = watch(scenario.members.clone(), scenario.site.timeline.clone());
+    scenario.site.runtime.spawn("members", Box::pin(watching));
     for name in C::NAMES {
-        story.nodes.push(story.crew.start(name)?);
+        scenario.nodes.push(scenario.cluster.start(name)?);
     }
-    story.everybody().await;
-    story.crew.begin_work();
-    story.rest(1.0).await;
-    let killed = story.kill_the_leader().await;
-    story.freeze_the_leader().await;
-    story.cut_off_the_leader().await;
-    story.hand_over().await;
-    story.restart(killed).await?;
-    story.shut_the_leader_down().await;
-    story.crew.end_work().await?;
-    story.end().await
+    scenario.wait_for_all_members().await;
+    scenario.cluster.begin_work();
+    scenario.rest(1.0).await;
+    let killed = scenario.kill_the_leader().await;
+    scenario.freeze_the_leader().await;
+    scenario.cut_off_the_leader().await;
+    scenario.hand_over().await;
+    scenario.restart(killed).await?;
+    scenario.shut_the_leader_down().await;
+    scenario.cluster.end_work().await?;
+    scenario.end().await
 }
 
 /// Returns the box in a daemon's node name. Any other name is returned unchanged.
@@ -93,15 +93,15 @@ pub(super) fn box_of(node: &str) -> &str {
     node.split_once('/').map_or(node, |(name, _)| name)
 }
 
-/// Calls `look` after each `pause` until it returns a value. Returns `None` after a timeout.
+/// Calls `probe` after each `pause` until it returns a value. Returns `None` after a timeout.
 pub(super) async fn wait_for<T>(
     site: &Site,
     pause: Duration,
-    look: impl AsyncFn() -> Option<T>,
+    probe: impl AsyncFn() -> Option<T>,
 ) -> Option<T> {
     let give_up = site.clock.now() + site.ttl + site.patience + PATIENCE;
     while site.clock.now() < give_up {
-        if let Some(found) = look().await {
+        if let Some(found) = probe().await {
             return Some(found);
         }
         site.clock.sleep(pause).await;
@@ -134,9 +134,9 @@ async fn watch(members: Group, timeline: Timeline) {
     }
 }
 
-impl<C: Crew> Story<C> {
+impl<C: Cluster> Scenario<C> {
     async fn kill_the_leader(&mut self) -> Option<&'static str> {
-        self.act("The leader of the timers is killed.");
+        self.announce("The leader of the timers is killed.");
         let leader = self.leader().await?;
         let name = leader.name();
         // Record the fault first: a store that detects the death of a process grants a successor at
@@ -144,13 +144,13 @@ impl<C: Crew> Story<C> {
         self.fault(name, Fault::Killed);
         leader.kill();
         self.nodes.retain(|node| node.name() != name);
-        self.successor(name).await;
+        self.wait_for_successor(name).await;
         self.rest(1.0).await;
         Some(name)
     }
 
     async fn freeze_the_leader(&self) {
-        self.act(
+        self.announce(
             "The next leader is stopped while it is emitting a tick, until another one has led for a ttl.",
         );
         let Some(leader) = self.leader().await else { return };
@@ -160,7 +160,7 @@ impl<C: Crew> Story<C> {
         }
         // A store that loses its own servers ends sessions late. The frozen write is stale only
         // once there is a successor.
-        self.successor(leader.name()).await;
+        self.wait_for_successor(leader.name()).await;
         self.rest(1.0).await;
         // Record the fault first: the pending write arrives as soon as the node resumes.
         self.fault(leader.name(), Fault::Resumed);
@@ -170,14 +170,14 @@ impl<C: Crew> Story<C> {
 
     async fn cut_off_the_leader(&self) {
         if !self.site.store.can_be_cut_off() {
-            self.act("No node is cut off: the nodes connect directly to the servers of this store.");
+            self.announce("No node is cut off: the nodes connect directly to the servers of this store.");
             return;
         }
-        self.act("The next leader can no longer reach the store.");
+        self.announce("The next leader can no longer reach the store.");
         let Some(leader) = self.leader().await else { return };
         leader.set_cut(&self.site.store, true);
         self.fault(leader.name(), Fault::CutOff);
-        self.successor(leader.name()).await;
+        self.wait_for_successor(leader.name()).await;
         self.rest(0.5).await;
         leader.set_cut(&self.site.store, false);
         self.fault(leader.name(), Fault::Healed);
@@ -185,17 +185,17 @@ impl<C: Crew> Story<C> {
     }
 
     async fn hand_over(&self) {
-        self.act("The leader is asked to hand over: planned changes are quick.");
+        self.announce("The leader is asked to hand over: planned changes are quick.");
         let Some(leader) = self.leader().await else { return };
-        let Some(heir) = self.heir(leader.name()).await else { return };
+        let Some(successor) = self.choose_successor(leader.name()).await else { return };
         self.fault(leader.name(), Fault::HandsOver);
-        leader.hand_over(heir).await;
-        self.successor(leader.name()).await;
+        leader.hand_over(successor).await;
+        self.wait_for_successor(leader.name()).await;
         self.rest(0.5).await;
     }
 
     /// Waits for an available member other than `leader`, and returns its name.
-    async fn heir(&self, leader: &str) -> Option<&'static str> {
+    async fn choose_successor(&self, leader: &str) -> Option<&'static str> {
         let can_lead = |view: &View| view.available().any(|member| box_of(&member.node) != leader);
         let view = self.members.wait_until(can_lead).await.ok()?;
         let is_available = |name: &str| view.available().any(|member| box_of(&member.node) == name);
@@ -203,23 +203,23 @@ impl<C: Crew> Story<C> {
     }
 
     async fn restart(&mut self, killed: Option<&'static str>) -> Result<(), Failure> {
-        self.act("The node that was killed comes back, and gets its share of the sensors.");
+        self.announce("The node that was killed comes back, and gets its share of the sensors.");
         let Some(name) = killed else { return Ok(()) };
         self.fault(name, Fault::Restarted);
-        self.nodes.push(self.crew.start(name)?);
-        self.everybody().await;
+        self.nodes.push(self.cluster.start(name)?);
+        self.wait_for_all_members().await;
         self.rest(1.0).await;
         Ok(())
     }
 
     async fn shut_the_leader_down(&mut self) {
-        self.act("The leader is shut down for good.");
+        self.announce("The leader is shut down for good.");
         let Some(name) = self.leader().await.map(|leader| leader.name()) else { return };
         self.fault(name, Fault::ShutsDown);
         if let Some(leader) = self.nodes.iter_mut().find(|node| node.name() == name) {
             leader.shut_down().await;
         }
-        self.successor(name).await;
+        self.wait_for_successor(name).await;
         self.rest(1.0).await;
         self.nodes.retain(|node| node.name() != name);
     }
@@ -231,19 +231,19 @@ impl<C: Crew> Story<C> {
         let since = self.site.clock.now();
         for sensor in &self.site.inputs.sensors {
             // After a timeout, the verification reports the sensor.
-            let is_seen = async || self.crew.was_polled(&sensor.name, since).await.then_some(());
-            if wait_for(&self.site, LOOK * 10, is_seen).await.is_none() {
+            let is_seen = async || self.cluster.was_polled(&sensor.name, since).await.then_some(());
+            if wait_for(&self.site, POLL_INTERVAL * 10, is_seen).await.is_none() {
                 break;
             }
         }
-        self.site.clock.sleep(LAST_LOOK).await;
+        self.site.clock.sleep(LAST_WRITES).await;
         self.site.timeline.record(Event::Stopping);
-        self.crew.finish(&mut self.nodes).await?;
-        self.site.clock.sleep(LAST_LOOK).await;
-        Ok(self.console.shutdown(LAST_LOOK).await?)
+        self.cluster.finish(&mut self.nodes).await?;
+        self.site.clock.sleep(LAST_WRITES).await;
+        Ok(self.console.shutdown(LAST_WRITES).await?)
     }
 
-    fn act(&self, text: &str) {
+    fn announce(&self, text: &str) {
         self.site.timeline.record(Event::Act { text: text.into() });
     }
 
@@ -257,7 +257,7 @@ impl<C: Crew> Story<C> {
     }
 
     /// Waits until the rig's observer sees every node as a member.
-    async fn everybody(&self) {
+    async fn wait_for_all_members(&self) {
         let is_complete = |view: &View| {
             self.nodes.iter().all(|node| view.members().any(|member| box_of(&member.node) == node.name()))
         };
@@ -270,7 +270,7 @@ impl<C: Crew> Story<C> {
 
     /// Waits until a node leads the timers, and returns it.
     async fn leader(&self) -> Option<&C::Node> {
-        wait_for(&self.site, LOOK, async || self.current_leader()).await
+        wait_for(&self.site, POLL_INTERVAL, async || self.current_leader()).await
     }
 
     /// Returns the leader of the timers, as the rig's observer sees it.
@@ -280,9 +280,9 @@ impl<C: Crew> Story<C> {
     }
 
     /// Waits until a node other than `predecessor` leads the timers.
-    async fn successor(&self, predecessor: &str) {
+    async fn wait_for_successor(&self, predecessor: &str) {
         let other = async || self.current_leader().filter(|leader| leader.name() != predecessor);
-        if wait_for(&self.site, LOOK, other).await.is_none() {
+        if wait_for(&self.site, POLL_INTERVAL, other).await.is_none() {
             let message = format!("no node took the timers over from {predecessor}");
             self.site.timeline.record(Event::Trouble { node: None, message });
         }
