@@ -108,7 +108,7 @@ impl Narrator {
             Event::Started { node } => (node, "is up".into(), Paint::Plain),
             Event::Fault { node, fault } => {
                 self.end_terms_of(node, at, *fault);
-                (node, fault_text(*fault).into(), if is_loss(*fault) { Paint::Bad } else { Paint::Bold })
+                (node, fault_text(*fault).into(), if fault.is_loss() { Paint::Bad } else { Paint::Bold })
             }
             Event::Ended { node, thing, reason, .. } => {
                 self.end_term(thing, node, at, "let go");
@@ -218,10 +218,6 @@ pub(super) fn span(duration: Duration) -> String {
     } else {
         format!("{:.1} ms", duration.as_secs_f64() * 1_000.0)
     }
-}
-
-fn is_loss(fault: Fault) -> bool {
-    matches!(fault, Fault::Killed | Fault::Frozen | Fault::CutOff)
 }
 
 fn fault_text(fault: Fault) -> &'static str {

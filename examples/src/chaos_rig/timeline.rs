@@ -83,6 +83,13 @@ pub(super) enum Fault {
     Restarted,
 }
 
+impl Fault {
+    /// Returns whether this fault takes a node away without warning.
+    pub(super) fn is_loss(self) -> bool {
+        matches!(self, Self::Killed | Self::Frozen | Self::CutOff)
+    }
+}
+
 /// An event and when it happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct EventRecord {

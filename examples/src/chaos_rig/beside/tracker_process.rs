@@ -204,7 +204,9 @@ impl ExecutionLog {
 
     fn written(&self, number: u64) {
         let sender = self.waiting.lock().unwrap_or_else(PoisonError::into_inner).remove(&number);
-        // The writer may have stopped waiting.
-        sender.into_iter().for_each(|sender| sender.send(()).unwrap_or_default());
+        if let Some(sender) = sender {
+            // The writer may have stopped waiting.
+            sender.send(()).ok();
+        }
     }
 }

@@ -195,8 +195,8 @@ struct Progress {
     accepted: BTreeMap<String, u64>,
     /// The killed tracker, and the time of the kill.
     dead: Option<(String, Moment)>,
-    /// The tracker, the item and the start time of each execution.
-    begun: Vec<(String, String, Moment)>,
+    /// The first step of each execution.
+    begun: Vec<ExecutionRecord>,
     /// The tracker and the item of each unfinished execution.
     open: BTreeSet<(String, String)>,
 }
@@ -220,16 +220,16 @@ impl Progress {
 
     /// Records a step.
     fn note(&mut self, record: &ExecutionRecord) {
-        let index = (record.tracker.clone(), record.execution.item.clone());
+        let key = (record.tracker.clone(), record.execution.item.clone());
         match &record.step {
             Step::Begun => {
-                self.begun.push((index.0.clone(), index.1.clone(), record.at));
-                self.open.insert(index);
+                self.begun.push(record.clone());
+                self.open.insert(key);
             }
             Step::Ended(outcome) => {
-                self.open.remove(&index);
+                self.open.remove(&key);
                 if *outcome == Outcome::Accepted {
-                    *self.accepted.entry(index.0).or_default() += 1;
+                    *self.accepted.entry(record.tracker.clone()).or_default() += 1;
                 }
             }
         }
@@ -239,8 +239,8 @@ impl Progress {
     fn rescued(&self) -> Option<Event> {
         let (dead, at) = self.dead.as_ref()?;
         let died = |item: &str| self.open.contains(&(dead.clone(), item.to_owned()));
-        let again = self.begun.iter().filter(|(tracker, item, _)| tracker != dead && died(item));
-        let after: Vec<_> = again.map(|(.., begun)| begun.since(*at)).collect();
+        let again = self.begun.iter().filter(|step| step.tracker != *dead && died(&step.execution.item));
+        let after: Vec<_> = again.map(|step| step.at.since(*at)).collect();
         let last = after.iter().max().map_or(0, |after| u64::try_from(after.as_millis()).unwrap_or(u64::MAX));
         Some(Event::Rescued { from: dead.clone(), files: after.len(), after_ms: last })
     }

@@ -59,8 +59,8 @@ pub(super) fn check_late_writes(outputs: &Outputs) -> Check {
 
 /// Returns the nodes that resumed after a freeze, and when they did.
 fn resumed(outputs: &Outputs) -> Vec<(&str, Moment)> {
-    let resumed = outputs.faults().filter(|(_, _, fault)| *fault == Fault::Resumed);
-    resumed.map(|(at, node, _)| (node, at)).collect()
+    let resumed = outputs.faults().filter(|it| it.fault == Fault::Resumed);
+    resumed.map(|it| (it.node, it.at)).collect()
 }
 
 #[cfg(test)]

@@ -4,19 +4,19 @@
 use std::time::Duration;
 
 use super::Check;
-use super::outputs::Outputs;
+use super::outputs::{Injection, Outputs};
 use crate::chaos_rig::clock::Moment;
 use crate::chaos_rig::timeline::{Event, Fault};
 
 pub(super) fn check(outputs: &Outputs) -> Check {
     let mut problems = Vec::new();
     let (mut slowest, mut lost) = (Duration::ZERO, 0);
-    for (at, node, fault) in outputs.faults() {
+    for Injection { at, node, fault } in outputs.faults() {
         let Some(bound) = bound(outputs, node, at, fault) else { continue };
         lost += 1;
         match sightings(outputs, node).find(|(seen, here)| *seen >= at && !here) {
-            Some((seen, _)) if since(seen, at) <= bound + outputs.stalled(at, seen) => {
-                slowest = slowest.max(since(seen, at));
+            Some((seen, _)) if seen.since(at) <= bound + outputs.stalled(at, seen) => {
+                slowest = slowest.max(seen.since(at));
             }
             Some((seen, _)) => problems.push(format!("{node} was lost at {at} and seen until {seen}")),
             None => problems.push(format!("{node} was lost at {at} and seen to the end")),
@@ -27,8 +27,8 @@ pub(super) fn check(outputs: &Outputs) -> Check {
             problems.push(format!("{node} was never seen"));
         }
         for (at, _) in sightings(outputs, node).filter(|(_, here)| !here) {
-            let is_reason = |(since, other, fault): (Moment, &str, Fault)| {
-                other == node && since <= at && (is_loss(fault) || fault == Fault::ShutsDown)
+            let is_reason = |it: Injection<'_>| {
+                it.node == node && it.at <= at && (it.fault.is_loss() || it.fault == Fault::ShutsDown)
             };
             if at < outputs.stopping && !outputs.faults().any(is_reason) && !outlived(outputs, at) {
                 problems.push(format!("{node} was said to be gone at {at}, and nothing had happened to it"));
@@ -55,25 +55,17 @@ fn outlived(outputs: &Outputs, at: Moment) -> bool {
     outputs.stalled(from, at) >= outputs.run.ttl() / 2
 }
 
-fn is_loss(fault: Fault) -> bool {
-    matches!(fault, Fault::Killed | Fault::Frozen | Fault::CutOff)
-}
-
 /// Returns how soon the node must leave the view after a fault, or `None` if it may stay.
 fn bound(outputs: &Outputs, node: &str, at: Moment, fault: Fault) -> Option<Duration> {
     if fault == Fault::ShutsDown {
         return Some(outputs.planned_bound());
     }
     // A node that recovers within the bound may stay.
-    let ends = |(since, other, fault): &(Moment, &str, Fault)| {
-        *since > at && *other == node && matches!(fault, Fault::Resumed | Fault::Healed)
+    let ends = |it: &Injection<'_>| {
+        it.at > at && it.node == node && matches!(it.fault, Fault::Resumed | Fault::Healed)
     };
-    let end = outputs.faults().find(ends).map_or(outputs.stopping, |(end, ..)| end);
-    (is_loss(fault) && since(end, at) >= outputs.crash_bound()).then(|| outputs.crash_bound())
-}
-
-fn since(later: Moment, earlier: Moment) -> Duration {
-    later.since_start().saturating_sub(earlier.since_start())
+    let end = outputs.faults().find(ends).map_or(outputs.stopping, |it| it.at);
+    (fault.is_loss() && end.since(at) >= outputs.crash_bound()).then(|| outputs.crash_bound())
 }
 
 #[cfg(test)]

@@ -38,6 +38,14 @@ pub(super) struct Outputs {
     pub(super) stopping: Moment,
 }
 
+/// A fault that the scenario injected.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Injection<'a> {
+    pub(super) at: Moment,
+    pub(super) node: &'a str,
+    pub(super) fault: Fault,
+}
+
 impl Outputs {
     /// Reads the files in `folder`.
     pub(super) fn read(folder: &Path) -> Result<Self, Failure> {
@@ -111,20 +119,20 @@ impl Outputs {
     }
 
     /// Returns the faults that were injected into nodes, with their times.
-    pub(super) fn faults(&self) -> impl Iterator<Item = (Moment, &str, Fault)> {
+    pub(super) fn faults(&self) -> impl Iterator<Item = Injection<'_>> {
         let is_node = |name: &str| self.run.nodes.iter().any(|node| node == name);
-        self.all_faults().filter(move |(_, name, _)| is_node(name))
+        self.all_faults().filter(move |it| is_node(it.node))
     }
 
     /// When the tracker was killed, if it was.
     pub(super) fn death_of(&self, tracker: &str) -> Option<Moment> {
-        let killed = |(_, name, fault): &(Moment, &str, Fault)| *name == tracker && *fault == Fault::Killed;
-        self.all_faults().find(killed).map(|(at, ..)| at)
+        let killed = |it: &Injection<'_>| it.node == tracker && it.fault == Fault::Killed;
+        self.all_faults().find(killed).map(|it| it.at)
     }
 
-    fn all_faults(&self) -> impl Iterator<Item = (Moment, &str, Fault)> {
+    fn all_faults(&self) -> impl Iterator<Item = Injection<'_>> {
         self.events.iter().filter_map(|record| match &record.event {
-            Event::Fault { node, fault } => Some((record.at, node.as_str(), *fault)),
+            Event::Fault { node, fault } => Some(Injection { at: record.at, node, fault: *fault }),
             _ => None,
         })
     }

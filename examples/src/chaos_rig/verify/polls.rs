@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Check;
-use super::outputs::Outputs;
+use super::outputs::{Injection, Outputs};
 use crate::chaos_rig::clock::Moment;
 use crate::chaos_rig::records::PollRecord;
 use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
@@ -20,7 +20,7 @@ const START_UP: Duration = Duration::from_secs(1);
 /// stop a process between its check of the grant and its next step.
 pub(super) fn check_overlap(outputs: &Outputs) -> Check {
     let mut polls = outputs.all_polls();
-    for (frozen, node, _) in outputs.faults().filter(|(_, _, fault)| *fault == Fault::Frozen) {
+    for Injection { at: frozen, node, .. } in outputs.faults().filter(|it| it.fault == Fault::Frozen) {
         let is_meant =
             |poll: &&mut PollRecord| poll.node == node && poll.poll.start < frozen && frozen < poll.poll.end;
         polls.iter_mut().filter(is_meant).for_each(|poll| poll.poll.end = frozen);

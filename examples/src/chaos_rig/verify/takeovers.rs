@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Check;
-use super::outputs::Outputs;
+use super::outputs::{Injection, Outputs};
 use crate::chaos_rig::clock::Moment;
 use crate::chaos_rig::records::{SENSOR, TIMERS};
 use crate::chaos_rig::timeline::{Event, Fault};
@@ -46,6 +46,13 @@ struct Term<'a> {
     end: Option<Moment>,
 }
 
+/// How a term ended.
+struct Loss {
+    since: Moment,
+    cause: &'static str,
+    planned: bool,
+}
+
 /// Finds all changes of holders, in order of time.
 pub(super) fn find(outputs: &Outputs) -> Vec<TakeOver> {
     let mut found = Vec::new();
@@ -53,7 +60,7 @@ pub(super) fn find(outputs: &Outputs) -> Vec<TakeOver> {
         for (at, term) in terms.iter().enumerate() {
             let next = terms.get(at + 1);
             let until = next.map_or(outputs.stopping, |next| next.start);
-            let Some((since, cause, planned)) = loss(outputs, thing, term, until) else { continue };
+            let Some(Loss { since, cause, planned }) = loss(outputs, thing, term, until) else { continue };
             if since >= outputs.stopping {
                 continue;
             }
@@ -149,23 +156,18 @@ pub(super) fn check_order(outputs: &Outputs) -> Check {
 }
 
 /// Returns how `term` ended before `until`.
-fn loss(
-    outputs: &Outputs,
-    thing: &str,
-    term: &Term<'_>,
-    until: Moment,
-) -> Option<(Moment, &'static str, bool)> {
-    let of_term = |(at, node, _): &(Moment, &str, Fault)| {
+fn loss(outputs: &Outputs, thing: &str, term: &Term<'_>, until: Moment) -> Option<Loss> {
+    let of_term = |Injection { at, node, .. }: &Injection<'_>| {
         *node == term.node && term.start <= *at && *at <= until && term.end.is_none_or(|end| *at <= end)
     };
-    let fault = outputs.faults().filter(of_term).find_map(|(at, _, fault)| {
+    let fault = outputs.faults().filter(of_term).find_map(|Injection { at, fault, .. }| {
         let (cause, planned) = cause(fault)?;
         let concerned = fault != Fault::HandsOver || thing == TIMERS;
-        concerned.then_some((at, cause, planned))
+        concerned.then_some(Loss { since: at, cause, planned })
     });
     let let_go = || {
         let end = term.end.filter(|end| *end <= until)?;
-        Some((end, "let_go", !waits_for_assignor(outputs, thing, end, until)))
+        Some(Loss { since: end, cause: "let_go", planned: !waits_for_assignor(outputs, thing, end, until) })
     };
     fault.or_else(let_go)
 }
@@ -174,8 +176,7 @@ fn loss(
 /// assignor, so any recent loss of a node counts.
 fn waits_for_assignor(outputs: &Outputs, thing: &str, since: Moment, until: Moment) -> bool {
     let from = Moment::from_start(since.since_start().saturating_sub(outputs.crash_bound()));
-    let is_loss = |fault| cause(fault).is_some_and(|(_, planned)| !planned);
-    let lost = |(at, _, fault): (Moment, &str, Fault)| is_loss(fault) && from <= at && at <= until;
+    let lost = |it: Injection<'_>| it.fault.is_loss() && from <= it.at && it.at <= until;
     thing.starts_with(SENSOR) && outputs.faults().any(lost)
 }
 
@@ -193,8 +194,8 @@ fn cause(fault: Fault) -> Option<(&'static str, bool)> {
 
 /// Returns whether `node` was dead or frozen at `at`.
 fn is_down(outputs: &Outputs, node: &str, at: Moment) -> bool {
-    let faults = outputs.faults().filter(|(when, name, _)| *name == node && *when <= at);
-    faults.fold(false, |down, (_, _, fault)| match fault {
+    let faults = outputs.faults().filter(|it| it.node == node && it.at <= at);
+    faults.fold(false, |down, it| match it.fault {
         Fault::Killed | Fault::Frozen => true,
         Fault::Resumed | Fault::Restarted => false,
         _ => down,

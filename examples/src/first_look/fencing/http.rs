@@ -61,7 +61,9 @@ impl Drop for Receiver {
         self.stopped.store(true, Ordering::Release);
         // This connection wakes the thread. If it fails, the thread has stopped listening already.
         drop(TcpStream::connect(self.address));
-        self.thread.take().into_iter().for_each(|thread| drop(thread.join()));
+        if let Some(thread) = self.thread.take() {
+            drop(thread.join());
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! A scheduler: takes requests, waits for a permit, executes.
 
+use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -83,9 +84,9 @@ async fn work(site: Site, name: String, process: StandIn, policy: Semaphore) -> 
 
 /// Prints the error that stopped a task, unless it comes from the scheduler's own shutdown.
 fn report(result: Result<(), Error>) {
-    if let Err(error) = result.map_err(|error| (error.kind(), error))
-        && error.0 != ha_core::ErrorKind::Closed
+    if let Err(error) = result
+        && error.kind() != ha_core::ErrorKind::Closed
     {
-        drop(std::io::Write::write_fmt(&mut std::io::stderr(), format_args!("policy: {}\n", error.1)));
+        drop(writeln!(std::io::stderr(), "policy: {error}"));
     }
 }

@@ -156,7 +156,9 @@ impl Change {
         for step in &self.0 {
             let (Step::Always(statement) | Step::Condition { statement, .. }) = step;
             touched = connection.execute(statement)?;
-            if let (0, Step::Condition { otherwise, .. }) = (touched, step) {
+            if touched == 0
+                && let Step::Condition { otherwise, .. } = step
+            {
                 if let Some(mut refusal) = otherwise.clone() {
                     refusal.values.push(super::now().into());
                     connection.execute(&refusal)?;
