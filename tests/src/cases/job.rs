@@ -8,7 +8,7 @@ use ha_core::spi::{Collection, Naming, Txn};
 use ha_core::steer::Answer;
 use tokio::sync::mpsc;
 
-use crate::case::Need;
+use crate::cases::common::COLLECTIONS;
 use crate::context::{Context, name};
 use crate::verbs::Verbs;
 use crate::wall_clock::{DAY, HOUR, WallClock};
@@ -20,7 +20,7 @@ crate::case::cases! {
     a_run_that_dies_is_not_repeated_and_the_next_one_knows { guarantee: "G240" }
     an_edited_schedule_makes_up_only_for_its_own_times { guarantee: "G243" }
     a_record_of_an_earlier_release_tells_its_schedule_by_its_time { guarantee: "G243" }
-    a_drain_waits_for_a_run { guarantee: "G244", needs: [Need::Collections] }
+    a_drain_waits_for_a_run { guarantee: "G244", needs: [COLLECTIONS] }
     a_shutdown_waits_for_a_run { guarantee: "G244" }
     a_shutdown_cuts_a_run_short_before_its_deadline { guarantee: "G244" }
     a_failure_is_recorded_and_the_job_goes_on { guarantee: "G245" }

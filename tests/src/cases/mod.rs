@@ -19,7 +19,10 @@
 //! | `work_set` | work-sets and slots |
 //! | `operator` | probes, reports and commands |
 //! | `job` | scheduled jobs |
+//!
+//! Helpers for the cases of one folder stand in its `mod.rs`, and those for several in `common`.
 
+mod common;
 mod contract;
 mod election;
 mod group;

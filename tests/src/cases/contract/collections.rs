@@ -4,17 +4,18 @@ use std::collections::BTreeSet;
 
 use ha_core::spi::{Collection, CollectionPage, Naming, Session, Txn};
 
-use super::names::AWKWARD;
+use super::AWKWARD;
+use crate::cases::common::{COLLECTIONS, LINEARIZABLE};
 use crate::context::{Context, name};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
     "collections";
-    what_follows_a_prefix_is_found_and_nothing_else_is { guarantee: "G15", needs: [crate::Need::Collections] }
-    pages_find_every_collection_once { guarantee: "G15", needs: [crate::Need::Collections] }
-    a_name_is_found_once_however_much_is_below_it { guarantee: "G15", needs: [crate::Need::Collections] }
-    a_new_collection_is_found_at_once { guarantee: "G15", needs: [crate::Need::Collections, crate::Need::LinearizableReads] }
-    an_observer_finds_collections_and_an_empty_namespace_has_none { guarantee: "G15", needs: [crate::Need::Collections] }
+    what_follows_a_prefix_is_found_and_nothing_else_is { guarantee: "G15", needs: [COLLECTIONS] }
+    pages_find_every_collection_once { guarantee: "G15", needs: [COLLECTIONS] }
+    a_name_is_found_once_however_much_is_below_it { guarantee: "G15", needs: [COLLECTIONS] }
+    a_new_collection_is_found_at_once { guarantee: "G15", needs: [COLLECTIONS, LINEARIZABLE] }
+    an_observer_finds_collections_and_an_empty_namespace_has_none { guarantee: "G15", needs: [COLLECTIONS] }
 }
 
 /// Lists the segments that follow `prefix`, in pages of `limit`. Fails if a segment comes twice.

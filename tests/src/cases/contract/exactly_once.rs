@@ -5,14 +5,13 @@ use std::sync::Arc;
 
 use ha_core::spi::{Committed, Key, Naming, Outcome, Session, Stamp, Txn};
 use ha_core::{Effect, ErrorKind};
+use tokio::task::JoinSet;
 
-use crate::case::Need;
+use crate::cases::common::{COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, YIELDS, script_commits};
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::{CommitFault, Fault};
 use crate::nodes::abandon_after;
 use crate::verbs::{Verbs, names, only_stamp};
-
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
 
 crate::case::cases! {
     "exactly_once";
@@ -23,18 +22,16 @@ crate::case::cases! {
     a_refusal_whose_reply_is_lost_is_still_one { guarantee: "G12", needs: [COMMITS] }
     a_counter_is_exact_under_lost_requests_and_replies { guarantee: "G12", needs: [COMMITS] }
     a_request_that_arrives_late_makes_no_ghost { guarantee: "G12", needs: [COMMITS] }
-    a_late_request_of_an_ended_session_is_refused { guarantee: "G12", needs: [COMMITS, Need::EndsSessions] }
+    a_late_request_of_an_ended_session_is_refused { guarantee: "G12", needs: [COMMITS, ENDS_SESSIONS] }
     a_late_request_of_a_closed_session_is_refused { guarantee: "G12", needs: [COMMITS] }
-    a_commit_that_outlives_its_session_says_what_is_known { guarantee: "G12", needs: [Need::Fault(FaultKind::CutReplies), Need::EndsSessions] }
-    requests_of_a_node_that_is_cut_off_are_done_once { guarantee: "G12", needs: [Need::Fault(FaultKind::Cut)] }
-    a_dropped_commit_leaves_no_ghost { guarantee: "G13", needs: [Need::Fault(FaultKind::YieldAlways)] }
+    a_commit_that_outlives_its_session_says_what_is_known {
+        guarantee: "G12", needs: [CUT_REPLIES, ENDS_SESSIONS]
+    }
+    requests_of_a_node_that_is_cut_off_are_done_once { guarantee: "G12", needs: [CUT] }
+    a_dropped_commit_leaves_no_ghost { guarantee: "G13", needs: [YIELDS] }
     a_dropped_commit_whose_reply_is_lost_leaves_no_ghost { guarantee: "G13", needs: [COMMITS] }
-    a_dropped_commit_is_applied_whole_or_not_at_all { guarantee: "G13", needs: [Need::Fault(FaultKind::YieldAlways)] }
-    a_dropped_commit_blocks_no_later_one { guarantee: "G13", needs: [Need::Fault(FaultKind::YieldAlways)] }
-}
-
-async fn script(cx: &Context, node: &str, faults: &[CommitFault]) {
-    cx.inject(Fault::Commits(name(node), faults.to_vec())).await;
+    a_dropped_commit_is_applied_whole_or_not_at_all { guarantee: "G13", needs: [YIELDS] }
+    a_dropped_commit_blocks_no_later_one { guarantee: "G13", needs: [YIELDS] }
 }
 
 /// Commits until the backend returns an outcome. `Unavailable` means that nothing was applied, so a
@@ -67,7 +64,7 @@ fn owning(key: &Key) -> Txn {
 async fn a_lost_request_is_applied_once_or_reported_as_not_applied(cx: Context) {
     let (session, reader) = (cx.session_of("node").await, cx.session().await);
     let key = cx.key("c", "a");
-    script(&cx, "node", &[CommitFault::LoseRequest]).await;
+    script_commits(&cx, "node", &[CommitFault::LoseRequest]).await;
     let stamp = match session.commit(owning(&key)).await {
         Ok(Outcome::Committed(committed)) => Some(only_stamp(committed)),
         Err(error) => {
@@ -88,7 +85,7 @@ async fn a_creation_whose_reply_is_lost_is_no_conflict(cx: Context) {
     let (session, reader) = (cx.session_of("node").await, cx.session().await);
     let key = cx.key("c", "leader");
     for _ in 0..5 {
-        script(&cx, "node", &[CommitFault::LoseReply]).await;
+        script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
         let stamp = only_stamp(done(&cx, &*session, owning(&key).absent(key.clone())).await);
         assert_eq!(
             *reader.read(&key).await.unwrap().stamp(),
@@ -104,7 +101,7 @@ async fn an_update_whose_reply_is_lost_is_applied_once(cx: Context) {
     let key = cx.key("c", "a");
     let mut stamp = session.put(&key, "").await;
     for _ in 0..5 {
-        script(&cx, "node", &[CommitFault::LoseReply]).await;
+        script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
         stamp = only_stamp(done(&cx, &*session, Txn::new().update(stamp, "new")).await);
         assert_eq!(
             *reader.read(&key).await.unwrap().stamp(),
@@ -119,7 +116,7 @@ async fn a_deletion_whose_reply_is_lost_is_no_conflict(cx: Context) {
     let key = cx.key("c", "a");
     for _ in 0..5 {
         let stamp = session.own(&key, "").await;
-        script(&cx, "node", &[CommitFault::LoseReply]).await;
+        script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
         done(&cx, &*session, Txn::new().delete(stamp)).await;
         assert!(session.read(&key).await.is_none());
     }
@@ -129,7 +126,7 @@ async fn a_refusal_whose_reply_is_lost_is_still_one(cx: Context) {
     let (session, other) = (cx.session_of("node").await, cx.session().await);
     let key = cx.key("c", "leader");
     let stamp = other.own(&key, "").await;
-    script(&cx, "node", &[CommitFault::LoseReply, CommitFault::LoseRequest]).await;
+    script_commits(&cx, "node", &[CommitFault::LoseReply, CommitFault::LoseRequest]).await;
     let outcome = decided(&cx, &*session, &owning(&key)).await;
     assert!(matches!(outcome, Outcome::Conflict(_)), "the other session was first: {outcome:?}");
     assert_eq!(*other.read(&key).await.unwrap().stamp(), stamp);
@@ -141,10 +138,10 @@ async fn a_counter_is_exact_under_lost_requests_and_replies(cx: Context) {
     let first = cx.session().await;
     let key = cx.key("c", "counter");
     first.put(&key, "0").await;
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for node in nodes {
         let pattern = [CommitFault::LoseReply, CommitFault::Pass, CommitFault::LoseRequest];
-        script(&cx, node, &pattern.repeat(24)).await;
+        script_commits(&cx, node, &pattern.repeat(24)).await;
         let (cx, session, key) = (Arc::clone(&cx), cx.session_of(node).await, key.clone());
         tasks.spawn(async move {
             for _ in 0..12 {
@@ -173,7 +170,7 @@ async fn a_request_that_arrives_late_makes_no_ghost(cx: Context) {
     let (session, other) = (cx.session_of("node").await, cx.session().await);
     let key = cx.key("c", "leader");
     let delay = cx.ttl();
-    script(&cx, "node", &[CommitFault::Delay(delay)]).await;
+    script_commits(&cx, "node", &[CommitFault::Delay(delay)]).await;
     drop(tokio::time::timeout(delay / 4, session.commit(owning(&key))).await);
     if let Some(entry) = other.read(&key).await {
         // The request was applied. The backend of the caller that gave up may be deleting the entry
@@ -192,7 +189,7 @@ async fn a_request_that_arrives_late_makes_no_ghost(cx: Context) {
 async fn a_late_request_of_an_ended_session_is_refused(cx: Context) {
     let (session, other) = (cx.session_of("node").await, cx.session().await);
     let delay = cx.ttl();
-    script(&cx, "node", &[CommitFault::Delay(delay)]).await;
+    script_commits(&cx, "node", &[CommitFault::Delay(delay)]).await;
     let persistent = Txn::new().create_persistent(cx.key("c", "late"), "", Naming::Reusable);
     let id = session.id().clone();
     let late = tokio::spawn(async move { session.commit(persistent).await });
@@ -210,7 +207,7 @@ async fn a_late_request_of_an_ended_session_is_refused(cx: Context) {
 async fn a_late_request_of_a_closed_session_is_refused(cx: Context) {
     let (session, other) = (cx.session_of("node").await, cx.session().await);
     let delay = cx.ttl();
-    script(&cx, "node", &[CommitFault::Delay(delay)]).await;
+    script_commits(&cx, "node", &[CommitFault::Delay(delay)]).await;
     let late = {
         let (session, txn) = (Arc::clone(&session), owning(&cx.key("c", "late")));
         tokio::spawn(async move { session.commit(txn).await })
@@ -338,7 +335,7 @@ async fn a_dropped_commit_whose_reply_is_lost_leaves_no_ghost(cx: Context) {
     let (session, reader) = (cx.session_of("node").await, cx.session().await);
     let key = cx.key("c", "a");
     for polls in 1..6 {
-        script(&cx, "node", &[CommitFault::LoseReply]).await;
+        script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
         let ended = abandon_after(polls, session.commit(owning(&key))).await;
         if ended.is_none() {
             cx.until("the created entry is deleted", 4, async || reader.read(&key).await.is_none()).await;

@@ -1,5 +1,6 @@
 //! A session that is not renewed expires as a whole: not before its ttl, and not much later.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::spi::{Naming, Page, Session, Txn};
@@ -143,7 +144,7 @@ async fn what_an_expired_session_owned_vanishes_as_a_whole(cx: Context) {
 }
 
 /// Returns a session that has expired, and one that lives.
-async fn expired(cx: &Context) -> (std::sync::Arc<dyn Session>, std::sync::Arc<dyn Session>) {
+async fn expired(cx: &Context) -> (Arc<dyn Session>, Arc<dyn Session>) {
     let witness = cx.session().await;
     let session = cx.mortal_session().await;
     session.own(&cx.key("c", "mortal"), "").await;

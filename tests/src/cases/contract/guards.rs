@@ -1,7 +1,8 @@
 //! Each kind of guard, admitted and refused, and the guards that operations imply.
 
-use ha_core::spi::{Guard, Naming, Session, Stamp, Txn};
+use ha_core::spi::{Guard, Naming, Session, Txn};
 
+use super::{delete, update};
 use crate::context::Context;
 use crate::verbs::{Verbs, only_stamp};
 
@@ -50,14 +51,6 @@ async fn refuses(cx: &Context, session: &dyn Session, guard: Guard) {
     );
 }
 
-async fn update(session: &dyn Session, stamp: &Stamp) -> Stamp {
-    only_stamp(session.apply(Txn::new().update(stamp.clone(), "updated")).await)
-}
-
-async fn delete(session: &dyn Session, stamp: &Stamp) {
-    session.apply(Txn::new().delete(stamp.clone())).await;
-}
-
 async fn absent_admits_a_missing_entry(cx: Context) {
     let session = cx.session().await;
     admits(&cx, &*session, Guard::Absent(cx.key("c", "a"))).await;
@@ -91,7 +84,7 @@ async fn unchanged_admits_the_very_state(cx: Context) {
 async fn unchanged_refuses_a_state_that_was_updated(cx: Context) {
     let (session, other) = (cx.session().await, cx.session().await);
     let stamp = session.put(&cx.key("c", "a"), "").await;
-    update(&*other, &stamp).await;
+    update(&*other, &stamp, "updated").await;
     refuses(&cx, &*session, Guard::Unchanged(stamp)).await;
 }
 
@@ -105,7 +98,7 @@ async fn unchanged_refuses_a_deleted_entry(cx: Context) {
 async fn unchanged_admits_the_state_that_an_update_returned(cx: Context) {
     let (session, other) = (cx.session().await, cx.session().await);
     let stamp = session.put(&cx.key("c", "a"), "").await;
-    let updated = update(&*other, &stamp).await;
+    let updated = update(&*other, &stamp, "updated").await;
     let read = session.read(&cx.key("c", "a")).await.unwrap();
     assert_eq!(*read.stamp(), updated, "a read and a commit must return the same stamp");
     admits(&cx, &*session, Guard::Unchanged(updated)).await;
@@ -114,7 +107,7 @@ async fn unchanged_admits_the_state_that_an_update_returned(cx: Context) {
 async fn held_survives_an_update_of_the_entry(cx: Context) {
     let (session, other) = (cx.session().await, cx.session().await);
     let stamp = session.own(&cx.key("c", "a"), "").await;
-    update(&*other, &stamp).await;
+    update(&*other, &stamp, "updated").await;
     admits(&cx, &*session, Guard::Held(stamp)).await;
 }
 
@@ -150,13 +143,12 @@ async fn every_one_of_many_guards_counts(cx: Context) {
         stamps.push(session.put(&cx.key("c", &format!("p{at}")), "").await);
     }
     let guards = |wrong: usize| {
-        let guards = stamps.iter().enumerate().map(|(at, stamp)| match at == wrong {
-            true => Guard::Absent(stamp.key().clone()),
-            false => Guard::Unchanged(stamp.clone()),
+        let guards = stamps.iter().enumerate().map(|(at, stamp)| {
+            if at == wrong { Guard::Absent(stamp.key().clone()) } else { Guard::Unchanged(stamp.clone()) }
         });
-        let missing = (5..10).map(|at| match at == wrong {
-            true => Guard::Present(cx.key("c", &format!("missing{at}"))),
-            false => Guard::Absent(cx.key("c", &format!("missing{at}"))),
+        let missing = (5..10).map(|at| {
+            let key = cx.key("c", &format!("missing{at}"));
+            if at == wrong { Guard::Present(key) } else { Guard::Absent(key) }
         });
         guards.chain(missing).collect::<Vec<_>>()
     };
@@ -183,7 +175,7 @@ async fn a_creation_refuses_an_existing_entry(cx: Context) {
 async fn an_update_refuses_a_state_that_was_updated(cx: Context) {
     let (session, other) = (cx.session().await, cx.session().await);
     let stamp = session.put(&cx.key("c", "a"), "").await;
-    update(&*other, &stamp).await;
+    update(&*other, &stamp, "updated").await;
     session.refuse(Txn::new().update(stamp, "late")).await;
     assert_eq!(session.read(&cx.key("c", "a")).await.unwrap().value(), "updated");
 }
@@ -199,7 +191,7 @@ async fn an_update_refuses_a_deleted_entry(cx: Context) {
 async fn a_deletion_survives_an_update_of_the_entry(cx: Context) {
     let (session, other) = (cx.session().await, cx.session().await);
     let stamp = session.put(&cx.key("c", "a"), "").await;
-    update(&*other, &stamp).await;
+    update(&*other, &stamp, "updated").await;
     delete(&*session, &stamp).await;
     assert!(session.read(&cx.key("c", "a")).await.is_none());
 }

@@ -29,3 +29,91 @@ pub(super) mod rollback;
 pub(super) mod sessions;
 pub(super) mod txn;
 pub(super) mod watch;
+
+use ha_core::spi::{Session, Stamp, Txn};
+
+use crate::verbs::{Verbs, only_stamp};
+
+/// Deletes the entry of `stamp`.
+async fn delete(session: &dyn Session, stamp: &Stamp) {
+    session.apply(Txn::new().delete(stamp.clone())).await;
+}
+
+/// Updates the entry of `stamp`, and returns its new stamp.
+async fn update(session: &dyn Session, stamp: &Stamp, value: &str) -> Stamp {
+    only_stamp(session.apply(Txn::new().update(stamp.clone(), value.to_owned())).await)
+}
+
+/// Texts that stores are known to treat as special, or to confuse with each other.
+const AWKWARD: &[&str] = &[
+    "a",
+    "A",
+    "aa",
+    "a/",
+    "/a",
+    "/",
+    "//",
+    "a/b",
+    "a//b",
+    ".",
+    "..",
+    "...",
+    "a.",
+    "%",
+    "%2F",
+    "%2f",
+    "%252F",
+    "a%00",
+    "\0",
+    "a\0",
+    "a\0b",
+    "\n",
+    "\r\n",
+    "\t",
+    " ",
+    " a",
+    "a ",
+    "\u{1}",
+    "\u{1f}",
+    "\u{7f}",
+    "\u{80}",
+    "\u{9f}",
+    "\u{fff0}",
+    "\u{ffff}",
+    "\u{feff}",
+    "\u{10ffff}",
+    "ä",
+    "a\u{308}",
+    "Ä",
+    "ß",
+    "ss",
+    "ı",
+    "İ",
+    "日本",
+    "🦀",
+    "{a}",
+    "{",
+    "}",
+    "[a]",
+    "*",
+    "?",
+    "\\",
+    "\\n",
+    "'",
+    "\"",
+    "`",
+    "$a",
+    "#",
+    ":",
+    ";",
+    "|",
+    "~",
+    "-",
+    "_",
+    "--",
+    "0",
+    "00",
+    "zookeeper",
+    "null",
+    "_ha",
+];

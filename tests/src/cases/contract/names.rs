@@ -4,6 +4,7 @@ use bytes::Bytes;
 use ha_core::spi::{Capabilities, Collection, Name, Naming, Page, Txn, WatchTarget};
 use ha_core::{Effect, ErrorKind};
 
+use super::AWKWARD;
 use crate::context::{Context, name};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
@@ -22,80 +23,6 @@ crate::case::cases! {
     values_of_the_greatest_size_are_stored { guarantee: "G10" }
     a_value_beyond_the_capabilities_is_refused_before_sending { guarantee: "G11" }
 }
-
-/// Texts that stores are known to treat as special, or to confuse with each other.
-pub(super) const AWKWARD: &[&str] = &[
-    "a",
-    "A",
-    "aa",
-    "a/",
-    "/a",
-    "/",
-    "//",
-    "a/b",
-    "a//b",
-    ".",
-    "..",
-    "...",
-    "a.",
-    "%",
-    "%2F",
-    "%2f",
-    "%252F",
-    "a%00",
-    "\0",
-    "a\0",
-    "a\0b",
-    "\n",
-    "\r\n",
-    "\t",
-    " ",
-    " a",
-    "a ",
-    "\u{1}",
-    "\u{1f}",
-    "\u{7f}",
-    "\u{80}",
-    "\u{9f}",
-    "\u{fff0}",
-    "\u{ffff}",
-    "\u{feff}",
-    "\u{10ffff}",
-    "ä",
-    "a\u{308}",
-    "Ä",
-    "ß",
-    "ss",
-    "ı",
-    "İ",
-    "日本",
-    "🦀",
-    "{a}",
-    "{",
-    "}",
-    "[a]",
-    "*",
-    "?",
-    "\\",
-    "\\n",
-    "'",
-    "\"",
-    "`",
-    "$a",
-    "#",
-    ":",
-    ";",
-    "|",
-    "~",
-    "-",
-    "_",
-    "--",
-    "0",
-    "00",
-    "zookeeper",
-    "null",
-    "_ha",
-];
 
 async fn any_text_is_a_name_of_its_own(cx: Context) {
     let session = cx.session().await;

@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
-use ha_core::spi::{Entry, Listing, Naming, Order, Page, Session, Txn, WatchTarget};
+use ha_core::spi::{Entry, Listing, Naming, Order, Page, Revision, Session, Txn, WatchTarget};
+use tokio::task::{JoinHandle, JoinSet};
 
+use crate::cases::common::LINEARIZABLE;
 use crate::context::{Context, name};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
@@ -22,7 +24,7 @@ crate::case::cases! {
     a_page_says_whether_there_is_more { guarantee: "G8" }
     a_listing_shows_values_and_owners { guarantee: "G8" }
     a_listing_shows_what_this_session_committed { guarantee: "G14" }
-    a_listing_shows_what_another_session_committed { guarantee: "G14", needs: [crate::Need::LinearizableReads] }
+    a_listing_shows_what_another_session_committed { guarantee: "G14", needs: [LINEARIZABLE] }
     a_listing_never_goes_back { guarantee: "G14" }
     a_relaxed_page_shows_what_this_session_committed { guarantee: "G14" }
     a_relaxed_page_shows_what_this_session_was_told { guarantee: "G14" }
@@ -96,7 +98,7 @@ async fn a_page_begins_behind_a_name_that_does_not_exist(cx: Context) {
 }
 
 /// Creates three pairs of entries, one transaction for each pair, in descending order of names.
-async fn pairs(cx: &Context, session: &dyn Session) -> Vec<ha_core::spi::Revision> {
+async fn pairs(cx: &Context, session: &dyn Session) -> Vec<Revision> {
     let mut revisions = Vec::new();
     for pair in [["y", "x"], ["n", "m"], ["b", "a"]] {
         let txn = pair
@@ -217,7 +219,7 @@ async fn a_listing_shows_what_another_session_committed(cx: Context) {
 }
 
 /// Creates an entry, and starts a task in which another session updates it 200 times.
-async fn updated_for_a_while(cx: &Context) -> tokio::task::JoinHandle<()> {
+async fn updated_for_a_while(cx: &Context) -> JoinHandle<()> {
     let writer = cx.session().await;
     let mut stamp = writer.put(&cx.key("c", "a"), "").await;
     tokio::spawn(async move {
@@ -323,7 +325,7 @@ async fn a_read_back_shows_the_writes_of_its_own_transaction(cx: Context) {
 async fn a_read_back_is_never_older_than_its_commit(cx: Context) {
     for round in 0..20 {
         let collection = cx.collection(&format!("queue-{round}"));
-        let mut tasks = tokio::task::JoinSet::new();
+        let mut tasks = JoinSet::new();
         for contender in 0..4 {
             let session: Arc<dyn Session> = cx.session().await;
             let collection = collection.clone();
@@ -358,7 +360,7 @@ async fn a_read_back_keeps_its_order_and_limit(cx: Context) {
 
 async fn the_newest_of_a_read_back_begin_with_what_the_commit_created(cx: Context) {
     let cx = Arc::new(cx);
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for contender in 0..4 {
         let (cx, session) = (Arc::clone(&cx), cx.session().await);
         tasks.spawn(async move {

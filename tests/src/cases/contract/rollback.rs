@@ -4,29 +4,27 @@
 use ha_core::spi::{Naming, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use ha_core::{Effect, ErrorKind};
 
-use crate::case::Need;
+use crate::cases::common::{ENDS_SESSIONS, RECONCILIATION};
 use crate::context::Context;
 use crate::faults::Fault;
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
 
-const FORGET: Need = Need::Reconciliation;
-
 crate::case::cases! {
     "discontinuity";
-    the_hold_refuses_session_owned_creations { guarantee: "G40", needs: [FORGET] }
-    the_hold_refuses_transactions_marked_as_granting { guarantee: "G40", needs: [FORGET] }
-    new_grants_are_made_once_the_hold_is_over { guarantee: "G40", needs: [FORGET] }
-    the_hold_lets_everything_else_pass { guarantee: "G41", needs: [FORGET] }
-    the_hold_lets_sessions_be_closed_and_ended { guarantee: "G41", needs: [FORGET, Need::EndsSessions] }
-    the_hold_ends_no_session_for_its_deadline { guarantee: "G42", needs: [FORGET] }
-    every_answer_carries_the_new_generation { guarantee: "G43", needs: [FORGET] }
-    a_watch_tells_of_it_and_shows_the_older_state { guarantee: "G43", needs: [FORGET] }
-    the_generation_grows_each_time { guarantee: "G43", needs: [FORGET] }
-    revisions_go_on_above_the_forgotten_ones { guarantee: "G44", needs: [FORGET] }
-    a_forgotten_creation_satisfies_no_guard { guarantee: "G44", needs: [FORGET] }
-    a_session_that_was_forgotten_is_over { guarantee: "G44", needs: [FORGET] }
-    what_was_asked_for_in_an_earlier_history_is_refused { guarantee: "G47", needs: [FORGET] }
+    the_hold_refuses_session_owned_creations { guarantee: "G40", needs: [RECONCILIATION] }
+    the_hold_refuses_transactions_marked_as_granting { guarantee: "G40", needs: [RECONCILIATION] }
+    new_grants_are_made_once_the_hold_is_over { guarantee: "G40", needs: [RECONCILIATION] }
+    the_hold_lets_everything_else_pass { guarantee: "G41", needs: [RECONCILIATION] }
+    the_hold_lets_sessions_be_closed_and_ended { guarantee: "G41", needs: [RECONCILIATION, ENDS_SESSIONS] }
+    the_hold_ends_no_session_for_its_deadline { guarantee: "G42", needs: [RECONCILIATION] }
+    every_answer_carries_the_new_generation { guarantee: "G43", needs: [RECONCILIATION] }
+    a_watch_tells_of_it_and_shows_the_older_state { guarantee: "G43", needs: [RECONCILIATION] }
+    the_generation_grows_each_time { guarantee: "G43", needs: [RECONCILIATION] }
+    revisions_go_on_above_the_forgotten_ones { guarantee: "G44", needs: [RECONCILIATION] }
+    a_forgotten_creation_satisfies_no_guard { guarantee: "G44", needs: [RECONCILIATION] }
+    a_session_that_was_forgotten_is_over { guarantee: "G44", needs: [RECONCILIATION] }
+    what_was_asked_for_in_an_earlier_history_is_refused { guarantee: "G47", needs: [RECONCILIATION] }
 }
 
 /// Rolls the store back to [`Fault::Record`], with a hold of `ttls` times the ttl.

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
-use ha_core::spi::{Naming, Page, Session, Txn};
+use ha_core::spi::{Naming, Page, Session, Stamp, Txn, WatchTarget};
 use ha_core::{Effect, ErrorKind};
 
-use crate::case::Need;
+use crate::cases::common::ENDS_SESSIONS;
 use crate::context::{Context, name};
+use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, refused};
 
 crate::case::cases! {
@@ -22,10 +24,10 @@ crate::case::cases! {
     closing_twice_is_fine { guarantee: "G23" }
     a_closed_session_writes_nothing_any_more { guarantee: "G23" }
     a_closed_session_is_renewed_by_nobody { guarantee: "G23" }
-    another_session_is_ended_as_a_whole { guarantee: "G24", needs: [Need::EndsSessions] }
-    an_ended_session_writes_nothing_any_more { guarantee: "G24", needs: [Need::EndsSessions] }
-    ending_twice_is_fine { guarantee: "G24", needs: [Need::EndsSessions] }
-    ending_a_session_touches_no_other { guarantee: "G24", needs: [Need::EndsSessions] }
+    another_session_is_ended_as_a_whole { guarantee: "G24", needs: [ENDS_SESSIONS] }
+    an_ended_session_writes_nothing_any_more { guarantee: "G24", needs: [ENDS_SESSIONS] }
+    ending_twice_is_fine { guarantee: "G24", needs: [ENDS_SESSIONS] }
+    ending_a_session_touches_no_other { guarantee: "G24", needs: [ENDS_SESSIONS] }
     without_the_capability_no_session_is_ended { guarantee: "G24" }
     an_observer_reads_and_watches { guarantee: "G28" }
     an_observer_writes_nothing { guarantee: "G28" }
@@ -50,7 +52,7 @@ async fn session_ids_are_never_repeated(cx: Context) {
 async fn a_session_is_granted_at_least_the_ttl_that_it_asked_for(cx: Context) {
     let backend = cx.connect_as("node");
     let capabilities = backend.capabilities();
-    let odd = cx.ttl() + capabilities.ttl_step / 3 + std::time::Duration::from_micros(1);
+    let odd = cx.ttl() + capabilities.ttl_step / 3 + Duration::from_micros(1);
     for asked in [capabilities.ttl_min, cx.ttl(), odd.min(capabilities.ttl_max), capabilities.ttl_max] {
         let session = cx.open(&*backend, cx.request("node").with_ttl(asked)).await;
         let granted = session.ttl();
@@ -63,8 +65,8 @@ async fn a_session_is_granted_at_least_the_ttl_that_it_asked_for(cx: Context) {
 async fn a_ttl_beyond_the_capabilities_is_refused(cx: Context) {
     let backend = cx.connect_as("node");
     let capabilities = backend.capabilities();
-    let tiny = std::time::Duration::from_nanos(1);
-    for ttl in [std::time::Duration::ZERO, capabilities.ttl_min - tiny, capabilities.ttl_max + tiny] {
+    let tiny = Duration::from_nanos(1);
+    for ttl in [Duration::ZERO, capabilities.ttl_min - tiny, capabilities.ttl_max + tiny] {
         let error = backend
             .open_session(cx.request("node").with_ttl(ttl))
             .await
@@ -134,7 +136,7 @@ async fn closing_twice_is_fine(cx: Context) {
 }
 
 /// Tries each kind of write on a session that has ended, and checks that none is applied.
-async fn write_after_the_end(cx: &Context, ended: &dyn Session, kept: ha_core::spi::Stamp) {
+async fn write_after_the_end(cx: &Context, ended: &dyn Session, kept: Stamp) {
     for txn in [
         Txn::new().create_owned(cx.key("c", "ghost"), "", Naming::Unique),
         Txn::new().create_persistent(cx.key("c", "ghost"), "", Naming::Unique),
@@ -222,9 +224,7 @@ async fn without_the_capability_no_session_is_ended(cx: Context) {
 
 async fn an_observer_reads_and_watches(cx: Context) {
     let (observer, session) = (cx.observer().await, cx.session().await);
-    let mut mirror =
-        crate::mirror::Mirror::open(&*observer, ha_core::spi::WatchTarget::Collection(cx.collection("c")))
-            .await;
+    let mut mirror = Mirror::open(&*observer, WatchTarget::Collection(cx.collection("c"))).await;
     let key = cx.key("c", "a");
     let stamp = session.own(&key, "").await;
     cx.within("the watch shows the entry", 20, mirror.until(|mirror| mirror.entry(&key).is_some())).await;

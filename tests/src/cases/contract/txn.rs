@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use ha_core::spi::{Naming, Outcome, Page, Session, Stamp, Txn, WatchTarget};
 use ha_core::{Effect, ErrorKind};
+use tokio::task::JoinSet;
 
 use crate::context::{Context, name};
 use crate::mirror::Mirror;
@@ -114,7 +115,7 @@ async fn concurrent_increments_are_never_lost(cx: Context) {
     let cx = Arc::new(cx);
     let first = cx.session().await;
     first.put(&cx.key("c", "counter"), "0").await;
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for _ in 0..4 {
         let (cx, session) = (Arc::clone(&cx), cx.session().await);
         tasks.spawn(async move { count(&cx, &*session, 25).await });
@@ -130,7 +131,7 @@ async fn one_of_many_concurrent_creations_wins(cx: Context) {
     }
     for round in 0..10 {
         let key = cx.key("c", &round.to_string());
-        let mut tasks = tokio::task::JoinSet::new();
+        let mut tasks = JoinSet::new();
         for session in &sessions {
             let (session, key) = (Arc::clone(session), key.clone());
             tasks.spawn(async move {

@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use ha_core::spi::{Naming, Session, Stamp, Txn, WatchEvent, WatchTarget};
 
-use crate::case::Need;
+use super::{delete, update};
+use crate::cases::common::{ENDS_SESSIONS, INTERRUPT, TOUCHES};
 use crate::context::{Context, name};
-use crate::faults::{Fault, FaultKind};
+use crate::faults::Fault;
 use crate::mirror::Mirror;
-use crate::verbs::{Verbs, names, only_stamp};
+use crate::verbs::{Verbs, names};
 
 crate::case::cases! {
     "watch";
@@ -23,29 +24,21 @@ crate::case::cases! {
     several_watches_see_the_same { guarantee: "G31" }
     a_re_creation_is_not_hidden { guarantee: "G32" }
     a_re_creation_is_not_hidden_from_a_watch_of_one_entry { guarantee: "G32" }
-    an_interruption_ends_in_a_snapshot { guarantee: "G33", needs: [Need::Fault(FaultKind::InterruptWatches)] }
-    nothing_missed_in_an_interruption_stays_missed { guarantee: "G33", needs: [Need::Fault(FaultKind::InterruptWatches)] }
+    an_interruption_ends_in_a_snapshot { guarantee: "G33", needs: [INTERRUPT] }
+    nothing_missed_in_an_interruption_stays_missed { guarantee: "G33", needs: [INTERRUPT] }
     a_watch_is_never_older_than_what_its_session_committed { guarantee: "G34" }
     a_watch_is_not_older_either_while_others_write { guarantee: "G34" }
     a_watch_never_goes_back { guarantee: "G34" }
     a_watch_ends_with_its_session { guarantee: "G35" }
     a_watch_ends_with_an_expired_session { guarantee: "G35" }
-    a_watch_that_begins_while_its_session_is_ended_ends { guarantee: "G35", needs: [Need::EndsSessions] }
-    a_watch_of_touches_tells_what_was_written_as_well { guarantee: "G37", needs: [Need::Touches] }
+    a_watch_that_begins_while_its_session_is_ended_ends { guarantee: "G35", needs: [ENDS_SESSIONS] }
+    a_watch_of_touches_tells_what_was_written_as_well { guarantee: "G37", needs: [TOUCHES] }
     a_burst_of_changes_converges_with_a_slow_consumer { guarantee: "G36" }
     a_consumer_that_does_not_read_holds_up_nobody { guarantee: "G36" }
 }
 
 fn collection(cx: &Context) -> WatchTarget {
     WatchTarget::Collection(cx.collection("c"))
-}
-
-async fn update(session: &dyn Session, stamp: &Stamp, value: &str) -> Stamp {
-    only_stamp(session.apply(Txn::new().update(stamp.clone(), value.to_owned())).await)
-}
-
-async fn delete(session: &dyn Session, stamp: &Stamp) {
-    session.apply(Txn::new().delete(stamp.clone())).await;
 }
 
 /// Reads the watch until it shows the same entries as a listing.

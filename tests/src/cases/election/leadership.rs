@@ -6,14 +6,14 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
 use ha_core::election::Predecessor;
-use ha_core::spi::{Collection, Naming, Session, Txn};
-use ha_core::{ErrorKind, Grant, LossReason};
+use ha_core::spi::{Collection, Naming, Session, Stamp, Txn};
+use ha_core::{Coordinator, Error, ErrorKind, Grant, LossReason};
+use tokio::task::{JoinHandle, JoinSet};
 
-use super::terms::{TRIES, best_leads, campaign, campaign_in};
-use crate::case::Need;
+use super::{TRIES, best_leads, campaign, campaign_in};
+use crate::cases::common::{ENDS_SESSIONS, counted_node};
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
-use crate::counting::Counting;
 use crate::nodes::{candidates, leader_entry};
 use crate::verbs::{Verbs, only_stamp, refused};
 
@@ -21,7 +21,7 @@ crate::case::cases! {
     "leadership";
     work_runs_while_it_leads_and_its_output_comes_back { guarantee: "G64" }
     work_is_dropped_before_the_next_leader_is_elected { guarantee: "G64" }
-    work_begins_again_with_a_larger_term_after_a_loss { guarantee: "G64", needs: [Need::EndsSessions] }
+    work_begins_again_with_a_larger_term_after_a_loss { guarantee: "G64", needs: [ENDS_SESSIONS] }
     dropping_the_run_resigns { guarantee: "G64" }
     a_panic_in_the_work_resigns { guarantee: "G64" }
     a_shutdown_ends_the_work { guarantee: "G64" }
@@ -31,8 +31,8 @@ crate::case::cases! {
     a_transfer_to_a_node_that_withdraws_blocks_nobody { guarantee: "G65" }
     a_planned_hand_over_takes_three_requests_at_most { guarantee: "G65" }
     a_leader_whose_record_is_deleted_learns_it { guarantee: "G69" }
-    a_leader_whose_session_is_ended_learns_it { guarantee: "G69", needs: [Need::EndsSessions] }
-    a_lost_leader_does_not_take_its_old_record_for_a_new_one { guarantee: "G61", needs: [Need::EndsSessions] }
+    a_leader_whose_session_is_ended_learns_it { guarantee: "G69", needs: [ENDS_SESSIONS] }
+    a_lost_leader_does_not_take_its_old_record_for_a_new_one { guarantee: "G61", needs: [ENDS_SESSIONS] }
 }
 
 async fn work_runs_while_it_leads_and_its_output_comes_back(cx: Context) {
@@ -89,7 +89,7 @@ impl Drop for Ending {
 async fn work_is_dropped_before_the_next_leader_is_elected(cx: Context) {
     let (judge, work) = (cx.session().await, Arc::new(Work::default()));
     let mut nodes = Vec::new();
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for node in 0..3 {
         let node = cx.node(&format!("node-{node}")).await;
         let (election, work) = (node.election("timers").unwrap(), Arc::clone(&work));
@@ -134,7 +134,7 @@ async fn work_begins_again_with_a_larger_term_after_a_loss(cx: Context) {
 }
 
 /// Starts work as the leader in a task, and waits until it has begun.
-async fn runs(cx: &Context, node: &ha_core::Coordinator) -> (Arc<Work>, Running) {
+async fn runs(cx: &Context, node: &Coordinator) -> (Arc<Work>, Running) {
     let work = Arc::new(Work::default());
     let (election, running) = (node.election("timers").unwrap(), Arc::clone(&work));
     let task = tokio::spawn(async move { election.run(|grant| Arc::clone(&running).run(grant)).await });
@@ -142,7 +142,7 @@ async fn runs(cx: &Context, node: &ha_core::Coordinator) -> (Arc<Work>, Running)
     (work, task)
 }
 
-type Running = tokio::task::JoinHandle<Result<(), ha_core::Error>>;
+type Running = JoinHandle<Result<(), Error>>;
 
 async fn dropping_the_run_resigns(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
@@ -214,7 +214,7 @@ async fn a_transfer_to_nobody_changes_nothing(cx: Context) {
 }
 
 /// Stores a candidate that never acts. The case controls its session.
-async fn silent_candidate(cx: &Context, node: &'static str) -> (Arc<dyn Session>, ha_core::spi::Stamp) {
+async fn silent_candidate(cx: &Context, node: &'static str) -> (Arc<dyn Session>, Stamp) {
     let session = cx.session().await;
     let collection = Collection::parse(&["election", "timers", "candidates"]).unwrap();
     let key = collection.key(name(&format!("{}-1", session.id())));
@@ -246,10 +246,8 @@ async fn a_transfer_to_a_node_that_withdraws_blocks_nobody(cx: Context) {
 
 async fn a_planned_hand_over_takes_three_requests_at_most(cx: Context) {
     let judge = cx.session().await;
-    let (backend, from) = Counting::wrap(cx.connect_as("first"));
-    let first = cx.builder_on(backend, "first").connect().await.unwrap();
-    let (backend, to) = Counting::wrap(cx.connect_as("second"));
-    let second = cx.builder_on(backend, "second").connect().await.unwrap();
+    let (first, from) = counted_node(&cx, "first").await;
+    let (second, to) = counted_node(&cx, "second").await;
     let leading = cx.within("the node is elected", 20, campaign(&first, 0)).await.unwrap();
     let next = campaign(&second, 0);
     cx.until("the next candidate stands", 20, async || candidates(&*judge, "timers").await.len() == 2).await;

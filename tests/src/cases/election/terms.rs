@@ -4,10 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::election::{Leadership, Observation, Predecessor};
+use ha_core::election::{Election, Observation, Predecessor};
 use ha_core::{Coordinator, ErrorKind, LossReason};
-use tokio::task::JoinHandle;
+use tokio::task::JoinSet;
 
+use super::{TRIES, best_leads, campaign_in};
 use crate::clock::Stopwatch;
 use crate::context::Context;
 use crate::nodes::{Protected, candidates, leader_entry};
@@ -33,47 +34,6 @@ crate::case::cases! {
     elections_of_different_names_have_leaders_of_their_own { guarantee: "G60" }
 }
 
-/// Starts a campaign in the election `timers`.
-pub(super) fn campaign(node: &Coordinator, priority: i32) -> JoinHandle<Leadership> {
-    campaign_in(node, "timers", priority)
-}
-
-/// Starts a campaign in a task. As a leader, it does not give way to better candidates.
-pub(super) fn campaign_in(node: &Coordinator, election: &str, priority: i32) -> JoinHandle<Leadership> {
-    let election = node.election(election).unwrap().priority(priority).preempt(false);
-    tokio::spawn(async move { election.campaign().await.unwrap() })
-}
-
-/// How long a candidate waits for each better one. A better candidate that a slow store delays for
-/// longer is passed over.
-const LEFT_TO_BETTER: Duration = Duration::from_millis(100);
-
-/// The names of the elections in which a case tries again after a slow store has spoiled a try. A
-/// store that is slow every time cannot be judged.
-pub(super) const TRIES: [&str; 6] = ["timers", "timers-1", "timers-2", "timers-3", "timers-4", "timers-5"];
-
-/// Waits until one of `waiting` leads, and returns its leadership if it is `expected`.
-///
-/// The last leader began to step down at `since`. Returns `None` if the store was so slow that
-/// another candidate was allowed to win.
-pub(super) async fn best_leads(
-    cx: &Context,
-    waiting: &mut [JoinHandle<Leadership>],
-    expected: usize,
-    since: Stopwatch,
-) -> Option<Leadership> {
-    cx.until("a candidate leads", 20, async || waiting.iter().any(JoinHandle::is_finished)).await;
-    let took = since.elapsed();
-    let leading: Vec<usize> = (0..waiting.len()).filter(|at| waiting[*at].is_finished()).collect();
-    if leading != [expected] {
-        assert_eq!(leading.len(), 1, "{leading:?} lead at the same time");
-        assert!(took > LEFT_TO_BETTER, "{leading:?} leads after {took:?}, but {expected} is better");
-        return None;
-    }
-    let elected = std::mem::replace(&mut waiting[expected], tokio::spawn(std::future::pending()));
-    Some(elected.await.unwrap())
-}
-
 async fn the_only_candidate_leads(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let election = node.election("timers").unwrap();
@@ -91,7 +51,7 @@ async fn the_only_candidate_leads(cx: Context) {
 
 async fn leaders_never_overlap_and_their_terms_grow(cx: Context) {
     let protected = Arc::new(Protected::default());
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for node in 0..5 {
         let node = cx.node(&format!("node-{node}")).await;
         let protected = Arc::clone(&protected);
@@ -103,7 +63,7 @@ async fn leaders_never_overlap_and_their_terms_grow(cx: Context) {
 
 async fn tasks_of_one_node_lead_one_after_the_other(cx: Context) {
     let (node, protected) = (cx.node("node").await, Arc::new(Protected::default()));
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for _ in 0..5 {
         let (node, protected) = (node.clone(), Arc::clone(&protected));
         tasks.spawn(async move { lead(&node, &protected, 10).await });
@@ -319,7 +279,7 @@ async fn a_node_without_the_capability_cannot_stand(cx: Context) {
 
 async fn too_long_an_address_is_a_clear_error(cx: Context) {
     let node = cx.node("node").await;
-    let longest = "x".repeat(ha_core::election::Election::ADDRESS_BYTES);
+    let longest = "x".repeat(Election::ADDRESS_BYTES);
     let election = node.election("timers").unwrap().address(format!("{longest}x"));
     refused(election.campaign().await, ErrorKind::TooLarge);
     let election = node.election("timers").unwrap().address(longest);

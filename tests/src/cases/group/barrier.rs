@@ -3,7 +3,7 @@
 use ha_core::group::{Membership, Profile, Status};
 use ha_core::{Coordinator, ErrorKind};
 
-use crate::Need;
+use crate::cases::common::LINEARIZABLE;
 use crate::context::Context;
 use crate::verbs::refused;
 
@@ -11,7 +11,7 @@ crate::case::cases! {
     "barrier";
     it_waits_for_all_members_and_for_latecomers_unless_told_otherwise { guarantee: "G241" }
     it_passes_over_drained_members_and_waits_until_silent_ones_are_gone { guarantee: "G241" }
-    a_read_of_a_group_shows_each_change_at_once { guarantee: "G242", needs: [Need::LinearizableReads] }
+    a_read_of_a_group_shows_each_change_at_once { guarantee: "G242", needs: [LINEARIZABLE] }
 }
 
 async fn member(node: &Coordinator, version: u64) -> Membership {

@@ -1,36 +1,32 @@
 //! Groups when nodes die, pause, are cut off or drop a call, and when the store rolls back.
 
-use ha_core::group::{Change, Membership, Profile, View};
-use ha_core::spi::{Collection, Session};
+use ha_core::group::{Change, Changes, Membership, Profile, View};
+use ha_core::spi::{Collection, Session, SessionId};
 use ha_core::{Coordinator, Event, LossReason};
 
-use super::membership::{GROUP, entries, group, join, until_members};
-use crate::case::Need;
+use super::{GROUP, entries, group, join, until_members};
+use crate::cases::common::{
+    COMMITS, CUT, ENDS_SESSIONS, INTERRUPT, RECONCILIATION, YIELDS, lose_reply_or_delay, slow_node,
+};
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::{CommitFault, Fault};
 use crate::nodes::{abandon_after, polls_of, roll_back};
 use crate::verbs::Verbs;
-
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
-const CUT: Need = Need::Fault(FaultKind::Cut);
-const FORGET: Need = Need::Reconciliation;
-const INTERRUPT: Need = Need::Fault(FaultKind::InterruptWatches);
-const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
 
 crate::case::cases! {
     "members_in_trouble";
     a_dead_member_is_out_of_every_view_within_its_ttl_and_not_before { guarantee: "G122" }
     pauses_of_a_third_of_the_validity_remove_nobody { guarantee: "G122", needs: [CUT] }
     a_member_that_renews_stays_for_many_ttl { guarantee: "G122" }
-    a_member_whose_session_was_ended_joins_again { guarantee: "G123", needs: [Need::EndsSessions] }
+    a_member_whose_session_was_ended_joins_again { guarantee: "G123", needs: [ENDS_SESSIONS] }
     a_member_that_was_cut_off_joins_again_with_what_it_said_meanwhile { guarantee: "G123", needs: [CUT] }
     lost_requests_and_replies_lose_no_update { guarantee: "G124", needs: [COMMITS] }
     a_gap_of_a_watch_is_told_as_the_whole_view { guarantee: "G126", needs: [INTERRUPT] }
     an_observer_that_is_cut_off_says_so_and_catches_up { guarantee: "G126", needs: [CUT] }
-    an_update_that_was_forgotten_is_written_again { guarantee: "G124", needs: [FORGET] }
-    a_member_that_was_forgotten_joins_again_after_the_hold { guarantee: "G123", needs: [FORGET] }
-    a_membership_that_comes_back_is_given_up { guarantee: "G123", needs: [FORGET] }
+    an_update_that_was_forgotten_is_written_again { guarantee: "G124", needs: [RECONCILIATION] }
+    a_member_that_was_forgotten_joins_again_after_the_hold { guarantee: "G123", needs: [RECONCILIATION] }
+    a_membership_that_comes_back_is_given_up { guarantee: "G123", needs: [RECONCILIATION] }
     a_join_dropped_at_any_point_leaves_no_ghost { guarantee: "G138", needs: [YIELDS] }
     an_update_dropped_at_any_point_is_made { guarantee: "G138", needs: [YIELDS] }
     leaving_dropped_at_any_point_is_done { guarantee: "G138", needs: [YIELDS] }
@@ -60,7 +56,7 @@ async fn a_dead_member_is_out_of_every_view_within_its_ttl_and_not_before(cx: Co
 }
 
 /// Follows the changes of a group for ever, and fails if a member leaves or restarts.
-async fn assert_no_member_leaves(changes: &mut ha_core::group::Changes) {
+async fn assert_no_member_leaves(changes: &mut Changes) {
     loop {
         match changes.next().await {
             Some(Change::Left(member)) => panic!("{member:?} is reported to have left"),
@@ -103,7 +99,7 @@ async fn a_member_that_renews_stays_for_many_ttl(cx: Context) {
 }
 
 /// The session of the youngest member.
-async fn owner(judge: &dyn Session) -> ha_core::spi::SessionId {
+async fn owner(judge: &dyn Session) -> SessionId {
     entries(judge).await.pop().and_then(|entry| entry.owner().cloned()).unwrap()
 }
 
@@ -264,18 +260,13 @@ async fn assert_free(cx: &Context, node: &Coordinator, judge: &dyn Session, poll
     .await;
 }
 
-async fn slow(cx: &Context) -> Coordinator {
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    cx.node("slow").await
-}
-
 /// Joins, which waits until an earlier membership that was dropped is gone.
 async fn join_again(cx: &Context, node: &Coordinator) -> Membership {
     cx.within("the node joins", 10, join(node)).await
 }
 
 async fn a_join_dropped_at_any_point_leaves_no_ghost(cx: Context) {
-    let (node, judge) = (slow(&cx).await, cx.session().await);
+    let (node, judge) = (slow_node(&cx).await, cx.session().await);
     let mut joined = 0;
     for polls in 0..POLLS {
         let group = group(&node);
@@ -287,7 +278,7 @@ async fn a_join_dropped_at_any_point_leaves_no_ghost(cx: Context) {
 }
 
 async fn an_update_dropped_at_any_point_is_made(cx: Context) {
-    let (node, watching, judge) = (slow(&cx).await, cx.node("watching").await, cx.session().await);
+    let (node, watching, judge) = (slow_node(&cx).await, cx.node("watching").await, cx.session().await);
     let membership = join_again(&cx, &node).await;
     for polls in 1..POLLS {
         let weight = u32::try_from(polls).unwrap() + 1;
@@ -300,7 +291,7 @@ async fn an_update_dropped_at_any_point_is_made(cx: Context) {
 }
 
 async fn leaving_dropped_at_any_point_is_done(cx: Context) {
-    let (node, judge) = (slow(&cx).await, cx.session().await);
+    let (node, judge) = (slow_node(&cx).await, cx.session().await);
     for polls in 0..POLLS {
         let membership = join_again(&cx, &node).await;
         let _left = abandon_after(polls, membership.leave()).await;
@@ -311,8 +302,7 @@ async fn leaving_dropped_at_any_point_is_done(cx: Context) {
 async fn a_join_whose_reply_is_lost_and_that_is_dropped_leaves_no_ghost(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     for polls in 1..POLLS {
-        let fault = [CommitFault::LoseReply, CommitFault::Delay(cx.ttl() / 30)][polls % 2];
-        cx.inject(Fault::Commits(name("node"), vec![fault])).await;
+        lose_reply_or_delay(&cx, "node", polls).await;
         let group = group(&node);
         drop(abandon_after(polls, group.join(Profile::new())).await);
         assert_free(&cx, &node, &*judge, polls).await;

@@ -1,15 +1,18 @@
 //! Joining and leaving a group, and the profile that a member publishes.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use ha_core::group::{Change, Group, Membership, Profile, Status, View};
-use ha_core::spi::{Entry, Session, Txn};
-use ha_core::{Coordinator, ErrorKind, Event, Heartbeat};
+use ha_core::group::{Change, Profile, Status, View};
+use ha_core::spi::{Naming, Txn};
+use ha_core::{ErrorKind, Event, Heartbeat, LossReason};
+use tokio::task::JoinSet;
 
-use crate::context::Context;
-use crate::counting::Counting;
-use crate::verbs::{Verbs, refused};
+use super::{entries, group, join, until_members};
+use crate::cases::common::counted_node;
+use crate::context::{Context, name};
+use crate::verbs::{Verbs, only_stamp, refused};
 
 crate::case::cases! {
     "membership";
@@ -28,32 +31,6 @@ crate::case::cases! {
     what_is_wrong_with_a_profile_is_a_clear_error { guarantee: "G129" }
     a_shutdown_leaves_the_group_and_answers_who_waits { guarantee: "G130" }
     a_join_an_update_and_a_leave_cost_one_commit_each { guarantee: "G131" }
-}
-
-pub(super) const GROUP: &str = "api";
-
-/// The handle of the group on `node`.
-pub(super) fn group(node: &Coordinator) -> Group {
-    node.group(GROUP).unwrap()
-}
-
-/// Joins the group with an empty profile.
-pub(super) async fn join(node: &Coordinator) -> Membership {
-    group(node).join(Profile::new()).await.unwrap()
-}
-
-/// The entries of the members, oldest first.
-pub(super) async fn entries(session: &dyn Session) -> Vec<Entry> {
-    let collection = ha_core::spi::Collection::parse(&["group", GROUP, "members"]).unwrap();
-    let mut entries = session.all(&collection).await;
-    entries.sort_by_key(Entry::created);
-    entries
-}
-
-/// Waits for a view with exactly these members.
-pub(super) async fn until_members(cx: &Context, group: &Group, nodes: &[&str]) -> View {
-    let wanted = |view: &View| view.members().map(|member| member.node.as_str()).eq(nodes.iter().copied());
-    cx.within(&format!("the members are {nodes:?}"), 20, group.wait_until(wanted)).await.unwrap()
 }
 
 async fn a_member_is_in_every_view_with_what_it_says_of_itself(cx: Context) {
@@ -155,10 +132,9 @@ async fn the_late_end_of_an_earlier_life_removes_nobody(cx: Context) {
     let (a, b, judge) = (cx.node("a").await, cx.node("b").await, cx.session().await);
     let first = join(&a).await;
     let old = entries(&*judge).await.remove(0);
-    let ghost = old.key().collection().key(crate::context::name("ghost-1"));
-    let created =
-        judge.apply(Txn::new().create_owned(ghost, old.value().clone(), ha_core::spi::Naming::Unique));
-    let ghost = crate::verbs::only_stamp(created.await);
+    let ghost = old.key().collection().key(name("ghost-1"));
+    let created = judge.apply(Txn::new().create_owned(ghost, old.value().clone(), Naming::Unique));
+    let ghost = only_stamp(created.await);
     first.leave().await.unwrap();
     let second = cx.within("the node joins again", 20, join(&a)).await;
     let seen = |view: &View| view.get("a").map(|member| member.incarnation) == second.incarnation();
@@ -186,7 +162,7 @@ async fn the_latest_of_many_updates_stays(cx: Context) {
 async fn updates_of_several_tasks_lose_nothing(cx: Context) {
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let membership = Arc::new(join(&a).await);
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for task in 0..8 {
         let membership = Arc::clone(&membership);
         tasks.spawn(async move {
@@ -232,14 +208,14 @@ async fn a_member_whose_entry_is_deleted_joins_again(cx: Context) {
 async fn a_member_whose_health_check_fails_is_not_ready(cx: Context) {
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let membership = join(&a).await;
-    let healthy = Arc::new(std::sync::atomic::AtomicBool::new(true));
+    let healthy = Arc::new(AtomicBool::new(true));
     let asked = Arc::clone(&healthy);
-    let check = move || asked.load(std::sync::atomic::Ordering::SeqCst);
+    let check = move || asked.load(Ordering::SeqCst);
     let heartbeat = Heartbeat::checked(Duration::from_millis(200), check).unwrap();
     membership.ready_while(&heartbeat);
     let ready = |ready| move |view: &View| view.get("a").is_some_and(|member| member.ready == ready);
     for round in [true, false, true] {
-        healthy.store(round, std::sync::atomic::Ordering::SeqCst);
+        healthy.store(round, Ordering::SeqCst);
         cx.within("the view shows the readiness", 20, group(&b).wait_until(ready(round))).await.unwrap();
     }
     assert!(membership.incarnation().is_some() && membership.profile() == Profile::new());
@@ -306,12 +282,11 @@ async fn a_shutdown_leaves_the_group_and_answers_who_waits(cx: Context) {
             }
         }
     };
-    assert_eq!(cx.within("the event arrives", 20, reported).await, ha_core::LossReason::Shutdown);
+    assert_eq!(cx.within("the event arrives", 20, reported).await, LossReason::Shutdown);
 }
 
 async fn a_join_an_update_and_a_leave_cost_one_commit_each(cx: Context) {
-    let (backend, counts) = Counting::wrap(cx.connect_as("a"));
-    let a = cx.builder_on(backend, "a").connect().await.unwrap();
+    let (a, counts) = counted_node(&cx, "a").await;
     let group = group(&a);
     let mut before = counts.commits();
     let mut cost = |what: &str| {

@@ -1,9 +1,12 @@
 //! The views and changes that observers of a group receive, and the status that operators set.
 
-use ha_core::ErrorKind;
-use ha_core::group::{Change, Profile, Status, View};
+use std::collections::BTreeMap;
 
-use super::membership::{group, join, until_members};
+use ha_core::group::{Change, Profile, Status, View};
+use ha_core::{ErrorKind, Token};
+use tokio::task::JoinSet;
+
+use super::{group, join, until_members};
 use crate::context::Context;
 use crate::verbs::refused;
 
@@ -49,7 +52,7 @@ async fn a_status_is_kept_for_a_node_that_is_not_there(cx: Context) {
 async fn operators_at_the_same_time_leave_one_of_their_statuses(cx: Context) {
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let _membership = join(&a).await;
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for at in 0..8 {
         let group = group([&a, &b][at % 2]);
         let status = [Status::Drained, Status::Active][at / 2 % 2];
@@ -64,7 +67,7 @@ async fn operators_at_the_same_time_leave_one_of_their_statuses(cx: Context) {
 }
 
 /// Applies a change to a reader's copy of the view, and checks that the change fits it.
-fn apply(view: &mut std::collections::BTreeMap<String, ha_core::Token>, change: Change) {
+fn apply(view: &mut BTreeMap<String, Token>, change: Change) {
     match change {
         Change::Resynced(all) => {
             *view = all.members().map(|member| (member.node.clone(), member.incarnation)).collect();
@@ -87,7 +90,7 @@ fn apply(view: &mut std::collections::BTreeMap<String, ha_core::Token>, change: 
 async fn whoever_applies_all_changes_has_the_view(cx: Context) {
     let watching = cx.node("watching").await;
     let mut changes = group(&watching).changes();
-    let mut churn = tokio::task::JoinSet::new();
+    let mut churn = JoinSet::new();
     for at in 0..4 {
         let node = cx.node(&format!("node-{at}")).await;
         churn.spawn(async move {
@@ -100,7 +103,7 @@ async fn whoever_applies_all_changes_has_the_view(cx: Context) {
             (node, last)
         });
     }
-    let (mut view, mut count) = (std::collections::BTreeMap::new(), 0);
+    let (mut view, mut count) = (BTreeMap::new(), 0);
     let mut churning = Box::pin(churn.join_all());
     let kept = loop {
         tokio::select! {

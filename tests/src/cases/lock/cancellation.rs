@@ -3,14 +3,13 @@
 
 use ha_core::Coordinator;
 use ha_core::spi::Session;
+use tokio::task::JoinHandle;
 
-use crate::case::Need;
+use super::POLLS;
+use crate::cases::common::{COMMITS, YIELDS, lose_reply_or_delay, slow_and_quick};
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::Fault;
 use crate::nodes::{abandon_after, candidates, leader_entry, places, polls_of};
-
-const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
 
 crate::case::cases! {
     "cancellation";
@@ -25,15 +24,6 @@ crate::case::cases! {
     a_resignation_dropped_at_any_point_is_made { guarantee: "G80", needs: [YIELDS] }
     a_campaign_whose_reply_is_lost_and_that_is_dropped_leaves_no_ghost { guarantee: "G80", needs: [COMMITS] }
     a_connect_dropped_at_any_point_leaves_nothing_that_blocks { guarantee: "G57", needs: [YIELDS] }
-}
-
-/// How many poll counts a case tries. A call needs fewer polls than this, yields included.
-const POLLS: usize = 24;
-
-/// Connects a node whose commits yield before and after their effect, and a normal node.
-async fn slow_and_quick(cx: &Context) -> (Coordinator, Coordinator) {
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    (cx.node("slow").await, cx.node("quick").await)
 }
 
 /// Checks that both nodes can take the lock, and that the queue is then empty.
@@ -75,7 +65,7 @@ async fn a_waiting_acquire_dropped_at_any_point_blocks_nobody(cx: Context) {
 }
 
 /// Aborts a task. That drops its pending call, or the guard that the call has returned.
-fn give_up<T>(task: tokio::task::JoinHandle<T>) {
+fn give_up<T>(task: JoinHandle<T>) {
     task.abort();
     drop(task);
 }
@@ -131,8 +121,7 @@ async fn an_acquire_whose_reply_is_lost_and_that_is_dropped_leaves_no_ghost(cx: 
     let (node, other, judge) = (cx.node("node").await, cx.node("other").await, cx.session().await);
     let mutex = node.mutex("deploy").unwrap();
     for polls in 1..POLLS {
-        let fault = [CommitFault::LoseReply, CommitFault::Delay(cx.ttl() / 30)][polls % 2];
-        cx.inject(Fault::Commits(name("node"), vec![fault])).await;
+        lose_reply_or_delay(&cx, "node", polls).await;
         drop(abandon_after(polls, mutex.acquire()).await);
         assert_free(&cx, [&other, &node], &*judge, polls).await;
     }
@@ -197,8 +186,7 @@ async fn a_campaign_whose_reply_is_lost_and_that_is_dropped_leaves_no_ghost(cx: 
     let (node, other, judge) = (cx.node("node").await, cx.node("other").await, cx.session().await);
     let election = node.election("timers").unwrap();
     for polls in 1..POLLS {
-        let fault = [CommitFault::LoseReply, CommitFault::Delay(cx.ttl() / 30)][polls % 2];
-        cx.inject(Fault::Commits(name("node"), vec![fault])).await;
+        lose_reply_or_delay(&cx, "node", polls).await;
         drop(abandon_after(polls, election.campaign()).await);
         assert_vacant(&cx, [&other, &node], &*judge, polls).await;
     }

@@ -2,27 +2,25 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Duration;
 
+use ha_core::LossReason;
+use ha_core::lock::MutexGuard;
 use ha_core::spi::Txn;
-use ha_core::{Coordinator, LossReason};
+use tokio::task::JoinSet;
 
-use crate::case::Need;
+use super::disturb_commits;
+use crate::cases::common::{COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, assert_taken_over_in_time};
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::Fault;
 use crate::nodes::{Protected, candidates, places};
 use crate::verbs::Verbs;
-
-const CUT: Need = Need::Fault(FaultKind::Cut);
-const CUT_REPLIES: Need = Need::Fault(FaultKind::CutReplies);
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
 
 crate::case::cases! {
     "crashes";
     the_lock_of_a_dead_node_passes_within_its_ttl { guarantee: "G79" }
     leadership_of_a_dead_node_passes_within_its_ttl { guarantee: "G79" }
-    a_waiter_that_dies_in_the_queue_promotes_nobody { guarantee: "G79", needs: [Need::EndsSessions] }
+    a_waiter_that_dies_in_the_queue_promotes_nobody { guarantee: "G79", needs: [ENDS_SESSIONS] }
     a_waiter_whose_place_is_deleted_queues_again { guarantee: "G79" }
     a_waiter_whose_place_is_deleted_is_not_left_with_the_lock { guarantee: "G79" }
     a_candidate_whose_entry_is_deleted_stands_again { guarantee: "G79" }
@@ -35,12 +33,6 @@ crate::case::cases! {
     lost_requests_and_replies_make_no_second_leader { guarantee: "G60", needs: [COMMITS] }
 }
 
-fn assert_in_time(cx: &Context, node: &Coordinator, passed: Duration) {
-    let latest =
-        cx.ttl().max(node.granted_ttl().unwrap_or_default()) + node.capabilities().expiry_slack + cx.margin();
-    assert!(passed <= latest, "the takeover took {passed:?}, but the limit is {latest:?}");
-}
-
 async fn the_lock_of_a_dead_node_passes_within_its_ttl(cx: Context) {
     let second = cx.node("second").await;
     let (first, thread) = cx.doomed_node("first").await;
@@ -49,7 +41,7 @@ async fn the_lock_of_a_dead_node_passes_within_its_ttl(cx: Context) {
     thread.stop();
     let next =
         cx.within("the survivor has the lock", 10, second.mutex("deploy").unwrap().acquire()).await.unwrap();
-    assert_in_time(&cx, &first, dead.elapsed());
+    assert_taken_over_in_time(&cx, &first, dead.elapsed());
     assert!(next.token() > guard.token());
 }
 
@@ -61,7 +53,7 @@ async fn leadership_of_a_dead_node_passes_within_its_ttl(cx: Context) {
     thread.stop();
     let election = second.election("timers").unwrap();
     let next = cx.within("the survivor leads", 10, election.campaign()).await.unwrap();
-    assert_in_time(&cx, &first, dead.elapsed());
+    assert_taken_over_in_time(&cx, &first, dead.elapsed());
     assert!(next.token() > leading.token());
 }
 
@@ -151,7 +143,7 @@ async fn a_candidate_whose_entry_is_deleted_stands_again(cx: Context) {
 
 /// Releases the lock in the background while `fault` cuts the holder off, then heals the fault. The
 /// other node must get the lock before any ttl runs out.
-async fn release_through(cx: &Context, fault: Fault, release: impl FnOnce(ha_core::lock::MutexGuard)) {
+async fn release_through(cx: &Context, fault: Fault, release: impl FnOnce(MutexGuard)) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let guard = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let grant = guard.grant();
@@ -211,26 +203,13 @@ async fn a_node_that_is_cut_off_while_it_waits_goes_on_waiting(cx: Context) {
     assert!(cx.within("the waiter has the lock", 10, waiting).await.unwrap().is_valid());
 }
 
-/// Makes the next `count` commits of `node` lose their reply, lose their request or arrive late, in
-/// turn. Some pass in between.
-async fn doubts(cx: &Context, node: &str, count: usize) {
-    let each = [
-        CommitFault::LoseReply,
-        CommitFault::Pass,
-        CommitFault::LoseRequest,
-        CommitFault::Pass,
-        CommitFault::Delay(cx.ttl() / 30),
-    ];
-    cx.inject(Fault::Commits(name(node), each.into_iter().cycle().take(count).collect())).await;
-}
-
 async fn lost_requests_and_replies_make_no_second_holder(cx: Context) {
     let protected = Arc::new(Protected::default());
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for at in 0..3 {
         let name = format!("node-{at}");
         let node = cx.node(&name).await;
-        doubts(&cx, &name, 100).await;
+        disturb_commits(&cx, &name, 100).await;
         let protected = Arc::clone(&protected);
         tasks.spawn(async move {
             let mutex = node.mutex("deploy").unwrap();
@@ -249,11 +228,11 @@ async fn lost_requests_and_replies_make_no_second_holder(cx: Context) {
 
 async fn lost_requests_and_replies_make_no_second_leader(cx: Context) {
     let protected = Arc::new(Protected::default());
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for at in 0..3 {
         let name = format!("node-{at}");
         let node = cx.node(&name).await;
-        doubts(&cx, &name, 100).await;
+        disturb_commits(&cx, &name, 100).await;
         let protected = Arc::clone(&protected);
         tasks.spawn(async move {
             let election = node.election("timers").unwrap();

@@ -1,19 +1,19 @@
 //! A downgrade turns a writer into a reader. No other writer gets in between, and the writer's
 //! fence stops working.
 
+use ha_core::lock::ReadGuard;
 use ha_core::spi::{Naming, Session, Txn};
 use ha_core::{Coordinator, ErrorKind, LossReason};
+use tokio::task::JoinHandle;
 
-use crate::case::Need;
+use super::POLLS;
+use crate::cases::common::{
+    COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, YIELDS, lose_reply_or_delay, slow_and_quick,
+};
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::{CommitFault, Fault};
 use crate::nodes::{abandon_after, holder_session, places, poll_once, polls_of, queued};
 use crate::verbs::{Verbs, refused};
-
-const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
-const FORGET: Need = Need::Reconciliation;
-const CUT: Need = Need::Fault(FaultKind::Cut);
 
 crate::case::cases! {
     "downgrade";
@@ -24,15 +24,17 @@ crate::case::cases! {
     the_fence_of_a_writer_holds_until_then { guarantee: "G143" }
     a_downgrade_whose_reply_is_lost_is_made { guarantee: "G143", needs: [COMMITS] }
     a_downgrade_that_meets_a_broken_connection_is_made_later { guarantee: "G143", needs: [CUT] }
-    a_downgrade_after_the_session_is_lost_says_so { guarantee: "G143", needs: [Need::EndsSessions] }
+    a_downgrade_after_the_session_is_lost_says_so { guarantee: "G143", needs: [ENDS_SESSIONS] }
     a_downgrade_of_a_place_that_was_deleted_says_so { guarantee: "G143" }
-    a_downgrade_that_was_forgotten_is_made_again { guarantee: "G143", needs: [FORGET] }
+    a_downgrade_that_was_forgotten_is_made_again { guarantee: "G143", needs: [RECONCILIATION] }
     a_downgrade_dropped_at_any_point_leaves_no_ghost { guarantee: "G144", needs: [YIELDS] }
-    a_downgrade_whose_reply_is_lost_and_that_is_dropped_leaves_no_ghost { guarantee: "G144", needs: [COMMITS] }
+    a_downgrade_whose_reply_is_lost_and_that_is_dropped_leaves_no_ghost {
+        guarantee: "G144", needs: [COMMITS]
+    }
 }
 
 /// Starts a reader in a task, which returns the guard.
-fn read(node: &Coordinator) -> tokio::task::JoinHandle<ha_core::lock::ReadGuard> {
+fn read(node: &Coordinator) -> JoinHandle<ReadGuard> {
     let lock = node.rw_lock("config").unwrap();
     tokio::spawn(async move { lock.read().await.unwrap() })
 }
@@ -195,9 +197,6 @@ async fn a_downgrade_that_was_forgotten_is_made_again(cx: Context) {
     assert!(is_let_through(&*judge, &cx, |txn| reading.fence(txn), "in time").await);
 }
 
-/// How many poll counts a case tries. A call needs fewer polls than this, yields included.
-const POLLS: usize = 24;
-
 /// Checks that both nodes can take the write lock, and that the queue is then empty.
 async fn assert_free(cx: &Context, nodes: [&Coordinator; 2], judge: &dyn Session, polls: usize) {
     for node in nodes {
@@ -210,8 +209,8 @@ async fn assert_free(cx: &Context, nodes: [&Coordinator; 2], judge: &dyn Session
 }
 
 async fn a_downgrade_dropped_at_any_point_leaves_no_ghost(cx: Context) {
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    let (slow, quick, judge) = (cx.node("slow").await, cx.node("quick").await, cx.session().await);
+    let (slow, quick) = slow_and_quick(&cx).await;
+    let judge = cx.session().await;
     let mut made = 0;
     for polls in 0..POLLS {
         let writing = slow.rw_lock("config").unwrap().write().await.unwrap();
@@ -235,8 +234,7 @@ async fn a_downgrade_whose_reply_is_lost_and_that_is_dropped_leaves_no_ghost(cx:
     for polls in 1..POLLS {
         let writing =
             cx.within("the writer has the lock", 10, node.rw_lock("config").unwrap().write()).await.unwrap();
-        let fault = [CommitFault::LoseReply, CommitFault::Delay(cx.ttl() / 30)][polls % 2];
-        cx.inject(Fault::Commits(name("node"), vec![fault])).await;
+        lose_reply_or_delay(&cx, "node", polls).await;
         drop(abandon_after(polls, writing.downgrade()).await);
         assert_free(&cx, [&other, &node], &*judge, polls).await;
     }

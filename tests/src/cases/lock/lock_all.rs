@@ -4,16 +4,14 @@ use std::sync::Arc;
 
 use ha_core::lock::LockAll;
 use ha_core::spi::{Naming, Txn};
-use ha_core::{Coordinator, ErrorKind, LossReason};
+use ha_core::{Coordinator, ErrorKind, Grant, LossReason};
+use tokio::task::JoinSet;
 
-use crate::case::Need;
-use crate::context::{Context, name};
-use crate::faults::{Fault, FaultKind};
+use crate::cases::common::{ENDS_SESSIONS, RECONCILIATION, YIELDS, slow_and_quick};
+use crate::context::Context;
+use crate::faults::Fault;
 use crate::nodes::{Protected, abandon_after, holder_session, places, polls_of, queued};
 use crate::verbs::{Verbs, refused};
-
-const FORGET: Need = Need::Reconciliation;
-const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
 
 crate::case::cases! {
     "lock_all";
@@ -24,14 +22,14 @@ crate::case::cases! {
     a_try_takes_all_or_none { guarantee: "G152" }
     a_call_for_several_dropped_at_any_point_leaves_no_ghost { guarantee: "G152", needs: [YIELDS] }
     names_that_make_no_sense_are_refused_and_twice_counts_once { guarantee: "G152" }
-    one_that_is_lost_loses_all { guarantee: "G153", needs: [FORGET] }
-    a_session_that_is_lost_on_the_way_begins_anew { guarantee: "G153", needs: [Need::EndsSessions] }
+    one_that_is_lost_loses_all { guarantee: "G153", needs: [RECONCILIATION] }
+    a_session_that_is_lost_on_the_way_begins_anew { guarantee: "G153", needs: [ENDS_SESSIONS] }
     the_fence_of_several_asks_for_all_of_them { guarantee: "G153" }
 }
 
 async fn callers_with_overlapping_names_never_wait_in_a_circle(cx: Context) {
     let protected: Vec<_> = (0..3).map(|_| Arc::new(Protected::default())).collect();
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for (at, names) in
         [["a", "b"], ["b", "a"], ["b", "c"], ["c", "a"], ["a", "c"], ["c", "b"]].into_iter().enumerate()
     {
@@ -70,10 +68,8 @@ async fn one_that_is_held_keeps_all_of_them(cx: Context) {
     assert!(first.mutex("c").unwrap().try_acquire().await.unwrap().is_some());
     held.release().await.unwrap();
     let all = cx.within("all locks are acquired", 20, waiting).await.unwrap();
-    assert_eq!(all.grants().map(ha_core::Grant::name).collect::<Vec<_>>(), ["a", "b", "c"]);
-    assert!(
-        all.is_valid() && all.grant("b").is_some_and(ha_core::Grant::is_valid) && all.grant("d").is_none()
-    );
+    assert_eq!(all.grants().map(Grant::name).collect::<Vec<_>>(), ["a", "b", "c"]);
+    assert!(all.is_valid() && all.grant("b").is_some_and(Grant::is_valid) && all.grant("d").is_none());
 }
 
 async fn all_of_them_keep_others_out(cx: Context) {
@@ -130,8 +126,8 @@ async fn assert_free(cx: &Context, nodes: [&Coordinator; 2], polls: usize) {
 
 async fn a_call_for_several_dropped_at_any_point_leaves_no_ghost(cx: Context) {
     const POLLS: usize = 40;
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    let (slow, quick, judge) = (cx.node("slow").await, cx.node("quick").await, cx.session().await);
+    let (slow, quick) = slow_and_quick(&cx).await;
+    let judge = cx.session().await;
     let lock = slow.lock_all(["a", "b"]).unwrap();
     let mut acquired = 0;
     for polls in 0..POLLS {

@@ -28,3 +28,22 @@ pub(super) mod rw_lock;
 pub(super) mod schedulers;
 pub(super) mod semaphore;
 pub(super) mod shared_faults;
+
+use crate::context::{Context, name};
+use crate::faults::{CommitFault, Fault};
+
+/// How many poll counts a case tries. A call needs fewer polls than this, yields included.
+const POLLS: usize = 24;
+
+/// Makes the next `count` commits of `node` lose their reply, lose their request or arrive late, in
+/// turn. Some pass in between.
+async fn disturb_commits(cx: &Context, node: &str, count: usize) {
+    let each = [
+        CommitFault::LoseReply,
+        CommitFault::Pass,
+        CommitFault::LoseRequest,
+        CommitFault::Pass,
+        CommitFault::Delay(cx.ttl() / 30),
+    ];
+    cx.inject(Fault::Commits(name(node), each.into_iter().cycle().take(count).collect())).await;
+}

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use ha_core::spi::{Collection, Naming, Txn};
 use ha_core::{Coordinator, ErrorKind, Event};
+use tokio::task::JoinSet;
 
-use crate::case::Need;
+use crate::cases::common::{ENDS_SESSIONS, counted_node};
 use crate::context::{Context, name};
-use crate::counting::Counting;
 use crate::nodes::{Protected, holder_session, places, poll_once};
 use crate::verbs::{Verbs, refused};
 
@@ -21,7 +21,9 @@ crate::case::cases! {
     a_lock_and_its_twin_in_another_namespace_are_held_at_once { guarantee: "G70" }
     the_token_grows_when_a_node_takes_the_lock_again { guarantee: "G71" }
     waiters_are_served_in_the_order_in_which_they_queued { guarantee: "G72" }
-    a_caller_that_has_not_seen_its_grant_when_the_session_ends_keeps_its_turn { guarantee: "G72", needs: [Need::EndsSessions] }
+    a_caller_that_has_not_seen_its_grant_when_the_session_ends_keeps_its_turn {
+        guarantee: "G72", needs: [ENDS_SESSIONS]
+    }
     a_try_takes_a_free_lock_and_no_other { guarantee: "G73" }
     a_try_does_not_overtake_a_waiter { guarantee: "G73" }
     a_timeout_is_an_error_and_leaves_nothing_behind { guarantee: "G73" }
@@ -41,7 +43,7 @@ crate::case::cases! {
 
 async fn holders_never_overlap_and_their_tokens_grow(cx: Context) {
     let protected = Arc::new(Protected::default());
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for node in 0..5 {
         let node = cx.node(&format!("node-{node}")).await;
         let protected = Arc::clone(&protected);
@@ -53,7 +55,7 @@ async fn holders_never_overlap_and_their_tokens_grow(cx: Context) {
 
 async fn tasks_of_one_node_never_overlap_and_their_tokens_grow(cx: Context) {
     let (node, protected) = (cx.node("node").await, Arc::new(Protected::default()));
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for _ in 0..10 {
         let (node, protected) = (node.clone(), Arc::clone(&protected));
         tasks.spawn(async move { use_lock(&node, &protected, 20).await });
@@ -113,7 +115,7 @@ async fn waiters_are_served_in_the_order_in_which_they_queued(cx: Context) {
     let (judge, first) = (cx.session().await, cx.node("first").await);
     let held = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let served = Arc::new(std::sync::Mutex::new(Vec::new()));
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     let count = 6;
     for at in 0..count {
         let node = cx.node(&format!("node-{at}")).await;
@@ -279,7 +281,7 @@ async fn many_waiters_of_one_node_take_two_places_at_most(cx: Context) {
     let (node, other, judge) = (cx.node("node").await, cx.node("other").await, cx.session().await);
     let held = other.mutex("deploy").unwrap().acquire().await.unwrap();
     let protected = Arc::new(Protected::default());
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for _ in 0..400 {
         let (mutex, protected) = (node.mutex("deploy").unwrap(), Arc::clone(&protected));
         tasks.spawn(async move {
@@ -308,8 +310,7 @@ async fn a_release_wakes_one_waiter(cx: Context) {
     let (mut nodes, mut waiting) = (Vec::new(), Vec::new());
     for at in 0..6 {
         let name = format!("node-{at}");
-        let (backend, counts) = Counting::wrap(cx.connect_as(&name));
-        let node = cx.builder_on(backend, &name).connect().await.unwrap();
+        let (node, counts) = counted_node(&cx, &name).await;
         let mutex = node.mutex("deploy").unwrap();
         waiting.push((counts, tokio::spawn(async move { mutex.acquire().await.unwrap() })));
         nodes.push(node);

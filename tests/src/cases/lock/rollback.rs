@@ -5,28 +5,26 @@ use std::time::Duration;
 
 use ha_core::{ErrorKind, Event, LossReason};
 
-use crate::case::Need;
+use crate::cases::common::RECONCILIATION;
 use crate::clock::Stopwatch;
 use crate::context::Context;
 use crate::faults::Fault;
 use crate::nodes::{candidates, leader_entry, places, roll_back};
 use crate::verbs::refused;
 
-const FORGET: Need = Need::Reconciliation;
-
 crate::case::cases! {
     "forgetting";
-    a_holder_that_was_forgotten_gives_up_at_once { guarantee: "G45", needs: [FORGET] }
-    a_leader_that_was_forgotten_gives_up_at_once { guarantee: "G45", needs: [FORGET] }
-    a_holder_that_was_not_forgotten_stays { guarantee: "G45", needs: [FORGET] }
-    a_leader_that_was_not_forgotten_stays { guarantee: "G45", needs: [FORGET] }
-    nobody_has_the_lock_before_the_hold_is_over { guarantee: "G46", needs: [FORGET] }
-    nobody_leads_before_the_hold_is_over { guarantee: "G46", needs: [FORGET] }
-    a_try_during_the_hold_says_so { guarantee: "G46", needs: [FORGET] }
-    a_place_that_comes_back_is_given_up { guarantee: "G46", needs: [FORGET] }
-    a_leader_record_that_comes_back_is_given_up { guarantee: "G46", needs: [FORGET] }
-    a_waiter_that_was_forgotten_queues_again { guarantee: "G46", needs: [FORGET] }
-    an_event_tells_of_the_hold { guarantee: "G45", needs: [FORGET] }
+    a_holder_that_was_forgotten_gives_up_at_once { guarantee: "G45", needs: [RECONCILIATION] }
+    a_leader_that_was_forgotten_gives_up_at_once { guarantee: "G45", needs: [RECONCILIATION] }
+    a_holder_that_was_not_forgotten_stays { guarantee: "G45", needs: [RECONCILIATION] }
+    a_leader_that_was_not_forgotten_stays { guarantee: "G45", needs: [RECONCILIATION] }
+    nobody_has_the_lock_before_the_hold_is_over { guarantee: "G46", needs: [RECONCILIATION] }
+    nobody_leads_before_the_hold_is_over { guarantee: "G46", needs: [RECONCILIATION] }
+    a_try_during_the_hold_says_so { guarantee: "G46", needs: [RECONCILIATION] }
+    a_place_that_comes_back_is_given_up { guarantee: "G46", needs: [RECONCILIATION] }
+    a_leader_record_that_comes_back_is_given_up { guarantee: "G46", needs: [RECONCILIATION] }
+    a_waiter_that_was_forgotten_queues_again { guarantee: "G46", needs: [RECONCILIATION] }
+    an_event_tells_of_the_hold { guarantee: "G45", needs: [RECONCILIATION] }
 }
 
 async fn forget(cx: &Context, hold: Duration) {

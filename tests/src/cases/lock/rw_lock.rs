@@ -1,12 +1,15 @@
 //! The read-write lock admits one writer or many readers, in the order in which they queued.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use ha_core::lock::{ReadGuard, RwLock};
 use ha_core::{Coordinator, ErrorKind};
+use tokio::task::{JoinHandle, JoinSet};
 
+use crate::cases::common::counted_node;
 use crate::context::Context;
-use crate::counting::Counting;
 use crate::nodes::{Shares, places, queued};
 use crate::verbs::refused;
 
@@ -34,7 +37,7 @@ const ALL: u64 = 1_000;
 
 async fn a_writer_is_alone_and_readers_are_together(cx: Context) {
     let shares = Arc::new(Shares::new(ALL));
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for at in 0..12 {
         let node = cx.node(&format!("node-{}", at % 4)).await;
         let shares = Arc::clone(&shares);
@@ -63,7 +66,7 @@ async fn a_writer_is_alone_and_readers_are_together(cx: Context) {
 
 /// Acquires `count` read guards concurrently.
 async fn read_all(cx: &Context, lock: &RwLock, count: usize) -> Vec<ReadGuard> {
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for _ in 0..count {
         let lock = lock.clone();
         tasks.spawn(async move { lock.read().await.unwrap() });
@@ -118,7 +121,7 @@ async fn a_writer_has_a_larger_token_than_the_readers_before(cx: Context) {
 }
 
 /// Starts a writer in a task, and waits until the queue has `count` entries.
-async fn wait_to_write(cx: &Context, node: &Coordinator, count: usize) -> tokio::task::JoinHandle<()> {
+async fn wait_to_write(cx: &Context, node: &Coordinator, count: usize) -> JoinHandle<()> {
     let lock = node.rw_lock("config").unwrap();
     let judge = cx.session().await;
     let waiting = tokio::spawn(async move { lock.write().await.unwrap().release().await.unwrap() });
@@ -146,7 +149,7 @@ async fn readers_and_writers_are_served_in_the_order_in_which_they_queued(cx: Co
     let (judge, holder) = (cx.session().await, cx.node("holder").await);
     let held = holder.rw_lock("config").unwrap().write().await.unwrap();
     let served = Arc::new(std::sync::Mutex::new(Vec::new()));
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     let (plan, mut nodes) = (["r1", "r2", "w3", "r4", "w5", "w6"], Vec::new());
     for (at, name) in plan.into_iter().enumerate() {
         nodes.push(cx.node(name).await);
@@ -174,8 +177,8 @@ async fn readers_and_writers_are_served_in_the_order_in_which_they_queued(cx: Co
 }
 
 async fn a_stream_of_readers_starves_no_writer(cx: Context) {
-    let stop = Arc::new(std::sync::atomic::AtomicBool::new(false));
-    let (mut nodes, mut readers) = (Vec::new(), tokio::task::JoinSet::new());
+    let stop = Arc::new(AtomicBool::new(false));
+    let (mut nodes, mut readers) = (Vec::new(), JoinSet::new());
     for at in 0..4 {
         nodes.push(cx.node(&format!("reader-{at}")).await);
         let lock = nodes[at].rw_lock("config").unwrap();
@@ -184,8 +187,8 @@ async fn a_stream_of_readers_starves_no_writer(cx: Context) {
             // The task takes its next guard before it drops the last one, so the lock always has a
             // reader.
             let mut last = lock.read().await.unwrap();
-            while !stop.load(std::sync::atomic::Ordering::SeqCst) {
-                let next = lock.read_timeout(std::time::Duration::from_millis(5)).await;
+            while !stop.load(Ordering::SeqCst) {
+                let next = lock.read_timeout(Duration::from_millis(5)).await;
                 last = match next {
                     Ok(next) => next,
                     // The read waits behind the writer, and the writer waits for this task's guard.
@@ -203,7 +206,7 @@ async fn a_stream_of_readers_starves_no_writer(cx: Context) {
     for _ in 0..5 {
         cx.within("the writer has the lock", 20, lock.write()).await.unwrap().release().await.unwrap();
     }
-    stop.store(true, std::sync::atomic::Ordering::SeqCst);
+    stop.store(true, Ordering::SeqCst);
     cx.within("the readers end", 20, readers.join_all()).await;
 }
 
@@ -232,7 +235,7 @@ async fn tries_to_read_at_once_all_succeed(cx: Context) {
     let node = cx.node("node").await;
     let lock = node.rw_lock("config").unwrap();
     for _ in 0..10 {
-        let mut tasks = tokio::task::JoinSet::new();
+        let mut tasks = JoinSet::new();
         for _ in 0..10 {
             let lock = lock.clone();
             tasks.spawn(async move { lock.try_read().await.unwrap() });
@@ -286,8 +289,7 @@ async fn a_release_of_a_writer_wakes_the_readers_behind_it_and_nobody_else(cx: C
     let held = holder.rw_lock("config").unwrap().write().await.unwrap();
     let (mut nodes, mut counts, mut waiting) = (Vec::new(), Vec::new(), Vec::new());
     for (at, name) in ["reader-1", "reader-2", "writer", "late-reader"].into_iter().enumerate() {
-        let (backend, count) = Counting::wrap(cx.connect_as(name));
-        let node = cx.builder_on(backend, name).connect().await.unwrap();
+        let (node, count) = counted_node(&cx, name).await;
         let lock = node.rw_lock("config").unwrap();
         let writes = name == "writer";
         waiting.push(tokio::spawn(async move {
@@ -313,8 +315,7 @@ async fn a_release_of_a_writer_wakes_the_readers_behind_it_and_nobody_else(cx: C
 }
 
 async fn an_uncontended_lock_costs_one_request_to_take_and_one_to_release(cx: Context) {
-    let (backend, counts) = Counting::wrap(cx.connect_as("node"));
-    let node = cx.builder_on(backend, "node").connect().await.unwrap();
+    let (node, counts) = counted_node(&cx, "node").await;
     let (lock, semaphore) = (node.rw_lock("config").unwrap(), node.semaphore("runs", 3).unwrap());
     let mut last = cx.settled("the node is idle", || counts.others()).await;
     let mut cost = |what: &str| {

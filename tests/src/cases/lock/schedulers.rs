@@ -8,6 +8,7 @@ use std::time::Duration;
 use ha_core::Coordinator;
 use ha_core::lock::Semaphore;
 use ha_core::runtime::IoThread;
+use tokio::task::JoinSet;
 
 use crate::context::Context;
 use crate::nodes::{Shares, places};
@@ -90,7 +91,7 @@ struct Scheduler {
     id: usize,
     dead: Arc<AtomicBool>,
     thread: Option<IoThread>,
-    tasks: tokio::task::JoinSet<()>,
+    tasks: JoinSet<()>,
     _node: Coordinator,
 }
 
@@ -98,7 +99,7 @@ impl Scheduler {
     async fn start(cx: &Context, id: usize, cluster: &Arc<Cluster>) -> Self {
         let (node, thread) = cx.doomed_node(&format!("scheduler-{id}")).await;
         let dead = Arc::new(AtomicBool::new(false));
-        let mut tasks = tokio::task::JoinSet::new();
+        let mut tasks = JoinSet::new();
         for _ in 0..4 {
             let semaphore = node.semaphore("policy", THRESHOLD).unwrap();
             tasks.spawn(work(id, semaphore, Arc::clone(cluster), Arc::clone(&dead)));

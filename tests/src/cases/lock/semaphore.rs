@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use ha_core::lock::Semaphore;
 use ha_core::{Coordinator, ErrorKind};
+use tokio::task::JoinSet;
 
+use crate::cases::common::counted_node;
 use crate::context::Context;
-use crate::counting::Counting;
 use crate::nodes::{Shares, places, queued};
 use crate::verbs::refused;
 
@@ -59,7 +60,7 @@ async fn use_permits(semaphore: Semaphore, shares: Arc<Shares>, weights: Vec<u32
 
 async fn holders_never_have_more_permits_than_there_are(cx: Context) {
     let shares = Arc::new(Shares::new(4));
-    let (mut nodes, mut tasks) = (Vec::new(), tokio::task::JoinSet::new());
+    let (mut nodes, mut tasks) = (Vec::new(), JoinSet::new());
     for at in 0..12 {
         let (node, semaphore) = semaphore(&cx, &format!("node-{at}"), 4).await;
         let weights = (0..15).map(|round| 1 + (at + round) % 4).collect();
@@ -93,7 +94,7 @@ async fn tasks_of_one_node_share_the_permits(cx: Context) {
     }
     held.iter().for_each(|guard| shares.leave(guard));
     drop(held);
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for _ in 0..20 {
         tasks.spawn(use_permits(semaphore.clone(), Arc::clone(&shares), vec![1; 10]));
     }
@@ -118,7 +119,7 @@ async fn every_grant_has_a_token_of_its_own(cx: Context) {
 async fn a_hundred_permits_are_counted(cx: Context) {
     let (_first, here) = semaphore(&cx, "first", 101).await;
     let (_second, there) = semaphore(&cx, "second", 101).await;
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for at in 0..100 {
         let semaphore = [&here, &there][at % 2].clone();
         tasks.spawn(async move { semaphore.acquire().await.unwrap() });
@@ -141,7 +142,7 @@ async fn a_hundred_permits_are_counted(cx: Context) {
 
 async fn many_permits_are_not_starved_by_few(cx: Context) {
     let shares = Arc::new(Shares::new(3));
-    let (mut nodes, mut small) = (Vec::new(), tokio::task::JoinSet::new());
+    let (mut nodes, mut small) = (Vec::new(), JoinSet::new());
     for at in 0..6 {
         let (node, semaphore) = semaphore(&cx, &format!("node-{at}"), 3).await;
         nodes.push(node);
@@ -168,7 +169,7 @@ async fn callers_are_served_in_the_order_in_which_they_queued(cx: Context) {
     let judge = cx.session().await;
     let held = holder.acquire_many(3).await.unwrap();
     let served = Arc::new(std::sync::Mutex::new(Vec::new()));
-    let (mut nodes, mut tasks) = (Vec::new(), tokio::task::JoinSet::new());
+    let (mut nodes, mut tasks) = (Vec::new(), JoinSet::new());
     // Any two neighbours need more than three permits, so they are served one by one.
     let plan = [(0, 2), (1, 3), (2, 2), (3, 2), (4, 3)];
     for (at, weight) in plan {
@@ -299,7 +300,7 @@ async fn a_try_takes_permits_that_are_free_and_no_others(cx: Context) {
 async fn tries_at_once_take_as_many_permits_as_there_are(cx: Context) {
     let (_node, semaphore) = semaphore(&cx, "node", 3).await;
     for _ in 0..20 {
-        let mut tasks = tokio::task::JoinSet::new();
+        let mut tasks = JoinSet::new();
         for _ in 0..8 {
             let semaphore = semaphore.clone();
             tasks.spawn(async move { semaphore.try_acquire().await.unwrap() });
@@ -356,7 +357,7 @@ async fn many_waiters_of_one_node_take_few_places(cx: Context) {
     let (_second, there) = semaphore(&cx, "second", 3).await;
     let (judge, shares) = (cx.session().await, Arc::new(Shares::new(3)));
     let held = there.acquire_many(3).await.unwrap();
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for _ in 0..300 {
         tasks.spawn(use_permits(here.clone(), Arc::clone(&shares), vec![1]));
     }
@@ -381,8 +382,7 @@ async fn permits_given_back_wake_whom_they_may_admit(cx: Context) {
     let (mut nodes, mut waiting) = (Vec::new(), Vec::new());
     for at in 0..6 {
         let name = format!("node-{at}");
-        let (backend, counts) = Counting::wrap(cx.connect_as(&name));
-        let node = cx.builder_on(backend, &name).connect().await.unwrap();
+        let (node, counts) = counted_node(&cx, &name).await;
         let semaphore = node.semaphore("runs", 2).unwrap();
         waiting.push((counts, tokio::spawn(async move { semaphore.acquire().await.unwrap() })));
         nodes.push(node);

@@ -5,18 +5,18 @@ use std::time::Duration;
 
 use ha_core::spi::{Session, Txn};
 use ha_core::{Coordinator, LossReason};
+use tokio::task::JoinSet;
 
-use crate::case::Need;
+use super::{POLLS, disturb_commits};
+use crate::cases::common::{
+    COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, YIELDS, assert_taken_over_in_time, lose_reply_or_delay,
+    slow_and_quick,
+};
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::Fault;
 use crate::nodes::{Shares, abandon_after, places, polls_of, queued, roll_back};
 use crate::verbs::Verbs;
-
-const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
-const FORGET: Need = Need::Reconciliation;
-const CUT: Need = Need::Fault(FaultKind::Cut);
 
 crate::case::cases! {
     "sharing";
@@ -28,22 +28,13 @@ crate::case::cases! {
     lost_requests_and_replies_give_nobody_too_much { guarantee: "G146", needs: [COMMITS] }
     the_permits_of_a_dead_node_are_free_within_its_ttl { guarantee: "G79" }
     a_frozen_reader_is_not_valid_when_a_writer_has_the_lock { guarantee: "G50" }
-    a_reader_that_dies_in_the_queue_promotes_nobody { guarantee: "G79", needs: [Need::EndsSessions] }
+    a_reader_that_dies_in_the_queue_promotes_nobody { guarantee: "G79", needs: [ENDS_SESSIONS] }
     a_waiter_for_permits_whose_place_is_deleted_queues_again { guarantee: "G79" }
     permits_released_through_a_broken_connection_are_free_later { guarantee: "G79", needs: [CUT] }
-    a_lost_session_loses_all_its_shares_and_its_waiters_go_on { guarantee: "G54", needs: [Need::EndsSessions] }
-    readers_that_were_forgotten_give_up_at_once { guarantee: "G45", needs: [FORGET] }
-    no_writer_has_the_lock_before_the_hold_is_over { guarantee: "G46", needs: [FORGET] }
-    permits_that_come_back_are_given_up { guarantee: "G46", needs: [FORGET] }
-}
-
-/// How many poll counts a case tries. A call needs fewer polls than this, yields included.
-const POLLS: usize = 24;
-
-/// Connects a node whose commits yield before and after their effect, and a normal node.
-async fn slow_and_quick(cx: &Context) -> (Coordinator, Coordinator) {
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    (cx.node("slow").await, cx.node("quick").await)
+    a_lost_session_loses_all_its_shares_and_its_waiters_go_on { guarantee: "G54", needs: [ENDS_SESSIONS] }
+    readers_that_were_forgotten_give_up_at_once { guarantee: "G45", needs: [RECONCILIATION] }
+    no_writer_has_the_lock_before_the_hold_is_over { guarantee: "G46", needs: [RECONCILIATION] }
+    permits_that_come_back_are_given_up { guarantee: "G46", needs: [RECONCILIATION] }
 }
 
 /// Checks that both nodes can take the write lock and all permits, and that both queues are then
@@ -126,8 +117,7 @@ async fn permits_whose_reply_is_lost_and_that_are_dropped_are_not_lost(cx: Conte
     let (node, other, judge) = (cx.node("node").await, cx.node("other").await, cx.session().await);
     let semaphore = node.semaphore("runs", 3).unwrap();
     for polls in 1..POLLS {
-        let fault = [CommitFault::LoseReply, CommitFault::Delay(cx.ttl() / 30)][polls % 2];
-        cx.inject(Fault::Commits(name("node"), vec![fault])).await;
+        lose_reply_or_delay(&cx, "node", polls).await;
         drop(abandon_after(polls, semaphore.acquire_many(2)).await);
         assert_free(&cx, [&other, &node], &*judge, polls).await;
     }
@@ -157,19 +147,11 @@ async fn permits_given_to_a_caller_that_gives_up_go_to_the_next(cx: Context) {
 
 async fn lost_requests_and_replies_give_nobody_too_much(cx: Context) {
     let (permits, readers) = (Arc::new(Shares::new(3)), Arc::new(Shares::new(100)));
-    let (mut nodes, mut tasks) = (Vec::new(), tokio::task::JoinSet::new());
+    let (mut nodes, mut tasks) = (Vec::new(), JoinSet::new());
     for at in 0..4 {
         let label = format!("node-{at}");
         let node = cx.node(&label).await;
-        let each = [
-            CommitFault::LoseReply,
-            CommitFault::Pass,
-            CommitFault::LoseRequest,
-            CommitFault::Pass,
-            CommitFault::Delay(cx.ttl() / 30),
-        ];
-        let faults = each.into_iter().cycle().take(100).collect();
-        cx.inject(Fault::Commits(name(&label), faults)).await;
+        disturb_commits(&cx, &label, 100).await;
         let (permits, readers) = (Arc::clone(&permits), Arc::clone(&readers));
         let (lock, semaphore) = (node.rw_lock("config").unwrap(), node.semaphore("runs", 3).unwrap());
         nodes.push(node);
@@ -206,9 +188,7 @@ async fn the_permits_of_a_dead_node_are_free_within_its_ttl(cx: Context) {
     let semaphore = survivor.semaphore("runs", 3).unwrap();
     let one = semaphore.try_acquire().await.unwrap().expect("one permit must be free");
     let two = cx.within("the dead node's permits are free", 10, semaphore.acquire_many(2)).await.unwrap();
-    let ttl = cx.ttl().max(doomed.granted_ttl().unwrap_or_default());
-    let latest = ttl + doomed.capabilities().expiry_slack + cx.margin();
-    assert!(dead.elapsed() <= latest, "the takeover took {:?}, but the limit is {latest:?}", dead.elapsed());
+    assert_taken_over_in_time(&cx, &doomed, dead.elapsed());
     assert!(held.iter().all(|guard| !guard.is_valid()) && one.is_valid() && two.is_valid());
 }
 

@@ -11,7 +11,7 @@ use ha_core::store::Written;
 use ha_core::work_set::Item;
 use ha_core::{ErrorKind, Fence};
 
-use crate::Need;
+use crate::cases::common::{COLLECTIONS, ENDS_SESSIONS};
 use crate::context::Context;
 use crate::counting::Counting;
 use crate::nodes::{queued, session_of, stand};
@@ -19,16 +19,16 @@ use crate::verbs::refused;
 
 crate::case::cases! {
     "inspect";
-    an_observer_finds_everything_and_all_that_a_node_has { guarantee: "G220", needs: [Need::Collections] }
-    an_unknown_name_is_not_there { guarantee: "G220", needs: [Need::Collections] }
+    an_observer_finds_everything_and_all_that_a_node_has { guarantee: "G220", needs: [COLLECTIONS] }
+    an_unknown_name_is_not_there { guarantee: "G220", needs: [COLLECTIONS] }
     a_lock_shows_holders_and_waiters_in_their_order_for_two_requests { guarantee: "G221" }
     a_note_is_that_of_the_holder_also_after_a_cancelled_call_and_a_downgrade { guarantee: "G221" }
     an_election_shows_candidates_in_their_order_and_how_the_last_term_ended { guarantee: "G221" }
     partitions_show_what_is_assigned_and_what_is_being_given_up { guarantee: "G221" }
-    items_are_shown_by_state_with_worker_attempt_and_due_time { guarantee: "G221", needs: [Need::Collections] }
+    items_are_shown_by_state_with_worker_attempt_and_due_time { guarantee: "G221", needs: [COLLECTIONS] }
     a_shutdown_names_what_it_waits_for { guarantee: "G222" }
     a_fence_as_text_guards_the_writes_of_another_process { guarantee: "G223" }
-    a_followed_document_yields_values_and_no_outage { guarantee: "G224", needs: [Need::EndsSessions] }
+    a_followed_document_yields_values_and_no_outage { guarantee: "G224", needs: [ENDS_SESSIONS] }
 }
 
 async fn names(inspector: &Inspector, kind: Kind) -> Vec<String> {

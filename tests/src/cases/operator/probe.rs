@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use ha_core::probe;
 
-use crate::case::Need;
+use crate::cases::common::{CUT, FAIL_RENEWALS, RECONCILIATION};
 use crate::context::{Context, name};
-use crate::faults::{Fault, FaultKind};
+use crate::faults::Fault;
 
 crate::case::cases! {
     "probe";
-    a_node_is_healthy_suspect_lost_and_healthy_again { guarantee: "G110", needs: [Need::Fault(FaultKind::FailRenewals), Need::Fault(FaultKind::Cut)] }
+    a_node_is_healthy_suspect_lost_and_healthy_again { guarantee: "G110", needs: [FAIL_RENEWALS, CUT] }
     a_node_that_shuts_down_says_so { guarantee: "G110" }
-    a_store_that_recovers_is_told { guarantee: "G110", needs: [Need::Reconciliation] }
+    a_store_that_recovers_is_told { guarantee: "G110", needs: [RECONCILIATION] }
     the_leader_answers_200_and_the_others_say_who_it_is { guarantee: "G110" }
-    a_leader_that_lost_its_session_does_not_say_that_it_leads { guarantee: "G110", needs: [Need::Fault(FaultKind::FailRenewals)] }
+    a_leader_that_lost_its_session_does_not_say_that_it_leads { guarantee: "G110", needs: [FAIL_RENEWALS] }
 }
 
 async fn a_node_is_healthy_suspect_lost_and_healthy_again(cx: Context) {
@@ -71,7 +71,10 @@ async fn the_leader_answers_200_and_the_others_say_who_it_is(cx: Context) {
     .await;
     let body = probe::leader(&second, &observers[1].1).to_json();
     let expected = format!(
-        r#"{{"node":"second","state":"follows","leader":{{"node":"first","address":"10.0.0.1:80","term":{}}}}}"#,
+        concat!(
+            r#"{{"node":"second","state":"follows","#,
+            r#""leader":{{"node":"first","address":"10.0.0.1:80","term":{}}}}}"#
+        ),
         leading.token()
     );
     assert_eq!(body, expected);

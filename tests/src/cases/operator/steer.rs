@@ -1,19 +1,22 @@
 //! Operator commands: hand over, let go, drain, pause, and end a dead node.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::group::{Profile, Status};
 use ha_core::inspect::Kind;
 use ha_core::job::Schedule;
+use ha_core::runtime::IoThread;
 use ha_core::spi::Name;
 use ha_core::steer::{Action, Answer};
 use ha_core::{Coordinator, Error, ErrorKind, LossReason};
 
+use crate::Fault;
+use crate::cases::common::{COLLECTIONS, CUT, ENDS_SESSIONS, counted_node};
 use crate::context::{Context, name};
 use crate::counting::Counting;
 use crate::nodes::{session_of, stand};
 use crate::verbs::refused;
-use crate::{Fault, FaultKind, Need};
 
 crate::case::cases! {
     "steer";
@@ -21,11 +24,15 @@ crate::case::cases! {
     holders_of_locks_and_slots_let_go_and_nothing_is_taken_by_force { guarantee: "G230" }
     a_caller_that_is_asked_to_let_go_before_it_has_woken_up_queues_again { guarantee: "G230" }
     a_wish_that_cannot_be_fulfilled_is_refused_and_writes_nothing { guarantee: "G231" }
-    a_wish_is_visible_while_it_is_pending_and_is_not_obeyed_once_it_is_withdrawn { guarantee: "G231", needs: [Need::Fault(FaultKind::Cut)] }
-    a_drain_is_done_when_the_node_has_given_up_all_its_work { guarantee: "G232", needs: [Need::Collections] }
-    a_drained_node_gets_nothing_after_a_restart_until_it_is_undrained { guarantee: "G232", needs: [Need::Collections] }
+    a_wish_is_visible_while_it_is_pending_and_is_not_obeyed_once_it_is_withdrawn {
+        guarantee: "G231", needs: [CUT]
+    }
+    a_drain_is_done_when_the_node_has_given_up_all_its_work { guarantee: "G232", needs: [COLLECTIONS] }
+    a_drained_node_gets_nothing_after_a_restart_until_it_is_undrained {
+        guarantee: "G232", needs: [COLLECTIONS]
+    }
     a_paused_work_set_takes_items_and_hands_none_out { guarantee: "G233" }
-    what_a_dead_node_held_is_free_once_an_operator_ends_it { guarantee: "G234", needs: [Need::EndsSessions] }
+    what_a_dead_node_held_is_free_once_an_operator_ends_it { guarantee: "G234", needs: [ENDS_SESSIONS] }
     a_node_pays_one_watch_and_a_backend_that_can_do_less_says_so { guarantee: "G235" }
 }
 
@@ -106,8 +113,8 @@ async fn a_caller_that_is_asked_to_let_go_before_it_has_woken_up_queues_again(cx
 }
 
 async fn a_wish_that_cannot_be_fulfilled_is_refused_and_writes_nothing(cx: Context) {
-    let (backend, counts) = Counting::wrap(cx.connect_as("b"));
-    let (a, b) = (cx.node("a").await, cx.builder_on(backend, "b").connect().await.unwrap());
+    let a = cx.node("a").await;
+    let (b, counts) = counted_node(&cx, "b").await;
     let earlier = a.election("e").unwrap().campaign().await.unwrap().token();
     let leading = a.election("e").unwrap().campaign().await.unwrap();
     let (steering, before) = (b.steer(), counts.commits());
@@ -218,8 +225,8 @@ async fn a_paused_work_set_takes_items_and_hands_none_out(cx: Context) {
 }
 
 async fn what_a_dead_node_held_is_free_once_an_operator_ends_it(cx: Context) {
-    let thread = ha_core::runtime::IoThread::start().unwrap();
-    let dead = cx.builder("dead").runtime(std::sync::Arc::new(thread.runtime())).connect().await.unwrap();
+    let thread = IoThread::start().unwrap();
+    let dead = cx.builder("dead").runtime(Arc::new(thread.runtime())).connect().await.unwrap();
     let _guard = dead.mutex("m").unwrap().acquire().await.unwrap();
     thread.stop();
     let (b, operator) = (cx.node("b").await, cx.operator().await);

@@ -1,6 +1,5 @@
 //! Each partition runs on one member. Shares are even, and as few partitions move as possible.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::group::{Profile, Status};
@@ -8,8 +7,9 @@ use ha_core::partition::planner::{HashRanges, Plan, Problem, Requirement, Static
 use ha_core::partition::{DrainPolicy, Partitions};
 use ha_core::{Coordinator, ErrorKind};
 
+use super::{NAME, partitions, work};
+use crate::cases::common::counted_node;
 use crate::context::Context;
-use crate::counting::Counting;
 use crate::floor::{Floor, Worker};
 use crate::verbs::refused;
 
@@ -34,18 +34,6 @@ crate::case::cases! {
     bad_input_is_refused { guarantee: "G180" }
     partitions_are_added_while_they_run { guarantee: "G180" }
     fewer_partitions_than_there_are_are_refused { guarantee: "G180" }
-}
-
-pub(super) const NAME: &str = "sensors";
-
-/// The handle of the partitions on `node`.
-pub(super) fn partitions(node: &Coordinator, count: u32) -> Partitions {
-    node.partitions(NAME, count).unwrap()
-}
-
-/// Starts a member that runs each partition until it is revoked.
-pub(super) fn work(floor: &Arc<Floor>, node: &Coordinator, count: u32) -> Worker {
-    Worker::start(floor, node, partitions(node, count))
 }
 
 async fn each_partition_has_one_owner_with_a_token(cx: Context) {
@@ -237,8 +225,8 @@ async fn standbys_are_told_and_take_over(cx: Context) {
 }
 
 async fn nothing_is_written_while_nothing_changes(cx: Context) {
-    let (floor, (backend, counted)) = (Floor::new(), Counting::wrap(cx.connect_as("a")));
-    let a = cx.builder_on(backend, "a").connect().await.unwrap();
+    let floor = Floor::new();
+    let (a, counted) = counted_node(&cx, "a").await;
     let b = cx.node("b").await;
     let (_a, _b) = (work(&floor, &a, 50), work(&floor, &b, 50));
     floor.until(&cx, ["a", "b"], [25, 25]).await;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use ha_core::partition::planner::Rendezvous;
 use ha_core::{Coordinator, ErrorKind};
 
-use super::assignment::{partitions, work};
+use super::{partitions, work};
 use crate::context::Context;
 use crate::floor::{Floor, Worker};
 use crate::verbs::refused;

@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use ha_core::ErrorKind;
 use ha_core::group::Profile;
-use ha_core::spi::{Collection, Session};
+use ha_core::partition::Layout;
+use ha_core::spi::{Collection, Entry, Session};
 
-use super::assignment::{NAME, partitions, work};
-use crate::case::Need;
+use super::{NAME, partitions, work};
+use crate::cases::common::{CUT, DELETE, EXPIRE, ROLLBACK};
 use crate::context::{Context, name};
-use crate::faults::{Fault, FaultKind};
+use crate::faults::Fault;
 use crate::floor::{Floor, Worker};
 use crate::nodes::abandon_after;
 use crate::verbs::Verbs;
@@ -19,8 +20,8 @@ use crate::verbs::Verbs;
 crate::case::cases! {
     "partitions_in_trouble";
     the_partitions_of_a_dead_member_have_another_owner_within_its_ttl { guarantee: "G173" }
-    a_member_that_is_cut_off_stops_before_others_start { guarantee: "G173", needs: [Need::Fault(FaultKind::Cut)] }
-    a_member_that_lost_its_session_owns_again_with_larger_tokens { guarantee: "G173", needs: [Need::Fault(FaultKind::Expire)] }
+    a_member_that_is_cut_off_stops_before_others_start { guarantee: "G173", needs: [CUT] }
+    a_member_that_lost_its_session_owns_again_with_larger_tokens { guarantee: "G173", needs: [EXPIRE] }
     the_death_of_the_assignor_stops_no_owner_and_another_goes_on { guarantee: "G174" }
     all_die_and_the_next_ones_go_on { guarantee: "G174" }
     a_shutdown_ends_all_work_and_gives_everything_away { guarantee: "G182" }
@@ -29,16 +30,16 @@ crate::case::cases! {
     a_member_joins_again_after_it_has_left { guarantee: "G182" }
     more_members_than_fit_into_one_step_are_served { guarantee: "G183" }
     a_hundred_thousand_partitions_fit_on_one_member { guarantee: "G183" }
-    an_entry_that_an_administrator_deletes_lets_nobody_run_twice { guarantee: "G184", needs: [Need::Fault(FaultKind::Delete)] }
-    what_an_administrator_takes_away_is_stopped_and_granted_anew { guarantee: "G184", needs: [Need::Fault(FaultKind::Delete)] }
-    a_member_whose_acknowledgement_was_deleted_still_gets_its_share { guarantee: "G184", needs: [Need::Fault(FaultKind::Delete)] }
-    what_a_store_forgot_is_stopped_and_assigned_again { guarantee: "G184", needs: [Need::Fault(FaultKind::Forget)] }
+    an_entry_that_an_administrator_deletes_lets_nobody_run_twice { guarantee: "G184", needs: [DELETE] }
+    what_an_administrator_takes_away_is_stopped_and_granted_anew { guarantee: "G184", needs: [DELETE] }
+    a_member_whose_acknowledgement_was_deleted_still_gets_its_share { guarantee: "G184", needs: [DELETE] }
+    what_a_store_forgot_is_stopped_and_assigned_again { guarantee: "G184", needs: [ROLLBACK] }
     anybody_sees_who_owns_what_and_how_often_it_moved { guarantee: "G181" }
     a_key_is_routed_to_the_same_member_by_everybody { guarantee: "G181" }
 }
 
 /// The entries of one collection of the partitions.
-async fn entries(session: &dyn Session, part: &str) -> Vec<ha_core::spi::Entry> {
+async fn entries(session: &dyn Session, part: &str) -> Vec<Entry> {
     session.all(&Collection::parse(&["partition", NAME, part]).unwrap()).await
 }
 
@@ -274,7 +275,7 @@ async fn anybody_sees_who_owns_what_and_how_often_it_moved(cx: Context) {
     assert_eq!((empty.partitions(), empty.owner_of(0)), (0, None));
     let _a = Worker::start(&floor, &a, partitions(&a, 4).profile(Profile::new().address("10.0.0.1:1")));
     let mut number = empty.number();
-    let mut until = async |wanted: &dyn Fn(&ha_core::partition::Layout) -> bool| loop {
+    let mut until = async |wanted: &dyn Fn(&Layout) -> bool| loop {
         let layout = cx.within("the next layout arrives", 30, layouts.next()).await.unwrap();
         assert!(layout.number() > number);
         number = layout.number();

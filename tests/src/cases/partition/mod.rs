@@ -15,3 +15,23 @@ pub(super) mod assignment;
 pub(super) mod counts;
 pub(super) mod faults;
 pub(super) mod moves;
+
+use std::sync::Arc;
+
+use ha_core::Coordinator;
+use ha_core::partition::Partitions;
+
+use crate::floor::{Floor, Worker};
+
+/// The name of the partitions in these cases.
+const NAME: &str = "sensors";
+
+/// The handle of the partitions on `node`.
+fn partitions(node: &Coordinator, count: u32) -> Partitions {
+    node.partitions(NAME, count).unwrap()
+}
+
+/// Starts a member that runs each partition until it is revoked.
+fn work(floor: &Arc<Floor>, node: &Coordinator, count: u32) -> Worker {
+    Worker::start(floor, node, partitions(node, count))
+}

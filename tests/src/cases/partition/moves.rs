@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use ha_core::partition::{DrainPolicy, OwnedPartition};
-use ha_core::{Coordinator, LossReason};
+use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership};
+use ha_core::{Coordinator, Grant, LossReason};
 
-use super::assignment::{partitions, work};
+use super::{partitions, work};
 use crate::clock::Stopwatch;
 use crate::context::Context;
 use crate::floor::{Floor, Worker};
@@ -33,10 +33,7 @@ crate::case::cases! {
 }
 
 /// Waits for the next `N` partitions of a member.
-async fn take<const N: usize>(
-    cx: &Context,
-    owned: &mut ha_core::partition::Ownership,
-) -> [OwnedPartition; N] {
+async fn take<const N: usize>(cx: &Context, owned: &mut Ownership) -> [OwnedPartition; N] {
     let mut taken = Vec::new();
     for _ in 0..N {
         taken.push(cx.within("a partition is assigned", 30, owned.next()).await.unwrap());
@@ -144,7 +141,7 @@ async fn callbacks_are_called_in_turn(cx: Context) {
     let first = partitions(&a, 4);
     let calls = tokio::spawn(async move {
         let (assigned, revoked) = counters;
-        let begin = |_, grant: ha_core::Grant| {
+        let begin = |_, grant: Grant| {
             assert!(grant.is_valid());
             assigned.fetch_add(1, Ordering::SeqCst);
         };

@@ -6,12 +6,13 @@ use std::task::{Poll, Wake, Waker};
 use std::time::Duration;
 
 use ha_core::spi::{Collection, Name, Naming, Scope, Txn};
-use ha_core::{Error, ErrorKind, Heartbeat, Ttl};
+use ha_core::{CoordinatorBuilder, Error, ErrorKind, Heartbeat, Ttl};
+use tokio::task::JoinSet;
 
-use crate::case::Need;
+use crate::cases::common::{CUT, SLOW};
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
-use crate::faults::{Fault, FaultKind};
+use crate::faults::Fault;
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
@@ -23,8 +24,8 @@ crate::case::cases! {
     an_observer_can_hold_nothing { guarantee: "G58" }
     a_namespace_that_is_used_as_its_setting_is_written_is_refused { guarantee: "G58" }
     a_heartbeat_without_a_sensible_limit_is_refused { guarantee: "G58" }
-    a_store_that_cannot_be_reached_is_an_error_in_time { guarantee: "G58", needs: [Need::Fault(FaultKind::Cut)] }
-    a_way_that_takes_a_sixth_of_the_validity_is_short_enough { guarantee: "G54", needs: [Need::Fault(FaultKind::Slow)] }
+    a_store_that_cannot_be_reached_is_an_error_in_time { guarantee: "G58", needs: [CUT] }
+    a_way_that_takes_a_sixth_of_the_validity_is_short_enough { guarantee: "G54", needs: [SLOW] }
     futures_work_without_a_runtime_of_the_user { guarantee: "G55" }
     a_namespace_of_a_newer_format_is_refused { guarantee: "G59" }
     a_namespace_with_a_broken_record_is_refused { guarantee: "G59" }
@@ -111,9 +112,8 @@ async fn a_backend_whose_grants_hold_too_little_is_refused(cx: Context) {
 async fn a_namespace_that_is_used_as_its_setting_is_written_is_refused(cx: Context) {
     let clean = cx.namespace().as_str().to_owned();
     let written = format!("{clean}\n");
-    let connect = async |builder: ha_core::CoordinatorBuilder| {
-        cx.within("the call returns", 20, builder.connect()).await
-    };
+    let connect =
+        async |builder: CoordinatorBuilder| cx.within("the call returns", 20, builder.connect()).await;
     let first = connect(cx.builder("first").namespace_as_written(&*written)).await.unwrap();
     assert_eq!(first.namespace(), clean, "an unused namespace must be trimmed");
     let old = connect(cx.builder("old").namespace(&*written)).await.unwrap();
@@ -230,7 +230,7 @@ async fn a_namespace_with_a_broken_record_is_refused(cx: Context) {
 
 async fn nodes_of_one_namespace_write_its_record_once(cx: Context) {
     let judge = cx.session().await;
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for node in 0..8 {
         tasks.spawn(cx.builder(&format!("node-{node}")).connect());
     }

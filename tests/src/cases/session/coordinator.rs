@@ -4,20 +4,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::{Coordinator, ErrorKind, Event, Heartbeat, LossReason, Standing};
+use ha_core::{Coordinator, ErrorKind, Event, Events, Heartbeat, LossReason, Standing};
+use tokio::task::{JoinHandle, JoinSet};
 
-use crate::case::Need;
+use crate::cases::common::{ENDS_SESSIONS, FAIL_RENEWALS};
 use crate::context::{Context, name};
 use crate::counting::{Counting, Counts};
-use crate::faults::{Fault, FaultKind};
+use crate::faults::Fault;
 use crate::nodes::{Protected, candidates, holder_session, leader_entry, places};
 use crate::verbs::refused;
 
 crate::case::cases! {
     "coordinator";
-    a_lost_session_is_replaced_by_itself { guarantee: "G54", needs: [Need::EndsSessions] }
-    a_waiting_caller_goes_on_with_the_new_session { guarantee: "G54", needs: [Need::EndsSessions] }
-    nothing_of_an_old_session_is_taken_for_a_new_grant { guarantee: "G54", needs: [Need::Fault(FaultKind::FailRenewals)] }
+    a_lost_session_is_replaced_by_itself { guarantee: "G54", needs: [ENDS_SESSIONS] }
+    a_waiting_caller_goes_on_with_the_new_session { guarantee: "G54", needs: [ENDS_SESSIONS] }
+    nothing_of_an_old_session_is_taken_for_a_new_grant { guarantee: "G54", needs: [FAIL_RENEWALS] }
     a_blocked_runtime_of_the_user_loses_nothing { guarantee: "G55" }
     a_service_that_stops_feeding_its_heartbeat_gives_up { guarantee: "G55" }
     a_leader_that_stops_feeding_its_heartbeat_resigns_and_keeps_the_rest { guarantee: "G55" }
@@ -30,7 +31,7 @@ crate::case::cases! {
     events_tell_of_grants_and_of_the_end { guarantee: "G57" }
 }
 
-async fn next_session(cx: &Context, events: &mut ha_core::Events) -> String {
+async fn next_session(cx: &Context, events: &mut Events) -> String {
     loop {
         if let Event::SessionOpened { session, .. } =
             cx.within("a new session opens", 10, events.next()).await.unwrap()
@@ -128,7 +129,7 @@ async fn a_blocked_runtime_of_the_user_loses_nothing(cx: Context) {
 }
 
 /// Feeds a heartbeat until the handle is aborted.
-fn feed(heartbeat: &Heartbeat, every: Duration) -> tokio::task::JoinHandle<()> {
+fn feed(heartbeat: &Heartbeat, every: Duration) -> JoinHandle<()> {
     let heartbeat = heartbeat.clone();
     tokio::spawn(async move {
         loop {
@@ -179,19 +180,20 @@ async fn a_leader_that_stops_feeding_its_heartbeat_resigns_and_keeps_the_rest(cx
     assert!(cx.within("the node leads again", 10, election.campaign()).await.unwrap().is_valid());
 }
 
-async fn counted_node(cx: &Context, node: &str) -> (Coordinator, Arc<Counts>) {
+/// Connects a node that renews often, and whose requests are counted.
+async fn counted_mortal_node(cx: &Context, node: &str) -> (Coordinator, Arc<Counts>) {
     let (backend, counts) = Counting::wrap(cx.connect_as(node));
     // The longer ttl keeps the session alive while the machine creates ten thousand locks.
     (cx.builder_on(backend, node).ttl(cx.ttl() * 3).connect().await.unwrap(), counts)
 }
 
 async fn ten_thousand_locks_cost_the_renewals_of_one(cx: Context) {
-    let (few, few_counts) = counted_node(&cx, "few").await;
-    let (many, many_counts) = counted_node(&cx, "many").await;
+    let (few, few_counts) = counted_mortal_node(&cx, "few").await;
+    let (many, many_counts) = counted_mortal_node(&cx, "many").await;
     let _one = few.mutex("one").unwrap().acquire().await.unwrap();
     let mut guards = Vec::new();
     for hundred in 0..100 {
-        let mut tasks = tokio::task::JoinSet::new();
+        let mut tasks = JoinSet::new();
         for lock in 0..100 {
             let mutex = many.mutex(&format!("lock-{hundred}-{lock}")).unwrap();
             tasks.spawn(async move { mutex.acquire().await.unwrap() });

@@ -3,37 +3,40 @@
 
 use std::time::Duration;
 
-use ha_core::spi::{Naming, Txn};
+use ha_core::lock::MutexGuard;
+use ha_core::spi::{Naming, Session, Txn};
 use ha_core::{Coordinator, Event, Grant, LossReason, Standing};
 
-use crate::case::Need;
+use crate::cases::common::{CUT, CUT_REPLIES, ENDS_SESSIONS, FAIL_RENEWALS};
 use crate::context::{Context, name};
-use crate::faults::{Fault, FaultKind};
-use crate::nodes::{holder_session, places, poll_once};
+use crate::faults::Fault;
+use crate::nodes::{holder_session, leader_entry, places, poll_once};
 use crate::verbs::{Verbs, only_stamp};
-
-const FAIL_RENEWALS: Need = Need::Fault(FaultKind::FailRenewals);
 
 crate::case::cases! {
     "grants";
-    a_holder_that_cannot_renew_loses_the_lock_before_the_next_has_it { guarantee: "G50", needs: [FAIL_RENEWALS] }
+    a_holder_that_cannot_renew_loses_the_lock_before_the_next_has_it {
+        guarantee: "G50", needs: [FAIL_RENEWALS]
+    }
     a_leader_that_cannot_renew_loses_before_the_next_leads { guarantee: "G50", needs: [FAIL_RENEWALS] }
-    a_holder_that_is_cut_off_loses_the_lock_before_the_next_has_it { guarantee: "G50", needs: [Need::Fault(FaultKind::Cut)] }
-    a_holder_that_hears_nothing_loses_the_lock_before_the_next_has_it { guarantee: "G50", needs: [Need::Fault(FaultKind::CutReplies)] }
+    a_holder_that_is_cut_off_loses_the_lock_before_the_next_has_it { guarantee: "G50", needs: [CUT] }
+    a_holder_that_hears_nothing_loses_the_lock_before_the_next_has_it {
+        guarantee: "G50", needs: [CUT_REPLIES]
+    }
     a_frozen_holder_is_not_valid_when_the_next_has_the_lock { guarantee: "G50" }
     a_blip_that_heals_in_time_costs_nothing { guarantee: "G51", needs: [FAIL_RENEWALS] }
     a_late_renewal_is_told_before_the_loss { guarantee: "G51", needs: [FAIL_RENEWALS] }
-    a_loss_is_an_event_with_a_reason { guarantee: "G52", needs: [Need::EndsSessions] }
+    a_loss_is_an_event_with_a_reason { guarantee: "G52", needs: [ENDS_SESSIONS] }
     a_lost_grant_stays_lost { guarantee: "G52", needs: [FAIL_RENEWALS] }
     cancelling_the_token_of_a_grant_affects_nobody_else { guarantee: "G52" }
     a_fenced_write_of_the_holder_is_applied { guarantee: "G53" }
-    a_fenced_write_of_an_earlier_holder_is_refused { guarantee: "G53", needs: [Need::EndsSessions] }
-    a_fenced_write_of_an_earlier_leader_is_refused { guarantee: "G53", needs: [Need::EndsSessions] }
+    a_fenced_write_of_an_earlier_holder_is_refused { guarantee: "G53", needs: [ENDS_SESSIONS] }
+    a_fenced_write_of_an_earlier_leader_is_refused { guarantee: "G53", needs: [ENDS_SESSIONS] }
     a_fenced_write_after_the_release_is_refused { guarantee: "G53" }
 }
 
 /// Acquires the lock `deploy`.
-async fn held_by(node: &Coordinator) -> ha_core::lock::MutexGuard {
+async fn held_by(node: &Coordinator) -> MutexGuard {
     node.mutex("deploy").unwrap().acquire().await.unwrap()
 }
 
@@ -182,7 +185,7 @@ async fn a_fenced_write_of_the_holder_is_applied(cx: Context) {
 
 /// Checks that the store refuses a write under the fence of `old`, and applies one under that of
 /// `new`. The old holder need not know of its loss.
-async fn refuses_stale(cx: &Context, store: &dyn ha_core::spi::Session, old: &Grant, new: &Grant) {
+async fn refuses_stale(cx: &Context, store: &dyn Session, old: &Grant, new: &Grant) {
     let write = || Txn::new().create_persistent(cx.key("c", "a"), "", Naming::Reusable);
     store.refuse(old.fence(write())).await;
     assert_eq!(store.all(&cx.collection("c")).await, []);
@@ -201,7 +204,7 @@ async fn a_fenced_write_of_an_earlier_holder_is_refused(cx: Context) {
 async fn a_fenced_write_of_an_earlier_leader_is_refused(cx: Context) {
     let (first, second, store) = (cx.node("first").await, cx.node("second").await, cx.session().await);
     let old = first.election("timers").unwrap().campaign().await.unwrap();
-    let record = crate::nodes::leader_entry(&*store, "timers").await.unwrap();
+    let record = leader_entry(&*store, "timers").await.unwrap();
     store.end(record.owner().unwrap()).await.unwrap();
     let election = second.election("timers").unwrap();
     let new = cx.within("the next node leads", 10, election.campaign()).await.unwrap();

@@ -6,38 +6,40 @@ use ha_core::group::Profile;
 use ha_core::runtime::{IoThread, Processes};
 use ha_core::spi::{Collection, Entry, Session, Txn};
 use ha_core::{Coordinator, CoordinatorBuilder, ErrorKind, Event, LossReason};
+use tokio::task::JoinSet;
 
-use crate::case::Need;
+use crate::cases::common::{COMMITS, ENDS_SESSIONS, FAIL_RENEWALS, RECONCILIATION};
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
 use crate::counting::Counting;
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::{CommitFault, Fault};
 use crate::machine::Machine;
 use crate::verbs::{Verbs, refused};
 
-const ENDS: Need = Need::EndsSessions;
-const FORGET: Need = Need::Reconciliation;
-const RENEWALS: Need = Need::Fault(FaultKind::FailRenewals);
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
-
 crate::case::cases! {
     "takeover";
-    a_node_whose_predecessor_is_proven_dead_is_back_at_once { guarantee: "G132", needs: [ENDS] }
-    a_restarted_node_is_member_and_leader_within_three_round_trips { guarantee: "G132", needs: [ENDS] }
-    nothing_of_the_dead_is_left { guarantee: "G132", needs: [ENDS] }
-    a_predecessor_that_dies_while_it_is_waited_for_is_taken_over { guarantee: "G132", needs: [ENDS] }
-    lost_requests_and_replies_make_no_second_owner { guarantee: "G132", needs: [ENDS, COMMITS] }
+    a_node_whose_predecessor_is_proven_dead_is_back_at_once { guarantee: "G132", needs: [ENDS_SESSIONS] }
+    a_restarted_node_is_member_and_leader_within_three_round_trips {
+        guarantee: "G132", needs: [ENDS_SESSIONS]
+    }
+    nothing_of_the_dead_is_left { guarantee: "G132", needs: [ENDS_SESSIONS] }
+    a_predecessor_that_dies_while_it_is_waited_for_is_taken_over { guarantee: "G132", needs: [ENDS_SESSIONS] }
+    lost_requests_and_replies_make_no_second_owner { guarantee: "G132", needs: [ENDS_SESSIONS, COMMITS] }
     a_frozen_predecessor_is_waited_for { guarantee: "G133" }
     a_process_of_another_machine_is_waited_for { guarantee: "G133" }
     a_live_duplicate_is_refused_and_disturbs_nobody { guarantee: "G134" }
     of_two_that_start_at_once_one_has_the_name { guarantee: "G134" }
     an_observer_needs_no_name_of_its_own { guarantee: "G134" }
-    a_coordinator_that_lost_its_session_goes_on_at_once { guarantee: "G135", needs: [ENDS, RENEWALS] }
+    a_coordinator_that_lost_its_session_goes_on_at_once {
+        guarantee: "G135", needs: [ENDS_SESSIONS, FAIL_RENEWALS]
+    }
     the_name_is_free_after_a_shutdown { guarantee: "G135" }
     the_name_is_free_when_a_waiting_connect_is_dropped { guarantee: "G135" }
-    another_boot_proves_death_only_where_machine_ids_are_unique { guarantee: "G136", needs: [ENDS] }
-    an_exclusive_identity_is_taken_over_from_a_process_that_lives { guarantee: "G136", needs: [ENDS] }
-    a_name_that_was_forgotten_is_taken_again { guarantee: "G137", needs: [FORGET] }
+    another_boot_proves_death_only_where_machine_ids_are_unique { guarantee: "G136", needs: [ENDS_SESSIONS] }
+    an_exclusive_identity_is_taken_over_from_a_process_that_lives {
+        guarantee: "G136", needs: [ENDS_SESSIONS]
+    }
+    a_name_that_was_forgotten_is_taken_again { guarantee: "G137", needs: [RECONCILIATION] }
 }
 
 const NODE: &str = "box-1";
@@ -229,7 +231,7 @@ async fn a_live_duplicate_is_refused_and_disturbs_nobody(cx: Context) {
 
 async fn of_two_that_start_at_once_one_has_the_name(cx: Context) {
     let machine = Machine::started();
-    let mut starting = tokio::task::JoinSet::new();
+    let mut starting = JoinSet::new();
     for _ in 0..3 {
         starting.spawn(process(&cx, machine.process()).ttl(cx.ttl()).connect());
     }

@@ -1,11 +1,13 @@
 //! The entries of a service: reading, writing by stamp, isolation from recipes, and JSON documents.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ha_core::spi::{Capabilities, Collection, Entry, Key, Listing, Name, Naming, Outcome, Page, Txn};
-use ha_core::store::{Entries, Written};
-use ha_core::{Coordinator, Effect, ErrorKind};
+use ha_core::spi::{Capabilities, Collection, Entry, Listing, Name, Naming, Outcome, Page, Txn};
+use ha_core::store::Written;
+use ha_core::{Effect, ErrorKind};
 
+use super::{entries, key};
 use crate::context::{Context, name};
 use crate::nodes::places;
 use crate::verbs::{Verbs, names, refused};
@@ -28,16 +30,6 @@ crate::case::cases! {
     nothing_is_written_after_a_shutdown { guarantee: "G107" }
     documents_are_kept_as_json { guarantee: "G108" }
     a_document_that_is_none_is_corrupt { guarantee: "G108" }
-}
-
-/// The handle of the collection that these cases write to.
-pub(super) fn entries(node: &Coordinator) -> Entries {
-    node.store().collection("c").unwrap()
-}
-
-/// The key of an entry of [`entries`], for a session that reads it directly.
-pub(super) fn key(entry: &str) -> Key {
-    Collection::parse(&["store", "c"]).unwrap().key(name(entry))
 }
 
 fn values(listing: &Listing) -> Vec<(String, String)> {
@@ -291,6 +283,6 @@ async fn a_document_that_is_none_is_corrupt(cx: Context) {
     let error = refused(documents.get("a").await, ErrorKind::Corrupt);
     assert!(error.to_string().contains("store/c/a"), "{error}");
     refused(documents.modify("a", |_| 1).await, ErrorKind::Corrupt);
-    let names = node.store().documents::<std::collections::BTreeMap<Vec<u32>, u32>>("d").unwrap();
+    let names = node.store().documents::<BTreeMap<Vec<u32>, u32>>("d").unwrap();
     refused(names.create("a", &[(vec![1], 2)].into()).await, ErrorKind::InvalidInput);
 }

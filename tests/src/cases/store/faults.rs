@@ -7,37 +7,34 @@ use std::time::Duration;
 use ha_core::spi::{Session, SessionId, Txn};
 use ha_core::store::{Documents, Entries, Written};
 use ha_core::{Coordinator, Effect, Error, ErrorKind};
+use tokio::task::JoinSet;
 
-use super::entries::{entries, key};
-use crate::case::Need;
+use super::{entries, key};
+use crate::cases::common::{
+    COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, RECONCILIATION, YIELDS, script_commits,
+};
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
-use crate::nodes::{abandon_after, holder_session, polls_of};
+use crate::faults::{CommitFault, Fault};
+use crate::nodes::{abandon_after, holder_session, poll_once, polls_of};
 use crate::verbs::{Verbs, refused};
-
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
-const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
-const FORGET: Need = Need::Reconciliation;
 
 crate::case::cases! {
     "store_doubt";
     a_creation_whose_reply_is_lost_is_no_conflict { guarantee: "G102", needs: [COMMITS] }
     a_lost_request_is_applied_once_or_reported_as_not_applied { guarantee: "G102", needs: [COMMITS] }
     changes_of_a_document_are_never_lost { guarantee: "G102", needs: [COMMITS] }
-    a_write_that_outlives_its_session_says_what_is_known { guarantee: "G102", needs: [Need::Fault(FaultKind::CutReplies), Need::EndsSessions] }
-    a_late_write_of_an_ended_session_changes_nothing { guarantee: "G102", needs: [COMMITS, Need::EndsSessions] }
-    a_write_goes_on_with_the_next_session { guarantee: "G102", needs: [Need::EndsSessions] }
-    a_read_that_outlives_its_session_says_to_try_again { guarantee: "G102", needs: [Need::Fault(FaultKind::Cut)] }
+    a_write_that_outlives_its_session_says_what_is_known {
+        guarantee: "G102", needs: [CUT_REPLIES, ENDS_SESSIONS]
+    }
+    a_late_write_of_an_ended_session_changes_nothing { guarantee: "G102", needs: [COMMITS, ENDS_SESSIONS] }
+    a_write_goes_on_with_the_next_session { guarantee: "G102", needs: [ENDS_SESSIONS] }
+    a_read_that_outlives_its_session_says_to_try_again { guarantee: "G102", needs: [CUT] }
     a_write_dropped_at_any_point_is_applied_whole_or_not_at_all { guarantee: "G103", needs: [YIELDS] }
     a_dropped_write_whose_reply_is_lost_blocks_nobody { guarantee: "G103", needs: [COMMITS] }
     a_shutdown_waits_for_a_write_under_way { guarantee: "G103", needs: [COMMITS] }
     a_blocked_runtime_does_not_hold_up_a_write { guarantee: "G103", needs: [COMMITS] }
-    the_hold_refuses_only_what_is_marked_as_granting { guarantee: "G106", needs: [FORGET] }
-    a_forgotten_write_satisfies_no_stamp { guarantee: "G106", needs: [FORGET] }
-}
-
-async fn script(cx: &Context, faults: &[CommitFault]) {
-    cx.inject(Fault::Commits(name("node"), faults.to_vec())).await;
+    the_hold_refuses_only_what_is_marked_as_granting { guarantee: "G106", needs: [RECONCILIATION] }
+    a_forgotten_write_satisfies_no_stamp { guarantee: "G106", needs: [RECONCILIATION] }
 }
 
 /// Repeats a call until it has an outcome. `Unavailable` means that nothing was applied, so a retry
@@ -78,16 +75,16 @@ async fn a_creation_whose_reply_is_lost_is_no_conflict(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let all = entries(&node);
     for _ in 0..5 {
-        script(&cx, &[CommitFault::LoseReply]).await;
+        script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
         let stamp = decided(&cx, || all.create("a", "1")).await.done().unwrap();
         assert_eq!(
             *judge.read(&key("a")).await.unwrap().stamp(),
             stamp,
             "the commit must return the stored stamp"
         );
-        script(&cx, &[CommitFault::LoseReply]).await;
+        script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
         let stamp = decided(&cx, || all.update(&stamp, "2")).await.done().unwrap();
-        script(&cx, &[CommitFault::LoseReply]).await;
+        script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
         assert_eq!(decided(&cx, || all.delete(&stamp)).await, Written::Done(()));
         assert_eq!(judge.read(&key("a")).await, None);
     }
@@ -95,7 +92,7 @@ async fn a_creation_whose_reply_is_lost_is_no_conflict(cx: Context) {
 
 async fn a_lost_request_is_applied_once_or_reported_as_not_applied(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
-    script(&cx, &[CommitFault::LoseRequest]).await;
+    script_commits(&cx, "node", &[CommitFault::LoseRequest]).await;
     let stamp = match entries(&node).create("a", "1").await {
         Ok(written) => Some(written.done().unwrap()),
         Err(error) => {
@@ -111,7 +108,7 @@ async fn changes_of_a_document_are_never_lost(cx: Context) {
     const NODES: u32 = 3;
     const CHANGES: u32 = 6;
     let cx = Arc::new(cx);
-    let mut tasks = tokio::task::JoinSet::new();
+    let mut tasks = JoinSet::new();
     for at in 0..NODES {
         let node = format!("n{at}");
         let pattern = [CommitFault::LoseReply, CommitFault::Pass, CommitFault::LoseRequest];
@@ -158,7 +155,7 @@ async fn a_late_write_of_an_ended_session_changes_nothing(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let (all, session) = (entries(&node), session_of(&node, &*judge).await);
     let delay = cx.ttl();
-    script(&cx, &[CommitFault::Delay(delay)]).await;
+    script_commits(&cx, "node", &[CommitFault::Delay(delay)]).await;
     let writing = tokio::spawn(async move { all.create("late", "").await });
     tokio::time::sleep(delay / 4).await;
     judge.end(&session).await.unwrap();
@@ -246,7 +243,7 @@ async fn a_dropped_write_whose_reply_is_lost_blocks_nobody(cx: Context) {
     let (node, other) = (cx.node("node").await, cx.node("other").await);
     let (all, theirs) = (entries(&node), entries(&other));
     for polls in 0..8 {
-        script(&cx, &[CommitFault::LoseReply]).await;
+        script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
         drop(abandon_after(polls, all.create("a", "node")).await);
         // The dropped write may still arrive. The other node deletes any entry that it finds, and
         // tries again.
@@ -262,7 +259,7 @@ async fn a_dropped_write_whose_reply_is_lost_blocks_nobody(cx: Context) {
             (&entry.value()[..], theirs.delete(entry.stamp()).await.unwrap().is_done()),
             (&b"other"[..], true)
         );
-        script(&cx, &[]).await;
+        script_commits(&cx, "node", &[]).await;
     }
     assert!(decided(&cx, || all.create("last", "")).await.is_done(), "later writes must succeed");
 }
@@ -270,7 +267,7 @@ async fn a_dropped_write_whose_reply_is_lost_blocks_nobody(cx: Context) {
 async fn a_shutdown_waits_for_a_write_under_way(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let all = entries(&node);
-    script(&cx, &[CommitFault::Delay(cx.ttl())]).await;
+    script_commits(&cx, "node", &[CommitFault::Delay(cx.ttl())]).await;
     let writing = tokio::spawn(async move { all.create("a", "1").await });
     tokio::time::sleep(cx.ttl() / 4).await;
     cx.within("the shutdown returns", 20, node.shutdown(Duration::from_secs(60))).await.unwrap();
@@ -289,9 +286,9 @@ async fn a_shutdown_waits_for_a_write_under_way(cx: Context) {
 
 async fn a_blocked_runtime_does_not_hold_up_a_write(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
-    script(&cx, &[CommitFault::Delay(cx.ttl() / 4)]).await;
+    script_commits(&cx, "node", &[CommitFault::Delay(cx.ttl() / 4)]).await;
     let mut writing = Box::pin(async { entries(&node).create("a", "1").await });
-    assert!(crate::nodes::poll_once(writing.as_mut()).await.is_none());
+    assert!(poll_once(writing.as_mut()).await.is_none());
     // The future is not polled, and this thread is blocked. The commit must finish anyway.
     std::thread::sleep(cx.ttl() * 2);
     assert!(judge.read(&key("a")).await.is_some());

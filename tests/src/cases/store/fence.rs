@@ -2,29 +2,30 @@
 
 use std::time::Duration;
 
+use ha_core::lock::MutexGuard;
 use ha_core::spi::{Session, Txn};
 use ha_core::{Coordinator, Effect, ErrorKind, FencingGate, Grant, Token};
 
-use super::entries::{entries, key};
-use crate::case::Need;
+use super::{entries, key};
+use crate::cases::common::{COMMITS, DELETE, ENDS_SESSIONS, FAIL_RENEWALS, RECONCILIATION};
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
-use crate::nodes::{holder_session, leader_entry};
+use crate::faults::{CommitFault, Fault};
+use crate::nodes::{candidates, holder_session, leader_entry};
 use crate::verbs::Verbs;
-
-const FAIL_RENEWALS: Need = Need::Fault(FaultKind::FailRenewals);
 
 crate::case::cases! {
     "store_fence";
     the_holder_writes { guarantee: "G104" }
     a_leader_writes_while_it_leads { guarantee: "G104" }
-    a_frozen_holder_whose_write_arrives_late_is_refused { guarantee: "G104", needs: [Need::Fault(FaultKind::Commits), Need::EndsSessions] }
-    a_holder_that_does_not_know_of_its_loss_is_refused { guarantee: "G104", needs: [Need::EndsSessions] }
-    a_holder_whose_session_expired_is_refused_in_the_next_session_too { guarantee: "G104", needs: [FAIL_RENEWALS] }
+    a_frozen_holder_whose_write_arrives_late_is_refused { guarantee: "G104", needs: [COMMITS, ENDS_SESSIONS] }
+    a_holder_that_does_not_know_of_its_loss_is_refused { guarantee: "G104", needs: [ENDS_SESSIONS] }
+    a_holder_whose_session_expired_is_refused_in_the_next_session_too {
+        guarantee: "G104", needs: [FAIL_RENEWALS]
+    }
     a_holder_that_released_is_refused { guarantee: "G104" }
     a_leader_that_handed_over_is_refused { guarantee: "G104" }
-    a_leader_whose_record_was_deleted_is_refused { guarantee: "G104", needs: [Need::Fault(FaultKind::Delete)] }
-    a_forgotten_holder_is_refused { guarantee: "G104", needs: [Need::Reconciliation] }
+    a_leader_whose_record_was_deleted_is_refused { guarantee: "G104", needs: [DELETE] }
+    a_forgotten_holder_is_refused { guarantee: "G104", needs: [RECONCILIATION] }
     several_fences_count_each { guarantee: "G104" }
     a_gate_refuses_the_token_of_an_earlier_holder { guarantee: "G109" }
 }
@@ -58,7 +59,7 @@ async fn refuses(judge: &dyn Session, old: (&Coordinator, &Grant), new: (&Coordi
     assert_eq!(written_by(judge).await, Some(token(new.1)));
 }
 
-async fn next_holder(cx: &Context, node: &Coordinator) -> ha_core::lock::MutexGuard {
+async fn next_holder(cx: &Context, node: &Coordinator) -> MutexGuard {
     cx.within("the next node has the lock", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap()
 }
 
@@ -155,10 +156,7 @@ async fn a_leader_that_handed_over_is_refused(cx: Context) {
     let old = leading.grant();
     let election = other.election("timers").unwrap();
     let standing = tokio::spawn(async move { election.campaign().await.unwrap() });
-    cx.until("the other node stands", 20, async || {
-        crate::nodes::candidates(&*judge, "timers").await.len() == 2
-    })
-    .await;
+    cx.until("the other node stands", 20, async || candidates(&*judge, "timers").await.len() == 2).await;
     leading.transfer_to("other").await.unwrap();
     let next = cx.within("the other node leads", 20, standing).await.unwrap();
     refuses(&*judge, (&node, &old), (&other, &next)).await;

@@ -15,3 +15,19 @@ pub(super) mod entries;
 pub(super) mod faults;
 pub(super) mod fence;
 pub(super) mod watch;
+
+use ha_core::Coordinator;
+use ha_core::spi::{Collection, Key};
+use ha_core::store::Entries;
+
+use crate::context::name;
+
+/// The handle of the collection that these cases write to.
+fn entries(node: &Coordinator) -> Entries {
+    node.store().collection("c").unwrap()
+}
+
+/// The key of an entry of [`entries`], for a session that reads it directly.
+fn key(entry: &str) -> Key {
+    Collection::parse(&["store", "c"]).unwrap().key(name(entry))
+}

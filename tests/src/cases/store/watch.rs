@@ -1,24 +1,24 @@
 //! Watches on the entries of a service go on through gaps, lost sessions and rollbacks.
 
-use ha_core::spi::{Change, WatchEvent, WatchStream};
+use ha_core::spi::{Change, Entry, WatchEvent, WatchStream};
 use ha_core::store::Watch;
 
-use super::entries::{entries, key};
-use crate::case::Need;
+use super::{entries, key};
+use crate::cases::common::{ENDS_SESSIONS, INTERRUPT, RECONCILIATION};
 use crate::context::{Context, name};
-use crate::faults::{Fault, FaultKind};
+use crate::faults::Fault;
 use crate::mirror::Mirror;
-use crate::nodes::holder_session;
+use crate::nodes::{abandon_after, holder_session};
 use crate::verbs::names;
 
 crate::case::cases! {
     "store_watch";
     a_watch_shows_the_present_state_and_every_later_one { guarantee: "G105" }
     a_watch_of_one_entry_shows_nothing_else { guarantee: "G105" }
-    a_gap_ends_in_a_snapshot { guarantee: "G105", needs: [Need::Fault(FaultKind::InterruptWatches)] }
-    a_watch_goes_on_with_the_next_session { guarantee: "G105", needs: [Need::EndsSessions] }
+    a_gap_ends_in_a_snapshot { guarantee: "G105", needs: [INTERRUPT] }
+    a_watch_goes_on_with_the_next_session { guarantee: "G105", needs: [ENDS_SESSIONS] }
     a_reader_that_does_not_read_ends_at_the_last_state { guarantee: "G105" }
-    a_watch_tells_of_a_discontinuity_and_shows_the_new_history { guarantee: "G105", needs: [Need::Reconciliation] }
+    a_watch_tells_of_a_discontinuity_and_shows_the_new_history { guarantee: "G105", needs: [RECONCILIATION] }
     a_dropped_read_of_a_watch_loses_nothing { guarantee: "G105" }
 }
 
@@ -148,11 +148,11 @@ async fn a_dropped_read_of_a_watch_loses_nothing(cx: Context) {
     for value in 1..=20 {
         assert!(all.create(&format!("n{value}"), "").await.unwrap().is_done());
         // The read is dropped before or after its wake-up, as timing has it.
-        let read = crate::nodes::abandon_after(value % 3, watch.next()).await;
+        let read = abandon_after(value % 3, watch.next()).await;
         seen = seen.max(read.flatten().map_or(0, |event| shown(&event)));
     }
     let deadline = cx.until("the watch shows all entries", 20, async || {
-        let read = crate::nodes::abandon_after(3, watch.next()).await;
+        let read = abandon_after(3, watch.next()).await;
         seen = seen.max(read.flatten().map_or(0, |event| shown(&event)));
         seen == 20
     });
@@ -162,7 +162,7 @@ async fn a_dropped_read_of_a_watch_loses_nothing(cx: Context) {
 
 /// The largest number in the names of an event.
 fn shown(event: &WatchEvent) -> u32 {
-    let number = |entry: &ha_core::spi::Entry| entry.key().name().as_str()[1..].parse().unwrap();
+    let number = |entry: &Entry| entry.key().name().as_str()[1..].parse().unwrap();
     match event {
         WatchEvent::Snapshot { entries, .. } => entries.iter().map(number).max().unwrap_or(0),
         WatchEvent::Changed { changes, .. } => {

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use ha_core::spi::{Collection, Entry};
-use ha_core::work_set::{Added, Claim, Item, Settled, Status, WorkSet};
-use ha_core::{Coordinator, ErrorKind};
+use ha_core::spi::Txn;
+use ha_core::work_set::{Added, Item, Settled, Status};
+use ha_core::{ErrorKind, LossReason};
 
+use super::{add, ids, part, take, work};
 use crate::context::Context;
 use crate::verbs::refused;
 
@@ -25,36 +26,6 @@ crate::case::cases! {
     numbers_and_items_can_be_looked_at_by_observers { guarantee: "G201" }
     work_sets_of_different_names_share_nothing { guarantee: "G190" }
     a_shutdown_answers_whoever_waits_and_gives_back { guarantee: "G205" }
-}
-
-pub(super) const NAME: &str = "executions";
-
-/// The handle of the work-set on `node`.
-pub(super) fn work(node: &Coordinator) -> WorkSet<u32> {
-    node.work_set(NAME).unwrap()
-}
-
-/// Adds the payloads `0..count` under the ids `i-00000`, `i-00001` and so on.
-pub(super) async fn add(work: &WorkSet<u32>, count: u32) {
-    let items = (0..count).map(|at| Item::new(format!("i-{at:05}"), at));
-    assert!(work.add_all(items).await.unwrap().iter().all(Added::is_new));
-}
-
-/// Claims one item, which must be ready.
-pub(super) async fn take(work: &WorkSet<u32>) -> Claim<u32> {
-    work.claim(1).await.unwrap().pop().unwrap()
-}
-
-/// The ids of these claims.
-pub(super) fn ids(claims: &[Claim<u32>]) -> Vec<String> {
-    claims.iter().map(|claim| claim.id().to_owned()).collect()
-}
-
-/// The entries of one collection of the work-set.
-pub(super) async fn part(cx: &Context, part: &str) -> Vec<Entry> {
-    use crate::verbs::Verbs;
-    let collection = Collection::parse(&["work", NAME, part]).unwrap();
-    cx.observer().await.all(&collection).await
 }
 
 async fn an_item_is_claimed_and_completed_once(cx: Context) {
@@ -219,7 +190,7 @@ async fn each_claim_has_a_larger_token_and_its_fence(cx: Context) {
     let (grant, store) = (first.grant(), a.store());
     let write = |entry| {
         let key = store.collection("results").unwrap().key(entry).unwrap();
-        store.commit(grant.fence(ha_core::spi::Txn::new().create(key, "x")))
+        store.commit(grant.fence(Txn::new().create(key, "x")))
     };
     assert!(write("one").await.unwrap().is_committed());
     assert!(first.release().await.unwrap().is_applied());
@@ -275,7 +246,7 @@ async fn a_shutdown_answers_whoever_waits_and_gives_back(cx: Context) {
         async move { waiting.next(1).await.map(drop) }
     });
     let holder = async {
-        assert_eq!(held.lost().await, ha_core::LossReason::Shutdown);
+        assert_eq!(held.lost().await, LossReason::Shutdown);
         // The worker stops and drops its claims before the deadline of the shutdown.
         drop(held);
         drop(other);

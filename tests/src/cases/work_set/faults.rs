@@ -2,21 +2,17 @@
 
 use std::time::Duration;
 
+use ha_core::spi::{Collection, Name};
 use ha_core::work_set::{Added, Item, Retry, Settled, Status};
-use ha_core::{Coordinator, ErrorKind, LossReason};
+use ha_core::{ErrorKind, LossReason};
 
-use super::claims::{add, part, take, work};
-use crate::case::Need;
+use super::{NAME, add, part, take, work};
+use crate::cases::common::{COMMITS, CUT, DELETE, EXPIRE, YIELDS, assert_taken_over_in_time, slow_and_quick};
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::{CommitFault, Fault};
 use crate::nodes::abandon_after;
-
-const CUT: Need = Need::Fault(FaultKind::Cut);
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
-const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
-const EXPIRE: Need = Need::Fault(FaultKind::Expire);
-const DELETE: Need = Need::Fault(FaultKind::Delete);
+use crate::verbs::Verbs;
 
 crate::case::cases! {
     "work_set_in_trouble";
@@ -38,12 +34,6 @@ crate::case::cases! {
     a_release_that_meets_a_broken_connection_is_made_later { guarantee: "G199", needs: [CUT] }
 }
 
-fn assert_in_time(cx: &Context, node: &Coordinator, passed: Duration) {
-    let latest =
-        cx.ttl().max(node.granted_ttl().unwrap_or_default()) + node.capabilities().expiry_slack + cx.margin();
-    assert!(passed <= latest, "the takeover took {passed:?}, but the limit is {latest:?}");
-}
-
 async fn claims_of_a_dead_worker_are_there_again_in_time(cx: Context) {
     let successor = cx.node("successor").await;
     let (dying, thread) = cx.doomed_node("dying").await;
@@ -56,7 +46,7 @@ async fn claims_of_a_dead_worker_are_there_again_in_time(cx: Context) {
     while again.len() < 10 {
         again.extend(cx.within("the successor has the items", 10, work(&successor).next(10)).await.unwrap());
     }
-    assert_in_time(&cx, &dying, dead.elapsed());
+    assert_taken_over_in_time(&cx, &dying, dead.elapsed());
     let largest_old = held.iter().map(|claim| claim.token()).max();
     assert!(again.iter().all(|claim| claim.abandonments() == 1 && claim.attempt() == 2));
     assert!(again.iter().all(|claim| Some(claim.token()) > largest_old && claim.failures() == 0));
@@ -200,9 +190,10 @@ async fn a_worker_that_was_cut_off_is_stale(cx: Context) {
     assert!(cx.within("the node has a session again", 20, later).await.unwrap().iter().all(Added::is_new));
     for claim in &old {
         let settled = cx.within("the completion returns", 20, claim.complete("cut")).await.unwrap();
-        match claim.id() == done.id() {
-            true => assert!(matches!(settled, Settled::AlreadyDone(_)), "{settled:?}"),
-            false => assert_eq!(settled, Settled::Stale),
+        if claim.id() == done.id() {
+            assert!(matches!(settled, Settled::AlreadyDone(_)), "{settled:?}");
+        } else {
+            assert_eq!(settled, Settled::Stale);
         }
     }
     assert!(kept.is_valid());
@@ -283,8 +274,7 @@ async fn a_claim_whose_reply_is_lost_is_found_again(cx: Context) {
 }
 
 async fn a_claim_dropped_at_any_point_leaves_none(cx: Context) {
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    let (slow, quick) = (cx.node("slow").await, cx.node("quick").await);
+    let (slow, quick) = slow_and_quick(&cx).await;
     add(&work(&quick), 3).await;
     let claiming = work(&slow);
     for polls in 0..24 {
@@ -303,8 +293,7 @@ async fn a_claim_dropped_at_any_point_leaves_none(cx: Context) {
 }
 
 async fn a_completion_dropped_at_any_point_is_made_or_not(cx: Context) {
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    let (slow, quick) = (cx.node("slow").await, cx.node("quick").await);
+    let (slow, quick) = slow_and_quick(&cx).await;
     for polls in 0..12_u32 {
         let id = format!("e-{polls}");
         assert!(work(&quick).add(&id, &polls).await.unwrap().is_new());
@@ -325,8 +314,7 @@ async fn a_completion_dropped_at_any_point_is_made_or_not(cx: Context) {
 }
 
 async fn an_add_dropped_at_any_point_adds_all_or_nothing(cx: Context) {
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    let (slow, quick) = (cx.node("slow").await, cx.node("quick").await);
+    let (slow, quick) = slow_and_quick(&cx).await;
     for polls in 0..12_u32 {
         let items = || (0..3).map(|at| Item::new(format!("{polls}-{at}"), at));
         drop(abandon_after(polls as usize, work(&slow).add_all(items())).await);
@@ -357,13 +345,12 @@ async fn a_release_that_meets_a_broken_connection_is_made_later(cx: Context) {
 }
 
 async fn a_dead_letter_that_was_left_behind_is_in_nobodys_way(cx: Context) {
-    use crate::verbs::Verbs;
     let (node, admin) = (cx.node("node").await, cx.session().await);
     add(&work(&node), 1).await;
     let claim = take(&work(&node)).await;
     // The store looks as if an administrator had deleted a dead item, but not its dead letter.
-    let dead_letters = ha_core::spi::Collection::parse(&["work", super::claims::NAME, "dead"]).unwrap();
-    admin.put(&dead_letters.key(ha_core::spi::Name::parse(claim.id()).unwrap()), "of another life").await;
+    let dead_letters = Collection::parse(&["work", NAME, "dead"]).unwrap();
+    admin.put(&dead_letters.key(Name::parse(claim.id()).unwrap()), "of another life").await;
     let id = claim.id().to_owned();
     let buried = cx.within("the item is buried", 10, claim.bury("never")).await.unwrap();
     assert_eq!(buried, Settled::Applied);

@@ -7,7 +7,7 @@ use ha_core::ErrorKind;
 use ha_core::spi::{Collection, Name};
 use ha_core::work_set::{Claim, Item, Retention, Retry, Settled, Status, WorkSet};
 
-use super::claims::{NAME, add, ids, take, work};
+use super::{NAME, add, ids, take, work};
 use crate::context::Context;
 use crate::verbs::{Verbs, refused};
 

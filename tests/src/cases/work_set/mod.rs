@@ -29,3 +29,40 @@ pub(super) mod settling;
 pub(super) mod slots;
 pub(super) mod takes;
 pub(super) mod waiting;
+
+use ha_core::Coordinator;
+use ha_core::spi::{Collection, Entry};
+use ha_core::work_set::{Added, Claim, Item, WorkSet};
+
+use crate::context::Context;
+use crate::verbs::Verbs;
+
+/// The name of the work-set in these cases.
+const NAME: &str = "executions";
+
+/// The handle of the work-set on `node`.
+fn work(node: &Coordinator) -> WorkSet<u32> {
+    node.work_set(NAME).unwrap()
+}
+
+/// Adds the payloads `0..count` under the ids `i-00000`, `i-00001` and so on.
+async fn add(work: &WorkSet<u32>, count: u32) {
+    let items = (0..count).map(|at| Item::new(format!("i-{at:05}"), at));
+    assert!(work.add_all(items).await.unwrap().iter().all(Added::is_new));
+}
+
+/// Claims one item, which must be ready.
+async fn take(work: &WorkSet<u32>) -> Claim<u32> {
+    work.claim(1).await.unwrap().pop().unwrap()
+}
+
+/// The ids of these claims.
+fn ids(claims: &[Claim<u32>]) -> Vec<String> {
+    claims.iter().map(|claim| claim.id().to_owned()).collect()
+}
+
+/// The entries of one collection of the work-set.
+async fn part(cx: &Context, part: &str) -> Vec<Entry> {
+    let collection = Collection::parse(&["work", NAME, part]).unwrap();
+    cx.observer().await.all(&collection).await
+}

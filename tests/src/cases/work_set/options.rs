@@ -8,8 +8,8 @@ use ha_core::spi::{Collection, Naming, Txn};
 use ha_core::work_set::{Retention, Retry, Status, WorkSet};
 use serde_json::value::RawValue;
 
-use super::claims::{NAME, add, part, take, work};
-use crate::context::Context;
+use super::{NAME, add, part, take, work};
+use crate::context::{Context, name};
 use crate::verbs::{Verbs, refused};
 use crate::wall_clock::{DAY, HOUR, WallClock};
 
@@ -46,14 +46,13 @@ async fn a_process_with_a_shorter_retention_forgets_nothing_early(cx: Context) {
 async fn a_process_that_only_adds_forgets_nothing_of_an_earlier_release(cx: Context) {
     let (admin, producer, worker) = (cx.session().await, cx.node("producer").await, cx.node("worker").await);
     // An item that was done in 1970, and its list. Neither states a retention.
-    let key = |of, name| Collection::parse(&["work", NAME, of]).unwrap().key(name);
+    let key = |of, entry| Collection::parse(&["work", NAME, of]).unwrap().key(name(entry));
     let entries: [(_, _, &[u8]); 2] = [
         ("item", "old", b"\x01\x01\x00\x01\x00\x00\x01\x01\x00\x00null"),
         ("done", "000000000001-gone-1.00000001", b"\x01\x00\x01\x03old"),
     ];
-    for (of, name, value) in entries {
-        let key = key(of, crate::context::name(name));
-        admin.apply(Txn::new().create_persistent(key, value.to_vec(), Naming::Reusable)).await;
+    for (of, entry, value) in entries {
+        admin.apply(Txn::new().create_persistent(key(of, entry), value.to_vec(), Naming::Reusable)).await;
     }
     let (adding, work) = (work(&producer), work(&worker));
     add(&adding, 1).await;

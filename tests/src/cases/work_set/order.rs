@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 use futures_core::Stream;
 use ha_core::work_set::{Claim, Item, Retry, Status, WorkSet};
 
-use super::claims::{add, ids, part, take, work};
+use super::{add, ids, part, take, work};
 use crate::context::Context;
 use crate::wall_clock::{HOUR, WallClock};
 

@@ -4,22 +4,20 @@ use ha_core::spi::Txn;
 use ha_core::work_set::{Claim, Settled};
 use ha_core::{ErrorKind, LossReason};
 
-use super::claims::{add, take, work};
-use crate::case::Need;
+use super::{add, take, work};
+use crate::cases::common::RECONCILIATION;
 use crate::clock::Stopwatch;
 use crate::context::Context;
 use crate::faults::Fault;
 use crate::verbs::refused;
 
-const FORGET: Need = Need::Reconciliation;
-
 crate::case::cases! {
     "work_set_forgetting";
-    claims_that_were_forgotten_are_lost_at_once { guarantee: "G204", needs: [FORGET] }
-    the_fence_of_a_claim_that_was_forgotten_does_not_hold { guarantee: "G204", needs: [FORGET] }
-    claims_that_were_not_forgotten_stay { guarantee: "G204", needs: [FORGET] }
-    a_completion_that_was_forgotten_is_made_again { guarantee: "G204", needs: [FORGET] }
-    nothing_is_claimed_before_the_hold_is_over { guarantee: "G204", needs: [FORGET] }
+    claims_that_were_forgotten_are_lost_at_once { guarantee: "G204", needs: [RECONCILIATION] }
+    the_fence_of_a_claim_that_was_forgotten_does_not_hold { guarantee: "G204", needs: [RECONCILIATION] }
+    claims_that_were_not_forgotten_stay { guarantee: "G204", needs: [RECONCILIATION] }
+    a_completion_that_was_forgotten_is_made_again { guarantee: "G204", needs: [RECONCILIATION] }
+    nothing_is_claimed_before_the_hold_is_over { guarantee: "G204", needs: [RECONCILIATION] }
 }
 
 async fn claims_that_were_forgotten_are_lost_at_once(cx: Context) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha_core::work_set::{Claim, Item, Retention, Retry, Settled, Status, WorkSet};
 use ha_core::{Coordinator, LossReason};
 
-use super::claims::{NAME, add, ids, part, take, work};
+use super::{NAME, add, ids, part, take, work};
 use crate::context::Context;
 
 crate::case::cases! {
@@ -174,12 +174,8 @@ async fn a_claim_that_ended_is_stale(cx: Context) {
     assert!(work.add("e", &1).await.unwrap().is_new());
     let late = take(&work).await;
     cx.within("the claim is overdue", 10, late.lost()).await;
-    let again = cx
-        .within("the item is claimed again", 10, super::claims::work(&b).next(1))
-        .await
-        .unwrap()
-        .pop()
-        .unwrap();
+    let again =
+        cx.within("the item is claimed again", 10, super::work(&b).next(1)).await.unwrap().pop().unwrap();
     assert!(again.token() > late.token());
     assert_eq!(late.extend(Duration::from_secs(9)).await.unwrap(), Settled::Stale);
     assert_eq!(late.complete(&1).await.unwrap(), Settled::Stale);

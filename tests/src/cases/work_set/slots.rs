@@ -7,17 +7,14 @@ use ha_core::spi::Collection;
 use ha_core::work_set::{Slot, Slots};
 use ha_core::{Coordinator, ErrorKind, LossReason};
 
-use crate::case::Need;
+use crate::cases::common::{
+    COMMITS, DELETE, RECONCILIATION, YIELDS, assert_taken_over_in_time, slow_and_quick,
+};
 use crate::clock::Stopwatch;
 use crate::context::{Context, name};
-use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::faults::{CommitFault, Fault};
 use crate::nodes::abandon_after;
 use crate::verbs::{Verbs, refused};
-
-const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
-const COMMITS: Need = Need::Fault(FaultKind::Commits);
-const DELETE: Need = Need::Fault(FaultKind::Delete);
-const FORGET: Need = Need::Reconciliation;
 
 crate::case::cases! {
     "slots";
@@ -29,7 +26,7 @@ crate::case::cases! {
     a_slot_dropped_at_any_point_is_free { guarantee: "G212", needs: [YIELDS] }
     lost_requests_and_replies_leave_no_slot_behind { guarantee: "G212", needs: [COMMITS] }
     a_holder_whose_slot_is_deleted_learns_it { guarantee: "G210", needs: [DELETE] }
-    a_slot_that_was_forgotten_is_lost_at_once { guarantee: "G210", needs: [FORGET] }
+    a_slot_that_was_forgotten_is_lost_at_once { guarantee: "G210", needs: [RECONCILIATION] }
     a_shutdown_gives_slots_back { guarantee: "G212" }
     bad_numbers_of_slots_are_refused { guarantee: "G211" }
 }
@@ -87,10 +84,7 @@ async fn the_slot_of_a_dead_holder_is_issued_again(cx: Context) {
     let dead = Stopwatch::start();
     thread.stop();
     let slot = cx.within("the dead node's slot is free", 10, slots(&successor).acquire()).await.unwrap();
-    let latest = cx.ttl().max(dying.granted_ttl().unwrap_or_default())
-        + successor.capabilities().expiry_slack
-        + cx.margin();
-    assert!(dead.elapsed() <= latest);
+    assert_taken_over_in_time(&cx, &dying, dead.elapsed());
     assert_eq!(slot.ordinal(), lost.ordinal());
     assert!(slot.token() > lost.token());
 }
@@ -120,8 +114,7 @@ async fn whoever_waits_for_one_of_fewer_slots_is_in_nobodys_way(cx: Context) {
 }
 
 async fn a_slot_dropped_at_any_point_is_free(cx: Context) {
-    cx.inject(Fault::YieldAlways(name("slow"))).await;
-    let (slow, quick) = (cx.node("slow").await, cx.node("quick").await);
+    let (slow, quick) = slow_and_quick(&cx).await;
     let one = slow.slots("configs", 1).unwrap();
     for polls in 0..16 {
         drop(abandon_after(polls, one.acquire()).await);

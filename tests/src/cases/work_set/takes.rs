@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use ha_core::spi::{Entry, Naming, Txn};
-use ha_core::work_set::Item;
+use ha_core::work_set::{Added, Item};
 
-use super::claims::{add, ids, part, take, work};
+use super::{add, ids, part, take, work};
 use crate::context::Context;
 use crate::counting::Counting;
 use crate::verbs::Verbs;
@@ -67,7 +67,7 @@ async fn what_has_become_due_takes_its_place_by_its_priority(cx: Context) {
     let soon = Duration::from_millis(50);
     let urgent = Item::new("urgent", 1).priority(5).after(soon);
     let idle = Item::new("idle", 2).priority(-5).after(soon);
-    assert!(work.add_all([urgent, idle]).await.unwrap().iter().all(ha_core::work_set::Added::is_new));
+    assert!(work.add_all([urgent, idle]).await.unwrap().iter().all(Added::is_new));
     // The worker wakes up when both items are due. A plain item is added before it claims again.
     let mut next = cx.within("an item is due", 20, work.next(1)).await.unwrap();
     assert!(work.add("plain", &3).await.unwrap().is_new());

@@ -1,14 +1,15 @@
 //! An idle worker sends no requests, and wakes up when there is an item for it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use ha_core::LossReason;
 use ha_core::work_set::Item;
+use tokio::task::JoinSet;
 
-use super::claims::{add, ids, work};
+use super::{add, ids, work};
+use crate::cases::common::counted_node;
 use crate::context::Context;
-use crate::counting::Counting;
 
 crate::case::cases! {
     "work_set_waiting";
@@ -69,7 +70,7 @@ async fn whoever_waits_is_woken_by_what_is_added(cx: Context) {
 async fn one_item_wakes_one_of_many_that_wait(cx: Context) {
     let adder = cx.node("adder").await;
     let (sender, mut claimed) = tokio::sync::mpsc::unbounded_channel();
-    let mut waiters = tokio::task::JoinSet::new();
+    let mut waiters = JoinSet::new();
     for at in 0..5 {
         let (node, sender) = (cx.node(&format!("node-{at}")).await, sender.clone());
         waiters.spawn(async move {
@@ -92,11 +93,11 @@ async fn one_item_wakes_one_of_many_that_wait(cx: Context) {
 async fn one_item_leaves_most_of_a_large_fleet_asleep(cx: Context) {
     const WORKERS: usize = 10;
     let (sender, mut completed) = tokio::sync::mpsc::unbounded_channel();
-    let (mut workers, mut counts) = (tokio::task::JoinSet::new(), Vec::new());
+    let (mut workers, mut counts) = (JoinSet::new(), Vec::new());
     for at in 0..WORKERS {
         let name = format!("node-{at}");
-        let (backend, count) = Counting::wrap(cx.connect_as(&name));
-        let (node, sender) = (cx.builder_on(backend, &name).connect().await.unwrap(), sender.clone());
+        let (node, count) = counted_node(&cx, &name).await;
+        let sender = sender.clone();
         counts.push(count);
         workers.spawn(async move {
             let work = work(&node);
@@ -122,8 +123,7 @@ async fn one_item_leaves_most_of_a_large_fleet_asleep(cx: Context) {
 }
 
 async fn workers_that_wait_ask_for_nothing(cx: Context) {
-    let (backend, counts) = Counting::wrap(cx.connect_as("node"));
-    let node = cx.builder_on(backend, "node").connect().await.unwrap();
+    let (node, counts) = counted_node(&cx, "node").await;
     let waiting = work(&node);
     add(&waiting, 10).await;
     let claims = waiting.claim(10).await.unwrap();
@@ -140,7 +140,7 @@ async fn a_stream_holds_no_more_than_it_may(cx: Context) {
     let work = work(&node);
     add(&work, 12).await;
     let mut stream = work.stream(3);
-    let mut held = std::collections::VecDeque::new();
+    let mut held = VecDeque::new();
     let mut seen = BTreeSet::new();
     for _ in 0..3 {
         held.push_back(cx.within("the stream yields a claim", 10, stream.next()).await.unwrap());

@@ -1,0 +1,70 @@
+//! Needs, nodes and faults that the cases of several folders use.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ha_core::Coordinator;
+
+use crate::case::Need;
+use crate::context::{Context, name};
+use crate::counting::{Counting, Counts};
+use crate::faults::{CommitFault, Fault, FaultKind};
+
+// What a case needs of the backend.
+pub(super) const COLLECTIONS: Need = Need::Collections;
+pub(super) const ENDS_SESSIONS: Need = Need::EndsSessions;
+pub(super) const LINEARIZABLE: Need = Need::LinearizableReads;
+pub(super) const TOUCHES: Need = Need::Touches;
+
+// What a case needs of the harness.
+pub(super) const COMMITS: Need = Need::Fault(FaultKind::Commits);
+pub(super) const CUT: Need = Need::Fault(FaultKind::Cut);
+pub(super) const CUT_REPLIES: Need = Need::Fault(FaultKind::CutReplies);
+pub(super) const DELETE: Need = Need::Fault(FaultKind::Delete);
+pub(super) const EXPIRE: Need = Need::Fault(FaultKind::Expire);
+pub(super) const FAIL_RENEWALS: Need = Need::Fault(FaultKind::FailRenewals);
+pub(super) const INTERRUPT: Need = Need::Fault(FaultKind::InterruptWatches);
+pub(super) const SLOW: Need = Need::Fault(FaultKind::Slow);
+pub(super) const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
+
+/// The harness can roll the store back. The sessions of the backend may end with that.
+pub(super) const ROLLBACK: Need = Need::Fault(FaultKind::Forget);
+/// The harness can roll the store back, and the sessions of the backend go on after that.
+pub(super) const RECONCILIATION: Need = Need::Reconciliation;
+
+/// Connects a node whose requests are counted.
+pub(super) async fn counted_node(cx: &Context, node: &str) -> (Coordinator, Arc<Counts>) {
+    let (backend, counts) = Counting::wrap(cx.connect_as(node));
+    (cx.builder_on(backend, node).connect().await.unwrap(), counts)
+}
+
+/// Connects the node `slow`, whose commits yield several times before and after their effect. A
+/// case can thus drop a call at each stage of its commit. Needs [`YIELDS`].
+pub(super) async fn slow_node(cx: &Context) -> Coordinator {
+    cx.inject(Fault::YieldAlways(name("slow"))).await;
+    cx.node("slow").await
+}
+
+/// Connects a [`slow_node`] and a normal node.
+pub(super) async fn slow_and_quick(cx: &Context) -> (Coordinator, Coordinator) {
+    (slow_node(cx).await, cx.node("quick").await)
+}
+
+/// Gives the next commits of `node` these faults, one each. Needs [`COMMITS`].
+pub(super) async fn script_commits(cx: &Context, node: &str, faults: &[CommitFault]) {
+    cx.inject(Fault::Commits(name(node), faults.to_vec())).await;
+}
+
+/// Makes the next commit of `node` lose its reply in an even round, and arrive late in an odd one.
+pub(super) async fn lose_reply_or_delay(cx: &Context, node: &str, round: usize) {
+    let faults = [CommitFault::LoseReply, CommitFault::Delay(cx.ttl() / 30)];
+    script_commits(cx, node, &[faults[round % 2]]).await;
+}
+
+/// Checks that a takeover from the `dead` node took no longer than its ttl, the slack of the
+/// backend and the margin of the harness.
+pub(super) fn assert_taken_over_in_time(cx: &Context, dead: &Coordinator, passed: Duration) {
+    let ttl = cx.ttl().max(dead.granted_ttl().unwrap_or_default());
+    let latest = ttl + dead.capabilities().expiry_slack + cx.margin();
+    assert!(passed <= latest, "the takeover took {passed:?}, but the limit is {latest:?}");
+}
