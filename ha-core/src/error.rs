@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use crate::runtime::Instant;
-use crate::spi::Lineage;
+use crate::lineage::Lineage;
+use crate::time::Instant;
 use crate::visible::Visible;
 
 /// What went wrong with an operation of the toolkit or of a backend.

@@ -5,9 +5,9 @@ use std::str::FromStr;
 
 use bytes::Bytes;
 
+use crate::codec::{Reader, Writer};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
-use crate::partition::codec::{Reader, Writer};
 use crate::setting::trimmed;
 use crate::spi::{Guard, Revision, Stamp, Txn};
 

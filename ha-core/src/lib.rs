@@ -50,19 +50,21 @@
 //! `cron`: cron expressions for [`job`]s. `metrics`: counts and measures for a recorder of the `metrics` crate, listed in `ha_core::metrics`. `test-util`: faults and statistics of the in-memory backend, for tests. `tls`: the TLS client that backends share.
 
 pub mod backend;
+mod codec;
 mod coordinator;
+#[doc(hidden)]
+pub mod defects;
 pub mod election;
+mod engine;
 mod error;
 mod fence;
-#[cfg(any(test, feature = "test-util"))]
-#[doc(hidden)]
-pub mod fuzz;
 mod gate;
 pub mod group;
 pub mod guide;
 pub mod inspect;
 pub mod job;
 mod json;
+mod lineage;
 pub mod lock;
 pub mod memory;
 #[cfg(feature = "metrics")]
@@ -71,13 +73,18 @@ mod names;
 mod note;
 pub mod partition;
 pub mod probe;
+mod report;
 pub mod runtime;
+mod session;
 pub mod setting;
+mod slots;
 pub mod spi;
 pub mod steer;
 pub mod store;
 mod sync;
-mod timestamp;
+#[cfg(any(test, feature = "test-util"))]
+mod testing;
+mod time;
 #[cfg(feature = "tls")]
 pub mod tls;
 mod token;
@@ -85,17 +92,18 @@ mod url;
 mod view;
 mod visible;
 pub mod work_set;
-#[doc(hidden)]
-pub mod zoo;
 
-pub use coordinator::{
-    Coordinator, CoordinatorBuilder, Death, Event, Events, Grant, Health, Heartbeat, LossReason, Observer,
-    OverrunPolicy, Standing,
-};
+pub use coordinator::{Coordinator, CoordinatorBuilder, Health};
+#[doc(hidden)]
+pub use defects as zoo;
 pub use error::{Effect, Error, ErrorKind};
 pub use fence::Fence;
 pub use gate::{Entered, FencingGate, StaleToken};
-pub use timestamp::Timestamp;
+pub use session::{Death, Event, Events, Grant, Heartbeat, LossReason, Observer, OverrunPolicy, Standing};
+#[cfg(any(test, feature = "test-util"))]
+#[doc(hidden)]
+pub use testing::fuzz;
+pub use time::Timestamp;
 pub use token::{Token, Ttl};
 pub use url::{Host, Scheme, Secret, StoreUrl};
 

@@ -22,8 +22,9 @@
 
 use serde::Serialize;
 
-use crate::coordinator::{Coordinator, Standing};
+use crate::coordinator::Coordinator;
 use crate::election::{Leader, Observation, Observer};
+use crate::session::Standing;
 
 /// A status code and what to send with it.
 #[derive(Clone, Debug, PartialEq, Eq)]

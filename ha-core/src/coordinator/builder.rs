@@ -8,16 +8,14 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 use tracing::Instrument;
 
-use super::health::Heartbeat;
-use super::hub::{Control, Hub, Identity};
-use super::identity::{Claims, Identified};
-use super::overrun::OverrunPolicy;
-use super::reporting::{ObservedBy, Observer, Reporter};
-use super::supervisor::{Settings, Supervisor};
 use super::{Coordinator, Owner};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::{IoThread, LocalProcesses, Process, Processes, Runtime, within};
+use crate::session::identity::{Claims, Identified};
+use crate::session::{
+    Control, Heartbeat, Hub, Identity, ObservedBy, Observer, OverrunPolicy, Reporter, Settings, Supervisor,
+};
 use crate::setting::trimmed;
 use crate::spi::{Backend, Scope, SessionRequest};
 use crate::token::Ttl;
@@ -255,7 +253,7 @@ impl CoordinatorBuilder {
         let (connected, result) = oneshot::channel();
         let span = owner.hub.span();
         runtime.spawn("supervisor", Box::pin(supervisor.run(connected).instrument(span)));
-        result.await.map_err(|_gone| super::machine::closed("connect", "coordinator"))??;
+        result.await.map_err(|_gone| crate::session::closed("connect", "coordinator"))??;
         if let Some(heartbeat) = &self.heartbeat {
             let hub = Arc::downgrade(&owner.hub);
             heartbeat.monitor(&runtime, owner.dropped.clone(), move |healthy| {

@@ -1,27 +1,9 @@
 //! One process's connection to a store: its session, kept alive and replaced by itself, and the recipes on it.
 
 mod builder;
-mod cell;
-mod claim;
-mod engine;
-mod events;
-mod format;
-mod grant;
-mod health;
-mod hub;
-pub(crate) mod identity;
-mod keeper;
-mod lifetime;
-mod machine;
-mod meters;
-#[cfg(test)]
-pub(crate) mod model_test;
-mod overrun;
-mod renewal;
-mod reporting;
 mod signal;
-mod supervisor;
-mod throttle;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -32,20 +14,6 @@ use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 pub use builder::CoordinatorBuilder;
-pub use events::{Event, Events};
-pub use grant::Grant;
-pub use health::Heartbeat;
-pub use identity::Death;
-pub use lifetime::{LossReason, Standing};
-pub use overrun::OverrunPolicy;
-pub use reporting::Observer;
-
-pub(crate) use cell::lineage_of;
-pub(crate) use engine::Engine;
-pub(crate) use hub::{Control, Hub, Listener, Signal};
-pub(crate) use lifetime::Lifetime;
-pub(crate) use machine::{Context, Driver, Input, Machine, Output, closed};
-pub(crate) use renewal::Validity;
 
 use self::signal::Termination;
 use crate::election::Election;
@@ -57,11 +25,13 @@ use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
 use crate::partition::Partitions;
 use crate::runtime::Runtime;
+use crate::session::{Control, Events, Hub, Standing, closed, format};
+use crate::slots::Slots;
 use crate::spi::{Backend, Capabilities};
 use crate::steer::Steering;
 use crate::store::Store;
 use crate::token::Token;
-use crate::work_set::{Slots, WorkSet};
+use crate::work_set::WorkSet;
 
 /// The connection of this process to the store. It hands out locks, elections and all other recipes.
 ///

@@ -9,13 +9,14 @@ use tokio_util::sync::CancellationToken;
 
 use super::leadership::Leadership;
 use super::state::{Delivery, Elected, Predecessor, Request, State};
-use crate::coordinator::{Driver, Engine, Grant, Lifetime, LossReason};
+use crate::defects::{Bug, planted};
+use crate::engine::{Driver, Engine};
 use crate::error::Error;
 use crate::names::Name;
-use crate::steer::Successor;
+use crate::session::commands::Successor;
+use crate::session::{Grant, Lifetime, LossReason};
 use crate::sync::lock;
 use crate::visible::Visible;
-use crate::zoo::{Bug, planted};
 
 /// Callers of one kind, by number.
 type Callers<T> = Mutex<BTreeMap<u64, oneshot::Sender<T>>>;

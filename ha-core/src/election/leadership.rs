@@ -5,9 +5,10 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use super::state::{Predecessor, Request, State};
-use crate::coordinator::{Engine, Grant, LossReason, closed};
+use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
+use crate::session::{Grant, LossReason, closed};
 
 /// Leadership of an election, held. Derefs to [`Grant`]: watch [`lost`](Grant::lost), hand on the [`token`](Grant::token), which is the term.
 ///

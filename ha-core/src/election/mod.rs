@@ -19,12 +19,13 @@ pub use leadership::{Leadership, TransferError};
 pub use observer::{Leader, Observation, Observer};
 pub use state::Predecessor;
 
-use crate::coordinator::{Engine, Grant, Heartbeat, Hub, Lifetime, closed};
+use crate::defects::{Bug, planted};
+use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::note::Note;
+use crate::session::{Grant, Heartbeat, Hub, Lifetime, closed};
 use crate::visible::Visible;
-use crate::zoo::{Bug, planted};
 use driver::Ports;
 use records::Keys;
 use state::{Candidacy, Request, State};

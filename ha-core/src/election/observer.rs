@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
 use super::records::{Keys, LeaderRecord, decode};
-use crate::coordinator::{Context, Driver, Engine, Hub, Input, Lifetime, Machine, Output};
+use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::{Hub, Lifetime};
 use crate::spi::{Entry, Revision, WatchEvent, WatchTarget};
 use crate::sync::lock;
 use crate::token::Token;

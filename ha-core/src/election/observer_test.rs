@@ -4,7 +4,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Keys, LEADER, Observing};
-use crate::coordinator::{Context, Input, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Entry, Lineage, Revision, Stamp, WatchEvent};

@@ -11,7 +11,7 @@ use super::state::Predecessor;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Entry, Revision};
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 
 /// The collections and keys of one election.
 #[derive(Clone, Debug)]

@@ -7,10 +7,11 @@ use super::records::{
     CandidateRecord, Keys, LeaderRecord, TenureRecord, decode, predecessor, priority_of, rank,
 };
 use crate::error::Error;
-use crate::inspect::{Holder, Kind, Reading};
 use crate::names::Name;
+use crate::report::{Holder, Reading};
+use crate::session::Kind;
 use crate::spi::Stamp;
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 
 /// An election.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -8,10 +8,10 @@ mod interleavings;
 mod rules;
 
 use super::{Candidacy, Delivery, Elected, Request, State};
-use crate::coordinator::model_test::{News, Play, Random, Scene};
 use crate::election::records::Keys;
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::testing::model_test::{News, Play, Random, Scene};
 
 fn node(number: usize) -> Name {
     Name::parse(&format!("n{number}")).unwrap()

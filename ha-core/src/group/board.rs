@@ -8,8 +8,9 @@ use tokio::sync::Notify;
 
 use super::view::{Change, Member, View};
 use super::viewing::{News, Step, Viewing};
-use crate::coordinator::{Driver, Engine, Lifetime};
+use crate::engine::{Driver, Engine};
 use crate::error::Error;
+use crate::session::Lifetime;
 use crate::sync::lock;
 use crate::token::Token;
 
@@ -175,7 +176,7 @@ impl Changes {
                     None => (state.number, Change::Resynced(state.view())),
                 })
             },
-            || crate::coordinator::closed("follow", "group"),
+            || crate::session::closed("follow", "group"),
         );
         let (seen, change) = next.await.ok()?;
         self.seen = seen;

@@ -9,9 +9,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::membership::Membership;
 use super::state::{Delivery, State};
-use crate::coordinator::{Driver, Engine, Event, Lifetime, LossReason};
+use crate::engine::{Driver, Engine};
 use crate::error::Error;
 use crate::names::Name;
+use crate::session::{Event, Lifetime, LossReason};
 use crate::spi::Stamp;
 use crate::sync::lock;
 use crate::token::Token;

@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 
 use super::profile::Profile;
 use super::state::{Request, State};
-use crate::coordinator::{Engine, Heartbeat, closed};
+use crate::engine::Engine;
 use crate::error::Error;
+use crate::session::{Heartbeat, closed};
 use crate::sync::lock;
 use crate::token::Token;
 

@@ -27,10 +27,11 @@ pub(crate) use driver::Presence;
 pub(crate) use records::MemberRecord;
 pub(crate) use view::is_drained;
 
-use crate::coordinator::{Engine, Hub, closed};
+use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
-use crate::inspect::Reading;
 use crate::names::{Collection, Name};
+use crate::report::Reading;
+use crate::session::{Hub, closed};
 use crate::spi::Stamp;
 use board::Board;
 use driver::Ports;

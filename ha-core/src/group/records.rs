@@ -13,7 +13,6 @@ use serde::{Deserialize, Serialize};
 use super::profile::Profile;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
-use crate::partition::planner::Seat;
 use crate::spi::Entry;
 
 /// The collections and keys of one group, as one node uses them.
@@ -50,16 +49,16 @@ impl Keys {
 /// The value of a member's entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct MemberRecord {
-    pub(super) node: String,
+    pub(crate) node: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) address: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) zone: Option<String>,
+    pub(crate) zone: Option<String>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(super) roles: BTreeSet<String>,
+    pub(crate) roles: BTreeSet<String>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) labels: BTreeMap<String, String>,
-    pub(super) weight: u32,
+    pub(crate) labels: BTreeMap<String, String>,
+    pub(crate) weight: u32,
     pub(super) ready: bool,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(super) state: String,
@@ -96,16 +95,6 @@ impl MemberRecord {
 
     pub(crate) fn is_ready(&self) -> bool {
         self.ready
-    }
-
-    /// The member as planners see it.
-    pub(crate) fn seat(&self) -> Seat {
-        let mut seat = Seat::new(self.node.as_str()).weight(self.weight);
-        if let Some(zone) = &self.zone {
-            seat = seat.zone(zone.as_str());
-        }
-        seat = self.roles.iter().fold(seat, |seat, role| seat.role(role.as_str()));
-        self.labels.iter().fold(seat, |seat, (name, value)| seat.label(name.as_str(), value.as_str()))
     }
 }
 

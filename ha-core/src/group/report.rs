@@ -7,8 +7,8 @@ use serde::Serialize;
 use super::records::Keys;
 use super::view::{Member, Status, is_drained};
 use crate::error::Error;
-use crate::inspect::Reading;
 use crate::names::Name;
+use crate::report::Reading;
 use crate::spi::Entry;
 
 /// A group.

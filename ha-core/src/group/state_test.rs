@@ -10,11 +10,11 @@ mod rules;
 use std::time::Duration;
 
 use super::{Delivery, Request, State};
-use crate::coordinator::model_test::{News, Play, Random};
 use crate::group::profile::Profile;
 use crate::group::records::Keys;
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::testing::model_test::{News, Play, Random};
 
 /// A delivery that answers nobody.
 const NOBODY: u64 = u64::MAX;

@@ -6,9 +6,9 @@ use tokio::sync::oneshot;
 
 use super::records::{Keys, StatusRecord, encode};
 use super::view::Status;
-use crate::coordinator::{Hub, closed};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
+use crate::session::{Hub, closed};
 use crate::spi::{Entry, Naming, Outcome, Session, Txn, WatchEvent, WatchTarget};
 
 const OPERATION: &str = "set status";

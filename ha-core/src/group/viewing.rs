@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::records::Keys;
 use super::view::Member;
-use crate::coordinator::{Context, Input, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Change, Entry, Revision, WatchEvent, WatchTarget};

@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{MEMBERS, News, STATUS, Step, Viewing};
-use crate::coordinator::{Context, Input, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::group::profile::Profile;
 use crate::group::records::{Keys, MemberRecord, StatusRecord, encode};
 use crate::group::view::{Member, Status};

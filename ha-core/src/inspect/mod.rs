@@ -3,8 +3,6 @@
 //! Begin with [`Inspector`]. The guide has the [tasks of operators](crate::guide::steering).
 
 pub(crate) mod node;
-mod reading;
-mod report;
 
 use std::sync::Arc;
 
@@ -13,19 +11,19 @@ pub use crate::group::report::GroupInfo;
 pub use crate::job::record::JobInfo;
 pub use crate::lock::report::{LockInfo, LockKind, Place, Share};
 pub use crate::partition::report::{Assignment, PartitionsInfo};
+pub use crate::report::{AsOf, EntryInfo, Holder, Paged, ProcessInfo, Report};
+pub use crate::session::Kind;
+pub use crate::slots::record::SlotsInfo;
 pub use crate::work_set::report::{ItemInfo, ItemState, WorkSetInfo, Worker};
-pub use crate::work_set::slots::record::SlotsInfo;
-pub use node::{Holding, NodeInfo, ProcessInfo, Role};
-pub use report::{AsOf, EntryInfo, Holder, Kind, Paged, Report};
+pub use node::{Holding, NodeInfo, Role};
 
-pub(crate) use reading::{Reading, each};
-
-use crate::coordinator::Hub;
 use crate::error::Error;
 use crate::names::{Collection, Name};
+use crate::report::Reading;
+use crate::session::Hub;
+use crate::session::commands::Wish;
 use crate::spi::{CollectionPage, Order, Page};
-use crate::steer::Wish;
-use crate::{election, group, job, lock, partition, work_set};
+use crate::{election, group, job, lock, partition, slots, work_set};
 
 /// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
 ///
@@ -128,7 +126,7 @@ impl Inspector {
     /// As [all looks](Self#errors).
     pub async fn slots(&self, name: &str) -> Result<Report<Option<SlotsInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("slots", name)?);
-        let found = work_set::slots::record::read(&reading, &name).await?;
+        let found = slots::record::read(&reading, &name).await?;
         reading.report_on(Kind::Slots, &name, found).await
     }
 

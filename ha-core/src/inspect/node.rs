@@ -2,16 +2,14 @@
 
 use serde::Serialize;
 
-use super::{Kind, Reading, each};
-use crate::coordinator::identity::Record;
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member};
 use crate::names::Name;
-use crate::spi::Entry;
-use crate::steer::covers;
-use crate::timestamp::Timestamp;
+use crate::report::{ProcessInfo, Reading, each};
+use crate::session::Kind;
+use crate::session::commands::covers;
 use crate::token::Token;
-use crate::{election, lock, partition, work_set};
+use crate::{election, lock, partition, slots, work_set};
 
 /// A node, together with all nodes named `<node>/…`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -23,35 +21,6 @@ pub struct NodeInfo {
     pub drained: bool,
     /// What it holds or waits for.
     pub holdings: Vec<Holding>,
-}
-
-/// The process that has the name of a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct ProcessInfo {
-    /// The name.
-    pub node: String,
-    /// Its session.
-    pub session: String,
-    /// When that session began. `None` for a release that does not record it, and obeys no wishes.
-    pub since: Option<Timestamp>,
-    /// The ttl of the session, in milliseconds.
-    pub ttl_ms: u64,
-    /// The id of the process that does the work, on its machine.
-    pub pid: Option<u32>,
-}
-
-impl ProcessInfo {
-    pub(super) fn of(node: &Name, entry: &Entry) -> Option<Self> {
-        let Record { ttl_ms, process, since, .. } = Record::of(entry)?;
-        Some(Self {
-            node: node.to_string(),
-            session: entry.owner()?.to_string(),
-            since,
-            ttl_ms,
-            pid: process.pid,
-        })
-    }
 }
 
 /// One part that a node has in a recipe.
@@ -185,7 +154,7 @@ async fn roles(
             );
         }
         Kind::Slots => {
-            let Some(info) = work_set::slots::record::read(reading, name).await? else { return Ok(roles) };
+            let Some(info) = slots::record::read(reading, name).await? else { return Ok(roles) };
             roles.extend(info.holders.into_iter().map(|(slot, it)| (it.node, Role::Slot(slot, it.token))));
         }
         Kind::Collection | Kind::Node => {}

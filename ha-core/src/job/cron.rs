@@ -7,7 +7,7 @@ use jiff::tz::{TimeZone, TimeZoneDatabase};
 
 use crate::error::{Error, ErrorKind};
 use crate::setting::trimmed;
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 
 /// An expression in a time zone.
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ use jiff::tz::{TimeZone, TimeZoneDatabase};
 
 use super::{Cron, doubt, time_zone};
 use crate::fuzz::Random;
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 
 const MINUTE: u64 = 60_000;
 const BERLIN: &str = "CET-1CEST,M3.5.0,M10.5.0/3";

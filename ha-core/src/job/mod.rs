@@ -21,19 +21,18 @@ use futures_util::FutureExt;
 pub use record::LastRun;
 pub use schedule::Schedule;
 
-use crate::coordinator::{Grant, Hub};
+use crate::defects::{Bug, planted};
 use crate::election::{Election, Leadership, guarded};
 use crate::error::{Error, ErrorKind};
-use crate::inspect::{Kind, Reading};
 use crate::names::{Key, Name};
+use crate::report::Reading;
 use crate::runtime::{Backoff, within};
+use crate::session::{Desk, Grant, Hub, Kind};
 use crate::spi::{Stamp, Txn, WatchTarget};
 use crate::store::Watch;
-use crate::store::desk::Desk;
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 use crate::view::View;
 use crate::visible::Visible;
-use crate::zoo::{Bug, planted};
 use record::{InForce, Record};
 
 /// A waiting node looks at the wall clock and the record this often, because both can be reset.

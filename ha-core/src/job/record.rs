@@ -4,10 +4,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::election;
 use crate::error::{Error, ErrorKind};
-use crate::inspect::{Candidate, Holder, Kind, Reading};
+use crate::inspect::Candidate;
 use crate::names::{Collection, Key, Name};
+use crate::report::{Holder, Reading};
+use crate::session::Kind;
 use crate::spi::Entry;
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 use crate::token::Token;
 
 /// What the store remembers of a run.

@@ -6,7 +6,7 @@ use std::time::Duration;
 #[cfg(feature = "cron")]
 use super::cron::Cron;
 use crate::error::{Error, ErrorKind};
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 
 /// When a [`Job`](super::Job) is due. Use the same schedule on every node.
 ///

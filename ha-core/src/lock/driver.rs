@@ -9,13 +9,14 @@ use super::held::Held;
 use super::inbox::{Answer, Inbox};
 use super::queue::{Delivery, Patience, Queue, Request};
 use super::record::{Kind, Share};
-use crate::coordinator::{Driver, Engine, Grant, Lifetime, LossReason};
+use crate::defects::{Bug, planted};
+use crate::engine::{Driver, Engine};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
+use crate::session::commands::Successor;
+use crate::session::{Grant, Lifetime, LossReason};
 use crate::spi::Stamp;
-use crate::steer::Successor;
 use crate::sync::lock;
-use crate::zoo::{Bug, planted};
 
 /// Where callers of one lock wait.
 pub(super) struct Ports {

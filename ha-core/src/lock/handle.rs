@@ -10,14 +10,15 @@ use super::driver::Ports;
 use super::held::Held;
 use super::queue::{Patience, Queue, Request};
 use super::record::{Kind, Share, queue};
-use crate::coordinator::{Engine, Hub, closed};
+use crate::defects::{Bug, planted};
+use crate::engine::Engine;
 use crate::error::Error;
 use crate::names::Name;
 use crate::note::Note;
 use crate::runtime::Instant;
+use crate::session::{Hub, closed};
 use crate::spi::Capabilities;
 use crate::visible::Visible;
-use crate::zoo::{Bug, planted};
 
 /// One lock in this process; cheap to clone.
 #[derive(Clone)]

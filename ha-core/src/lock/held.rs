@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use super::queue::{Patience, Queue, Request};
 use super::record::Share;
-use crate::coordinator::{Engine, Grant, LossReason, closed};
+use crate::defects::{Bug, planted};
+use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
-use crate::zoo::{Bug, planted};
+use crate::session::{Grant, LossReason, closed};
 
 /// A place that is held. Dropping it releases it in the background.
 pub(super) struct Held {

@@ -10,11 +10,11 @@ use std::time::Duration;
 use super::handle::Handle;
 use super::held::{Ending, Held};
 use super::record::{Kind, Share};
-use crate::coordinator::{Grant, Hub, LossReason};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::note::Note;
 use crate::runtime::{BoxFuture, Instant};
+use crate::session::{Grant, Hub, LossReason};
 use crate::spi::Txn;
 
 const ACQUIRE: &str = "lock all";

@@ -20,12 +20,12 @@ mod rules;
 use std::time::Duration;
 
 use super::{Delivery, Patience, Queue, Request};
-use crate::coordinator::model_test::{News, Play, Random, Scene};
-use crate::coordinator::{Context, Input, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::lock::record::{Kind, Share, queue, share_of};
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::Entry;
+use crate::testing::model_test::{News, Play, Random, Scene};
 
 fn scene(processes: usize) -> Scene<Queue> {
     Scene::of(processes)

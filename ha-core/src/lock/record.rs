@@ -9,7 +9,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::note::Note;
 use crate::spi::Entry;
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 
 /// The kind of lock that a queue belongs to. One name is one kind (R12).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,8 +4,8 @@ use serde::Serialize;
 
 use super::record::{self, Kind, Record, queue};
 use crate::error::Error;
-use crate::inspect::{Holder, Reading};
 use crate::names::Name;
+use crate::report::{Holder, Reading};
 use crate::spi::Entry;
 
 /// A mutex, a read-write lock or a semaphore.

@@ -8,10 +8,10 @@ use std::time::Duration;
 use super::handle::Handle;
 use super::held::Held;
 use super::record::{Kind, Share};
-use crate::coordinator::{Grant, Hub};
 use crate::error::Error;
 use crate::names::Name;
 use crate::note::Note;
+use crate::session::{Grant, Hub};
 
 /// Lets many nodes read something together, and one at a time change it. First come, first served.
 ///

@@ -8,10 +8,10 @@ use std::time::Duration;
 use super::handle::Handle;
 use super::held::Held;
 use super::record::{Kind, Share};
-use crate::coordinator::{Grant, Hub};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::note::Note;
+use crate::session::{Grant, Hub};
 
 /// Limits how many do something at once, on all nodes of the namespace together. First come, first served.
 ///

@@ -3,9 +3,9 @@ use std::time::Duration;
 
 use crate::error::ErrorKind;
 use crate::memory::MemoryBackend;
-use crate::memory::test_runtime::{TestRuntime, collection, key, next_now};
 use crate::runtime::Runtime;
 use crate::spi::{Backend, Name, Naming, Outcome, Page, Session, Txn, WatchEvent, WatchTarget};
+use crate::testing::model_test::{TestRuntime, collection, key, next_now};
 
 const TTL: Duration = Duration::from_secs(10);
 const TICK: Duration = Duration::from_nanos(1);

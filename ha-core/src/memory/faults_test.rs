@@ -4,10 +4,10 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use crate::error::{Effect, Error, ErrorKind};
-use crate::memory::test_runtime::{Flag, TestRuntime, collection, key, next_now, poll_once};
 use crate::memory::{Faults, MemoryBackend, RequestFault};
 use crate::runtime::Runtime;
 use crate::spi::{Backend, Naming, Outcome, Page, Session, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::testing::model_test::{Flag, TestRuntime, collection, key, next_now, poll_once};
 
 const TTL: Duration = Duration::from_secs(10);
 const SECOND: Duration = Duration::from_secs(1);

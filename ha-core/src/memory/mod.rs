@@ -34,8 +34,6 @@ mod expiry_test;
 #[cfg(feature = "test-util")]
 mod faults_test;
 #[cfg(test)]
-mod test_runtime;
-#[cfg(test)]
 mod txn_test;
 #[cfg(test)]
 #[cfg(feature = "test-util")]

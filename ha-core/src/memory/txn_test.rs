@@ -5,10 +5,10 @@ use bytes::Bytes;
 
 use crate::error::{Error, ErrorKind};
 use crate::memory::MemoryBackend;
-use crate::memory::test_runtime::{TestRuntime, collection, key};
 use crate::spi::{
     Backend, Capabilities, Committed, Entry, Name, Naming, Outcome, Page, Revision, Session, Stamp, Txn,
 };
+use crate::testing::model_test::{TestRuntime, collection, key};
 
 const TTL: Duration = Duration::from_secs(10);
 

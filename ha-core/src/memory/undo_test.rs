@@ -3,10 +3,10 @@ use std::task::Poll;
 use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
-use crate::memory::test_runtime::{TestRuntime, collection, key, next_now};
 use crate::memory::{Faults, MemoryBackend};
 use crate::runtime::Runtime;
 use crate::spi::{Committed, Lineage, Naming, Outcome, Page, Session, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::testing::model_test::{TestRuntime, collection, key, next_now};
 
 const TTL: Duration = Duration::from_secs(10);
 const HOLD: Duration = Duration::from_secs(30);

@@ -5,8 +5,8 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use crate::memory::MemoryBackend;
-use crate::memory::test_runtime::{Flag, TestRuntime, collection, key, next_now};
 use crate::spi::{Change, Naming, Session, Stamp, Txn, WatchEvent, WatchStream, WatchTarget};
+use crate::testing::model_test::{Flag, TestRuntime, collection, key, next_now};
 
 const TTL: Duration = Duration::from_secs(10);
 

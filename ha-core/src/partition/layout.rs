@@ -7,10 +7,11 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::Notify;
 
 use super::records::{Assigned, Budget, Keys, decode_plan};
-use crate::coordinator::{Context, Driver, Engine, Hub, Input, Lifetime, Machine, Output};
+use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::group::MemberRecord;
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::{Hub, Lifetime};
 use crate::spi::WatchTarget;
 use crate::sync::lock;
 use crate::token::Token;

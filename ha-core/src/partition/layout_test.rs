@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicU64;
 use bytes::Bytes;
 
 use super::{ASSIGNED, Atlas, Layout, PLAN};
-use crate::coordinator::{Context, Input, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::names::{Key, Name};
 use crate::partition::records::{Assigned, Granted, Keys, PlanRecord, encode_plan};
 use crate::runtime::Instant;

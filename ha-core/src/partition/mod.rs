@@ -4,7 +4,6 @@
 //! elected; owners go on while there is none. See [`Partitions`].
 
 mod assignor;
-pub(crate) mod codec;
 mod crew;
 mod driver;
 #[cfg(test)]
@@ -30,10 +29,11 @@ pub use options::DrainPolicy;
 pub use owned::{OwnedPartition, Partition};
 pub use ownership::Ownership;
 
-use crate::coordinator::{Engine, Hub};
+use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::group::{Group, Profile};
 use crate::names::Name;
+use crate::session::Hub;
 use assignor::Policy;
 use driver::Ports;
 use layout::Atlas;
@@ -243,7 +243,7 @@ impl Partitions {
     /// Reads only.
     pub async fn layout(&self) -> Result<Layout, Error> {
         let mut layouts = self.layouts();
-        layouts.next().await.ok_or_else(|| crate::coordinator::closed("look at partitions", self.name()))
+        layouts.next().await.ok_or_else(|| crate::session::closed("look at partitions", self.name()))
     }
 
     /// Who owns what, from now on.

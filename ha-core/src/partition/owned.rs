@@ -8,8 +8,9 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 use super::owner::{Owner, Request};
-use crate::coordinator::{Engine, Grant, LossReason};
+use crate::engine::Engine;
 use crate::runtime::Instant;
+use crate::session::{Grant, LossReason};
 
 /// Which partition it is, and the news that it is to be given up.
 #[derive(Clone)]

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{ACK, Asked, Delivery, Owner, RECORD, Request};
-use crate::coordinator::{Context, Input, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Key, Name};
 use crate::partition::records::{Ack, Assigned, Granted, Keys, Revoked};

@@ -13,12 +13,13 @@ use super::owned::OwnedPartition;
 use super::owner::{Owner, Request};
 use super::records::{Budget, Keys, decode_plan};
 use super::{Partitions, check_count, preside};
-use crate::coordinator::{Engine, closed};
+use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::group::{Membership, Presence};
-use crate::inspect::Reading;
 use crate::names::Name;
+use crate::report::Reading;
 use crate::runtime::BoxFuture;
+use crate::session::closed;
 use crate::visible::Visible;
 
 impl Partitions {

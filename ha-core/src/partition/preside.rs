@@ -7,10 +7,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::assignor::{Assignor, Policy, Request};
 use super::records::Keys;
-use crate::coordinator::{Engine, Hub};
 use crate::election::Election;
+use crate::engine::Engine;
 use crate::error::ErrorKind;
 use crate::names::Name;
+use crate::session::Hub;
 use crate::spi::Txn;
 
 /// How long to wait before standing again after that was refused.

@@ -7,7 +7,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::codec::{Reader, Writer};
+use crate::codec::{Reader, Writer};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::Entry;
@@ -276,8 +276,8 @@ fn corrupt(entry: &Entry) -> Error {
 #[cfg(test)]
 mod tests {
     use super::{Ack, Assigned, Budget, Granted, MAX_PARTITIONS, Revoked};
+    use crate::codec::Writer;
     use crate::names::{Collection, Name};
-    use crate::partition::codec::Writer;
     use crate::spi::{Entry, Revision, Stamp};
     use bytes::Bytes;
 

@@ -8,8 +8,9 @@ use super::records::{Budget, Keys, decode_plan};
 use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member, MemberRecord};
-use crate::inspect::{Holder, Kind, Reading};
 use crate::names::Name;
+use crate::report::{Holder, Reading};
+use crate::session::Kind;
 use crate::token::Token;
 
 /// The partitions of one name.

@@ -9,8 +9,8 @@ use super::Partitions;
 use super::crew::Crew;
 use super::owned::{OwnedPartition, Partition};
 use super::ownership::Ownership;
-use crate::coordinator::{Grant, Hub, Lifetime, closed};
 use crate::error::Error;
+use crate::session::{Grant, Hub, Lifetime, closed};
 
 impl Partitions {
     /// Joins, and runs `work` for each partition that this process owns, all in this one task. Never returns but with an error.

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::records::{
     Assigned, Budget, Granted, Keys, MAX_PARTITIONS, PlanRecord, Revoked, decode_plan, encode_plan,
 };
+use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::group::MemberRecord;
 use crate::names::Name;
 use crate::spi::{Entry, Guard, Naming, Page, Revision, Stamp, Txn};
-use crate::zoo::{Bug, planted};
 
 /// The defects in which a step does not compare the plan.
 const PLAN_NOT_COMPARED: [Bug; 3] = [Bug::LeaderNotCompared, Bug::LateStepAssumedLost, Bug::OldTableKept];

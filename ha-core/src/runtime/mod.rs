@@ -8,7 +8,6 @@ mod begun;
 mod clock;
 mod door;
 mod fork;
-mod instant;
 mod io_thread;
 mod processes;
 mod timer;
@@ -20,9 +19,9 @@ use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
 
+pub use crate::time::Instant;
 pub(crate) use begun::begin;
 pub use fork::ForkGuard;
-pub use instant::Instant;
 pub use io_thread::{IoThread, TokioRuntime};
 pub(crate) use processes::is_same;
 pub use processes::{LocalProcesses, Process, Processes};

@@ -6,6 +6,7 @@ use std::collections::HashSet;
 use std::fmt;
 
 use crate::error::{Error, ErrorKind};
+use crate::lineage::Lineage;
 use crate::names::Key;
 use crate::spi::{Capabilities, Guard, Operation, Txn};
 
@@ -74,4 +75,40 @@ fn refuse_ambiguity(operations: &[Operation]) -> Result<(), Error> {
         );
     }
     Ok(())
+}
+
+impl Lineage {
+    /// Refuses, in this history, a transaction that was [asked in](Txn::asked_in) an earlier one.
+    ///
+    /// Its guards do not tell: what they ask for may have been brought back. A process that was frozen, or a request that was held up, would go on as if nothing had been forgotten, with numbers that
+    /// it chose below forgotten ones.
+    ///
+    /// # Errors
+    /// `Recovering`, with nothing done and with [this history](Error::lineage).
+    pub fn admit(&self, txn: &Txn) -> Result<(), Error> {
+        match txn.history() {
+            Some(history) if history < self.generation() => Err(Error::new(ErrorKind::Recovering, "commit")
+                .because("the store has gone back to an older state since this was asked for; look again, and try again")
+                .with_lineage(*self)),
+            _ => Ok(()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Lineage;
+    use crate::error::{Effect, ErrorKind};
+    use crate::spi::Txn;
+
+    #[test]
+    fn a_history_takes_what_was_asked_for_in_it_and_in_none() {
+        let lineage = Lineage::new(7);
+        lineage.admit(&Txn::new()).unwrap();
+        lineage.admit(&Txn::new().asked_in(lineage)).unwrap();
+        lineage.admit(&Txn::new().asked_in(Lineage::new(8))).unwrap();
+        let error = lineage.admit(&Txn::new().asked_in(Lineage::new(6))).unwrap_err();
+        assert_eq!((error.kind(), error.effect()), (ErrorKind::Recovering, Effect::NotApplied));
+        assert_eq!(error.lineage(), Some(lineage));
+    }
 }

@@ -65,6 +65,18 @@ pub enum WatchEvent {
     Discontinuity(Lineage),
 }
 
+impl WatchEvent {
+    /// The history of the store that the event belongs to.
+    pub(crate) fn lineage(&self) -> Option<Lineage> {
+        match self {
+            Self::Snapshot { lineage, .. } | Self::Changed { lineage, .. } | Self::Discontinuity(lineage) => {
+                Some(*lineage)
+            }
+            Self::Interrupted => None,
+        }
+    }
+}
+
 /// A stream of [`WatchEvent`]s. It ends when the session that opened it is over or closed.
 ///
 /// Dropping it ends the watch.

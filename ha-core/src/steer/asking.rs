@@ -4,27 +4,27 @@
 //! the node that was asked dies in the middle.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
-
-use tokio_util::sync::CancellationToken;
 
 use super::Answer::{self, Done, Refused, Unknown};
 use super::Steering;
-use super::record::{Action, Address, Incarnation, Record, Wish, collection, covers, standing_key};
-use crate::coordinator::Hub;
+use crate::defects::{Bug, planted};
 use crate::error::{Effect, Error, ErrorKind};
-use crate::inspect::{Holder, Kind, ProcessInfo, Reading, Role, node};
-use crate::names::{Key, Name};
+use crate::inspect::{Role, node};
+use crate::names::Name;
+use crate::report::{Holder, ProcessInfo, Reading};
 use crate::runtime::{Backoff, Instant};
+use crate::session::commands::Wanted;
+use crate::session::commands::record::{
+    Action, Address, Incarnation, Record, Wish, collection, covers, standing_key,
+};
+use crate::session::{Desk, Hub, Kind};
 use crate::spi::{Naming, SessionId, Stamp, Txn};
-use crate::store::desk::Desk;
-use crate::sync::lock;
 use crate::token::Token;
 use crate::visible::first_few;
-use crate::zoo::{Bug, planted};
-use crate::{election, work_set};
+use crate::{election, slots, work_set};
 
 /// What a caller asks for.
 pub(super) enum Task {
@@ -108,7 +108,7 @@ impl<'a> Asking<'a> {
                 info.map(|info| info.holders.into_iter().map(|place| place.holder).collect())
             }
             Kind::Slots => {
-                let info = work_set::slots::record::read(&reading, name).await?;
+                let info = slots::record::read(&reading, name).await?;
                 info.map(|info| info.holders.into_values().collect())
             }
             _ => {
@@ -418,37 +418,4 @@ struct Posted {
     stamp: Stamp,
     session: SessionId,
     _wanted: Wanted,
-}
-
-/// The wishes for which a caller of this process waits. The watch deletes all others of our session.
-#[derive(Default)]
-pub(crate) struct OwnWishes(Mutex<BTreeMap<Key, CancellationToken>>);
-
-impl OwnWishes {
-    /// Fires when the caller has gone; `None` if it has already.
-    pub(super) fn withdrawal(&self, key: &Key) -> Option<CancellationToken> {
-        lock(&self.0).get(key).cloned()
-    }
-}
-
-/// Keeps a wish among the [`OwnWishes`].
-struct Wanted {
-    hub: Arc<Hub>,
-    key: Key,
-}
-
-impl Wanted {
-    fn new(hub: &Arc<Hub>, key: Key) -> Self {
-        lock(&hub.own_wishes().0).insert(key.clone(), CancellationToken::new());
-        Self { hub: Arc::clone(hub), key }
-    }
-}
-
-impl Drop for Wanted {
-    fn drop(&mut self) {
-        if !self.hub.is_forked() {
-            let withdrawal = lock(&self.hub.own_wishes().0).remove(&self.key);
-            withdrawal.iter().for_each(CancellationToken::cancel);
-        }
-    }
 }

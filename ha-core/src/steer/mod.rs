@@ -5,8 +5,6 @@
 // A wish is an entry in the store (`record`). The operator writes it and looks at what comes of it
 // (`asking`). Each process watches all wishes, and acts on those that concern it (`obeying`).
 mod asking;
-mod obeying;
-mod record;
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,19 +12,14 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-pub use record::{Action, Wish};
+pub use crate::session::commands::{Action, Wish};
 
-pub(crate) use asking::OwnWishes;
-pub(crate) use obeying::{Orders, Restraint, Successor, obey};
-pub(crate) use record::{collection, covers};
-
-use crate::coordinator::{Coordinator, CoordinatorBuilder, Hub, closed};
+use crate::coordinator::{Coordinator, CoordinatorBuilder};
 use crate::error::{Effect, Error};
-use crate::inspect::Kind;
 use crate::names::Name;
 use crate::runtime::within;
+use crate::session::{Desk, Hub, Kind, Work, closed};
 use crate::spi::SessionId;
-use crate::store::desk::{Desk, Work};
 use crate::token::Token;
 use asking::{Asking, Task};
 

@@ -50,7 +50,6 @@
 //!
 //! [`Stamp`]: crate::spi::Stamp
 
-pub(crate) mod desk;
 mod documents;
 mod entries;
 mod feed;
@@ -65,11 +64,10 @@ pub use entries::{Entries, Written};
 pub use follow::Follow;
 pub use watch::Watch;
 
-use crate::coordinator::Hub;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
+use crate::session::{Desk, Hub};
 use crate::spi::{Operation, Outcome, Txn};
-use desk::Desk;
 
 /// The first segment of all collections of users; no recipe uses it.
 const LAYOUT: &str = "store";

@@ -9,8 +9,9 @@ use std::task::{self, Poll, Waker};
 use futures_core::Stream;
 
 use super::feed::Feed;
-use crate::coordinator::{Context, Driver, Engine, Hub, Input, Lifetime, Machine, Output};
+use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::runtime::Instant;
+use crate::session::{Hub, Lifetime};
 use crate::spi::{WatchEvent, WatchTarget};
 use crate::sync::lock;
 

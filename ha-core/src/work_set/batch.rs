@@ -9,8 +9,8 @@ use super::claim::{Claim, Settled};
 use super::driver::ask;
 use super::state::{Answer, Request, Verdict};
 use super::{WorkSet, encode_in, refuse_size};
-use crate::coordinator::closed;
 use crate::error::Error;
+use crate::session::closed;
 
 impl<T> WorkSet<T> {
     /// Ends many claims as done, in as few requests as they fit in: for each what [`complete`](Claim::complete) would say, or `InvalidInput` for a claim that was made in another

@@ -14,10 +14,11 @@ use super::driver::{Ports, ask};
 use super::options::Policy;
 use super::state::{Answer, Attempts, Outcomes, Request, State, Verdict};
 use super::{encode, refuse_size};
-use crate::coordinator::{Engine, Grant, LossReason, closed};
+use crate::defects::{Bug, planted};
+use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
-use crate::zoo::{Bug, planted};
+use crate::session::{Grant, LossReason, closed};
 
 /// A claim without what it is about. Dropping it gives the item back, unless the claim has ended; in a panic that counts as a failure if it was begun.
 #[derive(Debug)]

@@ -10,12 +10,13 @@ use tokio::sync::oneshot;
 
 use super::claim::Ticket;
 use super::state::{Answer, Delivery, Request, State, Taken, Want};
-use crate::coordinator::{Driver, Engine, Grant, Lifetime, LossReason, closed};
+use crate::defects::{Bug, planted};
+use crate::engine::{Driver, Engine};
 use crate::error::Error;
 use crate::names::Name;
+use crate::session::{Grant, Lifetime, LossReason, closed};
 use crate::spi::Guard;
 use crate::sync::lock;
-use crate::zoo::{Bug, planted};
 
 /// What a grant of this recipe is called.
 pub(super) const NOUN: &str = "claim";

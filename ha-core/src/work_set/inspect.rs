@@ -6,13 +6,12 @@ use super::WorkSet;
 use super::item::{Seen, Stats, Status};
 use super::lists::List;
 use super::records::{Keys, Record, Stage, Tally};
-use crate::coordinator::closed;
 use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::runtime::Backoff;
+use crate::session::{Desk, closed};
 use crate::spi::{Entry, Page, WatchEvent, WatchTarget};
 use crate::store::Watch;
-use crate::store::desk::Desk;
 use crate::view::View;
 
 impl<T> WorkSet<T> {

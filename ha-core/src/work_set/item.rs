@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use super::claim::Recorded;
 use super::records::{Record, Stage};
 use crate::error::{Error, ErrorKind};
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 
 /// When an item can be claimed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,8 +6,8 @@ use bytes::Bytes;
 
 use super::options::Retention;
 use super::records::{FORMAT, Record};
+use crate::codec::{Reader, Writer};
 use crate::names::Name;
-use crate::partition::codec::{Reader, Writer};
 
 /// Ends the name of a list of suspects: items that several workers have died with.
 const SUSPECTS: &str = "-s";

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::coordinator::model_test::Manual;
 use crate::memory::MemoryBackend;
+use crate::testing::model_test::Manual;
 use crate::{Coordinator, LossReason, Standing};
 
 #[test]

@@ -17,7 +17,6 @@ mod options;
 mod reasons_test;
 mod records;
 pub(crate) mod report;
-pub(crate) mod slots;
 mod state;
 mod stream;
 
@@ -30,16 +29,17 @@ use bytes::{Bytes, BytesMut};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+pub use crate::slots::{Slot, Slots};
 pub use claim::{Claim, Recorded, Settled};
 pub use item::{Added, Item, Seen, Stats, Status};
 pub use options::{Retention, Retry};
-pub use slots::{Slot, Slots};
 pub use stream::{Claims, InFlight};
 
-use crate::coordinator::{Engine, Hub, closed};
+use crate::engine::Engine;
 use crate::error::{Effect, Error, ErrorKind};
 use crate::json;
 use crate::names::Name;
+use crate::session::{Hub, closed};
 use crate::visible::Visible;
 use claim::{Ticket, shorten};
 use driver::{Ports, ask};

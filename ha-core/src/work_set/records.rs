@@ -3,10 +3,10 @@
 use bytes::Bytes;
 
 use super::lists::has_suspects;
+use crate::codec::{Reader, Writer};
+use crate::defects::{Bug, planted};
 use crate::names::{Collection, Name};
-use crate::partition::codec::{Reader, Writer};
 use crate::spi::Entry;
-use crate::zoo::{Bug, planted};
 
 /// The first byte of every value: the form of the rest.
 pub(super) const FORMAT: u8 = 1;

@@ -10,10 +10,10 @@ use super::inspect::count;
 use super::lists::{Bundle, worker_of};
 use super::records::{Keys, Record, Stage};
 use crate::error::Error;
-use crate::inspect::{Paged, Reading, each};
 use crate::names::Name;
+use crate::report::{Paged, Reading, each};
 use crate::spi::{Entry, Order, Page};
-use crate::timestamp::Timestamp;
+use crate::time::Timestamp;
 use crate::token::Token;
 
 /// A work-set.

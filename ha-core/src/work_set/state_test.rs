@@ -14,11 +14,11 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Answer, Delivery, Edit, Outcomes, Request, State, Verdict, Want};
-use crate::coordinator::model_test::{Faults, News, Play, Random, Scene, World};
 use crate::error::Error;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Capabilities, Entry, Scope, Stamp, Txn};
+use crate::testing::model_test::{Faults, News, Play, Random, Scene, World};
 use crate::work_set::options::Policy;
 use crate::work_set::records::Record;
 

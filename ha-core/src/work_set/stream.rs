@@ -12,9 +12,9 @@ use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 
 use super::{Claim, Settled, WorkSet};
-use crate::coordinator::{Grant, LossReason};
 use crate::error::Error;
 use crate::runtime::BoxFuture;
+use crate::session::{Grant, LossReason};
 
 /// Claims, one after the other: see [`WorkSet::stream`].
 #[must_use = "items are claimed by `next`"]

@@ -7,17 +7,18 @@ use super::{
     Asked, CANDIDATES, Candidacy, Delivery, Heir, Outputs, PREEMPT_AFTER, Predecessor, RANK_DELAY, RECORD,
     State,
 };
-use crate::coordinator::{Context, LossReason, Output};
+use crate::defects::{Bug, planted};
 use crate::election::records::{
     CandidateRecord, LeaderRecord, TenureRecord, decode, encode, predecessor, priority_of, rank,
 };
+use crate::engine::{Context, Output};
 use crate::error::ErrorKind;
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::LossReason;
+use crate::session::commands::Restraint;
 use crate::spi::{Entry, Naming, Revision, Txn, WatchTarget};
-use crate::steer::Restraint;
-use crate::timestamp::Timestamp;
-use crate::zoo::{Bug, planted};
+use crate::time::Timestamp;
 
 impl State {
     pub(super) fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {

@@ -2,13 +2,14 @@
 
 use super::party::{Candidate, Lead};
 use super::{Asked, Delivery, Elected, Heir, Outputs, Predecessor, State, Waiter};
-use crate::coordinator::{LossReason, Output};
+use crate::defects::{Bug, planted};
 use crate::election::records::{CandidateRecord, decode};
+use crate::engine::Output;
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Committed, Entry, Listing, Outcome, Page, Revision, Stamp};
-use crate::zoo::{Bug, planted};
 
 impl State {
     pub(super) fn on_session_down(&mut self, out: &mut Outputs) {

@@ -16,13 +16,14 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::records::Keys;
-use crate::coordinator::{Context, Input, LossReason, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Key, Name};
 use crate::note::Note;
 use crate::runtime::Instant;
+use crate::session::LossReason;
+use crate::session::commands::{Orders, Restraint, Successor};
 use crate::spi::{Revision, SessionId, Stamp};
-use crate::steer::{Orders, Restraint, Successor};
 use crate::view::View;
 use party::{Candidate, Lead, Stray};
 

@@ -2,11 +2,12 @@
 
 use super::party::{Candidate, Lead, Stray};
 use super::{Asked, Delivery, Outputs, State};
-use crate::coordinator::{LossReason, Output};
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Entry, Listing, Page, Stamp};
-use crate::zoo::{Bug, planted};
 
 /// More candidates than one process ever has, resurrected ones included; more pages follow if not.
 const OWN_CANDIDATES: usize = 16;

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::{State, campaign, scene, standing};
-use crate::coordinator::Input;
-use crate::coordinator::model_test::Process;
 use crate::election::records::Keys;
+use crate::engine::Input;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::spi::Txn;
+use crate::testing::model_test::Process;
 
 const HOLD: Duration = Duration::from_secs(12);
 

@@ -1,7 +1,7 @@
 //! Random histories of several processes that stand in one election.
 
 use super::State;
-use crate::coordinator::model_test::{Faults, World};
+use crate::testing::model_test::{Faults, World};
 
 fn run(seeds: u64, faults: Faults) {
     let mut grants = 0;

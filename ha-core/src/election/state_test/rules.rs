@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use super::super::{CANDIDATES, RECORD};
 use super::{Candidacy, Request, State, campaign, node, scene, standing};
-use crate::coordinator::Input;
-use crate::coordinator::model_test::Scene;
+use crate::engine::Input;
 use crate::error::ErrorKind;
 use crate::spi::Operation;
+use crate::testing::model_test::Scene;
 
 fn transfer(scene: &mut Scene<State>, at: usize, caller: u64, to: usize) {
     scene.call(at, caller, Request::Transfer { target: node(to), caller });
@@ -218,7 +218,7 @@ fn the_older_of_two_candidates_follows_and_a_dead_one_is_passed_over() {
 #[test]
 fn a_better_candidate_takes_over_after_a_while() {
     let mut scene = standing(1);
-    scene.processes.push(crate::coordinator::model_test::Process::new(1));
+    scene.processes.push(crate::testing::model_test::Process::new(1));
     scene.reopen(1);
     let candidacy = Candidacy { priority: 5, ..Candidacy::default() };
     scene.call(1, 1, Request::Campaign { caller: 1, candidacy });

@@ -4,14 +4,15 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::{Asked, Blocked, Delivery, Outputs, Own, State, Stray, WATCHED, no_member};
-use crate::coordinator::{Context, LossReason, Output, Validity};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Output};
 use crate::error::{Error, ErrorKind};
 use crate::group::records::{IdRecord, decode, encode};
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::commands::Restraint;
+use crate::session::{LossReason, Validity};
 use crate::spi::{Entry, Naming, Stamp, Txn, WatchTarget};
-use crate::steer::Restraint;
-use crate::zoo::{Bug, planted};
 
 impl State {
     pub(super) fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {

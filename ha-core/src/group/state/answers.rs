@@ -1,12 +1,13 @@
 //! What the backend says: commits and listings.
 
 use super::{Asked, Blocked, Delivery, LONG_PAUSE, Outputs, Own, PAUSE, State};
-use crate::coordinator::{LossReason, Output};
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::error::{Error, ErrorKind};
 use crate::group::records::{MemberRecord, encode};
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Listing, Outcome, Revision, Stamp};
-use crate::zoo::{Bug, planted};
 
 impl State {
     pub(super) fn on_session_down(&mut self, out: &mut Outputs) {

@@ -15,14 +15,15 @@ use bytes::Bytes;
 
 use super::profile::Profile;
 use super::records::{Keys, MemberRecord, encode};
-use crate::coordinator::{Context, Input, LossReason, Machine, Output};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
 use crate::runtime::Instant;
+use crate::session::LossReason;
+use crate::session::commands::{Orders, Restraint};
 use crate::spi::{Revision, SessionId, Stamp};
-use crate::steer::{Orders, Restraint};
 use crate::view::View;
-use crate::zoo::{Bug, planted};
 
 /// How long to wait before asking a backend again that could not be reached.
 const PAUSE: Duration = Duration::from_millis(50);

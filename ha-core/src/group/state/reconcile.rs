@@ -1,9 +1,10 @@
 //! What there really is: after a discontinuity, or when a write met something else than was known.
 
 use super::{Asked, Outputs, Own, State};
-use crate::coordinator::{LossReason, Output};
+use crate::engine::Output;
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Entry, Listing, Page};
 
 /// More entries than one process ever has in a group, resurrected ones included; more pages follow if not.

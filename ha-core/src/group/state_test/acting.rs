@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::{Request, State, join};
-use crate::coordinator::model_test::Scene;
 use crate::group::records::Keys;
 use crate::names::{Collection, Name};
 use crate::spi::{Entry, Naming, Stamp, Txn};
+use crate::testing::model_test::Scene;
 
 fn acts() -> Collection {
     Collection::of("group", &[&Name::parse("g").unwrap(), &Name::parse("acts").unwrap()])

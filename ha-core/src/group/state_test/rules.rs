@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::{Request, State, join, update};
-use crate::coordinator::Input;
-use crate::coordinator::model_test::{Process, Scene};
+use crate::engine::Input;
 use crate::error::ErrorKind;
 use crate::group::profile::Profile;
 use crate::group::records::MemberRecord;
 use crate::spi::{Entry, Operation};
+use crate::testing::model_test::{Process, Scene};
 
 /// A process that has joined.
 fn joined() -> Scene<State> {

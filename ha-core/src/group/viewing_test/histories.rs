@@ -2,9 +2,9 @@
 
 use super::super::{MEMBERS, News, STATUS};
 use super::Desk;
-use crate::coordinator::Input;
-use crate::coordinator::model_test::Random;
+use crate::engine::Input;
 use crate::group::view::Member;
+use crate::testing::model_test::Random;
 
 #[test]
 fn whoever_applies_all_changes_has_the_view_whatever_happens() {

@@ -4,11 +4,11 @@
 //! readers, permits up to their number. Nobody is let through behind somebody who waits, so that neither writers nor large weights
 //! starve. Whoever is in that prefix stays in it, since only older places could put him out, and those only vanish.
 
+use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::lock::record::{Kind, Share, share_ahead};
 use crate::names::Key;
 use crate::spi::{Entry, Page, Revision, Stamp};
-use crate::zoo::{Bug, planted};
 
 /// How many older entries a reader looks at first.
 const READERS: usize = 63;

@@ -6,14 +6,14 @@ use super::admission::Look;
 use super::place::{Ahead, Place, Status};
 use super::reconcile::OwnPlaces;
 use super::{Asked, BURST, Delivery, OWN_PLACES, Outputs, Patience, Queue};
-use crate::coordinator::{Context, Output};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Output};
 use crate::error::{Error, ErrorKind};
 use crate::lock::record::{Kind, Record, Share};
 use crate::names::{Key, Name};
 use crate::runtime::Instant;
 use crate::spi::{Naming, Page, Stamp, Txn};
-use crate::timestamp::Timestamp;
-use crate::zoo::{Bug, planted};
+use crate::time::Timestamp;
 
 impl Queue {
     pub(super) fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {

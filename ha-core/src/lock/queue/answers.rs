@@ -4,12 +4,12 @@ use super::admission::{Finding, Look};
 use super::expected::Expected;
 use super::place::{Ahead, Place, Status};
 use super::{Asked, Delivery, Outputs, Queue};
-use crate::coordinator::Output;
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::error::{Error, ErrorKind};
 use crate::lock::record::Share;
 use crate::runtime::Instant;
 use crate::spi::{Committed, Entry, Listing, Outcome, Page, Stamp};
-use crate::zoo::{Bug, planted};
 
 impl Queue {
     pub(super) fn on_session_down(&mut self, out: &mut Outputs) {

@@ -5,7 +5,7 @@
 
 use super::place::{Downgrade, Status};
 use super::{Asked, Delivery, Outputs, Queue};
-use crate::coordinator::Output;
+use crate::engine::Output;
 use crate::error::{Error, ErrorKind};
 use crate::lock::record::{Record, Share, share_of};
 use crate::runtime::Instant;

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use super::place::{Ahead, Place, Status};
 use super::{Queue, Share};
+use crate::defects::{Bug, planted};
 use crate::lock::record::Kind;
 use crate::runtime::Instant;
-use crate::zoo::{Bug, planted};
 
 /// How soon after a release a caller comes back at once.
 const AT_ONCE: Duration = Duration::from_millis(5);

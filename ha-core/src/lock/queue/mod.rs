@@ -20,14 +20,14 @@ mod watching;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::coordinator::{Context, Input, Machine, Output};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Error, ErrorKind};
 use crate::lock::record::{Kind, Share};
 use crate::names::{Collection, Key, Name};
 use crate::note::Note;
 use crate::runtime::Instant;
 use crate::spi::{SessionId, Stamp, WatchTarget};
-use crate::zoo::{Bug, planted};
 use admission::Look;
 use expected::Expected;
 use place::{Place, Status};

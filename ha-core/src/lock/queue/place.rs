@@ -1,13 +1,13 @@
 //! The places of this process in the queue, and what was asked about them.
 
 use super::{Asked, PAUSE, Queue};
+use crate::defects::{Bug, planted};
 use crate::lock::record::Share;
 use crate::names::Key;
 use crate::note::Note;
 use crate::runtime::Instant;
 use crate::spi::{Revision, Stamp};
-use crate::timestamp::Timestamp;
-use crate::zoo::{Bug, planted};
+use crate::time::Timestamp;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Status {

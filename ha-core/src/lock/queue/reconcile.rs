@@ -3,12 +3,12 @@
 use super::expected::Expected;
 use super::place::{Place, Status};
 use super::{Asked, Delivery, Outputs, Queue};
-use crate::coordinator::Output;
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::lock::record::share_of;
 use crate::names::Key;
 use crate::runtime::Instant;
 use crate::spi::{Entry, Listing, Page, Revision, SessionId, Stamp};
-use crate::zoo::{Bug, planted};
 
 /// Our own places, as the pages so far have shown them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -12,13 +12,13 @@ use std::time::Duration;
 use super::admission::{Finding, Look};
 use super::place::{Ahead, Place, Status};
 use super::{Asked, Delivery, Outputs, Queue};
-use crate::coordinator::Output;
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::error::Error;
 use crate::lock::record::{Kind, Record, Share, share_ahead};
 use crate::names::Key;
 use crate::runtime::Instant;
 use crate::spi::{Change, Committed, Entry, Listing, Page, Stamp, Txn, WatchEvent};
-use crate::zoo::{Bug, planted};
 
 /// For how long the entry waits for something else that is committed. It is in nobody's way meanwhile.
 const LINGER: Duration = Duration::from_millis(50);

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::place::{Ahead, Status};
 use super::{Outputs, Queue};
-use crate::coordinator::Output;
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::names::Key;
 use crate::runtime::Instant;
 use crate::spi::{Change, Stamp, WatchEvent, WatchTarget};
-use crate::zoo::{Bug, planted};
 
 /// Where more entries than this keep us out, the whole queue is watched: one watch, and still nothing is asked before one of them goes.
 const MANY: usize = 8;

@@ -1,9 +1,9 @@
 //! A writer that goes on as a reader: its rules one by one, and the mistakes that break them.
 
 use super::{Patience, Request, Share, Shared};
-use crate::coordinator::model_test::Scene;
 use crate::error::ErrorKind;
 use crate::spi::{Operation, Txn};
+use crate::testing::model_test::Scene;
 
 type Lock = Scene<Shared<0>>;
 

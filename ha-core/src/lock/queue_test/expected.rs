@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::{MUTEX, Patience, Request, Share, Shared, acquire};
-use crate::coordinator::Input;
-use crate::coordinator::model_test::Scene;
+use crate::engine::Input;
 use crate::error::ErrorKind;
 use crate::spi::Operation;
+use crate::testing::model_test::Scene;
 
 /// Two processes take turns, and come back at once. The second one has the lock, and has come back once; the first one waits.
 fn taking_turns() -> Scene<Shared<MUTEX>> {

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::{Patience, Queue, Request, Share, acquire, scene};
-use crate::coordinator::Input;
-use crate::coordinator::model_test::{Process, Scene};
+use crate::engine::Input;
 use crate::error::{Error, ErrorKind};
 use crate::spi::{Guard, Operation};
+use crate::testing::model_test::{Process, Scene};
 
 const HOLD: Duration = Duration::from_secs(12);
 

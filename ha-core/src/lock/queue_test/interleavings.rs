@@ -1,7 +1,7 @@
 //! Random histories of several processes that share a lock.
 
 use super::{MUTEX, Queue, Shared};
-use crate::coordinator::model_test::{Faults, Play, World};
+use crate::testing::model_test::{Faults, Play, World};
 
 fn run<M: Play>(seeds: u64, faults: Faults) {
     let mut grants = 0;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::{MUTEX, Shared, acquire};
-use crate::coordinator::model_test::Scene;
 use crate::error::ErrorKind;
 use crate::spi::{Operation, Txn, WatchTarget};
+use crate::testing::model_test::Scene;
 
 /// The first process holds the lock and the others wait, in their order.
 fn queued(processes: usize) -> Scene<Shared<MUTEX>> {

@@ -1,8 +1,8 @@
 //! The rules of permits, one by one, and the mistakes that break them.
 
 use super::{Patience, Request, Share, Shared};
-use crate::coordinator::model_test::Scene;
 use crate::spi::WatchTarget;
+use crate::testing::model_test::Scene;
 
 type Three = Scene<Shared<3>>;
 

@@ -1,9 +1,9 @@
 //! The rules of readers and writers, one by one, and the mistakes that break them.
 
 use super::{Patience, Request, Share, Shared};
-use crate::coordinator::model_test::Scene;
 use crate::error::ErrorKind;
 use crate::spi::WatchTarget;
+use crate::testing::model_test::Scene;
 
 type Lock = Scene<Shared<0>>;
 

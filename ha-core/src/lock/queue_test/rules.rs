@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::{Patience, Queue, Request, Share, acquire, scene};
-use crate::coordinator::model_test::Scene;
 use crate::error::ErrorKind;
 use crate::spi::WatchTarget;
+use crate::testing::model_test::Scene;
 
 const NOW: Duration = Duration::from_millis(60);
 
@@ -284,7 +284,7 @@ fn nothing_is_watched_once_the_entry_ahead_has_vanished() {
 
 #[test]
 fn a_waiter_whose_grant_was_not_delivered_is_told_when_the_coordinator_shuts_down() {
-    use crate::coordinator::Input;
+    use crate::engine::Input;
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
     scene.settle();

@@ -1,7 +1,7 @@
 //! What the backend says: pages of the records, and steps.
 
 use super::{Asked, Assignor, Delivery, Loading, Outputs, PAUSE};
-use crate::coordinator::Output;
+use crate::engine::Output;
 use crate::error::Error;
 use crate::partition::table::Table;
 use crate::runtime::Instant;

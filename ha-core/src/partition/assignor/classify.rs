@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::{Aim, Assignor, Goal};
+use crate::defects::{Bug, planted};
 use crate::group::MemberRecord;
 use crate::names::Name;
 use crate::partition::planner::{Problem, Seat, plan_within_counts};
 use crate::partition::records::Ack;
 use crate::partition::table::{Holder, Table};
 use crate::runtime::Instant;
-use crate::zoo::{Bug, planted};
 
 /// Whether the two entries are there that a member's session owns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub(super) struct Seated {
 
 fn seat_of(profile: &[u8]) -> Option<Seat> {
     let record: MemberRecord = serde_json::from_slice(profile).ok()?;
-    Some(record.seat())
+    Some(Seat::of(&record))
 }
 
 impl Assignor {
@@ -75,7 +75,7 @@ impl Assignor {
                 usable.then(|| Seated {
                     goal: Goal::Member(mid.clone()),
                     profile: entry.value().to_vec(),
-                    seat: record.seat().partitions(ack.knows(&table.record)),
+                    seat: Seat::of(&record).partitions(ack.knows(&table.record)),
                     replaces: ack.replaces,
                 })
             })

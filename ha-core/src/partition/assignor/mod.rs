@@ -20,13 +20,13 @@ use super::options::DrainPolicy;
 use super::planner::{Plan, Planner};
 use super::records::Keys;
 use super::table::Table;
-use crate::coordinator::{Context, Input, Machine, Output};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::error::Error;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Entry, Guard, Stamp, WatchTarget};
 use crate::view::View;
-use crate::zoo::{Bug, planted};
 
 /// How long to wait before asking a backend again that could not be reached, or that met somebody else's write.
 const PAUSE: Duration = Duration::from_millis(50);

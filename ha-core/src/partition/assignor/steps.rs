@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use super::classify::Presence;
 use super::{Asked, Assignor, Delivery, Goal, Outputs};
-use crate::coordinator::Output;
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::names::Name;
 use crate::partition::options::DrainPolicy;
 use crate::partition::records::{Ack, Budget, Keys, MAX_PARTITIONS};
 use crate::partition::table::{Slot, Table};
 use crate::runtime::Instant;
 use crate::spi::{Stamp, Txn};
-use crate::zoo::{Bug, planted};
 
 /// How many bytes of records one step writes at most: less than any server's limit on a request.
 const STEP_BYTES: usize = 400 * 1024;

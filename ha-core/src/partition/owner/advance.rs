@@ -1,10 +1,11 @@
 //! What to do next, decided from the whole state after every input.
 
 use super::{ACK, Asked, Delivery, Outputs, Own, Owner, RECORD, Run};
-use crate::coordinator::{LossReason, Output};
+use crate::engine::Output;
 use crate::names::Name;
 use crate::partition::records::{Ack, Assigned};
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Naming, Page, Stamp, Txn, WatchTarget};
 
 /// More entries than one process ever has, resurrected ones included; more pages follow if not.

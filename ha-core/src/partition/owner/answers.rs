@@ -2,10 +2,11 @@
 
 use super::advance::OWN_ACKS;
 use super::{Asked, Delivery, Outputs, Own, Owner, PAUSE};
-use crate::coordinator::{LossReason, Output};
+use crate::engine::Output;
 use crate::error::Error;
 use crate::partition::records::{Ack, Assigned};
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Listing, Outcome, Txn};
 
 impl Owner {

@@ -12,10 +12,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::records::{Ack, Assigned, Keys};
-use crate::coordinator::{Context, Input, LossReason, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::error::Error;
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Revision, SessionId, Stamp};
 use crate::view::View;
 use advance::granted;

@@ -2,10 +2,10 @@
 
 use super::advance::granted;
 use super::{Delivery, Outputs, Own, Owner};
-use crate::coordinator::Output;
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::partition::records::Assigned;
 use crate::spi::{Entry, Revision};
-use crate::zoo::{Bug, planted};
 
 impl Owner {
     /// Takes what the watch shows of the record.

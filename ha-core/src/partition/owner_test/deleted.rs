@@ -1,7 +1,7 @@
 //! What an administrator deletes.
 
 use super::{ACK, Bench, RECORD};
-use crate::coordinator::Input;
+use crate::engine::Input;
 use crate::partition::owner::{Delivery, Request};
 use crate::partition::records::{Assigned, Granted};
 use crate::spi::{Conflict, Key, Lineage, Operation, Outcome};

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::group::MemberRecord;
+
 /// A member that can run partitions, as a planner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seat {
@@ -14,6 +16,16 @@ pub struct Seat {
 }
 
 impl Seat {
+    /// The member as planners see it.
+    pub(crate) fn of(member: &MemberRecord) -> Self {
+        let mut seat = Self::new(member.node.as_str()).weight(member.weight);
+        if let Some(zone) = &member.zone {
+            seat = seat.zone(zone.as_str());
+        }
+        seat = member.roles.iter().fold(seat, |seat, role| seat.role(role.as_str()));
+        member.labels.iter().fold(seat, |seat, (name, value)| seat.label(name.as_str(), value.as_str()))
+    }
+
     /// The seat of this node: of weight 1, without zone, roles or labels.
     pub fn new(node: impl Into<String>) -> Self {
         Self {

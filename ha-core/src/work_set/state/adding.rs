@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::draft::{Draft, Sent, Standing, millis};
 use super::sweeping::retention_in;
 use super::{Answer, Asked, Outputs, State, answered, pop_if};
-use crate::coordinator::Context;
+use crate::defects::{Bug, planted};
+use crate::engine::Context;
 use crate::error::{Effect, Error};
 use crate::names::Name;
 use crate::spi::{Committed, Page, Stamp, Txn};
 use crate::work_set::options::Retention;
 use crate::work_set::records::{Counted, Record, Stage};
-use crate::zoo::{Bug, planted};
 
 /// What a caller adds, and what has become of it so far.
 #[derive(Debug)]

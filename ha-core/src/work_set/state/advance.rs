@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
+use super::adding::Add;
 use super::extending::Extend;
 use super::hunting::{Hunt, is_put_off};
 use super::rescue::Rescue;
@@ -10,18 +11,19 @@ use super::standby::Standby;
 use super::sweeping::Sweep;
 use super::{
     Answer, Asked, Delivery, Editing, OWN_SLEEP, Outcomes, Outputs, READY, Request, SLEEPERS, State, Verdict,
-    WORKERS, adding::Add, answered,
+    WORKERS, answered,
 };
-use crate::coordinator::{Context, Input, LossReason, Machine, Output, closed};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::commands::Orders;
+use crate::session::{LossReason, closed};
 use crate::spi::{Change, Naming, SessionId, Txn, WatchEvent, WatchTarget};
-use crate::steer::Orders;
 use crate::work_set::lists::worker_of;
 use crate::work_set::options::Retention;
 use crate::work_set::records::Worker;
-use crate::zoo::{Bug, planted};
 
 /// The kinds of things to be done, in turn, so that none of them is starved.
 const JOBS: [fn(&mut State, &Context<'_>, &mut Outputs) -> bool; 8] = [

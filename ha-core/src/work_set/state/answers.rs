@@ -2,7 +2,7 @@
 
 use super::reconcile::Step;
 use super::{Asked, Me, Outputs, PAUSE, State, answered};
-use crate::coordinator::Context;
+use crate::engine::Context;
 use crate::error::Error;
 use crate::names::Collection;
 use crate::spi::{Committed, Conflict, Outcome};

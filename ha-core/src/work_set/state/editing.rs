@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::adding::found;
 use super::draft::{Draft, Sent, Standing};
 use super::{Answer, Asked, Delivery, Outputs, State, answered, pop_if};
-use crate::coordinator::{Context, Output};
+use crate::engine::{Context, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::spi::{Committed, Entry, Listing, Page, Stamp, Txn};

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::{Answer, Asked, Delivery, Outcomes, Outputs, State, answered, pop_if};
-use crate::coordinator::{LossReason, Output};
+use crate::engine::Output;
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Conflict, Txn};
 
 /// Claims that are to have more time.

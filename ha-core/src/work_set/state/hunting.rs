@@ -11,14 +11,14 @@ use super::draft::{Draft, Sent, millis};
 use super::picking::{Candidate, Choosing, Demand, Picked, admits, choose, pick};
 use super::sorting::{Backlog, is_backlog};
 use super::{Asked, Attempts, Delivery, Held, Outputs, State, Taken, Want, answered};
-use crate::coordinator::{Context, Output};
+use crate::engine::{Context, Output};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::commands::Restraint;
 use crate::spi::{
     Change, Committed, Conflict, Entry, Key, Listing, Operation, Page, Take, Txn, Wanted, WatchEvent,
 };
-use crate::steer::Restraint;
 use crate::view::View;
 use crate::work_set::lists::{Bundle, time_of};
 use crate::work_set::options::Policy;
@@ -402,7 +402,7 @@ impl State {
         let gone = self.me.as_ref().is_some_and(|me| is_named(me.stamp.key()));
         if gone {
             self.me = None;
-            self.lose_all(crate::coordinator::LossReason::Removed, out);
+            self.lose_all(crate::session::LossReason::Removed, out);
             self.rescue.begin_own();
         }
     }

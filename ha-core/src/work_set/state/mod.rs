@@ -24,12 +24,13 @@ mod verdict;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use crate::coordinator::{LossReason, Output};
+use crate::engine::Output;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::LossReason;
+use crate::session::commands::Restraint;
 use crate::spi::{Capabilities, SessionId, Stamp, Txn};
-use crate::steer::Restraint;
 use crate::view::View;
 
 use super::options::Policy;

@@ -9,13 +9,13 @@ use bytes::Bytes;
 
 use super::draft::{Draft, Moment, Sent};
 use super::{Limits, Me, pop_if};
+use crate::defects::{Bug, planted};
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Choice, Entry, Operation, Order, Page, Reads, Stamp, Txn, Wanted};
 use crate::work_set::lists::{
     Bundle, List, Part, claims_name, has_suspects, priority_of, ready_since, time_of,
 };
 use crate::work_set::records::{Keys, Tally, Worker};
-use crate::zoo::{Bug, planted};
 
 /// A list of items that may be ready.
 #[derive(Clone, Debug)]

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::{Asked, Delivery, Outputs, State, WORKERS};
-use crate::coordinator::{LossReason, Output};
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
 use crate::names::Name;
+use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Page, Txn, WatchTarget};
 use crate::work_set::records::{Tally, Worker};
-use crate::zoo::{Bug, planted};
 
 /// What has been looked at.
 #[derive(Debug, Default)]

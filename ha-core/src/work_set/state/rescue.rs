@@ -6,14 +6,15 @@ use super::adding::found;
 use super::draft::{Draft, Sent, Standing, millis};
 use super::suspects::standing_after_death;
 use super::{Asked, Outputs, State};
-use crate::coordinator::{Context, LossReason};
+use crate::defects::{Bug, planted};
+use crate::engine::Context;
 use crate::names::Name;
+use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Entry, Page, Stamp, Txn};
 use crate::work_set::lists::{Bundle, behind, max_abandons_of, worker_of};
 use crate::work_set::options::hash;
 use crate::work_set::records::{Counted, Record, Stage, Tally};
 use crate::work_set::state::settling::OwnList;
-use crate::zoo::{Bug, planted};
 
 /// How many lists are looked at in one request.
 const LISTS: usize = 8;

@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::adding::found;
 use super::draft::{Draft, Sent, Standing, millis};
 use super::{Answer, Asked, Delivery, Held, Outcomes, Outputs, State, Verdict, answered};
-use crate::coordinator::{Context, LossReason, Output};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Entry, Key, Stamp};
 use crate::work_set::options::Policy;
 use crate::work_set::records::{Counted, Record, Stage};
-use crate::zoo::{Bug, planted};
 
 /// A claim that is to end, and where the answer goes.
 #[derive(Debug)]

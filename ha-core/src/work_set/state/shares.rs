@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::picking::Candidate;
 use super::{Outputs, READY, State};
-use crate::coordinator::Output;
+use crate::engine::Output;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Listing, WatchEvent, WatchTarget};

@@ -12,7 +12,7 @@ use super::adding::found;
 use super::draft::{Draft, Sent, Standing, millis};
 use super::picking::Candidate;
 use super::{Asked, Outputs, State, pop_if};
-use crate::coordinator::Context;
+use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Listing, Order, Page, Stamp, Txn, Wanted};
 use crate::work_set::lists::{List, behind_time, time_of};

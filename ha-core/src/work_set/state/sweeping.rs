@@ -13,14 +13,14 @@ use std::time::Duration;
 use super::adding::found;
 use super::draft::{Draft, Sent, millis};
 use super::{Asked, Outputs, State};
-use crate::coordinator::Context;
+use crate::defects::{Bug, planted};
+use crate::engine::Context;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::work_set::lists::{List, behind_time, retention_of, time_of};
 use crate::work_set::options::Retention;
 use crate::work_set::records::{Stage, Tally};
-use crate::zoo::{Bug, planted};
 
 /// How many lists of what is done are looked at in one request.
 const LISTS: usize = 8;

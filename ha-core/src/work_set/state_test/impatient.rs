@@ -1,8 +1,8 @@
 //! Rules of those who claim without waiting.
 
 use super::{Request, State, Want, add, policy};
-use crate::coordinator::model_test::Scene;
 use crate::error::ErrorKind;
+use crate::testing::model_test::Scene;
 
 fn want(caller: u64) -> Request {
     Request::Claim(Want { caller, limit: 1, waits: false, policy: policy() })

@@ -5,11 +5,11 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Edit, Request, State, Verdict, Want, add, item, other, policy, settle};
-use crate::coordinator::Input;
-use crate::coordinator::model_test::Scene;
+use crate::engine::Input;
 use crate::error::ErrorKind;
 use crate::names::{Collection, Name};
 use crate::spi::{Entry, Txn};
+use crate::testing::model_test::Scene;
 use crate::work_set::records::{Record, Stage};
 
 /// Two processes, of which the first has claimed the item.

@@ -5,9 +5,9 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Request, State, claim, is_in, policy};
-use crate::coordinator::model_test::Scene;
 use crate::error::ErrorKind;
 use crate::names::Name;
+use crate::testing::model_test::Scene;
 use crate::work_set::lists::{Bundle, List};
 use crate::work_set::records::Record;
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{CALM, FORGETTING, LOSSES, Request, State, claim, is_in, policy};
-use crate::coordinator::model_test::{Scene, World};
-use crate::coordinator::{Input, Machine};
+use crate::engine::{Input, Machine};
 use crate::error::ErrorKind;
 use crate::names::Name;
+use crate::testing::model_test::{Scene, World};
 use crate::work_set::records::Record;
 
 const WORKERS: usize = 12;

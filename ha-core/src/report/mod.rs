@@ -1,0 +1,123 @@
+//! What all reports have in common.
+
+mod reading;
+
+use serde::Serialize;
+
+pub(crate) use reading::{Reading, each};
+
+use crate::names::Name;
+use crate::session::commands::Wish;
+use crate::session::identity::Record;
+use crate::spi::{Entry, Stamp};
+use crate::time::Timestamp;
+use crate::token::Token;
+
+/// The answer to a look.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Report<T> {
+    /// The version of the serialized form: 1. Fields and variants may be added without a new one.
+    pub format: u32,
+    /// As of when it is.
+    pub as_of: AsOf,
+    /// What was found.
+    pub found: T,
+    /// What operators want of the thing that was looked at.
+    pub wishes: Vec<Wish>,
+}
+
+/// As of when a report is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct AsOf {
+    /// When the look began, on the clock of the process that looked.
+    pub time: Timestamp,
+    /// The latest revision of the store that the look has seen.
+    pub revision: u64,
+    /// The history of the store. It grows when the store may have forgotten commits.
+    pub generation: u64,
+}
+
+/// A part of a long list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Paged<T> {
+    /// What this page has.
+    pub items: Vec<T>,
+    /// What to pass as `after` for the next page; `None` on the last one.
+    pub next: Option<String>,
+}
+
+/// The process that has a leadership, a place in a lock, or a slot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Holder {
+    /// Its node.
+    pub node: String,
+    /// Its session.
+    pub session: String,
+    /// The fencing token.
+    pub token: Token,
+    /// Since when it leads, has the slot, or is in the queue of the lock, its wait included.
+    /// `None` for a release that does not record it.
+    pub since: Option<Timestamp>,
+    /// What it says that it does.
+    pub note: Option<String>,
+    #[serde(skip)]
+    pub(crate) stamp: Stamp,
+}
+
+/// An entry of the [store](crate::store).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct EntryInfo {
+    /// Its name.
+    pub name: String,
+    /// The revision at which it was written last.
+    pub revision: u64,
+    /// The length of its value.
+    pub bytes: usize,
+    /// Its value, if that is UTF-8.
+    pub text: Option<String>,
+}
+
+impl EntryInfo {
+    pub(crate) fn of(entry: &Entry) -> Self {
+        Self {
+            name: entry.key().name().to_string(),
+            revision: entry.stamp().modified().as_u64(),
+            bytes: entry.value().len(),
+            text: std::str::from_utf8(entry.value()).ok().map(str::to_owned),
+        }
+    }
+}
+
+/// The process that has the name of a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct ProcessInfo {
+    /// The name.
+    pub node: String,
+    /// Its session.
+    pub session: String,
+    /// When that session began. `None` for a release that does not record it, and obeys no wishes.
+    pub since: Option<Timestamp>,
+    /// The ttl of the session, in milliseconds.
+    pub ttl_ms: u64,
+    /// The id of the process that does the work, on its machine.
+    pub pid: Option<u32>,
+}
+
+impl ProcessInfo {
+    pub(crate) fn of(node: &Name, entry: &Entry) -> Option<Self> {
+        let Record { ttl_ms, process, since, .. } = Record::of(entry)?;
+        Some(Self {
+            node: node.to_string(),
+            session: entry.owner()?.to_string(),
+            since,
+            ttl_ms,
+            pid: process.pid,
+        })
+    }
+}

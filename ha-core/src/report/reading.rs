@@ -1,0 +1,183 @@
+//! The requests of one look.
+
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::task::Poll;
+
+use tokio::sync::OnceCell;
+
+use super::{AsOf, Holder, Paged, ProcessInfo, Report};
+use crate::error::{Error, ErrorKind};
+use crate::names::{Collection, Key, Name};
+use crate::runtime::BoxFuture;
+use crate::session::commands::{self, Wish};
+use crate::session::{Desk, Hub, Kind, identity};
+use crate::spi::{CollectionPage, Entry, Page};
+use crate::time::Timestamp;
+use crate::token::Token;
+
+/// How many reads one look has under way. It leaves most of the throttle to the recipes.
+const AT_ONCE: usize = 32;
+
+/// Reads for one report, and remembers as of when.
+pub(crate) struct Reading {
+    desk: Arc<Desk>,
+    began: Timestamp,
+    revision: AtomicU64,
+    token_base: AtomicU64,
+    wishes: OnceCell<Vec<Wish>>,
+    processes: OnceCell<Vec<ProcessInfo>>,
+}
+
+impl Reading {
+    pub(crate) fn begin(hub: &Arc<Hub>) -> Self {
+        Self {
+            desk: Desk::of(hub),
+            began: hub.timestamp(),
+            revision: AtomicU64::new(0),
+            token_base: AtomicU64::new(0),
+            wishes: OnceCell::new(),
+            processes: OnceCell::new(),
+        }
+    }
+
+    pub(crate) fn hub(&self) -> &Arc<Hub> {
+        self.desk.hub()
+    }
+
+    pub(crate) fn began(&self) -> Timestamp {
+        self.began
+    }
+
+    pub(crate) async fn page(&self, collection: &Collection, page: Page) -> Result<Paged<Entry>, Error> {
+        self.token_base.fetch_max(self.hub().life().map_or(0, |life| life.token_base()), Ordering::Relaxed);
+        let listing = self.desk.list(collection.clone(), page).await?;
+        self.revision.fetch_max(listing.revision().as_u64(), Ordering::Relaxed);
+        let last = listing.entries().last().filter(|_| listing.has_more());
+        Ok(Paged { next: last.map(|last| last.key().name().to_string()), items: listing.into_entries() })
+    }
+
+    pub(crate) async fn one(&self, key: &Key) -> Result<Option<Entry>, Error> {
+        Ok(self.page(key.collection(), Page::only(key.name().clone())).await?.items.pop())
+    }
+
+    pub(crate) async fn all(&self, collection: &Collection) -> Result<Vec<Entry>, Error> {
+        let (mut entries, mut page) = (Vec::new(), Page::by_name(Page::MAX_LIMIT));
+        loop {
+            let Paged { items, next } = self.page(collection, page).await?;
+            entries.extend(items);
+            let Some(last) = next else { return Ok(entries) };
+            page = Page::after(Name::internal(last), Page::MAX_LIMIT);
+        }
+    }
+
+    /// Reads the names of `page`, and moves it on; `None` at the end.
+    pub(crate) async fn names(&self, page: &mut Option<CollectionPage>) -> Result<Option<Vec<Name>>, Error> {
+        let Some(asked) = page.clone() else { return Ok(None) };
+        if !self.hub().capabilities().lists_collections {
+            return Err(Error::new(ErrorKind::Unsupported, "list names")
+                .because("this backend cannot tell which collections there are; look at things by name"));
+        }
+        let names = self.desk.collections(asked.clone()).await?;
+        self.revision.fetch_max(names.revision().as_u64(), Ordering::Relaxed);
+        *page = names.next().map(|cursor| asked.from(cursor.clone()));
+        Ok(Some(names.into_names()))
+    }
+
+    pub(crate) async fn wishes(&self) -> Result<&[Wish], Error> {
+        let read =
+            async { Ok(self.all(&commands::collection()).await?.iter().filter_map(Wish::of).collect()) };
+        self.wishes.get_or_try_init(|| read).await.map(Vec::as_slice)
+    }
+
+    /// The process that has the name `node`.
+    pub(crate) async fn process(&self, node: &Name) -> Result<Option<ProcessInfo>, Error> {
+        Ok(self.one(&identity::key(node)).await?.and_then(|entry| ProcessInfo::of(node, &entry)))
+    }
+
+    /// The processes of all nodes.
+    pub(crate) async fn processes(&self) -> Result<&[ProcessInfo], Error> {
+        let read = async {
+            let (mut processes, mut page) = (Vec::new(), Kind::Node.first_page());
+            while let Some(nodes) = self.names(&mut page).await? {
+                processes
+                    .extend(each(&nodes, |node| Box::pin(self.process(node))).await?.into_iter().flatten());
+            }
+            Ok(processes)
+        };
+        self.processes.get_or_try_init(|| Box::pin(read)).await.map(Vec::as_slice)
+    }
+
+    /// The process that has `session`, as far as the backend can tell.
+    pub(crate) async fn process_of(&self, session: &str) -> Result<Option<&ProcessInfo>, Error> {
+        if !self.hub().capabilities().lists_collections {
+            return Ok(None);
+        }
+        Ok(self.processes().await?.iter().find(|process| process.session == session))
+    }
+
+    /// The token that a revision, or the number of a step, stands for.
+    pub(crate) fn token(&self, number: u64) -> Token {
+        Token::new(number.saturating_add(self.token_base.load(Ordering::Relaxed)))
+    }
+
+    pub(crate) fn holder(
+        &self,
+        entry: Entry,
+        node: String,
+        since: Option<Timestamp>,
+        note: Option<String>,
+    ) -> Holder {
+        let session = entry.owner().map(ToString::to_string).unwrap_or_default();
+        Holder {
+            node,
+            session,
+            token: self.token(entry.created().as_u64()),
+            since,
+            note,
+            stamp: entry.stamp().clone(),
+        }
+    }
+
+    pub(crate) fn report<T>(&self, found: T) -> Report<T> {
+        let (revision, generation) =
+            (self.revision.load(Ordering::Relaxed), self.hub().lineage().generation());
+        Report {
+            format: 1,
+            as_of: AsOf { time: self.began, revision, generation },
+            found,
+            wishes: Vec::new(),
+        }
+    }
+
+    /// The report on one thing, with the wishes that concern it.
+    pub(crate) async fn report_on<T>(&self, kind: Kind, name: &Name, found: T) -> Result<Report<T>, Error> {
+        let wishes = self.wishes().await?.iter().filter(|wish| wish.concerns(kind, name.as_str()));
+        Ok(Report { wishes: wishes.cloned().collect(), ..self.report(found) })
+    }
+}
+
+/// Reads something for each of `inputs`, several at a time. The results have the same order.
+pub(crate) async fn each<'a, I, T>(
+    inputs: &'a [I],
+    read: impl Fn(&'a I) -> BoxFuture<'a, Result<T, Error>>,
+) -> Result<Vec<T>, Error> {
+    let mut results = Vec::with_capacity(inputs.len());
+    for batch in inputs.chunks(AT_ONCE) {
+        let mut reads: Vec<_> = batch.iter().map(|input| (read(input), Poll::Pending)).collect();
+        poll_fn(|cx| {
+            for (read, result) in reads.iter_mut().filter(|(_, result)| result.is_pending()) {
+                *result = read.as_mut().poll(cx);
+            }
+            if reads.iter().all(|(_, result)| result.is_ready()) { Poll::Ready(()) } else { Poll::Pending }
+        })
+        .await;
+        for (_, result) in reads {
+            if let Poll::Ready(result) = result {
+                results.push(result?);
+            }
+        }
+    }
+    Ok(results)
+}

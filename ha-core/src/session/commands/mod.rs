@@ -1,0 +1,97 @@
+//! The commands of operators, as data, and how a node obeys them.
+
+pub(crate) mod record;
+mod watcher;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+
+use tokio_util::sync::CancellationToken;
+
+pub use record::{Action, Wish};
+
+pub(crate) use record::{collection, covers};
+pub(crate) use watcher::obey;
+
+use super::Hub;
+use crate::names::{Key, Name};
+use crate::spi::Revision;
+use crate::sync::lock;
+
+/// The drains and pauses that concern this node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Orders {
+    /// Whether the watch of the present session has shown them.
+    pub(crate) are_current: bool,
+    pub(crate) is_drained: bool,
+    paused: BTreeSet<String>,
+}
+
+/// Whether operators let a recipe take work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Restraint {
+    Free,
+    /// The session is new. The recipe takes nothing yet, and refuses no caller.
+    Unknown,
+    Stopped,
+}
+
+impl Orders {
+    pub(crate) fn of_node(&self) -> Restraint {
+        self.restraint(self.is_drained)
+    }
+
+    pub(crate) fn of_work_set(&self, name: &Name) -> Restraint {
+        self.restraint(self.is_drained || self.paused.contains(name.as_str()))
+    }
+
+    fn restraint(&self, is_stopped: bool) -> Restraint {
+        if !self.are_current {
+            Restraint::Unknown
+        } else if is_stopped {
+            Restraint::Stopped
+        } else {
+            Restraint::Free
+        }
+    }
+}
+
+/// The candidate that an operator wants to lead.
+#[derive(Clone, Debug)]
+pub(crate) struct Successor {
+    pub(crate) candidate: Key,
+    pub(crate) created: Revision,
+}
+
+/// The wishes for which a caller of this process waits. The watch deletes all others of our session.
+#[derive(Default)]
+pub(crate) struct OwnWishes(Mutex<BTreeMap<Key, CancellationToken>>);
+
+impl OwnWishes {
+    /// Fires when the caller has gone; `None` if it has already.
+    fn withdrawal(&self, key: &Key) -> Option<CancellationToken> {
+        lock(&self.0).get(key).cloned()
+    }
+}
+
+/// Keeps a wish among the [`OwnWishes`].
+pub(crate) struct Wanted {
+    hub: Arc<Hub>,
+    key: Key,
+}
+
+impl Wanted {
+    pub(crate) fn new(hub: &Arc<Hub>, key: Key) -> Self {
+        lock(&hub.own_wishes().0).insert(key.clone(), CancellationToken::new());
+        Self { hub: Arc::clone(hub), key }
+    }
+}
+
+impl Drop for Wanted {
+    fn drop(&mut self) {
+        if !self.hub.is_forked() {
+            let withdrawal = lock(&self.hub.own_wishes().0).remove(&self.key);
+            withdrawal.iter().for_each(CancellationToken::cancel);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+//! What only tests need.
+
+pub mod fuzz;
+#[cfg(test)]
+pub(crate) mod model_test;
