@@ -14,7 +14,7 @@ use crate::names::Name;
 use crate::runtime::{IoThread, LocalProcesses, Process, Processes, Runtime, within};
 use crate::session::identity::{Claims, Identified};
 use crate::session::{
-    Control, Heartbeat, Hub, Identity, ObservedBy, Observer, OverrunPolicy, Reporter, Settings, Supervisor,
+    Control, Heartbeat, Identity, ObservedBy, Observer, OverrunPolicy, Reporter, Settings, Shared, Supervisor,
 };
 use crate::setting::trimmed;
 use crate::spi::{Backend, Scope, SessionRequest};
@@ -228,9 +228,10 @@ impl CoordinatorBuilder {
             request = request.with_ttl(self.ttl);
         }
         request.on_behalf_of.clone_from(&served);
-        let (hub, commands) = Hub::new(identity, self.backend.capabilities().clone(), Arc::clone(&runtime));
+        let (shared, controls) =
+            Shared::new(identity, self.backend.capabilities().clone(), Arc::clone(&runtime));
         if let Some(observer) = self.observed_by {
-            hub.report_to(Reporter::start(observer)?);
+            shared.report_to(Reporter::start(observer)?);
         }
         let identified = (!self.observer)
             .then(|| Identified::new(Arc::clone(&self.processes), self.claims).serving(served.clone()));
@@ -248,21 +249,23 @@ impl CoordinatorBuilder {
                 .runtime(Arc::clone(&runtime))
         });
         let supervisor =
-            Supervisor::new(Arc::clone(&hub), self.backend, request, settings, commands, io_thread);
-        let owner = Owner::new(hub, writer);
+            Supervisor::new(Arc::clone(&shared), self.backend, request, settings, controls, io_thread);
+        let owner = Owner::new(shared, writer);
         let (connected, result) = oneshot::channel();
-        let span = owner.hub.span();
+        let span = owner.shared.span();
         runtime.spawn("supervisor", Box::pin(supervisor.run(connected).instrument(span)));
         result.await.map_err(|_gone| crate::session::closed("connect", "coordinator"))??;
         if let Some(heartbeat) = &self.heartbeat {
-            let hub = Arc::downgrade(&owner.hub);
+            let shared = Arc::downgrade(&owner.shared);
             heartbeat.monitor(&runtime, owner.dropped.clone(), move |healthy| {
-                hub.upgrade().map(|hub| hub.control(Control::Health(healthy))).is_some()
+                shared.upgrade().map(|shared| shared.control(Control::Health(healthy))).is_some()
             });
         }
         if let Some(served) = served {
-            runtime
-                .spawn("served process", Box::pin(end_with(Arc::clone(&owner.hub), self.processes, served)));
+            runtime.spawn(
+                "served process",
+                Box::pin(end_with(Arc::clone(&owner.shared), self.processes, served)),
+            );
         }
         Ok(Coordinator(Arc::new(owner)))
     }
@@ -317,18 +320,18 @@ impl CoordinatorBuilder {
 }
 
 /// Shuts the coordinator down once the process is gone for which it holds its grants.
-async fn end_with(hub: Arc<Hub>, processes: Arc<dyn Processes>, served: Process) {
+async fn end_with(shared: Arc<Shared>, processes: Arc<dyn Processes>, served: Process) {
     // The kernel tells when a process ends, but not when its parent has waited for it.
     const LOOK_EVERY: Duration = Duration::from_millis(250);
     // For the holders here to hear of it, and to record how the work has ended.
     const GRACE: Duration = Duration::from_secs(1);
     while !processes.is_gone(&served) {
-        if within(&**hub.runtime(), LOOK_EVERY, hub.until_closed()).await.is_some() {
+        if within(&**shared.runtime(), LOOK_EVERY, shared.until_closed()).await.is_some() {
             return;
         }
     }
     tracing::info!(pid = served.pid, "the process that did the work is gone; shutting down");
-    hub.control(Control::Shutdown { deadline: hub.runtime().now() + GRACE, done: None });
+    shared.control(Control::Shutdown { deadline: shared.runtime().now() + GRACE, done: None });
 }
 
 fn scope_text(scope: Scope) -> &'static str {

@@ -25,7 +25,7 @@ use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
 use crate::partition::Partitions;
 use crate::runtime::Runtime;
-use crate::session::{Control, Events, Hub, Standing, closed, format};
+use crate::session::{Control, Events, Shared, Standing, closed, format};
 use crate::slots::Slots;
 use crate::spi::{Backend, Capabilities};
 use crate::steer::Steering;
@@ -78,7 +78,7 @@ pub struct Coordinator(Arc<Owner>);
 
 /// Ends the supervisor when the last handle is gone.
 struct Owner {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     dropped: CancellationToken,
     /// How an observer gets a session that can write a wish.
     writer: Option<CoordinatorBuilder>,
@@ -86,20 +86,20 @@ struct Owner {
 }
 
 impl Owner {
-    fn new(hub: Arc<Hub>, writer: Option<CoordinatorBuilder>) -> Self {
-        Self { hub, dropped: CancellationToken::new(), writer, termination: Termination::default() }
+    fn new(shared: Arc<Shared>, writer: Option<CoordinatorBuilder>) -> Self {
+        Self { shared, dropped: CancellationToken::new(), writer, termination: Termination::default() }
     }
 }
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        if self.hub.is_forked() {
+        if self.shared.is_forked() {
             return;
         }
         self.dropped.cancel();
-        let ttl = self.hub.life().and_then(|life| life.session().ttl()).unwrap_or_default();
-        let deadline = self.hub.runtime().now() + ttl;
-        self.hub.control(Control::Shutdown { deadline, done: None });
+        let ttl = self.shared.life().and_then(|life| life.session().ttl()).unwrap_or_default();
+        let deadline = self.shared.runtime().now() + ttl;
+        self.shared.control(Control::Shutdown { deadline, done: None });
     }
 }
 
@@ -128,7 +128,7 @@ impl Coordinator {
     /// # Errors
     /// `InvalidInput` for a bad name; `Unsupported` on an observer that wants more than to observe comes later, from the call.
     pub fn election(&self, name: &str) -> Result<Election, Error> {
-        Ok(Election::new(&self.0.hub, Name::parse_user("election", name)?))
+        Ok(Election::new(&self.0.shared, Name::parse_user("election", name)?))
     }
 
     /// The group of this name. It does not keep the coordinator: dropping the last clone of that ends the session under it.
@@ -136,7 +136,7 @@ impl Coordinator {
     /// # Errors
     /// `InvalidInput` for a bad name; `Unsupported` on an observer that wants to join comes later, from the call.
     pub fn group(&self, name: &str) -> Result<Group, Error> {
-        Ok(Group::new(&self.0.hub, Name::parse_user("group", name)?))
+        Ok(Group::new(&self.0.shared, Name::parse_user("group", name)?))
     }
 
     /// The mutex of this name. It does not keep the coordinator: dropping the last clone of that ends the session under it.
@@ -146,7 +146,7 @@ impl Coordinator {
     pub fn mutex(&self, name: &str) -> Result<Mutex, Error> {
         let name = Name::parse_user("mutex", name)?;
         self.refuse_observer("use mutex", &name)?;
-        Ok(Mutex::new(&self.0.hub, name))
+        Ok(Mutex::new(&self.0.shared, name))
     }
 
     /// The mutexes of these names, to be held together or not at all; a name that is there twice counts once. They do not keep the coordinator,
@@ -161,7 +161,7 @@ impl Coordinator {
             self.refuse_observer("use mutex", &name)?;
             parsed.insert(name);
         }
-        LockAll::new(&self.0.hub, parsed)
+        LockAll::new(&self.0.shared, parsed)
     }
 
     /// The partitions of this name: so many that members of a group share among them. They do not keep the coordinator, as [`mutex`](Self::mutex) says.
@@ -170,7 +170,7 @@ impl Coordinator {
     /// `InvalidInput` for a bad name, or for none or more than [`Partitions::MAX_COUNT`] partitions; `Unsupported` on an observer that wants to own some comes later,
     /// from the call.
     pub fn partitions(&self, name: &str, count: u32) -> Result<Partitions, Error> {
-        Partitions::new(&self.0.hub, Name::parse_user("partitions", name)?, count)
+        Partitions::new(&self.0.shared, Name::parse_user("partitions", name)?, count)
     }
 
     /// The read-write lock of this name. It does not keep the coordinator, as [`mutex`](Self::mutex) says.
@@ -180,7 +180,7 @@ impl Coordinator {
     pub fn rw_lock(&self, name: &str) -> Result<RwLock, Error> {
         let name = Name::parse_user("read-write lock", name)?;
         self.refuse_observer("use read-write lock", &name)?;
-        Ok(RwLock::new(&self.0.hub, name))
+        Ok(RwLock::new(&self.0.shared, name))
     }
 
     /// The semaphore of this name, with as many permits as all its users say: 1 to [`Semaphore::MAX_PERMITS`]. It does not keep the
@@ -191,7 +191,7 @@ impl Coordinator {
     pub fn semaphore(&self, name: &str, permits: u32) -> Result<Semaphore, Error> {
         let name = Name::parse_user("semaphore", name)?;
         self.refuse_observer("use semaphore", &name)?;
-        Semaphore::new(&self.0.hub, name, permits)
+        Semaphore::new(&self.0.shared, name, permits)
     }
 
     /// The work-set of this name: items of type `T`, as JSON, each to be completed once. It does not keep the coordinator, as [`mutex`](Self::mutex) says.
@@ -199,7 +199,7 @@ impl Coordinator {
     /// # Errors
     /// `InvalidInput` for a bad name; `Unsupported` on an observer that wants more than to look comes later, from the call.
     pub fn work_set<T>(&self, name: &str) -> Result<WorkSet<T>, Error> {
-        Ok(WorkSet::new(&self.0.hub, Name::parse_user("work-set", name)?))
+        Ok(WorkSet::new(&self.0.shared, Name::parse_user("work-set", name)?))
     }
 
     /// So many slots of this name: one of several configurations for each process. They do not keep the coordinator, as [`mutex`](Self::mutex) says.
@@ -209,7 +209,7 @@ impl Coordinator {
     pub fn slots(&self, name: &str, count: u32) -> Result<Slots, Error> {
         let name = Name::parse_user("slots", name)?;
         self.refuse_observer("use slots", &name)?;
-        Slots::new(&self.0.hub, name, count)
+        Slots::new(&self.0.shared, name, count)
     }
 
     /// The job of this name, which runs once in the whole platform for each time of `schedule`.
@@ -219,42 +219,42 @@ impl Coordinator {
     pub fn job(&self, name: &str, schedule: Schedule) -> Result<Job, Error> {
         let name = Name::parse_user("job", name)?;
         self.refuse_observer("use job", &name)?;
-        Ok(Job::new(&self.0.hub, name, schedule))
+        Ok(Job::new(&self.0.shared, name, schedule))
     }
 
     /// Shows what there is in the namespace, and who holds it.
     #[must_use]
     pub fn inspect(&self) -> Inspector {
-        Inspector::new(&self.0.hub)
+        Inspector::new(&self.0.shared)
     }
 
     /// Asks other nodes to hand over, let go, drain or pause.
     pub fn steer(&self) -> Steering {
-        Steering::new(&self.0.hub, self.0.writer.clone())
+        Steering::new(&self.0.shared, self.0.writer.clone())
     }
 
     /// The collections of the service itself. An observer reads and watches them.
     #[must_use]
     pub fn store(&self) -> Store {
-        Store::new(&self.0.hub)
+        Store::new(&self.0.shared)
     }
 
     /// The name of this node.
     #[must_use]
     pub fn node(&self) -> &str {
-        self.0.hub.identity().node.as_str()
+        self.0.shared.identity().node.as_str()
     }
 
     /// The namespace.
     #[must_use]
     pub fn namespace(&self) -> &str {
-        self.0.hub.identity().namespace.as_str()
+        self.0.shared.identity().namespace.as_str()
     }
 
     /// What the backend can do.
     #[must_use]
     pub fn capabilities(&self) -> &Capabilities {
-        self.0.hub.capabilities()
+        self.0.shared.capabilities()
     }
 
     /// The clock and the timers of this coordinator. They work on any executor, until it is shut down.
@@ -262,31 +262,31 @@ impl Coordinator {
     /// Tasks that are spawned there share their thread with the renewals, so they must not block.
     #[must_use]
     pub fn runtime(&self) -> Arc<dyn Runtime> {
-        Arc::clone(self.0.hub.runtime())
+        Arc::clone(self.0.shared.runtime())
     }
 
     /// The ttl that the backend granted to the present session; `None` on an observer or while there is no session.
     #[must_use]
     pub fn granted_ttl(&self) -> Option<Duration> {
-        self.0.hub.life().and_then(|life| life.session().ttl())
+        self.0.shared.life().and_then(|life| life.session().ttl())
     }
 
     /// What happens from now on.
     #[must_use]
     pub fn events(&self) -> Events {
-        self.0.hub.subscribe()
+        self.0.shared.subscribe()
     }
 
     /// How the coordinator is doing right now, without asking the backend.
     #[must_use]
     pub fn health(&self) -> Health {
-        let hub = &self.0.hub;
-        let now = hub.runtime().now();
+        let shared = &self.0.shared;
+        let now = shared.runtime().now();
         Health {
-            session: hub.life().map(|life| life.standing()),
-            recovering: hub.lineage().hold_until().is_some_and(|until| now < until),
-            closing: hub.is_closing(),
-            drained: hub.orders().is_drained,
+            session: shared.life().map(|life| life.standing()),
+            recovering: shared.lineage().hold_until().is_some_and(|until| now < until),
+            closing: shared.is_closing(),
+            drained: shared.commands().is_drained,
         }
     }
 
@@ -306,8 +306,8 @@ impl Coordinator {
     /// The shutdown goes on in the background.
     pub async fn shutdown(&self, deadline: Duration) -> Result<(), Error> {
         let (done, result) = oneshot::channel();
-        let deadline = self.0.hub.runtime().now() + deadline;
-        self.0.hub.control(Control::Shutdown { deadline, done: Some(done) });
+        let deadline = self.0.shared.runtime().now() + deadline;
+        self.0.shared.control(Control::Shutdown { deadline, done: Some(done) });
         // Without an answer the supervisor is gone: somebody else has shut down.
         result.await.unwrap_or(Ok(()))
     }
@@ -316,7 +316,7 @@ impl Coordinator {
     /// [`shutdown`](Self::shutdown), this is what the shutdown still waits for.
     #[must_use]
     pub fn unreleased(&self) -> Vec<String> {
-        self.0.hub.unreleased()
+        self.0.shared.unreleased()
     }
 
     /// Waits for SIGTERM or SIGINT, then returns; call [`shutdown`](Self::shutdown) next.
@@ -330,8 +330,8 @@ impl Coordinator {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped, but the signals stay redirected.
     pub async fn terminated(&self) -> Result<(), Error> {
-        self.0.hub.refuse_fork(signal::OPERATION, self.node())?;
-        self.0.termination.wait(&**self.0.hub.runtime()).await
+        self.0.shared.refuse_fork(signal::OPERATION, self.node())?;
+        self.0.termination.wait(&**self.0.shared.runtime()).await
     }
 
     /// Raises what is added to every token of the namespace, from the next session of each node on, to at least `base`; returns the
@@ -348,8 +348,8 @@ impl Coordinator {
     /// The base may or may not have been raised.
     pub async fn raise_token_base(&self, base: u64) -> Result<u64, Error> {
         let operation = "raise the token base";
-        self.0.hub.refuse_fork(operation, self.namespace())?;
-        let life = self.0.hub.life().ok_or_else(|| {
+        self.0.shared.refuse_fork(operation, self.namespace())?;
+        let life = self.0.shared.life().ok_or_else(|| {
             Error::new(ErrorKind::Unavailable, operation).because("there is no session now; try again later")
         })?;
         let (answer, result) = oneshot::channel();
@@ -358,21 +358,21 @@ impl Coordinator {
             // Whoever asked may have stopped waiting.
             drop(answer.send(raised));
         };
-        self.0.hub.runtime().spawn("token base", Box::pin(task));
+        self.0.shared.runtime().spawn("token base", Box::pin(task));
         result.await.map_err(|_stopped| closed(operation, self.namespace()))?
     }
 
-    pub(crate) fn hub(&self) -> &Arc<Hub> {
-        &self.0.hub
+    pub(crate) fn shared(&self) -> &Arc<Shared> {
+        &self.0.shared
     }
 
     /// Whether this process leads an election in this term, by its own grant.
     pub(crate) fn leads_in(&self, term: Token) -> bool {
-        self.0.hub.leads_in(term)
+        self.0.shared.leads_in(term)
     }
 
     fn refuse_observer(&self, operation: &'static str, name: &Name) -> Result<(), Error> {
-        if self.0.hub.identity().observer {
+        if self.0.shared.identity().observer {
             return Err(Error::new(ErrorKind::Unsupported, operation)
                 .on(format_args!("\"{name}\""))
                 .because(

@@ -13,13 +13,13 @@ use crate::session::{Control, Event, Standing};
 use crate::spi::{Backend, Capabilities, Collection, Name, Page, Session, SessionRequest};
 use crate::testing::model_test::{Manual, Unreliable};
 
-struct Desk {
+struct Client {
     runtime: Manual,
     backend: Unreliable,
     node: Coordinator,
 }
 
-impl Desk {
+impl Client {
     fn new() -> Self {
         let (runtime, backend) = (Manual::default(), Unreliable::default());
         let connect = Coordinator::builder(Arc::new(backend.clone()))
@@ -47,94 +47,94 @@ impl Desk {
 
 #[test]
 fn a_lock_is_released_though_the_release_is_refused_at_first_and_nobody_has_a_handle_any_more() {
-    let desk = Desk::new();
-    let guard = desk.runtime.block_on(desk.node.mutex("m").unwrap().acquire()).unwrap();
-    assert_eq!(desk.count(&["lock", "m"]), 1);
-    desk.refuse(3);
+    let client = Client::new();
+    let guard = client.runtime.block_on(client.node.mutex("m").unwrap().acquire()).unwrap();
+    assert_eq!(client.count(&["lock", "m"]), 1);
+    client.refuse(3);
     drop(guard);
-    assert_eq!(desk.count(&["lock", "m"]), 1);
-    desk.runtime.advance(Duration::from_secs(1));
-    assert_eq!(desk.count(&["lock", "m"]), 0);
+    assert_eq!(client.count(&["lock", "m"]), 1);
+    client.runtime.advance(Duration::from_secs(1));
+    assert_eq!(client.count(&["lock", "m"]), 0);
 }
 
 #[test]
 fn leadership_is_resigned_though_that_is_refused_at_first_and_nobody_has_a_handle_any_more() {
-    let desk = Desk::new();
-    let leadership = desk.runtime.block_on(desk.node.election("e").unwrap().campaign()).unwrap();
-    assert_eq!(desk.count(&["election", "e", "record"]), 1);
-    desk.refuse(3);
+    let client = Client::new();
+    let leadership = client.runtime.block_on(client.node.election("e").unwrap().campaign()).unwrap();
+    assert_eq!(client.count(&["election", "e", "record"]), 1);
+    client.refuse(3);
     drop(leadership);
-    desk.runtime.advance(Duration::from_secs(1));
-    assert_eq!(desk.count(&["election", "e", "record"]), 0);
+    client.runtime.advance(Duration::from_secs(1));
+    assert_eq!(client.count(&["election", "e", "record"]), 0);
 }
 
 #[test]
 fn a_session_that_was_opened_for_a_service_that_is_no_longer_healthy_grants_nothing() {
-    let desk = Desk::new();
-    desk.backend.connection.shut.store(true, Ordering::SeqCst);
-    desk.node.0.hub.control(Control::SessionLost { epoch: 1 });
-    desk.runtime.run();
-    desk.node.0.hub.control(Control::Health(false));
-    desk.runtime.run();
-    desk.backend.connection.shut.store(false, Ordering::SeqCst);
-    desk.runtime.run();
-    assert_eq!(desk.node.health().session, None);
-    desk.node.0.hub.control(Control::Health(true));
-    desk.runtime.run();
-    assert_eq!(desk.node.health().session, Some(Standing::Healthy));
+    let client = Client::new();
+    client.backend.connection.shut.store(true, Ordering::SeqCst);
+    client.node.0.shared.control(Control::SessionLost { epoch: 1 });
+    client.runtime.run();
+    client.node.0.shared.control(Control::Health(false));
+    client.runtime.run();
+    client.backend.connection.shut.store(false, Ordering::SeqCst);
+    client.runtime.run();
+    assert_eq!(client.node.health().session, None);
+    client.node.0.shared.control(Control::Health(true));
+    client.runtime.run();
+    assert_eq!(client.node.health().session, Some(Standing::Healthy));
 }
 
 #[test]
 fn a_shutdown_releases_what_is_released_and_answers_those_who_wait() {
-    let desk = Desk::new();
-    let mutex = desk.node.mutex("m").unwrap();
-    let guard = desk.runtime.block_on(mutex.acquire()).unwrap();
+    let client = Client::new();
+    let mutex = client.node.mutex("m").unwrap();
+    let guard = client.runtime.block_on(mutex.acquire()).unwrap();
     let mut waiting = Box::pin(mutex.acquire());
-    let mut shutdown = Box::pin(desk.node.shutdown(Duration::from_secs(5)));
+    let mut shutdown = Box::pin(client.node.shutdown(Duration::from_secs(5)));
     let poll = |future: &mut dyn FnMut(&mut std::task::Context<'_>) -> bool| {
         future(&mut std::task::Context::from_waker(std::task::Waker::noop()))
     };
     assert!(!poll(&mut |cx| waiting.as_mut().poll(cx).is_ready()));
     assert!(!poll(&mut |cx| shutdown.as_mut().poll(cx).is_ready()));
-    let refused = desk.runtime.block_on(waiting).unwrap_err();
+    let refused = client.runtime.block_on(waiting).unwrap_err();
     assert_eq!(refused.kind(), ErrorKind::Closed);
     assert!(!guard.is_valid());
     assert!(!poll(&mut |cx| shutdown.as_mut().poll(cx).is_ready()), "a guard is still held");
     drop(guard);
-    desk.runtime.block_on(shutdown).unwrap();
-    assert_eq!(desk.count(&["lock", "m"]), 0);
+    client.runtime.block_on(shutdown).unwrap();
+    assert_eq!(client.count(&["lock", "m"]), 0);
 }
 
 #[test]
 fn a_shutdown_ends_at_its_deadline_though_a_guard_is_kept() {
-    let desk = Desk::new();
-    let guard = desk.runtime.block_on(desk.node.mutex("m").unwrap().acquire()).unwrap();
-    let mut shutdown = Box::pin(desk.node.shutdown(Duration::from_secs(5)));
+    let client = Client::new();
+    let guard = client.runtime.block_on(client.node.mutex("m").unwrap().acquire()).unwrap();
+    let mut shutdown = Box::pin(client.node.shutdown(Duration::from_secs(5)));
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
     assert!(shutdown.as_mut().poll(&mut context).is_pending());
-    desk.runtime.advance(Duration::from_millis(5_100));
-    assert_eq!(desk.runtime.block_on(shutdown).unwrap_err().kind(), ErrorKind::Timeout);
-    assert_eq!(desk.count(&["lock", "m"]), 0);
-    desk.runtime.block_on(guard.release()).unwrap();
+    client.runtime.advance(Duration::from_millis(5_100));
+    assert_eq!(client.runtime.block_on(shutdown).unwrap_err().kind(), ErrorKind::Timeout);
+    assert_eq!(client.count(&["lock", "m"]), 0);
+    client.runtime.block_on(guard.release()).unwrap();
 }
 
 #[test]
 fn a_runtime_that_is_torn_down_ends_what_is_held_and_leaves_nothing_behind() {
-    let desk = Desk::new();
-    let mutex = desk.node.mutex("m").unwrap();
-    let guard = desk.runtime.block_on(mutex.acquire()).unwrap();
+    let client = Client::new();
+    let mutex = client.node.mutex("m").unwrap();
+    let guard = client.runtime.block_on(mutex.acquire()).unwrap();
     let mut waiting = Box::pin(mutex.acquire());
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
     assert!(waiting.as_mut().poll(&mut context).is_pending());
-    let hub = Arc::downgrade(&desk.node.0.hub);
-    desk.runtime.tear_down();
+    let shared = Arc::downgrade(&client.node.0.shared);
+    client.runtime.tear_down();
     assert!(!guard.is_valid());
-    assert_eq!(desk.runtime.block_on(waiting).unwrap_err().kind(), ErrorKind::Closed);
-    desk.runtime.block_on(guard.release()).unwrap();
-    drop((mutex, desk.node));
+    assert_eq!(client.runtime.block_on(waiting).unwrap_err().kind(), ErrorKind::Closed);
+    client.runtime.block_on(guard.release()).unwrap();
+    drop((mutex, client.node));
     // What was started meanwhile found nobody to do it.
-    desk.runtime.tear_down();
-    assert!(hub.upgrade().is_none(), "an engine keeps itself, and the coordinator with it");
+    client.runtime.tear_down();
+    assert!(shared.upgrade().is_none(), "an engine keeps itself, and the coordinator with it");
 }
 
 /// A server that refuses connections, and a backend that goes on trying for a time, or for ever.
@@ -180,40 +180,40 @@ fn connecting_ends_at_its_timeout_and_names_the_cause_that_the_backend_has_met()
 
 #[test]
 fn a_store_that_grants_nothing_yet_can_be_connected_to_and_a_lock_waits() {
-    let desk = Desk::new();
+    let client = Client::new();
     let hold = Duration::from_secs(10);
-    desk.backend.memory.faults().forget("default", 0, hold);
-    let other = Coordinator::builder(Arc::new(desk.backend.clone()))
+    client.backend.memory.faults().forget("default", 0, hold);
+    let other = Coordinator::builder(Arc::new(client.backend.clone()))
         .node("b")
-        .runtime(Arc::new(desk.runtime.clone()))
+        .runtime(Arc::new(client.runtime.clone()))
         .connect();
     // The clock stands still here.
-    let other = desk.runtime.block_on(other).unwrap();
+    let other = client.runtime.block_on(other).unwrap();
     let mutex = other.mutex("m").unwrap();
     let mut waiting = Box::pin(mutex.acquire());
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
     assert!(waiting.as_mut().poll(&mut context).is_pending());
-    desk.runtime.advance(hold - Duration::from_secs(1));
+    client.runtime.advance(hold - Duration::from_secs(1));
     assert!(waiting.as_mut().poll(&mut context).is_pending(), "a forgotten holder may believe in its lock");
-    desk.runtime.advance(Duration::from_secs(2));
-    assert!(desk.runtime.block_on(waiting).unwrap().is_valid());
-    assert_eq!(desk.count(&["_ha", "nodes", "b"]), 1, "the name was taken as soon as that was possible");
+    client.runtime.advance(Duration::from_secs(2));
+    assert!(client.runtime.block_on(waiting).unwrap().is_valid());
+    assert_eq!(client.count(&["_ha", "nodes", "b"]), 1, "the name was taken as soon as that was possible");
 }
 
 #[test]
 fn of_two_processes_that_connect_under_one_name_during_a_hold_one_is_refused_after_it() {
-    let desk = Desk::new();
-    desk.backend.memory.faults().forget("default", 0, Duration::from_secs(10));
+    let client = Client::new();
+    client.backend.memory.faults().forget("default", 0, Duration::from_secs(10));
     let twins = [(); 2].map(|()| {
-        let builder = Coordinator::builder(Arc::new(desk.backend.clone())).node("twin");
-        desk.runtime.block_on(builder.runtime(Arc::new(desk.runtime.clone())).connect()).unwrap()
+        let builder = Coordinator::builder(Arc::new(client.backend.clone())).node("twin");
+        client.runtime.block_on(builder.runtime(Arc::new(client.runtime.clone())).connect()).unwrap()
     });
     let mut events = twins.each_ref().map(Coordinator::events);
-    desk.runtime.advance(Duration::from_secs(60));
+    client.runtime.advance(Duration::from_secs(60));
     let refused = twins.iter().position(|twin| twin.health().session.is_none()).expect("one has no session");
     assert_eq!(twins[1 - refused].health().session, Some(Standing::Healthy));
     let cause = loop {
-        if let Event::OpenFailed { cause } = desk.runtime.block_on(events[refused].next()).unwrap() {
+        if let Event::OpenFailed { cause } = client.runtime.block_on(events[refused].next()).unwrap() {
             break cause;
         }
     };

@@ -128,25 +128,25 @@ fn elect(engine: &Arc<Engine<State>>, life: Option<&Arc<Lifetime>>, elected: Ele
         engine.request(Request::Undelivered { leadership, caller, candidacy });
         return;
     };
-    let ports = &engine.ports;
-    let grant = Grant::new(ports.office, ports.name.clone(), stamp, Arc::clone(life));
-    let node = Visible(&engine.hub().identity().node);
-    tracing::info!(election = %Visible(&ports.name), %node, term = %grant.token(), ?predecessor, "elected");
-    let hub = engine.hub();
-    hub.granted(ports.office, &grant);
+    let callers = &engine.callers;
+    let grant = Grant::new(callers.office, callers.name.clone(), stamp, Arc::clone(life));
+    let node = Visible(&engine.shared().identity().node);
+    tracing::info!(election = %Visible(&callers.name), %node, term = %grant.token(), ?predecessor, "elected");
+    let shared = engine.shared();
+    shared.granted(callers.office, &grant);
     if let (Some(since), true) = (vacant_since, predecessor != Predecessor::First) {
-        hub.meters().took_over(ports.office, &grant, hub.runtime().now().saturating_since(since));
+        shared.meters().took_over(callers.office, &grant, shared.runtime().now().saturating_since(since));
     }
-    lock(&ports.grants).insert(leadership, Held { grant: grant.clone(), shelter: None });
+    lock(&callers.grants).insert(leadership, Held { grant: grant.clone(), shelter: None });
     let held = Leadership::new(Arc::clone(engine), leadership, grant, predecessor);
-    answer(&ports.campaigns, caller, Ok(held));
+    answer(&callers.campaigns, caller, Ok(held));
 }
 
 impl Driver for State {
-    type Ports = Ports;
+    type Callers = Ports;
 
-    fn grants(ports: &Ports) -> Vec<(u64, Grant)> {
-        lock(&ports.grants).iter().map(|(id, held)| (*id, held.grant.clone())).collect()
+    fn grants(callers: &Ports) -> Vec<(u64, Grant)> {
+        lock(&callers.grants).iter().map(|(id, held)| (*id, held.grant.clone())).collect()
     }
 
     fn give_up(engine: &Arc<Engine<Self>>, leadership: u64, successor: Option<Successor>) {
@@ -154,15 +154,15 @@ impl Driver for State {
     }
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let ports = &engine.ports;
+        let callers = &engine.callers;
         match delivery {
             Delivery::Elected(elected) => elect(engine, life, elected),
-            Delivery::Rejected { caller, error } => answer(&ports.campaigns, caller, Err(error)),
-            Delivery::Resigned { caller } => answer(&ports.resignations, caller, ()),
-            Delivery::Transferred { caller, result } => answer(&ports.transfers, caller, result),
+            Delivery::Rejected { caller, error } => answer(&callers.campaigns, caller, Err(error)),
+            Delivery::Resigned { caller } => answer(&callers.resignations, caller, ()),
+            Delivery::Transferred { caller, result } => answer(&callers.transfers, caller, result),
             Delivery::Ended { leadership, reason } => {
-                if let Some(grant) = ports.end(leadership, reason) {
-                    engine.hub().ended(ports.office, &grant);
+                if let Some(grant) = callers.end(leadership, reason) {
+                    engine.shared().ended(callers.office, &grant);
                 }
             }
         }

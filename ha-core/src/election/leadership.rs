@@ -71,10 +71,10 @@ impl Leadership {
     /// # Cancel safety
     /// The resignation goes on in the background.
     pub async fn resign(mut self) -> Result<(), Error> {
-        if self.engine.hub().is_forked() {
+        if self.engine.shared().is_forked() {
             return Ok(());
         }
-        let (caller, done) = self.engine.ports.wait_resignation();
+        let (caller, done) = self.engine.callers.wait_resignation();
         self.let_go(Some(caller));
         // An answer that cannot come any more means that the session is over.
         drop(done.await);
@@ -97,10 +97,10 @@ impl Leadership {
             Ok(target) => target,
             Err(error) => return Err(Box::new(TransferError { error, leadership: Some(self) })),
         };
-        if let Err(error) = self.engine.hub().refuse_fork("transfer leadership", self.name()) {
+        if let Err(error) = self.engine.shared().refuse_fork("transfer leadership", self.name()) {
             return Err(Box::new(TransferError { error, leadership: None }));
         }
-        let (caller, mut done) = self.engine.ports.wait_transfer();
+        let (caller, mut done) = self.engine.callers.wait_transfer();
         self.engine.request(Request::Transfer { target, caller });
         let early = tokio::select! {
             biased;
@@ -129,21 +129,21 @@ impl Leadership {
     /// leadership is over, or the node is drained already.
     pub(crate) fn shelter(&self) -> Option<Grant> {
         let grant = self.grant.lasting();
-        let is_wanted = self.grant.is_valid() && !self.engine.hub().orders().is_drained;
-        (is_wanted && self.engine.ports.shelter(self.id, Some(grant.clone()))).then_some(grant)
+        let is_wanted = self.grant.is_valid() && !self.engine.shared().commands().is_drained;
+        (is_wanted && self.engine.callers.shelter(self.id, Some(grant.clone()))).then_some(grant)
     }
 
     /// Lets a drain end this leadership again, also one that has come meanwhile.
     pub(crate) fn expose(&self) {
-        if !self.engine.hub().is_forked() && self.engine.ports.shelter(self.id, None) {
+        if !self.engine.shared().is_forked() && self.engine.callers.shelter(self.id, None) {
             self.engine.request(Request::Exposed);
         }
     }
 
     fn let_go(&mut self, caller: Option<u64>) {
         self.resigned = true;
-        if let Some(grant) = self.engine.ports.end(self.id, LossReason::Released) {
-            self.engine.hub().ended(self.engine.ports.office(), &grant);
+        if let Some(grant) = self.engine.callers.end(self.id, LossReason::Released) {
+            self.engine.shared().ended(self.engine.callers.office(), &grant);
         }
         self.engine.request(Request::Resign { leadership: self.id, caller });
     }
@@ -159,7 +159,7 @@ impl Deref for Leadership {
 
 impl Drop for Leadership {
     fn drop(&mut self) {
-        if !self.resigned && !self.engine.hub().is_forked() {
+        if !self.resigned && !self.engine.shared().is_forked() {
             self.let_go(None);
         }
     }

@@ -24,7 +24,7 @@ use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Heartbeat, Hub, Lifetime, closed};
+use crate::session::{Grant, Heartbeat, Lifetime, Shared, closed};
 use crate::visible::Visible;
 use driver::Ports;
 use records::Keys;
@@ -79,15 +79,15 @@ impl Election {
     /// The longest address, in bytes.
     pub const ADDRESS_BYTES: usize = 1_024;
 
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name) -> Self {
-        Self::of("election", "election", hub, name)
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
+        Self::of("election", "election", shared, name)
     }
 
     /// The election in which another recipe, `kind`, elects its leader, called `office`.
-    pub(crate) fn of(kind: &'static str, office: &'static str, hub: &Arc<Hub>, name: Name) -> Self {
-        let engine = hub.recipe(office, &name, || {
-            let state = State::new(Keys::new(kind, &name), hub.identity().node.clone());
-            Engine::start(hub, state, Ports::new(office, name.clone()))
+    pub(crate) fn of(kind: &'static str, office: &'static str, shared: &Arc<Shared>, name: Name) -> Self {
+        let engine = shared.recipe(office, &name, || {
+            let state = State::new(Keys::new(kind, &name), shared.identity().node.clone());
+            Engine::start(shared, state, Ports::new(office, name.clone()))
         });
         Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }
@@ -137,8 +137,8 @@ impl Election {
     #[must_use]
     pub fn heartbeat(self, heartbeat: &Heartbeat) -> Self {
         let engine = Arc::downgrade(&self.engine);
-        let stop = self.engine.ports.gone.clone();
-        heartbeat.monitor(self.engine.hub().runtime(), stop, move |healthy| {
+        let stop = self.engine.callers.gone.clone();
+        heartbeat.monitor(self.engine.shared().runtime(), stop, move |healthy| {
             engine.upgrade().map(|engine| engine.request(Request::Health(healthy))).is_some()
         });
         self
@@ -147,7 +147,7 @@ impl Election {
     /// The name.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.engine.ports.name().as_str()
+        self.engine.callers.name().as_str()
     }
 
     /// Stands until elected, as long as it takes: through outages of the backend and losses of the session as well.
@@ -161,12 +161,12 @@ impl Election {
     /// Dropping the future withdraws the candidate: no ghost leads, and no candidate waits behind one.
     pub async fn campaign(&self) -> Result<Leadership, Error> {
         self.check()?;
-        let hub = self.engine.hub();
+        let shared = self.engine.shared();
         let priority = self.candidacy.priority;
         let span = tracing::info_span!(
             "campaign",
             election = %Visible(self.name()),
-            node = %Visible(&hub.identity().node),
+            node = %Visible(&shared.identity().node),
             priority
         );
         let standing = async {
@@ -178,17 +178,19 @@ impl Election {
                 }
             }
         };
-        let since = hub.runtime().now();
+        let since = shared.runtime().now();
         let elected = standing.instrument(span).await;
         if elected.is_ok() {
-            hub.meters().waited(self.engine.ports.office(), hub.runtime().now().saturating_since(since));
+            shared
+                .meters()
+                .waited(self.engine.callers.office(), shared.runtime().now().saturating_since(since));
         }
         elected
     }
 
     async fn campaign_once(&self) -> Result<Leadership, Error> {
-        self.engine.hub().refuse_fork("campaign", self.name())?;
-        let (caller, answer) = self.engine.ports.wait_campaign();
+        self.engine.shared().refuse_fork("campaign", self.name())?;
+        let (caller, answer) = self.engine.callers.wait_campaign();
         let mut cancel = CancelOnDrop { engine: &self.engine, caller: Some(caller) };
         self.engine.request(Request::Campaign { caller, candidacy: self.candidacy.clone() });
         let answer = answer.await;
@@ -252,8 +254,8 @@ impl Election {
     /// The transfer goes on.
     pub async fn transfer_to(&self, node: &str) -> Result<(), Error> {
         let target = Name::parse_user("node", node)?;
-        self.engine.hub().refuse_fork("transfer leadership", self.name())?;
-        let (caller, done) = self.engine.ports.wait_transfer();
+        self.engine.shared().refuse_fork("transfer leadership", self.name())?;
+        let (caller, done) = self.engine.callers.wait_transfer();
         self.engine.request(Request::Transfer { target, caller });
         done.await.unwrap_or_else(|_gone| Err(closed("transfer leadership", self.name())))
     }
@@ -261,12 +263,12 @@ impl Election {
     /// Follows who leads, without standing.
     #[must_use]
     pub fn observe(&self) -> Observer {
-        Observer::new(self.engine.hub(), self.engine.ports.name())
+        Observer::new(self.engine.shared(), self.engine.callers.name())
     }
 
     fn check(&self) -> Result<(), Error> {
-        let identity = self.engine.hub().identity();
-        let name = self.engine.ports.name();
+        let identity = self.engine.shared().identity();
+        let name = self.engine.callers.name();
         if identity.observer {
             return Err(Error::new(ErrorKind::Unsupported, "campaign")
                 .on(format_args!("\"{name}\""))
@@ -304,8 +306,8 @@ struct CancelOnDrop<'a> {
 
 impl Drop for CancelOnDrop<'_> {
     fn drop(&mut self) {
-        if let Some(caller) = self.caller.filter(|_| !self.engine.hub().is_forked()) {
-            self.engine.ports.cancel_campaign(caller);
+        if let Some(caller) = self.caller.filter(|_| !self.engine.shared().is_forked()) {
+            self.engine.callers.cancel_campaign(caller);
             self.engine.request(Request::Cancel { caller });
         }
     }

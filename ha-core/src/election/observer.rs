@@ -10,7 +10,7 @@ use super::records::{Keys, LeaderRecord, decode};
 use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::names::Name;
 use crate::runtime::Instant;
-use crate::session::{Hub, Lifetime};
+use crate::session::{Lifetime, Shared};
 use crate::spi::{Entry, Revision, WatchEvent, WatchTarget};
 use crate::sync::lock;
 use crate::token::Token;
@@ -91,7 +91,7 @@ impl Machine for Observing {
                 };
                 self.view.apply(event);
             }
-            Input::Discontinuity { .. } => {
+            Input::Rollback { .. } => {
                 // What was seen belongs to a history that is over; the snapshot of the new one follows.
                 self.view.reset();
                 self.newest = Revision::default();
@@ -99,7 +99,7 @@ impl Machine for Observing {
             }
             Input::Committed { .. }
             | Input::Listed { .. }
-            | Input::Voided { .. }
+            | Input::Stale { .. }
             | Input::Tick
             | Input::Closing
             | Input::Request(()) => {}
@@ -124,7 +124,7 @@ pub(super) struct Board {
 }
 
 impl Driver for Observing {
-    type Ports = Board;
+    type Callers = Board;
 
     fn deliver(engine: &Arc<Engine<Self>>, seen: Self::Delivery, life: Option<&Arc<Lifetime>>) {
         let base = life.map_or(0, |life| life.token_base());
@@ -143,12 +143,12 @@ impl Driver for Observing {
                 }
             },
         };
-        tracing::debug!(node = %Visible(&engine.hub().identity().node), ?observation, "sees who leads");
+        tracing::debug!(node = %Visible(&engine.shared().identity().node), ?observation, "sees who leads");
         {
-            let mut latest = lock(&engine.ports.latest);
+            let mut latest = lock(&engine.callers.latest);
             *latest = (latest.0 + 1, observation);
         }
-        engine.ports.changed.notify_waiters();
+        engine.callers.changed.notify_waiters();
     }
 }
 
@@ -166,8 +166,8 @@ pub struct Observer {
 }
 
 impl Observer {
-    pub(super) fn new(hub: &Arc<Hub>, name: &Name) -> Self {
-        let engine = hub.recipe("election observer", name, || {
+    pub(super) fn new(shared: &Arc<Shared>, name: &Name) -> Self {
+        let engine = shared.recipe("election observer", name, || {
             let state = Observing {
                 keys: Keys::new("election", name),
                 view: View::default(),
@@ -176,7 +176,7 @@ impl Observer {
                 told: None,
             };
             let board = Board { latest: Mutex::new((0, Observation::Unknown)), changed: Notify::new() };
-            Engine::start(hub, state, board)
+            Engine::start(shared, state, board)
         });
         Self { engine, seen: 0 }
     }
@@ -184,7 +184,7 @@ impl Observer {
     /// What is known now.
     #[must_use]
     pub fn current(&self) -> Observation {
-        lock(&self.engine.ports.latest).1.clone()
+        lock(&self.engine.callers.latest).1.clone()
     }
 
     /// The next observation that differs from the one returned last; first the present one, once anything is known. `None`
@@ -193,12 +193,12 @@ impl Observer {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<Observation> {
-        while !self.engine.hub().is_forked() {
-            let changed = self.engine.ports.changed.notified();
+        while !self.engine.shared().is_forked() {
+            let changed = self.engine.callers.changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
             {
-                let latest = lock(&self.engine.ports.latest);
+                let latest = lock(&self.engine.callers.latest);
                 if latest.0 != self.seen {
                     self.seen = latest.0;
                     return Some(latest.1.clone());
@@ -207,7 +207,7 @@ impl Observer {
             tokio::select! {
                 biased;
                 () = changed => {}
-                () = self.engine.hub().until_closed() => return None,
+                () = self.engine.shared().until_closed() => return None,
             }
         }
         None

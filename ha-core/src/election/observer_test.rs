@@ -57,7 +57,7 @@ impl Scene {
 fn a_leader_that_survives_a_discontinuity_is_seen_though_a_newer_one_was_forgotten() {
     let mut scene = Scene::new();
     assert_eq!(scene.snapshot(Some(5), 5), [Some(Some(5))]);
-    assert_eq!(scene.tell(Input::Discontinuity { hold_until: None }), [None]);
+    assert_eq!(scene.tell(Input::Rollback { hold_until: None }), [None]);
     assert_eq!(scene.snapshot(Some(3), 1_000), [Some(Some(3))]);
 }
 

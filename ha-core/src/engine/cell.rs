@@ -11,7 +11,7 @@ use super::machine::{Context, Driver, Input, Output};
 use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::runtime::Instant;
-use crate::session::{Hub, Lifetime, Signal};
+use crate::session::{Lifetime, Shared, Signal};
 use crate::spi::{Lineage, Listing, Outcome, WatchEvent};
 
 /// Something to be taken in turn. What was asked of an earlier session carries its epoch and is dropped.
@@ -28,14 +28,12 @@ impl<R> Item<R> {
     /// The history of the store that it tells of.
     fn lineage(&self) -> Option<Lineage> {
         match self {
-            Self::Signal(Signal::SessionUp { lineage, .. } | Signal::Discontinuity(lineage)) => {
-                Some(*lineage)
-            }
+            Self::Signal(Signal::SessionUp { lineage, .. } | Signal::Rollback(lineage)) => Some(*lineage),
             Self::Committed { outcome: Ok(outcome), .. } => Some(outcome.lineage()),
             Self::Committed { outcome: Err(error), .. } => error.lineage(),
             Self::Listed { listing: Ok(listing), .. } => Some(listing.lineage()),
             Self::Watched { event, .. } => event.lineage(),
-            Self::Signal(Signal::SessionDown { .. } | Signal::Closing | Signal::Orders)
+            Self::Signal(Signal::SessionDown { .. } | Signal::Closing | Signal::Commands)
             | Self::Request(_)
             | Self::Listed { .. }
             | Self::Tick { .. } => None,
@@ -91,16 +89,16 @@ impl<D: Driver> Cell<D> {
     /// Decides whether the engine outlives its handles. While something is to be done it has to: a refused release is repeated.
     /// For one ttl after that it should, until a renewal has proved that the store went back in none of it: a failover that forgets the
     /// release brings the entry back, and only this engine would delete it. Returns the reference to drop, or until when it stays.
-    pub(super) fn keep(&mut self, hub: &Hub) -> (Option<Arc<Engine<D>>>, Option<Instant>) {
+    pub(super) fn keep(&mut self, shared: &Shared) -> (Option<Arc<Engine<D>>>, Option<Instant>) {
         if self.itself.is_none() || !self.machine.is_idle() {
             self.idle_since = None;
             return (None, None);
         }
-        let now = hub.runtime().now();
+        let now = shared.runtime().now();
         let since = *self.idle_since.get_or_insert(now);
         let wait = self.life.as_ref().and_then(|life| Some((life, life.session().ttl()?)));
         match wait {
-            Some((life, ttl)) if !hub.is_closing() && !hub.is_crowded() => {
+            Some((life, ttl)) if !shared.is_closing() && !shared.is_crowded() => {
                 let until = since + ttl;
                 if life.renewed_at() >= until {
                     return (self.itself.take(), None);
@@ -112,9 +110,14 @@ impl<D: Driver> Cell<D> {
     }
 
     /// Feeds the machine one item, unless it belongs to a session or a watch that is over.
-    pub(super) fn take(&mut self, item: Item<D::Request>, hub: &Hub, out: &mut Vec<Output<D::Delivery>>) {
-        if D::OBEYS && matches!(item, Item::Signal(Signal::SessionUp { .. } | Signal::Orders)) {
-            self.machine.obey(&hub.orders());
+    pub(super) fn take(
+        &mut self,
+        item: Item<D::Request>,
+        shared: &Shared,
+        out: &mut Vec<Output<D::Delivery>>,
+    ) {
+        if D::OBEYS && matches!(item, Item::Signal(Signal::SessionUp { .. } | Signal::Commands)) {
+            self.machine.obey(&shared.commands());
         }
         let newer = item.lineage().filter(|lineage| lineage.generation() > self.lineage.generation());
         // A newcomer in a session that is older than the history: whatever that brought back, of engines that are no more, is its to find.
@@ -122,21 +125,21 @@ impl<D: Driver> Cell<D> {
         // Else, whatever is the first to tell of a newer history: the machine hears of it before anything else.
         if let Some(lineage) = newer.filter(|_| late.is_none()) {
             self.lineage = lineage;
-            self.tell(Input::Discontinuity { hold_until: lineage.hold_until() }, hub, out);
+            self.tell(Input::Rollback { hold_until: lineage.hold_until() }, shared, out);
         }
         if let Some(input) = self.admit(item) {
-            self.tell(input, hub, out);
+            self.tell(input, shared, out);
         }
         if let Some(lineage) = late {
-            self.tell(Input::Discontinuity { hold_until: lineage.hold_until() }, hub, out);
+            self.tell(Input::Rollback { hold_until: lineage.hold_until() }, shared, out);
         }
     }
 
-    fn tell(&mut self, input: Input<D::Request>, hub: &Hub, out: &mut Vec<Output<D::Delivery>>) {
+    fn tell(&mut self, input: Input<D::Request>, shared: &Shared, out: &mut Vec<Output<D::Delivery>>) {
         let none = AtomicU64::new(0);
         let numbers = self.life.as_ref().map_or(&none, |life| life.numbers());
         let ttl = self.life.as_ref().and_then(|life| life.session().ttl());
-        let (now, wall) = (hub.runtime().now(), hub.runtime().wall_clock());
+        let (now, wall) = (shared.runtime().now(), shared.runtime().wall_clock());
         self.machine.on_input(input, &Context { now, wall, numbers, ttl }, out);
     }
 
@@ -150,11 +153,11 @@ impl<D: Driver> Cell<D> {
             Item::Signal(signal) => self.admit_signal(signal),
             Item::Committed { epoch, tag, outcome } if epoch == self.epoch && self.life.is_some() => {
                 let old = outcome.as_ref().is_ok_and(|outcome| self.is_void(outcome.lineage()));
-                Some(if old { Input::Voided { tag } } else { Input::Committed { tag, outcome } })
+                Some(if old { Input::Stale { tag } } else { Input::Committed { tag, outcome } })
             }
             Item::Listed { epoch, tag, listing } if epoch == self.epoch && self.life.is_some() => {
                 let old = listing.as_ref().is_ok_and(|listing| self.is_void(listing.lineage()));
-                Some(if old { Input::Voided { tag } } else { Input::Listed { tag, listing } })
+                Some(if old { Input::Stale { tag } } else { Input::Listed { tag, listing } })
             }
             Item::Watched { epoch, slot, watch, event } if epoch == self.epoch && self.life.is_some() => {
                 let current = self.watches.get(&slot).is_some_and(|current| current.id == watch);
@@ -186,9 +189,9 @@ impl<D: Driver> Cell<D> {
                 known.then_some(Input::SessionDown)
             }
             // It has been told already, if it was news.
-            Signal::Discontinuity(_) => None,
+            Signal::Rollback(_) => None,
             Signal::Closing => Some(Input::Closing),
-            Signal::Orders => Some(Input::Tick),
+            Signal::Commands => Some(Input::Tick),
         }
     }
 

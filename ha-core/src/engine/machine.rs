@@ -8,7 +8,7 @@ use super::Engine;
 use crate::error::Error;
 use crate::names::Collection;
 use crate::runtime::Instant;
-use crate::session::commands::{Orders, Successor};
+use crate::session::commands::{Commands, Successor};
 use crate::session::{Grant, Lifetime};
 use crate::spi::{Listing, Outcome, Page, SessionId, Txn, WatchEvent, WatchTarget};
 
@@ -36,12 +36,12 @@ pub(crate) enum Input<R> {
     /// The listing `tag` arrived, or failed.
     Listed { tag: u64, listing: Result<Listing, Error> },
     /// The answer to `tag` belongs to a history that is over: it says nothing.
-    Voided { tag: u64 },
+    Stale { tag: u64 },
     /// The watch in `slot` delivered.
     Watched { slot: u8, event: WatchEvent },
     /// The store may have forgotten commits: look again, at once. Always answered with [`Output::Reconciled`], also
     /// without a session.
-    Discontinuity { hold_until: Option<Instant> },
+    Rollback { hold_until: Option<Instant> },
     /// The instant of `next_wake` has come.
     Tick,
     /// The coordinator shuts down: nothing new is granted.
@@ -78,7 +78,7 @@ pub(crate) trait Machine: Send + 'static {
     const OBEYS: bool = false;
 
     /// Takes note of what operators have ordered. An input follows, in which it acts on that.
-    fn obey(&mut self, _: &Orders) {}
+    fn obey(&mut self, _: &Commands) {}
 
     /// Takes one input; appends what is to be done.
     fn on_input(
@@ -98,13 +98,13 @@ pub(crate) trait Machine: Send + 'static {
 /// A machine together with the way its deliveries reach callers.
 pub(crate) trait Driver: Machine + Sized {
     /// Where callers wait.
-    type Ports: Send + Sync + 'static;
+    type Callers: Send + Sync + 'static;
 
     /// Hands `delivery` to whoever waits for it. `life` is the session that it was decided under.
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Self::Delivery, life: Option<&Arc<Lifetime>>);
 
     /// The grants that an operator can ask for, each with its number in this engine.
-    fn grants(_: &Self::Ports) -> Vec<(u64, Grant)> {
+    fn grants(_: &Self::Callers) -> Vec<(u64, Grant)> {
         Vec::new()
     }
 

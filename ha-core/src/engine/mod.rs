@@ -20,38 +20,39 @@ use crate::error::Error;
 use crate::names::Collection;
 use crate::runtime::{Instant, begin};
 use crate::session::commands::Successor;
-use crate::session::{Control, Grant, Hub, Lifetime, Listener, Signal};
+use crate::session::{Control, Grant, Lifetime, Listener, Shared, Signal};
 use crate::spi::{Lineage, Outcome, Page, Txn, WatchTarget};
 use crate::sync::lock;
 use crate::visible::Visible;
 
 /// The engine of one recipe name.
 pub(crate) struct Engine<D: Driver> {
-    pub(crate) ports: D::Ports,
-    hub: Arc<Hub>,
+    pub(crate) callers: D::Callers,
+    shared: Arc<Shared>,
     id: u64,
     cell: Mutex<Cell<D>>,
 }
 
 impl<D: Driver> Engine<D> {
     /// Starts an engine and tells it of the present session.
-    pub(crate) fn start(hub: &Arc<Hub>, machine: D, ports: D::Ports) -> Arc<Self> {
-        let id = hub.next_listener();
-        let engine = Arc::new(Self { ports, hub: Arc::clone(hub), id, cell: Mutex::new(Cell::new(machine)) });
+    pub(crate) fn start(shared: &Arc<Shared>, machine: D, callers: D::Callers) -> Arc<Self> {
+        let id = shared.next_listener();
+        let engine =
+            Arc::new(Self { callers, shared: Arc::clone(shared), id, cell: Mutex::new(Cell::new(machine)) });
         let weak: Weak<Self> = Arc::downgrade(&engine);
-        for signal in hub.register(id, weak) {
+        for signal in shared.register(id, weak) {
             engine.feed(Item::Signal(signal));
         }
         engine
     }
 
-    pub(crate) fn hub(&self) -> &Arc<Hub> {
-        &self.hub
+    pub(crate) fn shared(&self) -> &Arc<Shared> {
+        &self.shared
     }
 
-    /// Takes a caller's request. In a fork nothing comes of it: see [`Hub::refuse_fork`].
+    /// Takes a caller's request. In a fork nothing comes of it: see [`Shared::refuse_fork`].
     pub(crate) fn request(self: &Arc<Self>, request: D::Request) {
-        if self.hub.is_forked() {
+        if self.shared.is_forked() {
             return;
         }
         self.feed(Item::Request(request));
@@ -78,14 +79,14 @@ impl<D: Driver> Engine<D> {
                 let Some(item) = cell.queue.pop_front() else {
                     cell.draining = false;
                     let idle = cell.machine.is_idle();
-                    let (useless, until) = cell.keep(&self.hub);
+                    let (useless, until) = cell.keep(&self.shared);
                     drop(cell);
                     drop(useless);
                     until.into_iter().for_each(|until| self.arm(until));
-                    self.hub.on_drained(idle);
+                    self.shared.on_drained(idle);
                     return;
                 };
-                cell.take(item, &self.hub, &mut out);
+                cell.take(item, &self.shared, &mut out);
                 if cell.itself.is_none() && !cell.machine.is_idle() {
                     cell.itself = Some(Arc::clone(self));
                 }
@@ -107,7 +108,7 @@ impl<D: Driver> Engine<D> {
     ) {
         match (output, life) {
             (Output::Deliver(delivery), life) => D::deliver(self, delivery, life),
-            (Output::Reconciled, _) => self.hub.reconciled(self.id, lineage.generation()),
+            (Output::Reconciled, _) => self.shared.reconciled(self.id, lineage.generation()),
             (Output::Commit { tag, txn }, Some(life)) => self.commit(tag, txn.asked_in(lineage), life),
             (Output::List { tag, collection, page }, Some(life)) => self.list(tag, collection, page, life),
             (Output::Watch { slot, target }, Some(life)) => self.watch(slot, target, life),
@@ -126,17 +127,17 @@ impl<D: Driver> Engine<D> {
             drop(permit);
             engine.committed(life.epoch(), tag, outcome);
         });
-        if self.hub.capabilities().commits_inline {
-            begin(self.hub.runtime(), "commit", task);
+        if self.shared.capabilities().commits_inline {
+            begin(self.shared.runtime(), "commit", task);
         } else {
-            self.hub.runtime().spawn("commit", task);
+            self.shared.runtime().spawn("commit", task);
         }
     }
 
     fn committed(self: &Arc<Self>, epoch: u64, tag: u64, outcome: Result<Outcome, Error>) {
         match &outcome {
-            Ok(outcome) => self.hub.observe(outcome.lineage()),
-            Err(error) => self.hub.observe_error(epoch, error),
+            Ok(outcome) => self.shared.observe(outcome.lineage()),
+            Err(error) => self.shared.observe_error(epoch, error),
         }
         self.feed(Item::Committed { epoch, tag, outcome });
     }
@@ -148,17 +149,17 @@ impl<D: Driver> Engine<D> {
             let listing = life.session().list(&collection, page).await;
             drop(permit);
             match &listing {
-                Ok(listing) => engine.hub.observe(listing.lineage()),
-                Err(error) => engine.hub.observe_error(epoch, error),
+                Ok(listing) => engine.shared.observe(listing.lineage()),
+                Err(error) => engine.shared.observe_error(epoch, error),
             }
             engine.feed(Item::Listed { epoch, tag, listing });
         };
-        self.hub.runtime().spawn("list", Box::pin(task));
+        self.shared.runtime().spawn("list", Box::pin(task));
     }
 
     fn watch(self: &Arc<Self>, slot: u8, target: WatchTarget, life: &Arc<Lifetime>) {
         // For whoever asks what a node waits for: the entry of the one ahead, or of the leader.
-        tracing::debug!(node = %Visible(&self.hub.identity().node), ?target, "waits for a change");
+        tracing::debug!(node = %Visible(&self.shared.identity().node), ?target, "waits for a change");
         let stop = CancellationToken::new();
         let watch = {
             let mut cell = lock(&self.cell);
@@ -184,19 +185,19 @@ impl<D: Driver> Engine<D> {
                     return;
                 };
                 if let Some(lineage) = event.lineage() {
-                    engine.hub.observe(lineage);
+                    engine.shared.observe(lineage);
                 }
                 engine.feed(Item::Watched { epoch, slot, watch, event });
             }
         };
-        self.hub.runtime().spawn("watch", Box::pin(task));
+        self.shared.runtime().spawn("watch", Box::pin(task));
     }
 
     /// The stream of a session ends with it. A session that came back (the store forgot its end) has no watch any more, so it is of no use
     /// either.
     fn watch_ended(&self, epoch: u64) {
         if !planted(Bug::WatchEndIgnored) {
-            self.hub.control(Control::SessionLost { epoch });
+            self.shared.control(Control::SessionLost { epoch });
         }
     }
 
@@ -216,26 +217,26 @@ impl<D: Driver> Engine<D> {
             cell.armed.insert(at);
         }
         let engine = Arc::downgrade(self);
-        let sleep = self.hub.runtime().sleep_until(at);
+        let sleep = self.shared.runtime().sleep_until(at);
         let task = async move {
             sleep.await;
             if let Some(engine) = engine.upgrade() {
                 engine.feed(Item::Tick { armed: at });
             }
         };
-        self.hub.runtime().spawn("tick", Box::pin(task));
+        self.shared.runtime().spawn("tick", Box::pin(task));
     }
 }
 
 impl<D: Driver> Listener for Engine<D> {
     fn signal(self: Arc<Self>, signal: Signal) {
-        if D::OBEYS || !matches!(signal, Signal::Orders) {
+        if D::OBEYS || !matches!(signal, Signal::Commands) {
             self.feed(Item::Signal(signal));
         }
     }
 
     fn grants(&self) -> Vec<(u64, Grant)> {
-        D::grants(&self.ports)
+        D::grants(&self.callers)
     }
 
     fn give_up(self: Arc<Self>, grant: u64, successor: Option<Successor>) {
@@ -250,12 +251,12 @@ impl<D: Driver> Listener for Engine<D> {
 
 impl<D: Driver> Drop for Engine<D> {
     fn drop(&mut self) {
-        if self.hub.is_forked() {
+        if self.shared.is_forked() {
             return;
         }
         let watches = std::mem::take(&mut lock(&self.cell).watches);
         watches.into_values().for_each(|watch| watch.stop.cancel());
-        self.hub.deregister(self.id);
+        self.shared.deregister(self.id);
     }
 }
 

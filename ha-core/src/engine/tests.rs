@@ -7,7 +7,7 @@ use crate::memory::MemoryBackend;
 use crate::names::{Collection, Key, Name};
 use crate::runtime::{Instant, Runtime};
 use crate::session::format::Format;
-use crate::session::{Hub, Identity, Lifetime, Signal};
+use crate::session::{Identity, Lifetime, Shared, Signal};
 use crate::spi::{Backend, Lineage, Listing, Revision, Session, SessionRequest, Txn};
 use crate::sync::lock;
 use crate::testing::model_test::{Manual, Unreliable};
@@ -42,8 +42,8 @@ impl Machine for Probe {
             Input::SessionUp { hold_until, .. } => format!("up {hold_until:?}"),
             Input::SessionDown => "down".into(),
             Input::Listed { .. } => "listed".into(),
-            Input::Voided { .. } => "voided".into(),
-            Input::Discontinuity { .. } => {
+            Input::Stale { .. } => "voided".into(),
+            Input::Rollback { .. } => {
                 out.extend(self.prompt.then_some(Output::Reconciled));
                 "discontinuity".into()
             }
@@ -87,14 +87,14 @@ impl Machine for Probe {
 }
 
 impl Driver for Probe {
-    type Ports = ();
+    type Callers = ();
 
     fn deliver(_: &Arc<Engine<Self>>, (): (), _: Option<&Arc<Lifetime>>) {}
 }
 
-struct Desk {
+struct Client {
     runtime: Manual,
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     session: Arc<dyn Session>,
     engine: Option<Arc<Engine<Probe>>>,
     memory: MemoryBackend,
@@ -111,20 +111,20 @@ fn note() -> Key {
     Collection::parse(&["notes"]).unwrap().key(name("a"))
 }
 
-impl Desk {
+impl Client {
     fn new(prompt: bool) -> Self {
         let (runtime, backend) = (Manual::default(), Unreliable::default());
-        let shared: Arc<dyn Runtime> = Arc::new(runtime.clone());
-        let request = SessionRequest::observer(name("n"), name("a"), Arc::clone(&shared))
+        let clock: Arc<dyn Runtime> = Arc::new(runtime.clone());
+        let request = SessionRequest::observer(name("n"), name("a"), Arc::clone(&clock))
             .with_ttl(Duration::from_secs(10));
         let session = runtime.block_on(backend.open_session(request)).unwrap();
         let identity =
             Identity { namespace: name("n"), node: name("a"), capabilities: [].into(), observer: false };
-        let (hub, _control) = Hub::new(identity, backend.capabilities().clone(), shared);
+        let (shared, _control) = Shared::new(identity, backend.capabilities().clone(), clock);
         let diary = Diary::default();
         let probe = Probe { diary: Arc::clone(&diary), busy: false, wake: None, prompt };
-        let engine = Some(Engine::start(&hub, probe, ()));
-        Self { runtime, hub, session, engine, memory: backend.memory, diary, life: Mutex::default() }
+        let engine = Some(Engine::start(&shared, probe, ()));
+        Self { runtime, shared, session, engine, memory: backend.memory, diary, life: Mutex::default() }
     }
 
     fn engine(&self) -> &Arc<Engine<Probe>> {
@@ -158,8 +158,8 @@ impl Desk {
 
 #[test]
 fn an_engine_with_something_to_do_outlives_its_handles_and_no_longer() {
-    let mut desk = Desk::new(true);
-    let engine = desk.engine.take().unwrap();
+    let mut client = Client::new(true);
+    let engine = client.engine.take().unwrap();
     let weak: Weak<_> = Arc::downgrade(&engine);
     engine.request(Wish::Busy(true));
     drop(engine);
@@ -171,163 +171,163 @@ fn an_engine_with_something_to_do_outlives_its_handles_and_no_longer() {
 
 #[test]
 fn an_engine_stays_for_a_ttl_to_delete_what_a_failover_brings_back() {
-    let mut desk = Desk::new(true);
-    let engine = desk.engine.take().unwrap();
+    let mut client = Client::new(true);
+    let engine = client.engine.take().unwrap();
     let weak: Weak<_> = Arc::downgrade(&engine);
-    engine.feed(Item::Signal(desk.up(1, Lineage::default())));
+    engine.feed(Item::Signal(client.up(1, Lineage::default())));
     engine.request(Wish::Busy(true));
     engine.request(Wish::Busy(false));
     drop(engine);
-    desk.diary();
-    desk.runtime.advance(Duration::from_secs(9));
-    desk.hub.observe(Lineage::new(1));
-    assert_eq!(desk.diary(), ["discontinuity"]);
-    desk.renewed();
-    desk.runtime.advance(Duration::from_millis(1_100));
+    client.diary();
+    client.runtime.advance(Duration::from_secs(9));
+    client.shared.observe(Lineage::new(1));
+    assert_eq!(client.diary(), ["discontinuity"]);
+    client.renewed();
+    client.runtime.advance(Duration::from_millis(1_100));
     assert!(weak.upgrade().is_some(), "the renewal does not tell of all that time");
-    desk.renewed();
-    desk.runtime.advance(Duration::from_millis(2_600));
+    client.renewed();
+    client.runtime.advance(Duration::from_millis(2_600));
     assert!(weak.upgrade().is_none());
 }
 
 #[test]
 fn an_engine_stays_while_nobody_knows_what_the_store_has_forgotten() {
-    let mut desk = Desk::new(true);
-    let engine = desk.engine.take().unwrap();
-    engine.feed(Item::Signal(desk.up(1, Lineage::default())));
+    let mut client = Client::new(true);
+    let engine = client.engine.take().unwrap();
+    engine.feed(Item::Signal(client.up(1, Lineage::default())));
     engine.request(Wish::Busy(true));
     engine.request(Wish::Busy(false));
     drop(engine);
-    desk.runtime.advance(Duration::from_secs(40));
-    desk.diary();
-    desk.hub.observe(Lineage::new(1));
-    assert_eq!(desk.diary(), ["discontinuity"]);
+    client.runtime.advance(Duration::from_secs(40));
+    client.diary();
+    client.shared.observe(Lineage::new(1));
+    assert_eq!(client.diary(), ["discontinuity"]);
 }
 
 #[test]
 fn a_newcomer_in_a_session_that_is_older_than_the_history_looks_for_what_that_brought_back() {
-    let desk = Desk::new(true);
+    let client = Client::new(true);
     let until = Instant::from_start(Duration::from_secs(7));
-    desk.engine().feed(Item::Signal(desk.up(1, Lineage::new(3).held_until(until))));
-    assert_eq!(desk.diary(), [format!("up {:?}", Some(until)), "discontinuity".into()]);
+    client.engine().feed(Item::Signal(client.up(1, Lineage::new(3).held_until(until))));
+    assert_eq!(client.diary(), [format!("up {:?}", Some(until)), "discontinuity".into()]);
 }
 
 #[test]
 fn an_engine_that_never_had_anything_to_do_goes_with_its_handle() {
-    let mut desk = Desk::new(true);
-    let engine = desk.engine.take().unwrap();
+    let mut client = Client::new(true);
+    let engine = client.engine.take().unwrap();
     let weak: Weak<_> = Arc::downgrade(&engine);
-    engine.feed(Item::Signal(desk.up(1, Lineage::default())));
+    engine.feed(Item::Signal(client.up(1, Lineage::default())));
     drop(engine);
     assert!(weak.upgrade().is_none());
 }
 
 #[test]
 fn an_engine_that_is_kept_for_a_failover_goes_when_its_session_does() {
-    let mut desk = Desk::new(true);
-    let engine = desk.engine.take().unwrap();
+    let mut client = Client::new(true);
+    let engine = client.engine.take().unwrap();
     let weak: Weak<_> = Arc::downgrade(&engine);
-    engine.feed(Item::Signal(desk.up(1, Lineage::default())));
+    engine.feed(Item::Signal(client.up(1, Lineage::default())));
     engine.request(Wish::Busy(true));
     engine.request(Wish::Busy(false));
     drop(engine);
-    desk.hub.session_down(1);
+    client.shared.session_down(1);
     assert!(weak.upgrade().is_none());
 }
 
 #[test]
 fn an_answer_that_is_the_first_to_tell_of_a_newer_history_comes_after_the_news() {
-    let desk = Desk::new(true);
-    desk.engine().feed(Item::Signal(desk.up(1, Lineage::default())));
-    desk.engine().feed(desk.listed(Lineage::new(1)));
+    let client = Client::new(true);
+    client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
+    client.engine().feed(client.listed(Lineage::new(1)));
     // The signal of whoever saw it first arrives later, and is no news.
-    desk.engine().feed(Item::Signal(Signal::Discontinuity(Lineage::new(1))));
-    assert_eq!(desk.diary(), ["up None", "discontinuity", "listed"]);
+    client.engine().feed(Item::Signal(Signal::Rollback(Lineage::new(1))));
+    assert_eq!(client.diary(), ["up None", "discontinuity", "listed"]);
 }
 
 #[test]
 fn an_answer_of_an_older_history_is_void() {
-    let desk = Desk::new(true);
-    desk.engine().feed(Item::Signal(desk.up(1, Lineage::new(2))));
-    desk.diary();
-    desk.engine().feed(desk.listed(Lineage::new(1)));
-    assert_eq!(desk.diary(), ["voided"]);
+    let client = Client::new(true);
+    client.engine().feed(Item::Signal(client.up(1, Lineage::new(2))));
+    client.diary();
+    client.engine().feed(client.listed(Lineage::new(1)));
+    assert_eq!(client.diary(), ["voided"]);
 }
 
 #[test]
 fn a_session_that_was_opened_in_an_older_history_does_not_end_the_hold_of_the_newer_one() {
-    let desk = Desk::new(true);
+    let client = Client::new(true);
     let until = Instant::from_start(Duration::from_secs(7));
-    desk.engine().feed(Item::Signal(Signal::Discontinuity(Lineage::new(2).held_until(until))));
-    desk.engine().feed(Item::Signal(desk.up(1, Lineage::new(1))));
-    assert_eq!(desk.diary(), ["discontinuity".into(), format!("up {:?}", Some(until))]);
+    client.engine().feed(Item::Signal(Signal::Rollback(Lineage::new(2).held_until(until))));
+    client.engine().feed(Item::Signal(client.up(1, Lineage::new(1))));
+    assert_eq!(client.diary(), ["discontinuity".into(), format!("up {:?}", Some(until))]);
 }
 
 #[test]
 fn a_session_opened_in_a_hold_that_is_no_news_keeps_it() {
-    let desk = Desk::new(true);
+    let client = Client::new(true);
     let until = Instant::from_start(Duration::from_secs(7));
-    desk.engine().feed(Item::Signal(desk.up(1, Lineage::new(0).held_until(until))));
-    assert_eq!(desk.diary(), [format!("up {:?}", Some(until))]);
+    client.engine().feed(Item::Signal(client.up(1, Lineage::new(0).held_until(until))));
+    assert_eq!(client.diary(), [format!("up {:?}", Some(until))]);
 }
 
 #[test]
 fn what_belongs_to_a_session_that_is_over_is_dropped() {
-    let desk = Desk::new(true);
-    desk.engine().feed(Item::Signal(desk.up(1, Lineage::default())));
-    desk.engine().feed(Item::Signal(Signal::SessionDown { epoch: 1 }));
-    desk.engine().feed(desk.listed(Lineage::default()));
-    desk.engine().feed(Item::Signal(desk.up(1, Lineage::default())));
-    desk.engine().feed(Item::Signal(desk.up(2, Lineage::default())));
-    desk.engine().feed(desk.listed(Lineage::default()));
-    assert_eq!(desk.diary(), ["up None", "down", "up None"]);
+    let client = Client::new(true);
+    client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
+    client.engine().feed(Item::Signal(Signal::SessionDown { epoch: 1 }));
+    client.engine().feed(client.listed(Lineage::default()));
+    client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
+    client.engine().feed(Item::Signal(client.up(2, Lineage::default())));
+    client.engine().feed(client.listed(Lineage::default()));
+    assert_eq!(client.diary(), ["up None", "down", "up None"]);
 }
 
 #[test]
 fn looking_again_for_one_discontinuity_does_not_count_for_the_next() {
-    let desk = Desk::new(false);
-    desk.hub.observe(Lineage::new(1));
-    assert!(desk.hub.is_reconciling());
-    let id = desk.engine().id;
-    desk.hub.observe(Lineage::new(2));
-    desk.hub.reconciled(id, 1);
-    assert!(desk.hub.is_reconciling(), "an answer to the first one");
-    desk.engine().request(Wish::Reconcile);
-    assert!(!desk.hub.is_reconciling());
+    let client = Client::new(false);
+    client.shared.observe(Lineage::new(1));
+    assert!(client.shared.is_reconciling());
+    let id = client.engine().id;
+    client.shared.observe(Lineage::new(2));
+    client.shared.reconciled(id, 1);
+    assert!(client.shared.is_reconciling(), "an answer to the first one");
+    client.engine().request(Wish::Reconcile);
+    assert!(!client.shared.is_reconciling());
 }
 
 #[test]
 fn an_engine_that_is_gone_has_nothing_to_look_at() {
-    let mut desk = Desk::new(false);
-    desk.hub.observe(Lineage::new(1));
-    assert!(desk.hub.is_reconciling());
-    desk.engine = None;
-    assert!(!desk.hub.is_reconciling());
+    let mut client = Client::new(false);
+    client.shared.observe(Lineage::new(1));
+    assert!(client.shared.is_reconciling());
+    client.engine = None;
+    assert!(!client.shared.is_reconciling());
 }
 
 #[test]
 fn wake_ups_do_not_pile_up() {
-    let desk = Desk::new(true);
-    let late = desk.runtime.now() + Duration::from_secs(3_600);
+    let client = Client::new(true);
+    let late = client.runtime.now() + Duration::from_secs(3_600);
     for _ in 0..50 {
-        desk.engine().request(Wish::Wake(late));
-        desk.engine().request(Wish::Wake(desk.runtime.now() + Duration::from_millis(20)));
-        desk.runtime.advance(Duration::from_millis(40));
+        client.engine().request(Wish::Wake(late));
+        client.engine().request(Wish::Wake(client.runtime.now() + Duration::from_millis(20)));
+        client.runtime.advance(Duration::from_millis(40));
     }
-    assert!(desk.diary().iter().filter(|word| *word == "tick").count() >= 50);
-    assert_eq!(desk.runtime.tasks("tick"), 1);
+    assert!(client.diary().iter().filter(|word| *word == "tick").count() >= 50);
+    assert_eq!(client.runtime.tasks("tick"), 1);
 }
 
 #[test]
 fn what_a_machine_asks_for_is_bound_to_the_history_that_it_has_seen() {
-    let desk = Desk::new(true);
-    desk.engine().feed(Item::Signal(desk.up(1, Lineage::default())));
-    desk.memory.faults().forget("n", 0, Duration::ZERO);
-    desk.diary();
+    let client = Client::new(true);
+    client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
+    client.memory.faults().forget("n", 0, Duration::ZERO);
+    client.diary();
     // The store has begun another history, and the engine has not heard of it.
-    desk.engine().request(Wish::Write);
-    assert_eq!(desk.diary(), ["write", "discontinuity", "Recovering"]);
-    assert_eq!(desk.memory.entries("n", note().collection()), []);
-    desk.engine().request(Wish::Write);
-    assert_eq!(desk.diary(), ["write", "committed"]);
+    client.engine().request(Wish::Write);
+    assert_eq!(client.diary(), ["write", "discontinuity", "Recovering"]);
+    assert_eq!(client.memory.entries("n", note().collection()), []);
+    client.engine().request(Wish::Write);
+    assert_eq!(client.diary(), ["write", "committed"]);
 }

@@ -120,7 +120,7 @@ impl Barrier {
     /// # Cancel safety
     /// Reads only.
     pub async fn wait_timeout(&self, version: u64, timeout: Duration) -> Result<View, Error> {
-        let (runtime, mut progress) = (self.group.engine.hub().runtime(), Progress::default());
+        let (runtime, mut progress) = (self.group.engine.shared().runtime(), Progress::default());
         let mut passed = within(&**runtime, timeout, self.pass(version, &mut progress)).await;
         if passed.is_none() && progress.missing.is_none() && timeout < FIRST_ANSWER {
             let read = within(&**runtime, FIRST_ANSWER - timeout, self.begin(&mut progress)).await;
@@ -144,7 +144,7 @@ impl Barrier {
         let mut backoff = Backoff::urgent();
         while !self.is_open(&view, version, progress) {
             // The watch can be behind the read. Without a pause the two would take turns at full speed.
-            self.group.engine.hub().pause(&mut backoff).await;
+            self.group.engine.shared().pause(&mut backoff).await;
             self.group.wait_until(|view| self.is_open(view, version, progress)).await?;
             view = self.read().await?;
         }
@@ -155,7 +155,7 @@ impl Barrier {
         let mut backoff = Backoff::urgent();
         loop {
             match self.group.read().await {
-                Err(error) if error.is_transient() => self.group.engine.hub().pause(&mut backoff).await,
+                Err(error) if error.is_transient() => self.group.engine.shared().pause(&mut backoff).await,
                 read => return read,
             }
         }

@@ -96,20 +96,20 @@ impl Board {
 }
 
 impl Driver for Viewing {
-    type Ports = Board;
+    type Callers = Board;
 
     fn deliver(engine: &Arc<Engine<Self>>, news: News, life: Option<&Arc<Lifetime>>) {
         let base = life.map_or(0, |life| life.token_base());
         {
-            let mut state = lock(&engine.ports.state);
+            let mut state = lock(&engine.callers.state);
             match news {
                 News::Changed(steps) => steps.into_iter().for_each(|step| state.take(step, base)),
                 News::Resynced(members) => state.resync(members, base),
                 News::Current(is_current) => state.is_current = is_current,
             }
-            engine.hub().meters().members(&engine.ports.group, state.members.len());
+            engine.shared().meters().members(&engine.callers.group, state.members.len());
         }
-        engine.ports.changed.notify_waiters();
+        engine.callers.changed.notify_waiters();
     }
 }
 
@@ -119,7 +119,7 @@ pub(super) async fn until<T>(
     mut look: impl FnMut(&Board) -> Option<T>,
     closed: impl FnOnce() -> Error,
 ) -> Result<T, Error> {
-    let board = &engine.ports;
+    let board = &engine.callers;
     loop {
         let changed = board.changed.notified();
         tokio::pin!(changed);
@@ -130,7 +130,7 @@ pub(super) async fn until<T>(
         tokio::select! {
             biased;
             () = changed => {}
-            () = engine.hub().until_closed() => return Err(closed()),
+            () = engine.shared().until_closed() => return Err(closed()),
         }
     }
 }
@@ -160,7 +160,7 @@ impl Changes {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<Change> {
-        self.engine.hub().refuse_fork("follow", "group").ok()?;
+        self.engine.shared().refuse_fork("follow", "group").ok()?;
         let seen = self.seen;
         let next = until(
             &self.engine,

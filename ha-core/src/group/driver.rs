@@ -127,38 +127,38 @@ fn answer<T>(callers: &Callers<T>, caller: u64, value: T) {
 }
 
 impl Driver for State {
-    type Ports = Ports;
+    type Callers = Ports;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let ports = &engine.ports;
+        let callers = &engine.callers;
         match delivery {
-            Delivery::Rejected { caller, error } => answer(&ports.joins, caller, Err(error)),
-            Delivery::Updated { caller, result } => answer(&ports.updates, caller, result),
-            Delivery::Left { caller } => answer(&ports.leaves, caller, ()),
+            Delivery::Rejected { caller, error } => answer(&callers.joins, caller, Err(error)),
+            Delivery::Updated { caller, result } => answer(&callers.updates, caller, result),
+            Delivery::Left { caller } => answer(&callers.leaves, caller, ()),
             Delivery::Entered { membership, stamp, caller } => {
                 let base = life.map_or(0, |life| life.token_base());
                 let token = Token::new(stamp.created().as_u64().saturating_add(base));
-                *lock(&ports.present) = Some((membership, token));
-                *lock(&ports.entry) = Some(stamp.clone());
-                ports.tell(Presence::Entered(stamp));
-                tracing::info!(group = %Visible(&ports.name), incarnation = %token, "joined");
-                let group = ports.name.as_str().to_owned();
-                engine.hub().emit(Event::Joined { group, incarnation: token });
+                *lock(&callers.present) = Some((membership, token));
+                *lock(&callers.entry) = Some(stamp.clone());
+                callers.tell(Presence::Entered(stamp));
+                tracing::info!(group = %Visible(&callers.name), incarnation = %token, "joined");
+                let group = callers.name.as_str().to_owned();
+                engine.shared().emit(Event::Joined { group, incarnation: token });
                 if let Some((caller, profile)) = caller {
                     let held = Membership::new(Arc::clone(engine), membership, *profile);
-                    answer(&ports.joins, caller, Ok(held));
+                    answer(&callers.joins, caller, Ok(held));
                 }
             }
             Delivery::Gone { membership, reason } => {
-                let gone = lock(&ports.present).take_if(|(present, _)| *present == membership);
+                let gone = lock(&callers.present).take_if(|(present, _)| *present == membership);
                 let Some((_, incarnation)) = gone else { return };
-                let entry = lock(&ports.entry).take();
-                entry.into_iter().for_each(|entry| ports.tell(Presence::Gone(entry)));
-                let closing = reason == LossReason::Released && engine.hub().is_closing();
+                let entry = lock(&callers.entry).take();
+                entry.into_iter().for_each(|entry| callers.tell(Presence::Gone(entry)));
+                let closing = reason == LossReason::Released && engine.shared().is_closing();
                 let reason = if closing { LossReason::Shutdown } else { reason };
-                tracing::info!(group = %Visible(&ports.name), %incarnation, %reason, "left");
-                let group = ports.name.as_str().to_owned();
-                engine.hub().emit(Event::Left { group, incarnation, reason });
+                tracing::info!(group = %Visible(&callers.name), %incarnation, %reason, "left");
+                let group = callers.name.as_str().to_owned();
+                engine.shared().emit(Event::Left { group, incarnation, reason });
             }
         }
     }

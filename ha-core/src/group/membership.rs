@@ -36,14 +36,14 @@ impl Membership {
     /// The node.
     #[must_use]
     pub fn node(&self) -> &str {
-        self.engine.hub().identity().node.as_str()
+        self.engine.shared().identity().node.as_str()
     }
 
     /// As which incarnation it is in the group now. `None` while it is not: between the loss of a session and the next one, or after its
     /// entry was deleted by hand. Each is larger than all before it.
     #[must_use]
     pub fn incarnation(&self) -> Option<Token> {
-        self.engine.ports.incarnation(self.id)
+        self.engine.callers.incarnation(self.id)
     }
 
     /// What the member wants to say of itself.
@@ -64,16 +64,16 @@ impl Membership {
     /// # Cancel safety
     /// The change is made.
     pub async fn update(&self, change: impl FnOnce(Profile) -> Profile) -> Result<(), Error> {
-        self.engine.hub().refuse_fork("update membership", self.engine.ports.name().as_str())?;
+        self.engine.shared().refuse_fork("update membership", self.engine.callers.name().as_str())?;
         let (caller, done) = {
             let mut wanted = lock(&self.wanted);
             let profile = change(wanted.profile.clone());
-            profile.check("update membership", &self.engine.hub().identity().node)?;
+            profile.check("update membership", &self.engine.shared().identity().node)?;
             wanted.profile = profile.clone();
             wanted.version += 1;
             let version = wanted.version;
             drop(wanted);
-            let (caller, done) = self.engine.ports.wait_update();
+            let (caller, done) = self.engine.callers.wait_update();
             let (membership, profile) = (self.id, Box::new(profile));
             self.engine.request(Request::Update { membership, caller, version, profile });
             (caller, done)
@@ -81,7 +81,7 @@ impl Membership {
         let answer = done.await;
         answer.unwrap_or_else(|_gone| {
             tracing::debug!(caller, "nobody is left to store the change");
-            Err(closed("update membership", self.engine.ports.name().as_str()))
+            Err(closed("update membership", self.engine.callers.name().as_str()))
         })
     }
 
@@ -124,8 +124,8 @@ impl Membership {
     /// [`Heartbeat::checked`]. The limit runs from this call on: a service that is not healthy yet joins with [`Profile::ready`] false.
     pub fn ready_while(&self, heartbeat: &Heartbeat) {
         let engine = Arc::downgrade(&self.engine);
-        let (membership, stop) = (self.id, self.engine.ports.gone.clone());
-        heartbeat.monitor(self.engine.hub().runtime(), stop, move |healthy| {
+        let (membership, stop) = (self.id, self.engine.callers.gone.clone());
+        heartbeat.monitor(self.engine.shared().runtime(), stop, move |healthy| {
             engine.upgrade().map(|engine| engine.request(Request::Health { membership, healthy })).is_some()
         });
     }
@@ -140,10 +140,10 @@ impl Membership {
     /// # Cancel safety
     /// Leaving goes on in the background.
     pub async fn leave(mut self) -> Result<(), Error> {
-        if self.engine.hub().is_forked() {
+        if self.engine.shared().is_forked() {
             return Ok(());
         }
-        let (caller, done) = self.engine.ports.wait_leave();
+        let (caller, done) = self.engine.callers.wait_leave();
         self.let_go(Some(caller));
         // An answer that cannot come any more means that the session is over.
         drop(done.await);
@@ -167,7 +167,7 @@ impl Drop for Membership {
 impl fmt::Debug for Membership {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Membership")
-            .field("group", &self.engine.ports.name())
+            .field("group", &self.engine.callers.name())
             .field("incarnation", &self.incarnation())
             .finish_non_exhaustive()
     }

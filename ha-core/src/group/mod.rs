@@ -31,7 +31,7 @@ use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::report::Reading;
-use crate::session::{Hub, closed};
+use crate::session::{Shared, closed};
 use crate::spi::Stamp;
 use board::Board;
 use driver::Ports;
@@ -90,8 +90,8 @@ pub struct Group {
 }
 
 impl Group {
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name) -> Self {
-        Self::of("group", "group view", hub, name, None)
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
+        Self::of("group", "group view", shared, name, None)
     }
 
     /// The group that another recipe, `kind`, stands on. A process that acts as a member has another entry in `acts`: the member's own is deleted only while that is there, or once the recipe has said that
@@ -99,22 +99,22 @@ impl Group {
     pub(crate) fn of(
         kind: &'static str,
         view: &'static str,
-        hub: &Arc<Hub>,
+        shared: &Arc<Shared>,
         name: Name,
         acts: Option<Collection>,
     ) -> Self {
-        let engine = hub.recipe(format!("{kind} members"), &name, || {
-            let node = hub.identity().node.clone();
+        let engine = shared.recipe(format!("{kind} members"), &name, || {
+            let node = shared.identity().node.clone();
             let keys = Keys::of(kind, &name, &node).with_acts(acts);
-            let state = State::new(keys, node, hub.capabilities().expiry_slack);
-            Engine::start(hub, state, Ports::new(name.clone()))
+            let state = State::new(keys, node, shared.capabilities().expiry_slack);
+            Engine::start(shared, state, Ports::new(name.clone()))
         });
         Self { engine, kind, view_of: view, viewing: Arc::new(OnceLock::new()) }
     }
 
     /// Tells `follower` of every entry and end of this node's membership from now on.
     pub(crate) fn follow(&self, follower: impl Fn(Presence) + Send + Sync + 'static) {
-        self.engine.ports.follow(Box::new(follower));
+        self.engine.callers.follow(Box::new(follower));
     }
 
     /// Tells the group that this process no longer acts as the member of an entry that [is gone](Presence::Gone).
@@ -128,7 +128,7 @@ impl Group {
     /// The name.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.engine.ports.name().as_str()
+        self.engine.callers.name().as_str()
     }
 
     /// Joins, and stays a member until the membership is left or dropped, in new sessions as well.
@@ -143,7 +143,7 @@ impl Group {
     /// # Cancel safety
     /// Dropping the future leaves no member behind.
     pub async fn join(&self, profile: Profile) -> Result<Membership, Error> {
-        let identity = self.engine.hub().identity();
+        let identity = self.engine.shared().identity();
         if identity.observer {
             return Err(Error::new(ErrorKind::Unsupported, "join group")
                 .on(format_args!("\"{}\"", self.name()))
@@ -152,9 +152,9 @@ impl Group {
                 ));
         }
         profile.check("join group", &identity.node)?;
-        self.engine.hub().refuse_fork("join group", self.name())?;
-        let (caller, answer) = self.engine.ports.wait_join();
-        let membership = self.engine.ports.number();
+        self.engine.shared().refuse_fork("join group", self.name())?;
+        let (caller, answer) = self.engine.callers.wait_join();
+        let membership = self.engine.callers.number();
         let mut cancel = CancelOnDrop { engine: &self.engine, joining: Some((caller, membership)) };
         self.engine.request(Request::Join { caller, membership, profile: Box::new(profile) });
         let answer = answer.await;
@@ -186,8 +186,8 @@ impl Group {
     /// # Cancel safety
     /// Reads only.
     pub async fn read(&self) -> Result<View, Error> {
-        let info =
-            report::read(&Reading::begin(self.engine.hub()), self.kind, self.engine.ports.name()).await?;
+        let info = report::read(&Reading::begin(self.engine.shared()), self.kind, self.engine.callers.name())
+            .await?;
         let members = info.into_iter().flat_map(|info| info.members);
         let members = members.map(|member| (member.node.clone(), Arc::new(member))).collect();
         Ok(View { number: 0, is_current: true, members })
@@ -239,7 +239,7 @@ impl Group {
     /// The status may or may not have been set.
     pub async fn set_status(&self, node: &str, status: Status) -> Result<(), Error> {
         let node = Name::parse_user("node", node)?;
-        status::set(self.engine.hub(), (self.kind, self.engine.ports.name()), node, status).await
+        status::set(self.engine.shared(), (self.kind, self.engine.callers.name()), node, status).await
     }
 
     async fn until<T>(
@@ -247,17 +247,17 @@ impl Group {
         operation: &'static str,
         mut look: impl FnMut(&View) -> Option<T>,
     ) -> Result<T, Error> {
-        self.engine.hub().refuse_fork(operation, self.name())?;
+        self.engine.shared().refuse_fork(operation, self.name())?;
         let closed = || closed(operation, self.name());
         board::until(self.viewing(), |board| board.view().and_then(|view| look(&view)), closed).await
     }
 
     fn viewing(&self) -> &Arc<Engine<Viewing>> {
         self.viewing.get_or_init(|| {
-            let (hub, name) = (self.engine.hub(), self.engine.ports.name());
-            hub.recipe(self.view_of, name, || {
-                let keys = Keys::of(self.kind, name, &hub.identity().node);
-                Engine::start(hub, Viewing::new(keys), Board::new(self.name()))
+            let (shared, name) = (self.engine.shared(), self.engine.callers.name());
+            shared.recipe(self.view_of, name, || {
+                let keys = Keys::of(self.kind, name, &shared.identity().node);
+                Engine::start(shared, Viewing::new(keys), Board::new(self.name()))
             })
         })
     }
@@ -277,8 +277,8 @@ struct CancelOnDrop<'a> {
 
 impl Drop for CancelOnDrop<'_> {
     fn drop(&mut self) {
-        if let Some((caller, membership)) = self.joining.filter(|_| !self.engine.hub().is_forked()) {
-            self.engine.ports.cancel_join(caller);
+        if let Some((caller, membership)) = self.joining.filter(|_| !self.engine.shared().is_forked()) {
+            self.engine.callers.cancel_join(caller);
             self.engine.request(Request::Cancel { membership });
         }
     }

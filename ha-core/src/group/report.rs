@@ -27,7 +27,7 @@ pub(crate) async fn read(
     kind: &'static str,
     name: &Name,
 ) -> Result<Option<GroupInfo>, Error> {
-    let keys = Keys::of(kind, name, &reading.hub().identity().node);
+    let keys = Keys::of(kind, name, &reading.shared().identity().node);
     let (mut entries, status) = (reading.all(&keys.members).await?, reading.all(&keys.status).await?);
     let drained = status.iter().filter(|entry| is_drained(entry));
     let drained: Vec<String> = drained.map(|entry| entry.key().name().to_string()).collect();

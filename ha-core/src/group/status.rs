@@ -8,7 +8,7 @@ use super::records::{Keys, StatusRecord, encode};
 use super::view::Status;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
-use crate::session::{Hub, closed};
+use crate::session::{Shared, closed};
 use crate::spi::{Entry, Naming, Outcome, Session, Txn, WatchEvent, WatchTarget};
 
 const OPERATION: &str = "set status";
@@ -16,28 +16,29 @@ const OPERATION: &str = "set status";
 const ROUNDS: usize = 16;
 
 pub(super) async fn set(
-    hub: &Arc<Hub>,
+    shared: &Arc<Shared>,
     (kind, group): (&'static str, &Name),
     node: Name,
     status: Status,
 ) -> Result<(), Error> {
-    if hub.identity().observer {
+    if shared.identity().observer {
         return Err(Error::new(ErrorKind::Unsupported, OPERATION)
             .on(format_args!("\"{node}\""))
             .because("this coordinator is an observer and writes nothing; connect without `observer()`"));
     }
-    let life = hub.life().ok_or_else(|| {
+    let life = shared.life().ok_or_else(|| {
         Error::new(ErrorKind::Unavailable, OPERATION).because("there is no session now; try again later")
     })?;
     let key = Keys::of(kind, group, &node).status.key(node);
-    let record = StatusRecord { drained: status == Status::Drained, by: hub.identity().node.as_str().into() };
+    let record =
+        StatusRecord { drained: status == Status::Drained, by: shared.identity().node.as_str().into() };
     let (answer, result) = oneshot::channel();
     let task = async move {
         let written = write(&**life.session(), &key, &record).await;
         // Whoever asked may have stopped waiting.
         drop(answer.send(written));
     };
-    hub.runtime().spawn("status", Box::pin(task));
+    shared.runtime().spawn("status", Box::pin(task));
     result.await.map_err(|_stopped| closed(OPERATION, group.as_str()))?
 }
 

@@ -217,7 +217,7 @@ impl Machine for Viewing {
             }
             Input::Watched { slot: MEMBERS, event } => self.gap |= self.members.apply(event),
             Input::Watched { slot: _, event } => self.gap |= self.status.apply(event),
-            Input::Discontinuity { .. } => {
+            Input::Rollback { .. } => {
                 // What was seen belongs to a history that is over; the snapshots of the new one follow.
                 self.members.forget();
                 self.status.forget();
@@ -226,7 +226,7 @@ impl Machine for Viewing {
             }
             Input::Committed { .. }
             | Input::Listed { .. }
-            | Input::Voided { .. }
+            | Input::Stale { .. }
             | Input::Tick
             | Input::Closing
             | Input::Request(()) => {}

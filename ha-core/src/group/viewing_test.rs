@@ -27,7 +27,7 @@ fn keys() -> Keys {
 }
 
 /// A store that remembers what each of the two watches has been shown.
-struct Desk {
+struct Client {
     viewing: Viewing,
     revision: u64,
     tables: [BTreeMap<Key, Entry>; 2],
@@ -38,9 +38,9 @@ struct Desk {
     news: Vec<News>,
 }
 
-impl Desk {
+impl Client {
     fn new() -> Self {
-        let mut desk = Self {
+        let mut client = Self {
             viewing: Viewing::new(keys()),
             revision: 0,
             tables: [BTreeMap::new(), BTreeMap::new()],
@@ -49,8 +49,8 @@ impl Desk {
             current: false,
             news: Vec::new(),
         };
-        desk.open();
-        desk
+        client.open();
+        client
     }
 
     fn open(&mut self) {
@@ -207,164 +207,164 @@ fn text(step: &Step) -> String {
     }
 }
 
-fn known() -> Desk {
-    let mut desk = Desk::new();
-    desk.member("1", "a", 1);
-    desk.snapshots();
-    desk
+fn known() -> Client {
+    let mut client = Client::new();
+    client.member("1", "a", 1);
+    client.snapshots();
+    client
 }
 
 #[test]
 fn nothing_is_told_before_both_watches_have_spoken() {
-    let mut desk = Desk::new();
-    desk.member("1", "a", 1);
-    desk.snapshot(MEMBERS);
-    assert_eq!(desk.news, []);
-    desk.snapshot(STATUS);
-    assert_eq!(desk.last(), "resynced [\"a\"]");
+    let mut client = Client::new();
+    client.member("1", "a", 1);
+    client.snapshot(MEMBERS);
+    assert_eq!(client.news, []);
+    client.snapshot(STATUS);
+    assert_eq!(client.last(), "resynced [\"a\"]");
 }
 
 #[test]
 fn joining_leaving_updating_and_draining_are_told() {
-    let mut desk = known();
-    desk.member("2", "b", 1);
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "+b");
-    desk.member("2", "b", 7);
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "~b");
-    desk.drain("b", true);
-    desk.say(STATUS);
-    assert_eq!((desk.last().as_str(), desk.folded["b"].status), ("~b", Status::Drained));
-    desk.drain("b", false);
-    desk.say(STATUS);
-    assert_eq!((desk.last().as_str(), desk.folded["b"].status), ("~b", Status::Active));
-    desk.leave("1");
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "-a");
+    let mut client = known();
+    client.member("2", "b", 1);
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "+b");
+    client.member("2", "b", 7);
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "~b");
+    client.drain("b", true);
+    client.say(STATUS);
+    assert_eq!((client.last().as_str(), client.folded["b"].status), ("~b", Status::Drained));
+    client.drain("b", false);
+    client.say(STATUS);
+    assert_eq!((client.last().as_str(), client.folded["b"].status), ("~b", Status::Active));
+    client.leave("1");
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "-a");
 }
 
 #[test]
 fn the_status_of_a_node_that_is_not_there_is_told_with_the_node() {
-    let mut desk = known();
-    let told = desk.news.len();
-    desk.drain("b", true);
-    desk.say(STATUS);
-    assert_eq!(desk.news.len(), told);
-    desk.member("2", "b", 1);
-    desk.say(MEMBERS);
-    assert_eq!((desk.last().as_str(), desk.folded["b"].status), ("+b", Status::Drained));
+    let mut client = known();
+    let told = client.news.len();
+    client.drain("b", true);
+    client.say(STATUS);
+    assert_eq!(client.news.len(), told);
+    client.member("2", "b", 1);
+    client.say(MEMBERS);
+    assert_eq!((client.last().as_str(), client.folded["b"].status), ("+b", Status::Drained));
 }
 
 #[test]
 fn a_node_that_comes_back_in_one_step_or_in_two_is_told_as_restarted() {
-    let mut desk = known();
-    desk.leave("1");
-    desk.member("2", "a", 1);
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "^a");
-    desk.leave("2");
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "-a");
-    desk.member("3", "a", 1);
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "^a");
+    let mut client = known();
+    client.leave("1");
+    client.member("2", "a", 1);
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "^a");
+    client.leave("2");
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "-a");
+    client.member("3", "a", 1);
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "^a");
 }
 
 #[test]
 fn the_late_end_of_an_earlier_life_removes_nobody() {
-    let mut desk = known();
-    desk.member("2", "a", 1);
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "^a");
-    let told = desk.news.len();
-    desk.leave("1");
-    desk.say(MEMBERS);
-    assert_eq!((desk.news.len(), desk.folded.len()), (told, 1));
+    let mut client = known();
+    client.member("2", "a", 1);
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "^a");
+    let told = client.news.len();
+    client.leave("1");
+    client.say(MEMBERS);
+    assert_eq!((client.news.len(), client.folded.len()), (told, 1));
 }
 
 #[test]
 fn an_earlier_life_that_outlives_a_later_one_does_not_come_back() {
-    let mut desk = known();
-    desk.member("2", "a", 1);
-    desk.say(MEMBERS);
-    desk.leave("2");
-    desk.say(MEMBERS);
-    assert_eq!((desk.last().as_str(), desk.folded.len()), ("-a", 0));
-    desk.interrupt(MEMBERS);
-    desk.snapshot(MEMBERS);
-    assert_eq!(desk.last(), "resynced []");
+    let mut client = known();
+    client.member("2", "a", 1);
+    client.say(MEMBERS);
+    client.leave("2");
+    client.say(MEMBERS);
+    assert_eq!((client.last().as_str(), client.folded.len()), ("-a", 0));
+    client.interrupt(MEMBERS);
+    client.snapshot(MEMBERS);
+    assert_eq!(client.last(), "resynced []");
 }
 
 #[test]
 fn after_a_gap_comes_the_whole_view_and_no_invented_join_or_leave() {
-    let mut desk = known();
-    desk.interrupt(MEMBERS);
-    assert_eq!(desk.last(), "current false");
-    desk.leave("1");
-    desk.member("2", "b", 1);
-    desk.snapshot(MEMBERS);
-    assert_eq!(desk.last(), "resynced [\"b\"]");
-    desk.member("3", "c", 1);
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "+c");
+    let mut client = known();
+    client.interrupt(MEMBERS);
+    assert_eq!(client.last(), "current false");
+    client.leave("1");
+    client.member("2", "b", 1);
+    client.snapshot(MEMBERS);
+    assert_eq!(client.last(), "resynced [\"b\"]");
+    client.member("3", "c", 1);
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "+c");
 }
 
 #[test]
 fn a_lost_session_makes_the_view_stale_and_the_next_one_resyncs_it() {
-    let mut desk = known();
-    desk.feed(Input::SessionDown);
-    assert_eq!((desk.last().as_str(), desk.folded.len()), ("current false", 1));
-    desk.open();
-    desk.snapshots();
-    assert_eq!(desk.last(), "resynced [\"a\"]");
+    let mut client = known();
+    client.feed(Input::SessionDown);
+    assert_eq!((client.last().as_str(), client.folded.len()), ("current false", 1));
+    client.open();
+    client.snapshots();
+    assert_eq!(client.last(), "resynced [\"a\"]");
 }
 
 #[test]
 fn a_snapshot_older_than_what_was_seen_is_not_told() {
-    let mut desk = known();
-    let old = (desk.tables.clone(), desk.revision);
-    desk.leave("1");
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "-a");
-    let new = (desk.tables.clone(), desk.revision);
-    desk.feed(Input::SessionDown);
-    desk.open();
-    (desk.tables, desk.revision) = old;
-    desk.snapshots();
-    assert!(desk.folded.is_empty() && !desk.current, "a dead member does not come back");
-    (desk.tables, desk.revision) = new;
-    desk.say(MEMBERS);
-    assert_eq!(desk.last(), "resynced []");
+    let mut client = known();
+    let old = (client.tables.clone(), client.revision);
+    client.leave("1");
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "-a");
+    let new = (client.tables.clone(), client.revision);
+    client.feed(Input::SessionDown);
+    client.open();
+    (client.tables, client.revision) = old;
+    client.snapshots();
+    assert!(client.folded.is_empty() && !client.current, "a dead member does not come back");
+    (client.tables, client.revision) = new;
+    client.say(MEMBERS);
+    assert_eq!(client.last(), "resynced []");
 }
 
 #[test]
 fn after_a_discontinuity_an_older_view_is_the_right_one() {
-    let mut desk = known();
-    let old = desk.tables.clone();
-    desk.leave("1");
-    desk.say(MEMBERS);
-    desk.tables = old;
-    desk.revision = 1;
-    desk.feed(Input::Discontinuity { hold_until: None });
-    assert_eq!(desk.last(), "current false");
-    desk.snapshots();
-    assert_eq!(desk.last(), "resynced [\"a\"]");
+    let mut client = known();
+    let old = client.tables.clone();
+    client.leave("1");
+    client.say(MEMBERS);
+    client.tables = old;
+    client.revision = 1;
+    client.feed(Input::Rollback { hold_until: None });
+    assert_eq!(client.last(), "current false");
+    client.snapshots();
+    assert_eq!(client.last(), "resynced [\"a\"]");
 }
 
 #[test]
 fn an_entry_that_no_member_wrote_is_nobody() {
-    let mut desk = known();
-    let told = desk.news.len();
-    desk.put(MEMBERS, keys().members.key(name("junk")), None, Bytes::from_static(b"junk"));
-    desk.say(MEMBERS);
-    assert_eq!(desk.news.len(), told);
+    let mut client = known();
+    let told = client.news.len();
+    client.put(MEMBERS, keys().members.key(name("junk")), None, Bytes::from_static(b"junk"));
+    client.say(MEMBERS);
+    assert_eq!(client.news.len(), told);
 }
 
 #[test]
 fn a_status_that_cannot_be_read_gives_the_node_no_work() {
-    let mut desk = known();
-    desk.put(STATUS, keys().status.key(name("a")), None, Bytes::from_static(b"?"));
-    desk.say(STATUS);
-    assert!(!desk.folded["a"].is_available());
+    let mut client = known();
+    client.put(STATUS, keys().status.key(name("a")), None, Bytes::from_static(b"?"));
+    client.say(STATUS);
+    assert!(!client.folded["a"].is_available());
 }

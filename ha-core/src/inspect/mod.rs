@@ -20,7 +20,7 @@ pub use node::{Holding, NodeInfo, Role};
 use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::report::Reading;
-use crate::session::Hub;
+use crate::session::Shared;
 use crate::session::commands::Wish;
 use crate::spi::{CollectionPage, Order, Page};
 use crate::{election, group, job, lock, partition, slots, work_set};
@@ -66,18 +66,18 @@ use crate::{election, group, job, lock, partition, slots, work_set};
 /// A report is news, not a right. One that takes several requests is not of one instant.
 #[derive(Clone, Debug)]
 pub struct Inspector {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
 }
 
 impl Inspector {
-    pub(crate) fn new(hub: &Arc<Hub>) -> Self {
-        Self { hub: Arc::clone(hub) }
+    pub(crate) fn new(shared: &Arc<Shared>) -> Self {
+        Self { shared: Arc::clone(shared) }
     }
 
     /// The names of all things of one kind, in pages.
     #[must_use]
     pub fn names(&self, kind: Kind) -> Names {
-        Names { hub: Arc::clone(&self.hub), page: kind.first_page() }
+        Names { shared: Arc::clone(&self.shared), page: kind.first_page() }
     }
 
     /// The leader, the candidates, and how the last term ended.
@@ -85,7 +85,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn election(&self, name: &str) -> Result<Report<Option<ElectionInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("election", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("election", name)?);
         let found = election::report::read(&reading, Kind::Election, &name).await?;
         reading.report_on(Kind::Election, &name, found).await
     }
@@ -95,7 +95,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn lock(&self, name: &str) -> Result<Report<Option<LockInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("lock", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("lock", name)?);
         let found = lock::report::read(&reading, &name).await?;
         reading.report_on(Kind::Lock, &name, found).await
     }
@@ -105,7 +105,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn group(&self, name: &str) -> Result<Report<Option<GroupInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("group", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("group", name)?);
         let found = group::report::read(&reading, Kind::Group.segment(), &name).await?;
         reading.report_on(Kind::Group, &name, found).await
     }
@@ -115,7 +115,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn partitions(&self, name: &str) -> Result<Report<Option<PartitionsInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("partitions", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("partitions", name)?);
         let found = partition::report::read(&reading, &name).await?;
         reading.report_on(Kind::Partitions, &name, found).await
     }
@@ -125,7 +125,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn slots(&self, name: &str) -> Result<Report<Option<SlotsInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("slots", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("slots", name)?);
         let found = slots::record::read(&reading, &name).await?;
         reading.report_on(Kind::Slots, &name, found).await
     }
@@ -135,7 +135,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn job(&self, name: &str) -> Result<Report<Option<JobInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("job", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("job", name)?);
         let found = job::record::read(&reading, &name).await?;
         reading.report_on(Kind::Job, &name, found).await
     }
@@ -148,7 +148,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn node(&self, name: &str) -> Result<Report<Option<NodeInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("node", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("node", name)?);
         let found = node::read(&reading, &name).await?;
         reading.report_on(Kind::Node, &name, found).await
     }
@@ -158,7 +158,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn work_set(&self, name: &str) -> Result<Report<Option<WorkSetInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("work-set", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
         let found = work_set::report::read(&reading, &name).await?;
         reading.report_on(Kind::WorkSet, &name, found).await
     }
@@ -177,7 +177,7 @@ impl Inspector {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Report<Paged<ItemInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("work-set", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
         let after = after.map(Name::parse).transpose()?;
         let found = work_set::report::items(&reading, &name, state, after, limit).await?;
         reading.report_on(Kind::WorkSet, &name, found).await
@@ -193,7 +193,7 @@ impl Inspector {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Report<Paged<EntryInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.hub), Name::parse_user("collection", name)?);
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("collection", name)?);
         let page = Page::new(Order::Name { after: after.map(Name::parse).transpose()? }, limit);
         let Paged { items, next } =
             reading.page(&Collection::of(Kind::Collection.segment(), &[&name]), page).await?;
@@ -205,7 +205,7 @@ impl Inspector {
     /// # Errors
     /// As [all looks](Self#errors).
     pub async fn wishes(&self) -> Result<Report<Vec<Wish>>, Error> {
-        let reading = Reading::begin(&self.hub);
+        let reading = Reading::begin(&self.shared);
         let wishes = reading.wishes().await?.to_vec();
         Ok(reading.report(wishes))
     }
@@ -217,7 +217,7 @@ impl Inspector {
 /// name can stay for a minute after its last entry has gone.
 #[derive(Clone, Debug)]
 pub struct Names {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     page: Option<CollectionPage>,
 }
 
@@ -230,7 +230,7 @@ impl Names {
     /// # Cancel safety
     /// After an error or a dropped future, the next call asks for the same page.
     pub async fn next(&mut self) -> Result<Option<Report<Vec<String>>>, Error> {
-        let reading = Reading::begin(&self.hub);
+        let reading = Reading::begin(&self.shared);
         let names = reading.names(&mut self.page).await?;
         Ok(names.map(|names| reading.report(names.iter().map(ToString::to_string).collect())))
     }

@@ -27,7 +27,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
 use crate::report::Reading;
 use crate::runtime::{Backoff, within};
-use crate::session::{Desk, Grant, Hub, Kind};
+use crate::session::{Client, Grant, Kind, Shared};
 use crate::spi::{Stamp, Txn, WatchTarget};
 use crate::store::Watch;
 use crate::time::Timestamp;
@@ -82,7 +82,7 @@ const REASON_CHARS: usize = 500;
 #[derive(Clone, Debug)]
 #[must_use = "a job does nothing until it is run"]
 pub struct Job {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     election: Election,
     key: Key,
     schedule: Schedule,
@@ -115,13 +115,13 @@ struct Begun {
 }
 
 impl Job {
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name, schedule: Schedule) -> Self {
-        if schedule.next_after(hub.timestamp()).is_none() {
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name, schedule: Schedule) -> Self {
+        if schedule.next_after(shared.timestamp()).is_none() {
             tracing::warn!(job = %Visible(&name), %schedule, "all times of this schedule are over");
         }
         let key = record::key(&name);
-        let election = Election::of(Kind::Job.segment(), "job", hub, name);
-        Self { hub: Arc::clone(hub), election, key, schedule, lateness: Duration::MAX }
+        let election = Election::of(Kind::Job.segment(), "job", shared, name);
+        Self { shared: Arc::clone(shared), election, key, schedule, lateness: Duration::MAX }
     }
 
     /// Leaves out a time that cannot be begun within `lateness`. Default: it is begun however late.
@@ -187,7 +187,7 @@ impl Job {
     {
         loop {
             let run = match self.next().await {
-                Err(error) if error.kind() == ErrorKind::Closed && !self.hub.is_forked() => return Ok(()),
+                Err(error) if error.kind() == ErrorKind::Closed && !self.shared.is_forked() => return Ok(()),
                 run => run?,
             };
             let (job, due) = (Visible(self.name()), run.due());
@@ -217,16 +217,16 @@ impl Job {
             let leadership = self.election.campaign().await?;
             while leadership.is_valid() {
                 // Read before the attempt: a time that comes during it must not be slept over.
-                let next = self.schedule.next_after(self.hub.timestamp());
+                let next = self.schedule.next_after(self.shared.timestamp());
                 match self.attempt(&leadership, Caller::Service).await? {
                     Some(Attempt::Begun(begun)) => {
-                        return Ok(Run { hub: Arc::clone(&self.hub), leadership, begun });
+                        return Ok(Run { shared: Arc::clone(&self.shared), leadership, begun });
                     }
                     Some(Attempt::NotDue) => {}
                     None => break,
                 }
-                let pause = next.map_or(LOOK_EVERY, |next| next.saturating_since(self.hub.timestamp()));
-                within(&**self.hub.runtime(), pause.min(LOOK_EVERY), leadership.lost()).await;
+                let pause = next.map_or(LOOK_EVERY, |next| next.saturating_since(self.shared.timestamp()));
+                within(&**self.shared.runtime(), pause.min(LOOK_EVERY), leadership.lost()).await;
             }
         }
     }
@@ -249,7 +249,7 @@ impl Job {
             };
             match self.attempt(&leadership, Caller::Crontab).await? {
                 Some(Attempt::Begun(begun)) => {
-                    return Ok(Some(Run { hub: Arc::clone(&self.hub), leadership, begun }));
+                    return Ok(Some(Run { shared: Arc::clone(&self.shared), leadership, begun }));
                 }
                 Some(Attempt::NotDue) => return leadership.resign().await.map(|()| None),
                 None => {}
@@ -266,8 +266,9 @@ impl Job {
     /// # Cancel safety
     /// It may or may not be forgotten.
     pub async fn forget_last_run(&self) -> Result<(), Error> {
-        while let Some(entry) = Reading::begin(&self.hub).one(&self.key).await? {
-            if Desk::of(&self.hub).commit(Txn::new().delete(entry.stamp().clone())).await?.is_committed() {
+        while let Some(entry) = Reading::begin(&self.shared).one(&self.key).await? {
+            if Client::of(&self.shared).commit(Txn::new().delete(entry.stamp().clone())).await?.is_committed()
+            {
                 break;
             }
         }
@@ -277,24 +278,24 @@ impl Job {
     /// Waits until nothing is due, or this node is drained. False if that cannot be known.
     async fn becomes_needless(&self) -> bool {
         let (mut watch, mut view) =
-            (Watch::open(&self.hub, WatchTarget::Entry(self.key.clone())), View::default());
+            (Watch::open(&self.shared, WatchTarget::Entry(self.key.clone())), View::default());
         // The node that records an edit has to have the job, which a service may keep until its next run.
-        let records_edit_until = self.hub.runtime().now() + RECORDING;
-        while !self.hub.orders().is_drained {
+        let records_edit_until = self.shared.runtime().now() + RECORDING;
+        while !self.shared.commands().is_drained {
             // A drain, or a time that becomes too late, changes no record.
-            match within(&**self.hub.runtime(), Duration::from_millis(250), watch.next()).await {
+            match within(&**self.shared.runtime(), Duration::from_millis(250), watch.next()).await {
                 Some(Some(event)) => view.apply(event),
                 Some(None) => break,
                 None => {}
             }
             let Ok(last) = view.get(&self.key).map(Record::decode).transpose() else { break };
-            let is_edited = self.hub.runtime().now() < records_edit_until
+            let is_edited = self.shared.runtime().now() < records_edit_until
                 && last.as_ref().is_some_and(|last| self.edit(last).is_some());
             if view.is_known() && !is_edited && self.due(last.as_ref(), Caller::Crontab).is_none() {
                 return true;
             }
         }
-        self.hub.orders().is_drained
+        self.shared.commands().is_drained
     }
 
     /// Records a run if one is due. `None` if the grant was lost first, or the node is drained.
@@ -311,7 +312,7 @@ impl Job {
                 Err(error) if !error.is_transient() && error.kind() != ErrorKind::SessionLost => {
                     return Err(error);
                 }
-                Ok(None) | Err(_) => self.hub.pause(&mut backoff).await,
+                Ok(None) | Err(_) => self.shared.pause(&mut backoff).await,
             }
         }
         Ok(None)
@@ -319,14 +320,14 @@ impl Job {
 
     /// `None` after a conflict.
     async fn attempt_once(&self, grant: &Grant, caller: Caller) -> Result<Option<Attempt>, Error> {
-        let entry = Reading::begin(&self.hub).one(&self.key).await?;
+        let entry = Reading::begin(&self.shared).one(&self.key).await?;
         let last = entry.as_ref().map(Record::decode).transpose()?;
         let write = async |record: &Record| {
             let txn = match &entry {
                 Some(entry) => Txn::new().update(entry.stamp().clone(), record.encode()),
                 None => Txn::new().create(self.key.clone(), record.encode()),
             };
-            let committed = Desk::of(&self.hub).commit(grant.fence(txn)).await?.committed();
+            let committed = Client::of(&self.shared).commit(grant.fence(txn)).await?.committed();
             Ok::<_, Error>(committed.and_then(|mut committed| committed.stamps.pop().flatten()))
         };
         let Some(due) = self.due(last.as_ref(), caller) else {
@@ -334,7 +335,7 @@ impl Job {
             let Some(edited) = edited else { return Ok(Some(Attempt::NotDue)) };
             return Ok(write(&edited).await?.map(|_| Attempt::NotDue));
         };
-        let (node, began) = (self.hub.identity().node.to_string(), self.hub.timestamp());
+        let (node, began) = (self.shared.identity().node.to_string(), self.shared.timestamp());
         let run = LastRun { due, node, token: grant.token(), began, finished: None, failure: None };
         let record = Record { run, schedule: Some(self.in_force(last.as_ref())) };
         let Some(stamp) = write(&record).await? else { return Ok(None) };
@@ -345,7 +346,7 @@ impl Job {
 
     /// The time for which a run is to begin now.
     fn due(&self, last: Option<&Record>, caller: Caller) -> Option<Timestamp> {
-        let now = self.hub.timestamp();
+        let now = self.shared.timestamp();
         let due = self.schedule.latest(now)?;
         let late = now.saturating_since(due);
         let is_new = match last.map(|last| &last.run) {
@@ -380,12 +381,12 @@ impl Job {
         let text = self.schedule.to_string();
         let is_same = match &last.schedule {
             // A wrong clock has written that, and it would keep all times out.
-            Some(recorded) if recorded.since.saturating_since(self.hub.timestamp()) > STARTING => false,
+            Some(recorded) if recorded.since.saturating_since(self.shared.timestamp()) > STARTING => false,
             Some(recorded) => recorded.text.eq_ignore_ascii_case(&text),
             // The record does not say, but its time is none of most other schedules.
             None => self.schedule.latest(last.run.due) == Some(last.run.due),
         };
-        (!is_same).then(|| InForce { text, since: self.hub.timestamp() })
+        (!is_same).then(|| InForce { text, since: self.shared.timestamp() })
     }
 
     /// Warns if times of this schedule lie between the last run and the one that begins.
@@ -412,7 +413,7 @@ fn reason_of(error: impl fmt::Display) -> String {
 #[derive(Debug)]
 #[must_use = "a run that is dropped counts as cut short"]
 pub struct Run {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     leadership: Leadership,
     begun: Box<Begun>,
 }
@@ -461,12 +462,14 @@ impl Run {
 
     async fn end(self, failure: Option<String>) -> Result<(), Error> {
         let mut record = self.begun.record.clone();
-        (record.run.finished, record.run.failure) = (Some(self.hub.timestamp()), failure);
+        (record.run.finished, record.run.failure) = (Some(self.shared.timestamp()), failure);
         let txn = self.fence(Txn::new().update(self.begun.stamp.clone(), record.encode()));
         let mut backoff = Backoff::urgent();
         let outcome = loop {
-            match Desk::of(&self.hub).commit(txn.clone()).await {
-                Err(error) if error.is_transient() && self.is_valid() => self.hub.pause(&mut backoff).await,
+            match Client::of(&self.shared).commit(txn.clone()).await {
+                Err(error) if error.is_transient() && self.is_valid() => {
+                    self.shared.pause(&mut backoff).await
+                }
                 outcome => break outcome?,
             }
         };

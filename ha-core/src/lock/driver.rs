@@ -83,15 +83,15 @@ impl Ports {
 
 /// Makes the guard of a place that is held.
 fn hold(engine: &Arc<Engine<Queue>>, life: &Arc<Lifetime>, place: u64, share: Share, stamp: Stamp) -> Held {
-    let ports = &engine.ports;
-    let (noun, name) = (ports.kind.noun(share), ports.name.clone());
-    let grant = match (ports.kind, share) {
+    let callers = &engine.callers;
+    let (noun, name) = (callers.kind.noun(share), callers.name.clone());
+    let grant = match (callers.kind, share) {
         // When its holder goes on as a reader, or releases it, that is written to the same entry.
         (_, Share::Whole) => Grant::of_state(noun, name, stamp, Arc::clone(life)),
         _ => Grant::new(noun, name, stamp, Arc::clone(life)),
     };
-    engine.hub().granted(noun, &grant);
-    lock(&ports.grants).insert(place, grant.clone());
+    engine.shared().granted(noun, &grant);
+    lock(&callers.grants).insert(place, grant.clone());
     Held::new(Arc::clone(engine), place, share, grant)
 }
 
@@ -105,7 +105,7 @@ fn granted(
         Some(life) => {
             let held = hold(engine, life, place, share, stamp);
             // If the waiter is gone the guard is dropped, which releases the place.
-            engine.ports.answer(waiter, Ok(Some(held)));
+            engine.callers.answer(waiter, Ok(Some(held)));
         }
         None => engine.request(Request::Undelivered { place, waiter, share, patience }),
     }
@@ -124,24 +124,24 @@ fn downgraded(
             engine.request(Request::Release { place, caller: None });
             let error = Error::new(ErrorKind::SessionLost, "downgrade write lock");
             Err(error
-                .on(format_args!("{:?}", engine.ports.name.as_str()))
+                .on(format_args!("{:?}", engine.callers.name.as_str()))
                 .because("the session ran out meanwhile; nothing is held, acquire it again"))
         }
     };
-    engine.ports.answer(caller, answer);
+    engine.callers.answer(caller, answer);
 }
 
 fn void(engine: &Arc<Engine<Queue>>, place: u64, reason: LossReason) {
-    if let Some(grant) = engine.ports.end(place, reason) {
-        engine.hub().ended(grant.kind(), &grant);
+    if let Some(grant) = engine.callers.end(place, reason) {
+        engine.shared().ended(grant.kind(), &grant);
     }
 }
 
 impl Driver for Queue {
-    type Ports = Ports;
+    type Callers = Ports;
 
-    fn grants(ports: &Ports) -> Vec<(u64, Grant)> {
-        lock(&ports.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
+    fn grants(callers: &Ports) -> Vec<(u64, Grant)> {
+        lock(&callers.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
     }
 
     fn give_up(engine: &Arc<Engine<Self>>, place: u64, _: Option<Successor>) {
@@ -152,17 +152,17 @@ impl Driver for Queue {
     }
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let ports = &engine.ports;
+        let callers = &engine.callers;
         match delivery {
             Delivery::Granted { waiter, place, share, stamp, patience } => {
                 granted(engine, life, (waiter, place, stamp), (share, patience));
             }
             Delivery::Downgraded { caller, place, stamp } => downgraded(engine, life, caller, place, stamp),
-            Delivery::Contended { waiter } => ports.answer(waiter, Ok(None)),
-            Delivery::Rejected { waiter, error } => ports.answer(waiter, Err(error)),
-            Delivery::Released { caller } => ports.answer(caller, Ok(None)),
+            Delivery::Contended { waiter } => callers.answer(waiter, Ok(None)),
+            Delivery::Rejected { waiter, error } => callers.answer(waiter, Err(error)),
+            Delivery::Released { caller } => callers.answer(caller, Ok(None)),
             Delivery::Over { place } => {
-                if let Some((waiter, patience, held)) = ports.inbox.take_back(place) {
+                if let Some((waiter, patience, held)) = callers.inbox.take_back(place) {
                     held.give_back(waiter, patience);
                 }
             }

@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::names::Name;
 use crate::note::Note;
 use crate::runtime::Instant;
-use crate::session::{Hub, closed};
+use crate::session::{Shared, closed};
 use crate::spi::Capabilities;
 use crate::visible::Visible;
 
@@ -28,34 +28,34 @@ pub(super) struct Handle {
 }
 
 impl Handle {
-    pub(super) fn new(hub: &Arc<Hub>, name: Name, kind: Kind) -> Self {
+    pub(super) fn new(shared: &Arc<Shared>, name: Name, kind: Kind) -> Self {
         // Of one name there is an engine for each kind: which of them the queue belongs to is decided there.
         let id: Cow<'static, str> = match kind {
             Kind::Mutex => "mutex".into(),
             Kind::RwLock => "read-write lock".into(),
             Kind::Semaphore { permits } => format!("semaphore of {permits}").into(),
         };
-        let engine = hub.recipe(id, &name, || {
-            let state = Queue::new(queue(&name), kind, hub.identity().node.clone());
+        let engine = shared.recipe(id, &name, || {
+            let state = Queue::new(queue(&name), kind, shared.identity().node.clone());
             let Capabilities {
                 remembers_names,
                 sessions_outlive_discontinuity,
                 watches_tell_values,
                 watches_tell_touches,
                 ..
-            } = *hub.capabilities();
+            } = *shared.capabilities();
             // A rollback could bring a place back whose name another one has by then.
             let state = state.reusing(remembers_names && !sessions_outlive_discontinuity);
             let state = state
                 .telling(watches_tell_values || watches_tell_touches)
                 .hearing_touches(watches_tell_touches && !watches_tell_values);
-            Engine::start(hub, state, Ports::new(name.clone(), kind))
+            Engine::start(shared, state, Ports::new(name.clone(), kind))
         });
         Self { engine, note: Note::default() }
     }
 
     pub(super) fn name(&self) -> &str {
-        self.engine.ports.name().as_str()
+        self.engine.callers.name().as_str()
     }
 
     /// Waits as long as it takes.
@@ -65,7 +65,7 @@ impl Handle {
 
     /// Waits at most for `timeout`.
     pub(super) async fn acquire_timeout(&self, share: Share, timeout: Duration) -> Result<Held, Error> {
-        self.acquire_by(share, Some(self.engine.hub().runtime().now() + timeout)).await
+        self.acquire_by(share, Some(self.engine.shared().runtime().now() + timeout)).await
     }
 
     /// Waits at most until `deadline`, if there is one.
@@ -84,36 +84,36 @@ impl Handle {
     }
 
     fn operation(&self) -> &'static str {
-        self.engine.ports.kind().acquire()
+        self.engine.callers.kind().acquire()
     }
 
     /// Waits for a guard that is valid when it is handed to the caller: a process that was frozen in between goes on waiting.
     async fn wait(&self, share: Share, patience: Patience) -> Result<Option<Held>, Error> {
-        let hub = self.engine.hub();
-        hub.refuse_fork(self.operation(), self.name())?;
+        let shared = self.engine.shared();
+        shared.refuse_fork(self.operation(), self.name())?;
         let span = tracing::debug_span!(
             "acquire",
             lock = %Visible(self.name()),
-            node = %Visible(&hub.identity().node),
+            node = %Visible(&shared.identity().node),
             ?share
         );
-        let since = hub.runtime().now();
+        let since = shared.runtime().now();
         let answer = self.take_turn(share, patience).instrument(span).await;
         if let Ok(Some(held)) = &answer {
-            hub.meters().waited(held.grant().kind(), hub.runtime().now().saturating_since(since));
+            shared.meters().waited(held.grant().kind(), shared.runtime().now().saturating_since(since));
         }
         answer
     }
 
     async fn take_turn(&self, share: Share, patience: Patience) -> Result<Option<Held>, Error> {
-        let ports = &self.engine.ports;
-        let waiter = ports.call(Some(patience));
+        let callers = &self.engine.callers;
+        let waiter = callers.call(Some(patience));
         let _noted = (!self.note.is_empty()).then(|| Noted::new(self, waiter));
         let cancel = CancelOnDrop { engine: &self.engine, waiter: Some(waiter) };
-        let held_here = share.is_whole() && ports.is_held();
+        let held_here = share.is_whole() && callers.is_held();
         self.engine.request(Request::Acquire { waiter, share, patience });
         loop {
-            let answer = ports.answer_to(waiter);
+            let answer = callers.answer_to(waiter);
             let answer = if held_here && patience != Patience::None {
                 // For whoever looks for a task that waits for itself.
                 let lock = Visible(self.name());
@@ -125,7 +125,7 @@ impl Handle {
             match answer {
                 Some(Ok(Some(held))) if !held.grant().is_valid() && !planted(Bug::ExpiredGrantHandedOut) => {
                     // In its turn: those of this process that asked later are served later.
-                    ports.wait_again(waiter, patience);
+                    callers.wait_again(waiter, patience);
                     held.give_back(waiter, patience);
                 }
                 answer => {
@@ -170,8 +170,8 @@ impl CancelOnDrop<'_> {
 
 impl Drop for CancelOnDrop<'_> {
     fn drop(&mut self) {
-        if let Some(waiter) = self.waiter.filter(|_| !self.engine.hub().is_forked()) {
-            self.engine.ports.cancel(waiter);
+        if let Some(waiter) = self.waiter.filter(|_| !self.engine.shared().is_forked()) {
+            self.engine.callers.cancel(waiter);
             self.engine.request(Request::Cancel { waiter });
         }
     }

@@ -39,15 +39,15 @@ impl Held {
 
     /// Releases it at once; the future returns when others can have it.
     pub(super) fn release(mut self) -> impl Future<Output = ()> {
-        let release = (!self.engine.hub().is_forked()).then(|| {
-            let caller = self.engine.ports.call(None);
+        let release = (!self.engine.shared().is_forked()).then(|| {
+            let caller = self.engine.callers.call(None);
             self.let_go(Some(caller));
             Releasing { engine: Arc::clone(&self.engine), caller }
         });
         async move {
             if let Some(release) = release {
                 // An answer that cannot come any more means that the session is over.
-                drop(release.engine.ports.answer_to(release.caller).await);
+                drop(release.engine.callers.answer_to(release.caller).await);
             }
         }
     }
@@ -63,7 +63,7 @@ impl Held {
 
     /// Goes on as a reader.
     pub(super) async fn downgrade(mut self) -> Result<Self, Error> {
-        self.engine.hub().refuse_fork("downgrade write lock", self.engine.ports.name().as_str())?;
+        self.engine.shared().refuse_fork("downgrade write lock", self.engine.callers.name().as_str())?;
         if self.grant.loss() == Some(LossReason::Requested) {
             return Err(Error::new(ErrorKind::SessionLost, "downgrade write lock")
                 .on(format_args!("{:?}", self.grant.name()))
@@ -72,12 +72,12 @@ impl Held {
         // From here on the answer has the place, not this guard.
         self.released = true;
         self.end(LossReason::Downgraded);
-        let caller = self.engine.ports.call(None);
+        let caller = self.engine.callers.call(None);
         let mut abandoned = Abandoned { engine: &self.engine, place: self.place, caller: Some(caller) };
         self.engine.request(Request::Downgrade { place: self.place, caller });
-        let answer = self.engine.ports.answer_to(caller).await;
+        let answer = self.engine.callers.answer_to(caller).await;
         abandoned.caller = None;
-        let gone = || closed("downgrade write lock", self.engine.ports.name().as_str());
+        let gone = || closed("downgrade write lock", self.engine.callers.name().as_str());
         match answer {
             Some(Ok(held)) => held.ok_or_else(gone),
             Some(Err(error)) => Err(error),
@@ -107,7 +107,7 @@ impl Held {
 
 impl Drop for Held {
     fn drop(&mut self) {
-        if !self.released && !self.engine.hub().is_forked() && !planted(Bug::DropKeepsLock) {
+        if !self.released && !self.engine.shared().is_forked() && !planted(Bug::DropKeepsLock) {
             self.let_go(None);
         }
     }
@@ -126,11 +126,11 @@ impl Ending {
 }
 
 fn end(engine: &Engine<Queue>, place: u64, reason: LossReason) {
-    if engine.hub().is_forked() {
+    if engine.shared().is_forked() {
         return;
     }
-    if let Some(grant) = engine.ports.end(place, reason) {
-        engine.hub().ended(grant.kind(), &grant);
+    if let Some(grant) = engine.callers.end(place, reason) {
+        engine.shared().ended(grant.kind(), &grant);
     }
 }
 
@@ -142,8 +142,8 @@ struct Releasing {
 
 impl Drop for Releasing {
     fn drop(&mut self) {
-        if !self.engine.hub().is_forked() {
-            self.engine.ports.cancel(self.caller);
+        if !self.engine.shared().is_forked() {
+            self.engine.callers.cancel(self.caller);
         }
     }
 }
@@ -157,8 +157,8 @@ struct Abandoned<'a> {
 
 impl Drop for Abandoned<'_> {
     fn drop(&mut self) {
-        if let Some(caller) = self.caller.filter(|_| !self.engine.hub().is_forked()) {
-            self.engine.ports.cancel(caller);
+        if let Some(caller) = self.caller.filter(|_| !self.engine.shared().is_forked()) {
+            self.engine.callers.cancel(caller);
             self.engine.request(Request::Release { place: self.place, caller: None });
         }
     }

@@ -14,7 +14,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::note::Note;
 use crate::runtime::{BoxFuture, Instant};
-use crate::session::{Grant, Hub, LossReason};
+use crate::session::{Grant, LossReason, Shared};
 use crate::spi::Txn;
 
 const ACQUIRE: &str = "lock all";
@@ -34,7 +34,7 @@ const ACQUIRE: &str = "lock all";
 /// name the ones before it are held, and others wait for them.
 #[derive(Clone)]
 pub struct LockAll {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     /// By name, each once.
     handles: Vec<Handle>,
 }
@@ -43,13 +43,13 @@ impl LockAll {
     /// The most names that are locked together.
     pub const MAX_NAMES: usize = 64;
 
-    pub(crate) fn new(hub: &Arc<Hub>, names: BTreeSet<Name>) -> Result<Self, Error> {
+    pub(crate) fn new(shared: &Arc<Shared>, names: BTreeSet<Name>) -> Result<Self, Error> {
         if names.is_empty() || names.len() > Self::MAX_NAMES {
             let reason = format!("it takes 1 to {} different names, not {}", Self::MAX_NAMES, names.len());
             return Err(Error::new(ErrorKind::InvalidInput, ACQUIRE).because(reason));
         }
-        let handles = names.into_iter().map(|name| Handle::new(hub, name, Kind::Mutex)).collect();
-        Ok(Self { hub: Arc::clone(hub), handles })
+        let handles = names.into_iter().map(|name| Handle::new(shared, name, Kind::Mutex)).collect();
+        Ok(Self { shared: Arc::clone(shared), handles })
     }
 
     /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
@@ -86,7 +86,7 @@ impl LockAll {
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
     pub async fn acquire_timeout(&self, timeout: Duration) -> Result<LockAllGuard, Error> {
-        self.gather(Some(self.hub.runtime().now() + timeout)).await
+        self.gather(Some(self.shared.runtime().now() + timeout)).await
     }
 
     /// Takes all of them if all are free and have no waiters; `None` otherwise, without waiting for others.
@@ -107,7 +107,7 @@ impl LockAll {
             }
         }
         // One that was lost before the last was taken is contended for all that anybody knows.
-        Ok(all_valid(&held).then(|| LockAllGuard::new(&self.hub, held)))
+        Ok(all_valid(&held).then(|| LockAllGuard::new(&self.shared, held)))
     }
 
     async fn gather(&self, deadline: Option<Instant>) -> Result<LockAllGuard, Error> {
@@ -122,7 +122,7 @@ impl LockAll {
                 held.push(next);
             }
             if held.len() == self.handles.len() && all_valid(&held) {
-                return Ok(LockAllGuard::new(&self.hub, held));
+                return Ok(LockAllGuard::new(&self.shared, held));
             }
         }
     }
@@ -162,7 +162,7 @@ pub struct LockAllGuard {
 }
 
 impl LockAllGuard {
-    fn new(hub: &Arc<Hub>, held: Vec<Held>) -> Self {
+    fn new(shared: &Arc<Shared>, held: Vec<Held>) -> Self {
         let lost = first_lost(held.iter().map(Held::grant));
         let all: Vec<Ending> = held.iter().map(Held::ending).collect();
         let task = async move {
@@ -170,7 +170,7 @@ impl LockAllGuard {
             let reason = lost.await;
             all.iter().for_each(|one| one.end(reason));
         };
-        hub.runtime().spawn("lock all", Box::pin(task));
+        shared.runtime().spawn("lock all", Box::pin(task));
         Self { held }
     }
 

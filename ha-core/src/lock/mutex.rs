@@ -11,7 +11,7 @@ use super::record::{Kind, Share};
 use crate::error::Error;
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Hub};
+use crate::session::{Grant, Shared};
 
 /// Lets one holder at a time into a critical section, among all nodes of the namespace. First come, first
 /// served.
@@ -53,8 +53,8 @@ use crate::session::{Grant, Hub};
 pub struct Mutex(Handle);
 
 impl Mutex {
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name) -> Self {
-        Self(Handle::new(hub, name, Kind::Mutex))
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
+        Self(Handle::new(shared, name, Kind::Mutex))
     }
 
     /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.

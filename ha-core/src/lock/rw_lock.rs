@@ -11,7 +11,7 @@ use super::record::{Kind, Share};
 use crate::error::Error;
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Hub};
+use crate::session::{Grant, Shared};
 
 /// Lets many nodes read something together, and one at a time change it. First come, first served.
 ///
@@ -53,8 +53,8 @@ use crate::session::{Grant, Hub};
 pub struct RwLock(Handle);
 
 impl RwLock {
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name) -> Self {
-        Self(Handle::new(hub, name, Kind::RwLock))
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
+        Self(Handle::new(shared, name, Kind::RwLock))
     }
 
     /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.

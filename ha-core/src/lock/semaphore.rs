@@ -11,7 +11,7 @@ use super::record::{Kind, Share};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Hub};
+use crate::session::{Grant, Shared};
 
 /// Limits how many do something at once, on all nodes of the namespace together. First come, first served.
 ///
@@ -60,14 +60,14 @@ impl Semaphore {
     /// The most permits that a semaphore has: 1,000,000.
     pub const MAX_PERMITS: u32 = 1_000_000;
 
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name, permits: u32) -> Result<Self, Error> {
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name, permits: u32) -> Result<Self, Error> {
         if permits == 0 || permits > Self::MAX_PERMITS {
             let reason = format!("it has 1 to {} permits, not {permits}", Self::MAX_PERMITS);
             return Err(Error::new(ErrorKind::InvalidInput, "use semaphore")
                 .on(format_args!("{:?}", name.as_str()))
                 .because(reason));
         }
-        Ok(Self { handle: Handle::new(hub, name, Kind::Semaphore { permits }), permits })
+        Ok(Self { handle: Handle::new(shared, name, Kind::Semaphore { permits }), permits })
     }
 
     /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.

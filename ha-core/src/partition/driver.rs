@@ -12,7 +12,7 @@ use super::owned::{OwnedPartition, Partition};
 use super::owner::{Delivery, Owner, Request};
 use crate::engine::{Driver, Engine};
 use crate::names::Name;
-use crate::session::{Grant, Hub, Lifetime, LossReason};
+use crate::session::{Grant, Lifetime, LossReason, Shared};
 use crate::spi::{Guard, Stamp};
 use crate::sync::lock;
 use crate::visible::Visible;
@@ -108,7 +108,7 @@ impl Ports {
     }
 
     /// The grant of a partition ends, if it has not ended before.
-    pub(super) fn let_go(&self, hub: &Hub, partition: u32, number: u64, reason: LossReason) {
+    pub(super) fn let_go(&self, shared: &Shared, partition: u32, number: u64, reason: LossReason) {
         let ended = {
             let mut handed = lock(&self.handed);
             let same = handed.get(&partition).is_some_and(|handed| handed.number == number);
@@ -116,14 +116,14 @@ impl Ports {
         };
         if let Some(Handed { grant, .. }) = ended {
             grant.end(reason);
-            hub.ended("partition", &grant);
+            shared.ended("partition", &grant);
         }
     }
 
-    fn revoke(&self, hub: &Hub, partition: u32, number: u64, drain: std::time::Duration) {
+    fn revoke(&self, shared: &Shared, partition: u32, number: u64, drain: std::time::Duration) {
         let handed = lock(&self.handed);
         if let Some(handed) = handed.get(&partition).filter(|handed| handed.number == number) {
-            handed.partition.revoke(hub.runtime().now(), drain);
+            handed.partition.revoke(shared.runtime().now(), drain);
         }
     }
 
@@ -140,46 +140,46 @@ fn start(engine: &Arc<Engine<Owner>>, life: Option<&Arc<Lifetime>>, of: (u32, u6
         engine.request(Request::Stopped { partition, token });
         return;
     };
-    let (ports, hub) = (&engine.ports, engine.hub());
+    let (callers, shared) = (&engine.callers, engine.shared());
     let guard = Guard::Held(member);
-    let grant = Grant::numbered("partition", ports.name.clone(), token, (guard, None), Arc::clone(life));
-    tracing::debug!(partitions = %Visible(&ports.name), partition, token = %grant.token(), "assigned");
-    hub.granted("partition", &grant);
+    let grant = Grant::numbered("partition", callers.name.clone(), token, (guard, None), Arc::clone(life));
+    tracing::debug!(partitions = %Visible(&callers.name), partition, token = %grant.token(), "assigned");
+    shared.granted("partition", &grant);
     let handle = Partition::new(partition);
     let handed = Handed { number: token, partition: handle.clone(), grant: grant.clone() };
-    lock(&ports.handed).insert(partition, handed);
+    lock(&callers.handed).insert(partition, handed);
     let owned = OwnedPartition::new(Arc::clone(engine), handle, grant, token);
     let before = {
-        let mut queue = lock(&ports.queue);
+        let mut queue = lock(&callers.queue);
         queue.order.push_back(partition);
         queue.waiting.insert(partition, owned)
     };
     drop(before);
-    ports.changed.notify_waiters();
+    callers.changed.notify_waiters();
 }
 
 impl Driver for Owner {
-    type Ports = Ports;
+    type Callers = Ports;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let ports = &engine.ports;
+        let callers = &engine.callers;
         match delivery {
             Delivery::Start { partition, token, member } => start(engine, life, (partition, token), member),
             Delivery::Revoke { partition, token, drain } => {
-                ports.revoke(engine.hub(), partition, token, drain);
-                ports.withdraw(partition);
+                callers.revoke(engine.shared(), partition, token, drain);
+                callers.withdraw(partition);
             }
             Delivery::End { partition, token, reason } => {
-                ports.let_go(engine.hub(), partition, token, reason);
-                ports.withdraw(partition);
+                callers.let_go(engine.shared(), partition, token, reason);
+                callers.withdraw(partition);
             }
             Delivery::Standby(partitions) => {
-                *lock(&ports.standby) = partitions;
-                ports.changed.notify_waiters();
+                *lock(&callers.standby) = partitions;
+                callers.changed.notify_waiters();
             }
-            Delivery::Announced { caller } | Delivery::Left { caller } => ports.answer(caller),
+            Delivery::Announced { caller } | Delivery::Left { caller } => callers.answer(caller),
             Delivery::Ceased(member) => {
-                if let Some(ceased) = &*lock(&ports.ceased) {
+                if let Some(ceased) = &*lock(&callers.ceased) {
                     ceased(member);
                 }
             }
@@ -189,14 +189,14 @@ impl Driver for Owner {
 }
 
 impl Driver for Assignor {
-    type Ports = Name;
+    type Callers = Name;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: assignor::Delivery, _: Option<&Arc<Lifetime>>) {
-        let name = engine.ports.as_str();
+        let name = engine.callers.as_str();
         match delivery {
             assignor::Delivery::Planned { moves, unplaced, reason } => {
                 tracing::debug!(partitions = name, moves, unplaced, reason, "assigned a step");
-                engine.hub().meters().planned(name, moves, unplaced);
+                engine.shared().meters().planned(name, moves, unplaced);
             }
             assignor::Delivery::Forced { member, evicted } => {
                 tracing::warn!(partitions = name, member = %Visible(&member), evicted, "took partitions from a member that did not give them up");

@@ -11,7 +11,7 @@ use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::group::MemberRecord;
 use crate::names::Name;
 use crate::runtime::Instant;
-use crate::session::{Hub, Lifetime};
+use crate::session::{Lifetime, Shared};
 use crate::spi::WatchTarget;
 use crate::sync::lock;
 use crate::token::Token;
@@ -121,12 +121,12 @@ pub(super) struct Atlas {
 }
 
 impl Atlas {
-    pub(super) fn of(hub: &Arc<Hub>, name: &Name) -> Arc<Engine<Self>> {
-        hub.recipe("partition layout", name, || {
+    pub(super) fn of(shared: &Arc<Shared>, name: &Name) -> Arc<Engine<Self>> {
+        shared.recipe("partition layout", name, || {
             let keys = Keys::new(name);
             let atlas =
                 Self { keys, assigned: View::default(), plan: View::default(), shares: BTreeMap::new() };
-            Engine::start(hub, atlas, Board::default())
+            Engine::start(shared, atlas, Board::default())
         })
     }
 
@@ -179,17 +179,17 @@ impl Machine for Atlas {
                 view.apply(event);
                 self.tell(out);
             }
-            Input::SessionDown | Input::Discontinuity { .. } => {
+            Input::SessionDown | Input::Rollback { .. } => {
                 // What was known last is told until something else is known.
                 self.assigned.reset();
                 self.plan.reset();
-                if matches!(input, Input::Discontinuity { .. }) {
+                if matches!(input, Input::Rollback { .. }) {
                     out.push(Output::Reconciled);
                 }
             }
             Input::Committed { .. }
             | Input::Listed { .. }
-            | Input::Voided { .. }
+            | Input::Stale { .. }
             | Input::Tick
             | Input::Closing
             | Input::Request(()) => {}
@@ -213,11 +213,11 @@ pub(super) struct Board {
 }
 
 impl Driver for Atlas {
-    type Ports = Board;
+    type Callers = Board;
 
     fn deliver(engine: &Arc<Engine<Self>>, layout: Layout, life: Option<&Arc<Lifetime>>) {
         {
-            let mut latest = lock(&engine.ports.latest);
+            let mut latest = lock(&engine.callers.latest);
             let base = life.map_or(latest.base, |life| life.token_base());
             let layout = Layout { number: latest.number, base, ..layout };
             if latest.number > 0 && *latest == layout {
@@ -225,7 +225,7 @@ impl Driver for Atlas {
             }
             *latest = Layout { number: latest.number + 1, ..layout };
         }
-        engine.ports.changed.notify_waiters();
+        engine.callers.changed.notify_waiters();
     }
 }
 
@@ -245,11 +245,11 @@ impl Layouts {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<Layout> {
-        while !self.engine.hub().is_forked() {
-            let changed = self.engine.ports.changed.notified();
+        while !self.engine.shared().is_forked() {
+            let changed = self.engine.callers.changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
-            let latest = lock(&self.engine.ports.latest).clone();
+            let latest = lock(&self.engine.callers.latest).clone();
             if latest.number > self.seen {
                 self.seen = latest.number;
                 return Some(latest);
@@ -257,7 +257,7 @@ impl Layouts {
             tokio::select! {
                 biased;
                 () = changed => {}
-                () = self.engine.hub().until_closed() => return None,
+                () = self.engine.shared().until_closed() => return None,
             }
         }
         None

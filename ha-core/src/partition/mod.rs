@@ -33,7 +33,7 @@ use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::group::{Group, Profile};
 use crate::names::Name;
-use crate::session::Hub;
+use crate::session::Shared;
 use assignor::Policy;
 use driver::Ports;
 use layout::Atlas;
@@ -89,7 +89,7 @@ use records::{Keys, MAX_PARTITIONS};
 #[derive(Clone)]
 #[must_use = "partitions are owned by `run`, `each` or `join`"]
 pub struct Partitions {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     name: Name,
     count: u32,
     profile: Profile,
@@ -107,14 +107,14 @@ impl Partitions {
     /// How long a partition may take to end when it is revoked, unless [`drain`](Self::drain) says otherwise.
     pub const DRAIN: Duration = Duration::from_secs(10);
 
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name, count: u32) -> Result<Self, Error> {
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name, count: u32) -> Result<Self, Error> {
         check_count("use partitions", &name, count)?;
         let keys = Keys::new(&name);
         let acks = Some(keys.acks.clone());
-        let engine = hub.recipe("partition owner", &name, || {
-            Engine::start(hub, owner::Owner::new(keys), Ports::new(name.clone()))
+        let engine = shared.recipe("partition owner", &name, || {
+            Engine::start(shared, owner::Owner::new(keys), Ports::new(name.clone()))
         });
-        let group = Group::of(Keys::KIND, "partition view", hub, name.clone(), acks);
+        let group = Group::of(Keys::KIND, "partition view", shared, name.clone(), acks);
         let policy = Policy {
             planner: Arc::new(Sticky::new()),
             drain: Self::DRAIN,
@@ -125,7 +125,7 @@ impl Partitions {
         };
         let (profile, replaces) = (Profile::new(), String::new());
         Ok(Self {
-            hub: Arc::clone(hub),
+            shared: Arc::clone(shared),
             name,
             count,
             profile,
@@ -196,7 +196,7 @@ impl Partitions {
     /// `InvalidInput` for a bad name, or the own one.
     pub fn replaces(mut self, node: &str) -> Result<Self, Error> {
         let node = Name::parse_user("node", node)?;
-        if node == self.hub.identity().node {
+        if node == self.shared.identity().node {
             return Err(Error::new(ErrorKind::InvalidInput, "replace node")
                 .on(format_args!("\"{node}\""))
                 .because("a node does not replace itself; its next life gets what is kept for it"));
@@ -249,7 +249,7 @@ impl Partitions {
     /// Who owns what, from now on.
     #[must_use]
     pub fn layouts(&self) -> Layouts {
-        Layouts::new(Atlas::of(&self.hub, &self.name))
+        Layouts::new(Atlas::of(&self.shared, &self.name))
     }
 
     /// The member that ranks highest for a key among those that are available, by [rendezvous](planner::Rendezvous): the same one wherever it is asked, as long as the members are the
@@ -273,7 +273,7 @@ impl Partitions {
         let refused = |kind, reason: &str| {
             Err(Error::new(kind, "join partitions").on(format_args!("\"{}\"", self.name)).because(reason))
         };
-        if self.hub.identity().observer {
+        if self.shared.identity().observer {
             let reason = "this coordinator is an observer and can own nothing; connect without `observer()`";
             return refused(ErrorKind::Unsupported, reason);
         }

@@ -125,11 +125,11 @@ impl Deref for OwnedPartition {
 
 impl Drop for OwnedPartition {
     fn drop(&mut self) {
-        if self.engine.hub().is_forked() {
+        if self.engine.shared().is_forked() {
             return;
         }
         let (partition, token) = (self.partition.id, self.number);
-        self.engine.ports.let_go(self.engine.hub(), partition, token, LossReason::Released);
+        self.engine.callers.let_go(self.engine.shared(), partition, token, LossReason::Released);
         self.engine.request(Request::Stopped { partition, token });
     }
 }

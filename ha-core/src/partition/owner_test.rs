@@ -259,7 +259,7 @@ fn a_revocation_that_the_store_forgot_is_made_up_for_by_a_new_grant() {
     bench.see(20, &[(20, &[0])], &[]);
     bench.see(30, &[], &[(30, &[0])]);
     bench.commit();
-    bench.feed(Input::Discontinuity { hold_until: None });
+    bench.feed(Input::Rollback { hold_until: None });
     bench.see(20, &[(20, &[0])], &[]);
     bench.stop(0, 20);
     assert_eq!(bench.owner.void.get(&0), Some(&20));
@@ -286,7 +286,7 @@ fn brought_back(ack: &Ack) -> Bench {
     bench.commit();
     bench.commit();
     bench.told();
-    bench.feed(Input::Discontinuity { hold_until: None });
+    bench.feed(Input::Rollback { hold_until: None });
     let [acks, records] = <[u64; 2]>::try_from(std::mem::take(&mut bench.lists)).unwrap();
     // The store went back to before the revocation: another member may have run 1 by a larger token since.
     let record =
@@ -333,7 +333,7 @@ fn an_entry_that_is_brought_back_while_it_is_written_is_deleted_with_the_life() 
     // Meanwhile the store goes back, and refuses.
     bench.stop(0, 20);
     bench.feed(Input::Request(Request::Gone(member)));
-    bench.feed(Input::Discontinuity { hold_until: None });
+    bench.feed(Input::Rollback { hold_until: None });
     let old = bench.own_ack(&Ack::default());
     bench.answer_lists(std::slice::from_ref(&old));
     let refused = Error::new(ErrorKind::Recovering, "commit").with_effect(Effect::NotApplied);

@@ -37,10 +37,10 @@ impl Partitions {
     /// Dropping the future leaves no member behind.
     pub async fn join(&self) -> Result<Ownership, Error> {
         self.check()?;
-        self.hub.refuse_fork("join partitions", self.name())?;
+        self.shared.refuse_fork("join partitions", self.name())?;
         self.refuse_to_shrink().await?;
         // Before anybody can be told that a member is gone.
-        self.engine.ports.when_ceased(self.group.tell_ceased());
+        self.engine.callers.when_ceased(self.group.tell_ceased());
         let (weak, ceased) = (Arc::downgrade(&self.engine), self.group.tell_ceased());
         self.group.follow(move |presence| match (weak.upgrade(), presence) {
             (Some(engine), Presence::Entered(stamp)) => engine.request(Request::Entered(stamp)),
@@ -53,7 +53,7 @@ impl Partitions {
         let (count, replaces) = (self.count, self.replaces.clone());
         self.engine.request(Request::Begin { count, shrinks: self.shrinks, replaces });
         let stop = CancellationToken::new();
-        preside::start(&self.hub, &self.name, self.policy.clone(), stop.clone());
+        preside::start(&self.shared, &self.name, self.policy.clone(), stop.clone());
         let (engine, name) = (Arc::clone(&self.engine), self.name.clone());
         Ok(Ownership { engine, name, membership: Some(membership), stop, waiting: Mutex::default() })
     }
@@ -76,7 +76,7 @@ impl Partitions {
     /// Refuses a count below that of all members, which is more likely a slip than a wish. Where the
     /// store cannot be asked now, the member joins.
     async fn refuse_to_shrink(&self) -> Result<(), Error> {
-        let (keys, reading) = (Keys::new(&self.name), Reading::begin(&self.hub));
+        let (keys, reading) = (Keys::new(&self.name), Reading::begin(&self.shared));
         let Ok(Some(entry)) = reading.one(&keys.plan).await else { return Ok(()) };
         let plan = decode_plan(&entry)?;
         if self.shrinks || plan.count <= self.count {
@@ -123,7 +123,7 @@ impl Ownership {
     /// What this process is the standby for: it could take over at any time, and may warm up.
     #[must_use]
     pub fn standbys(&self) -> Vec<u32> {
-        self.engine.ports.standby()
+        self.engine.callers.standby()
     }
 
     /// The membership that it stands on: what this member says of itself can be changed there. There is one until it is left.
@@ -162,14 +162,14 @@ impl Ownership {
     /// # Cancel safety
     /// Leaving goes on in the background.
     pub async fn leave(mut self) -> Result<(), Error> {
-        self.engine.hub().refuse_fork("leave partitions", self.name.as_str())?;
-        let (caller, done) = self.engine.ports.wait();
+        self.engine.shared().refuse_fork("leave partitions", self.name.as_str())?;
+        let (caller, done) = self.engine.callers.wait();
         self.let_go(caller);
         answered(&self.engine, done, "leave partitions", &self.name).await
     }
 
     fn let_go(&mut self, caller: u64) {
-        if self.engine.hub().is_forked() {
+        if self.engine.shared().is_forked() {
             return;
         }
         self.stop.cancel();
@@ -177,7 +177,7 @@ impl Ownership {
         if membership.is_some() {
             // First, so that the end of the membership is known to be wanted.
             self.engine.request(Request::Leave { caller });
-            self.engine.ports.discard();
+            self.engine.callers.discard();
         }
         drop(membership);
     }
@@ -190,8 +190,8 @@ async fn announce(engine: &Arc<Engine<Owner>>, name: &Name, within: Duration) ->
             .on(format_args!("\"{name}\""))
             .because("say how long the restart may take"));
     }
-    engine.hub().refuse_fork("announce restart", name.as_str())?;
-    let (caller, done) = engine.ports.wait();
+    engine.shared().refuse_fork("announce restart", name.as_str())?;
+    let (caller, done) = engine.callers.wait();
     engine.request(Request::Announce { caller, within });
     answered(engine, done, "announce restart", name).await
 }
@@ -206,7 +206,7 @@ async fn answered(
     tokio::select! {
         biased;
         answer = done => answer.map_err(|_gone| closed(operation, name.as_str())),
-        () = engine.hub().until_closed() => Err(closed(operation, name.as_str())),
+        () = engine.shared().until_closed() => Err(closed(operation, name.as_str())),
     }
 }
 
@@ -224,17 +224,17 @@ impl Stream for Ownership {
 }
 
 async fn taken(engine: Arc<Engine<Owner>>) -> Option<OwnedPartition> {
-    while !engine.hub().is_forked() {
-        let changed = engine.ports.changed.notified();
+    while !engine.shared().is_forked() {
+        let changed = engine.callers.changed.notified();
         tokio::pin!(changed);
         changed.as_mut().enable();
-        if let Some(owned) = engine.ports.take() {
+        if let Some(owned) = engine.callers.take() {
             return Some(owned);
         }
         tokio::select! {
             biased;
             () = changed => {}
-            () = engine.hub().until_closed() => return None,
+            () = engine.shared().until_closed() => return None,
         }
     }
     None

@@ -11,22 +11,22 @@ use crate::election::Election;
 use crate::engine::Engine;
 use crate::error::ErrorKind;
 use crate::names::Name;
-use crate::session::Hub;
+use crate::session::Shared;
 use crate::spi::Txn;
 
 /// How long to wait before standing again after that was refused.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Stands until `stop` is cancelled or the coordinator is shut down.
-pub(super) fn start(hub: &Arc<Hub>, name: &Name, policy: Policy, stop: CancellationToken) {
-    let (keys, limits) = (Keys::new(name), hub.capabilities());
+pub(super) fn start(shared: &Arc<Shared>, name: &Name, policy: Policy, stop: CancellationToken) {
+    let (keys, limits) = (Keys::new(name), shared.capabilities());
     let (operations, bytes) =
         (limits.operations_max, limits.value_bytes_max.min(crate::spi::Capabilities::VALUE_BYTES));
-    let assignor = hub.recipe("partition assignor", name, || {
-        Engine::start(hub, Assignor::new(keys, operations, bytes), name.clone())
+    let assignor = shared.recipe("partition assignor", name, || {
+        Engine::start(shared, Assignor::new(keys, operations, bytes), name.clone())
     });
-    let election = Election::of(Keys::KIND, "assignor", hub, name.clone());
-    let runtime = Arc::clone(hub.runtime());
+    let election = Election::of(Keys::KIND, "assignor", shared, name.clone());
+    let runtime = Arc::clone(shared.runtime());
     let task = async move {
         let presiding = async {
             loop {
@@ -54,7 +54,7 @@ pub(super) fn start(hub: &Arc<Hub>, name: &Name, policy: Policy, stop: Cancellat
             () = presiding => {}
         }
     };
-    hub.runtime().spawn("assignor", Box::pin(task));
+    shared.runtime().spawn("assignor", Box::pin(task));
 }
 
 /// Deposes the assignor of this process when it is dropped, before leadership is.

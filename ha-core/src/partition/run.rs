@@ -10,7 +10,7 @@ use super::crew::Crew;
 use super::owned::{OwnedPartition, Partition};
 use super::ownership::Ownership;
 use crate::error::Error;
-use crate::session::{Grant, Hub, Lifetime, closed};
+use crate::session::{Grant, Lifetime, Shared, closed};
 
 impl Partitions {
     /// Joins, and runs `work` for each partition that this process owns, all in this one task. Never returns but with an error.
@@ -42,10 +42,10 @@ impl Partitions {
         F: FnMut(Partition, Grant) -> Fut + Send,
         Fut: Future<Output = ()> + Send,
     {
-        let hub = self.hub.clone();
+        let shared = self.shared.clone();
         self.drive(|owned| {
             let work = work(owned.partition(), owned.grant());
-            guarded(hub.clone(), owned, work)
+            guarded(shared.clone(), owned, work)
         })
         .await
     }
@@ -110,15 +110,15 @@ async fn until_over(owned: &OwnedPartition) {
 }
 
 /// Runs `work` until it ends, is overdue, or the grant is lost; in each case it is dropped before the partition is let go.
-async fn guarded(hub: Arc<Hub>, owned: OwnedPartition, work: impl Future<Output = ()> + Send) {
+async fn guarded(shared: Arc<Shared>, owned: OwnedPartition, work: impl Future<Output = ()> + Send) {
     {
         // Declared first, so dropped last: the work is noted as running until it is gone, also in a panic.
         let _running = Running::start(&owned);
         let work = pin!(work);
         let overdue = async {
             owned.revoked().await;
-            let until = owned.partition().until().unwrap_or_else(|| hub.runtime().now());
-            hub.runtime().sleep_until(until).await;
+            let until = owned.partition().until().unwrap_or_else(|| shared.runtime().now());
+            shared.runtime().sleep_until(until).await;
         };
         tokio::select! {
             biased;

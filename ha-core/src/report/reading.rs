@@ -12,7 +12,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::runtime::BoxFuture;
 use crate::session::commands::{self, Wish};
-use crate::session::{Desk, Hub, Kind, identity};
+use crate::session::{Client, Kind, Shared, identity};
 use crate::spi::{CollectionPage, Entry, Page};
 use crate::time::Timestamp;
 use crate::token::Token;
@@ -22,7 +22,7 @@ const AT_ONCE: usize = 32;
 
 /// Reads for one report, and remembers as of when.
 pub(crate) struct Reading {
-    desk: Arc<Desk>,
+    client: Arc<Client>,
     began: Timestamp,
     revision: AtomicU64,
     token_base: AtomicU64,
@@ -31,10 +31,10 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    pub(crate) fn begin(hub: &Arc<Hub>) -> Self {
+    pub(crate) fn begin(shared: &Arc<Shared>) -> Self {
         Self {
-            desk: Desk::of(hub),
-            began: hub.timestamp(),
+            client: Client::of(shared),
+            began: shared.timestamp(),
             revision: AtomicU64::new(0),
             token_base: AtomicU64::new(0),
             wishes: OnceCell::new(),
@@ -42,8 +42,8 @@ impl Reading {
         }
     }
 
-    pub(crate) fn hub(&self) -> &Arc<Hub> {
-        self.desk.hub()
+    pub(crate) fn shared(&self) -> &Arc<Shared> {
+        self.client.shared()
     }
 
     pub(crate) fn began(&self) -> Timestamp {
@@ -51,8 +51,9 @@ impl Reading {
     }
 
     pub(crate) async fn page(&self, collection: &Collection, page: Page) -> Result<Paged<Entry>, Error> {
-        self.token_base.fetch_max(self.hub().life().map_or(0, |life| life.token_base()), Ordering::Relaxed);
-        let listing = self.desk.list(collection.clone(), page).await?;
+        self.token_base
+            .fetch_max(self.shared().life().map_or(0, |life| life.token_base()), Ordering::Relaxed);
+        let listing = self.client.list(collection.clone(), page).await?;
         self.revision.fetch_max(listing.revision().as_u64(), Ordering::Relaxed);
         let last = listing.entries().last().filter(|_| listing.has_more());
         Ok(Paged { next: last.map(|last| last.key().name().to_string()), items: listing.into_entries() })
@@ -75,11 +76,11 @@ impl Reading {
     /// Reads the names of `page`, and moves it on; `None` at the end.
     pub(crate) async fn names(&self, page: &mut Option<CollectionPage>) -> Result<Option<Vec<Name>>, Error> {
         let Some(asked) = page.clone() else { return Ok(None) };
-        if !self.hub().capabilities().lists_collections {
+        if !self.shared().capabilities().lists_collections {
             return Err(Error::new(ErrorKind::Unsupported, "list names")
                 .because("this backend cannot tell which collections there are; look at things by name"));
         }
-        let names = self.desk.collections(asked.clone()).await?;
+        let names = self.client.collections(asked.clone()).await?;
         self.revision.fetch_max(names.revision().as_u64(), Ordering::Relaxed);
         *page = names.next().map(|cursor| asked.from(cursor.clone()));
         Ok(Some(names.into_names()))
@@ -111,7 +112,7 @@ impl Reading {
 
     /// The process that has `session`, as far as the backend can tell.
     pub(crate) async fn process_of(&self, session: &str) -> Result<Option<&ProcessInfo>, Error> {
-        if !self.hub().capabilities().lists_collections {
+        if !self.shared().capabilities().lists_collections {
             return Ok(None);
         }
         Ok(self.processes().await?.iter().find(|process| process.session == session))
@@ -142,7 +143,7 @@ impl Reading {
 
     pub(crate) fn report<T>(&self, found: T) -> Report<T> {
         let (revision, generation) =
-            (self.revision.load(Ordering::Relaxed), self.hub().lineage().generation());
+            (self.revision.load(Ordering::Relaxed), self.shared().lineage().generation());
         Report {
             format: 1,
             as_of: AsOf { time: self.began, revision, generation },

@@ -11,40 +11,40 @@ use tokio::sync::oneshot;
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::runtime::BoxFuture;
-use crate::session::{Hub, Lifetime, Listener, Signal, closed};
+use crate::session::{Lifetime, Listener, Shared, Signal, closed};
 use crate::spi::{CollectionNames, CollectionPage, Listing, Outcome, Page, SessionId, Txn};
 
 /// How often a read is repeated because the store forgot something while its answer was on its way.
 const ROUNDS: usize = 8;
 
 /// One for all handles of a coordinator's store.
-pub(crate) struct Desk {
-    hub: Arc<Hub>,
+pub(crate) struct Client {
+    shared: Arc<Shared>,
     id: u64,
     under_way: AtomicUsize,
 }
 
-impl Desk {
-    pub(crate) fn of(hub: &Arc<Hub>) -> Arc<Self> {
-        hub.recipe("commits to", &Name::internal("store"), || Self::open(hub))
+impl Client {
+    pub(crate) fn of(shared: &Arc<Shared>) -> Arc<Self> {
+        shared.recipe("commits to", &Name::internal("store"), || Self::open(shared))
     }
 
-    fn open(hub: &Arc<Hub>) -> Arc<Self> {
-        let id = hub.next_listener();
-        let desk = Arc::new(Self { hub: Arc::clone(hub), id, under_way: AtomicUsize::new(0) });
-        let weak: Weak<Self> = Arc::downgrade(&desk);
+    fn open(shared: &Arc<Shared>) -> Arc<Self> {
+        let id = shared.next_listener();
+        let client = Arc::new(Self { shared: Arc::clone(shared), id, under_way: AtomicUsize::new(0) });
+        let weak: Weak<Self> = Arc::downgrade(&client);
         // What it has missed does not concern it: it asks for the session when it needs one.
-        drop(hub.register(id, weak));
-        desk
+        drop(shared.register(id, weak));
+        client
     }
 
-    pub(crate) fn hub(&self) -> &Arc<Hub> {
-        &self.hub
+    pub(crate) fn shared(&self) -> &Arc<Shared> {
+        &self.shared
     }
 
     /// Commits; whoever waits may leave, the commit goes on.
     pub(crate) async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
-        if self.hub.identity().observer {
+        if self.shared.identity().observer {
             return Err(Error::new(ErrorKind::Unsupported, "commit")
                 .because("this coordinator is an observer and can only read; connect without `observer()`"));
         }
@@ -53,11 +53,11 @@ impl Desk {
         let work = Work::begin(self);
         let mut commit: BoxFuture<'static, _> = Box::pin(async move {
             let _permit = life.throttle().pass(txn.only_asks()).await.ok_or_else(|| no_session("commit"))?;
-            let outcome = life.session().commit(txn).await.map_err(|error| work.desk.for_caller(error));
-            work.desk.note(&life, outcome.as_ref().map(Outcome::lineage));
+            let outcome = life.session().commit(txn).await.map_err(|error| work.client.for_caller(error));
+            work.client.note(&life, outcome.as_ref().map(Outcome::lineage));
             outcome
         });
-        if self.hub.capabilities().commits_inline
+        if self.shared.capabilities().commits_inline
             && let Poll::Ready(outcome) = pin!(&mut commit).poll(&mut Context::from_waker(Waker::noop()))
         {
             return outcome;
@@ -65,7 +65,7 @@ impl Desk {
         let (answer, result) = oneshot::channel();
         // Whoever asked may have stopped waiting.
         let task = async move { drop(answer.send(commit.await)) };
-        self.hub.runtime().spawn("store commit", Box::pin(task));
+        self.shared.runtime().spawn("store commit", Box::pin(task));
         result.await.unwrap_or_else(|_gone| {
             Err(Error::new(ErrorKind::SessionLost, "commit")
                 .because("the coordinator was shut down while the commit was under way")
@@ -77,10 +77,10 @@ impl Desk {
     pub(crate) async fn list(self: &Arc<Self>, collection: Collection, page: Page) -> Result<Listing, Error> {
         let (answer, result) = oneshot::channel();
         let life = self.life("list")?;
-        let desk = Arc::clone(self);
+        let client = Arc::clone(self);
         let subject = collection.to_string();
-        let task = async move { drop(answer.send(desk.read(&life, &collection, page).await)) };
-        self.hub.runtime().spawn("store list", Box::pin(task));
+        let task = async move { drop(answer.send(client.read(&life, &collection, page).await)) };
+        self.shared.runtime().spawn("store list", Box::pin(task));
         result.await.unwrap_or_else(|_gone| Err(closed("list", &subject)))
     }
 
@@ -111,7 +111,7 @@ impl Desk {
         request: impl Future<Output = Result<T, Error>> + Send + 'static,
     ) -> Result<T, Error> {
         let (answer, result) = oneshot::channel();
-        self.hub.runtime().spawn(operation, Box::pin(async move { drop(answer.send(request.await)) }));
+        self.shared.runtime().spawn(operation, Box::pin(async move { drop(answer.send(request.await)) }));
         result.await.unwrap_or_else(|_gone| Err(closed(operation, "store")))
     }
 
@@ -123,7 +123,7 @@ impl Desk {
             self.note(life, listing.as_ref().map(Listing::lineage));
             match listing {
                 // Of a history that was over before the answer was here.
-                Ok(listing) if listing.lineage().generation() < self.hub.lineage().generation() => {}
+                Ok(listing) if listing.lineage().generation() < self.shared.lineage().generation() => {}
                 Err(error) if error.kind() == ErrorKind::SessionLost => {
                     return Err(Error::new(ErrorKind::Unavailable, "list")
                         .on(collection)
@@ -141,7 +141,7 @@ impl Desk {
     /// The coordinator closes a session that it has lost, and goes on with the next one. A caller
     /// would take the `Closed` of that session for a shutdown, and stop.
     fn for_caller(&self, error: Error) -> Error {
-        if error.kind() != ErrorKind::Closed || self.hub.is_closing() {
+        if error.kind() != ErrorKind::Closed || self.shared.is_closing() {
             return error;
         }
         Error::new(ErrorKind::SessionLost, error.operation().to_owned())
@@ -152,17 +152,17 @@ impl Desk {
     /// Tells the coordinator what an answer says about the store or the session.
     fn note(&self, life: &Lifetime, lineage: Result<crate::spi::Lineage, &Error>) {
         match lineage {
-            Ok(lineage) => self.hub.observe(lineage),
-            Err(error) => self.hub.observe_error(life.epoch(), error),
+            Ok(lineage) => self.shared.observe(lineage),
+            Err(error) => self.shared.observe_error(life.epoch(), error),
         }
     }
 
     /// The present session.
     pub(crate) fn life(&self, operation: &'static str) -> Result<Arc<Lifetime>, Error> {
-        self.hub.refuse_fork(operation, "store")?;
-        match self.hub.life() {
+        self.shared.refuse_fork(operation, "store")?;
+        match self.shared.life() {
             Some(life) => Ok(life),
-            None if self.hub.is_closing() => Err(closed(operation, "store")),
+            None if self.shared.is_closing() => Err(closed(operation, "store")),
             None => Err(no_session(operation)),
         }
     }
@@ -172,11 +172,11 @@ fn no_session(operation: &'static str) -> Error {
     Error::new(ErrorKind::Unavailable, operation).because("there is no session now; try again later")
 }
 
-impl Listener for Desk {
+impl Listener for Client {
     fn signal(self: Arc<Self>, signal: Signal) {
         // It holds nothing that could have been forgotten.
-        if let Signal::Discontinuity(lineage) = signal {
-            self.hub.reconciled(self.id, lineage.generation());
+        if let Signal::Rollback(lineage) = signal {
+            self.shared.reconciled(self.id, lineage.generation());
         }
     }
 
@@ -185,27 +185,27 @@ impl Listener for Desk {
     }
 }
 
-impl Drop for Desk {
+impl Drop for Client {
     fn drop(&mut self) {
-        self.hub.deregister(self.id);
+        self.shared.deregister(self.id);
     }
 }
 
 /// A commit under way: a shutdown waits for it.
 pub(crate) struct Work {
-    desk: Arc<Desk>,
+    client: Arc<Client>,
 }
 
 impl Work {
-    pub(crate) fn begin(desk: &Arc<Desk>) -> Self {
-        desk.under_way.fetch_add(1, Ordering::AcqRel);
-        Self { desk: Arc::clone(desk) }
+    pub(crate) fn begin(client: &Arc<Client>) -> Self {
+        client.under_way.fetch_add(1, Ordering::AcqRel);
+        Self { client: Arc::clone(client) }
     }
 }
 
 impl Drop for Work {
     fn drop(&mut self) {
-        let is_last = self.desk.under_way.fetch_sub(1, Ordering::AcqRel) == 1;
-        self.desk.hub.on_drained(is_last);
+        let is_last = self.client.under_way.fetch_sub(1, Ordering::AcqRel) == 1;
+        self.client.shared.on_drained(is_last);
     }
 }

@@ -8,7 +8,7 @@ use crate::session::format::Format;
 use crate::session::lifetime::LossReason;
 use crate::session::renewal::{Schedule, Step, Validity};
 use crate::session::shared::{Identity, Listener, Signal};
-use crate::session::{Hub, Lifetime};
+use crate::session::{Lifetime, Shared};
 use crate::spi::{Backend, Lineage, Renewal, SessionRequest};
 use crate::testing::model_test::{Connection, Manual, Unreliable};
 
@@ -25,42 +25,42 @@ impl Listener for Slow {
     }
 }
 
-struct Desk {
+struct Client {
     runtime: Manual,
     connection: Arc<Connection>,
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     keepalive: Keepalive,
     slow: Arc<Slow>,
 }
 
-impl Desk {
+impl Client {
     fn new() -> Self {
         let (runtime, backend) = (Manual::default(), Unreliable::default());
-        let shared: Arc<dyn Runtime> = Arc::new(runtime.clone());
+        let clock: Arc<dyn Runtime> = Arc::new(runtime.clone());
         let name = |text| Name::parse(text).unwrap();
-        let request = SessionRequest::observer(name("n"), name("a"), Arc::clone(&shared)).with_ttl(TTL);
+        let request = SessionRequest::observer(name("n"), name("a"), Arc::clone(&clock)).with_ttl(TTL);
         let session = runtime.block_on(backend.open_session(request)).unwrap();
         let identity =
             Identity { namespace: name("n"), node: name("a"), capabilities: [].into(), observer: false };
-        let (hub, _control) = Hub::new(identity, backend.capabilities().clone(), Arc::clone(&shared));
+        let (shared, _control) = Shared::new(identity, backend.capabilities().clone(), Arc::clone(&clock));
         let validity = Validity::new(TTL, 1_000);
-        let schedule = Schedule::new(validity, shared.now());
-        let life = Lifetime::new(session, shared, 1, Format::default(), schedule.deadline());
+        let schedule = Schedule::new(validity, clock.now());
+        let life = Lifetime::new(session, clock, 1, Format::default(), schedule.deadline());
         let slow = Arc::new(Slow);
         let listener: Arc<dyn Listener> = slow.clone();
-        hub.register(7, Arc::downgrade(&listener));
+        shared.register(7, Arc::downgrade(&listener));
         let connection = backend.connection;
         Self {
             runtime,
             connection,
-            hub,
+            shared,
             keepalive: Keepalive::new(life, Some(schedule), Some(validity)),
             slow,
         }
     }
 
     fn renewed(&mut self, sent: Instant, generation: u64) -> Option<LossReason> {
-        self.keepalive.renewed(&self.hub, sent, Renewal::new(Lineage::new(generation)))
+        self.keepalive.renewed(&self.shared, sent, Renewal::new(Lineage::new(generation)))
     }
 
     fn valid_until(&self) -> Instant {
@@ -70,79 +70,79 @@ impl Desk {
 
 #[test]
 fn a_renewal_counts_from_when_it_was_sent() {
-    let mut desk = Desk::new();
-    let (sent, before) = (desk.runtime.now() + Duration::from_secs(1), desk.valid_until());
-    desk.runtime.advance(Duration::from_secs(3));
-    assert_eq!(desk.renewed(sent, 0), None);
-    assert_eq!(desk.valid_until(), before + Duration::from_secs(1));
+    let mut client = Client::new();
+    let (sent, before) = (client.runtime.now() + Duration::from_secs(1), client.valid_until());
+    client.runtime.advance(Duration::from_secs(3));
+    assert_eq!(client.renewed(sent, 0), None);
+    assert_eq!(client.valid_until(), before + Duration::from_secs(1));
 }
 
 #[test]
 fn a_renewal_that_shows_a_newer_history_extends_nothing_before_all_have_looked_again() {
-    let mut desk = Desk::new();
-    let before = desk.valid_until();
-    desk.runtime.advance(Duration::from_secs(3));
-    assert_eq!(desk.renewed(desk.runtime.now(), 1), None);
-    assert_eq!(desk.valid_until(), before);
-    desk.hub.reconciled(7, 1);
-    assert_eq!(desk.keepalive.reconciled(&desk.hub), None);
-    assert_eq!(desk.valid_until(), before + Duration::from_secs(3));
-    drop(desk.slow);
+    let mut client = Client::new();
+    let before = client.valid_until();
+    client.runtime.advance(Duration::from_secs(3));
+    assert_eq!(client.renewed(client.runtime.now(), 1), None);
+    assert_eq!(client.valid_until(), before);
+    client.shared.reconciled(7, 1);
+    assert_eq!(client.keepalive.reconciled(&client.shared), None);
+    assert_eq!(client.valid_until(), before + Duration::from_secs(3));
+    drop(client.slow);
 }
 
 #[test]
 fn a_renewal_that_an_older_history_answered_extends_nothing() {
-    let mut desk = Desk::new();
-    let before = desk.valid_until();
-    desk.hub.observe(Lineage::new(1));
-    desk.hub.reconciled(7, 1);
-    desk.runtime.advance(Duration::from_secs(3));
-    assert_eq!(desk.renewed(desk.runtime.now(), 0), None);
-    assert_eq!(desk.valid_until(), before);
+    let mut client = Client::new();
+    let before = client.valid_until();
+    client.shared.observe(Lineage::new(1));
+    client.shared.reconciled(7, 1);
+    client.runtime.advance(Duration::from_secs(3));
+    assert_eq!(client.renewed(client.runtime.now(), 0), None);
+    assert_eq!(client.valid_until(), before);
 }
 
 #[test]
 fn a_renewal_that_waited_for_one_discontinuity_is_void_after_the_next() {
-    let mut desk = Desk::new();
-    let before = desk.valid_until();
-    desk.runtime.advance(Duration::from_secs(3));
-    assert_eq!(desk.renewed(desk.runtime.now(), 1), None);
-    desk.hub.observe(Lineage::new(2));
-    desk.hub.reconciled(7, 2);
-    assert_eq!(desk.keepalive.reconciled(&desk.hub), None);
-    assert_eq!(desk.valid_until(), before);
+    let mut client = Client::new();
+    let before = client.valid_until();
+    client.runtime.advance(Duration::from_secs(3));
+    assert_eq!(client.renewed(client.runtime.now(), 1), None);
+    client.shared.observe(Lineage::new(2));
+    client.shared.reconciled(7, 2);
+    assert_eq!(client.keepalive.reconciled(&client.shared), None);
+    assert_eq!(client.valid_until(), before);
 }
 
 #[test]
 fn a_renewal_that_is_answered_after_the_deadline_revives_nothing() {
-    let mut desk = Desk::new();
-    let sent = desk.runtime.now() + Duration::from_secs(5);
-    desk.runtime.advance(Duration::from_secs(10));
-    assert_eq!(desk.renewed(sent, 0), Some(LossReason::Expired));
-    assert!(!desk.keepalive.life.is_valid());
+    let mut client = Client::new();
+    let sent = client.runtime.now() + Duration::from_secs(5);
+    client.runtime.advance(Duration::from_secs(10));
+    assert_eq!(client.renewed(sent, 0), Some(LossReason::Expired));
+    assert!(!client.keepalive.life.is_valid());
 }
 
 #[test]
 fn a_session_whose_ttl_shrinks_is_believed_in_for_less() {
-    let mut desk = Desk::new();
-    let start = desk.runtime.now();
-    desk.runtime.advance(Duration::from_secs(3));
-    let (sent, shorter) = (desk.runtime.now(), Validity::new(Duration::from_secs(4), 1_000));
-    assert!(shorter.until(sent) < desk.valid_until(), "the longer ttl would not be believed in for longer");
-    desk.keepalive.schedule.as_mut().unwrap().on_sent(sent);
-    desk.connection.shorter_ttl.set(Duration::from_secs(4)).unwrap();
-    assert_eq!(desk.renewed(sent, 0), None);
-    assert_eq!(desk.valid_until(), shorter.until(sent));
+    let mut client = Client::new();
+    let start = client.runtime.now();
+    client.runtime.advance(Duration::from_secs(3));
+    let (sent, shorter) = (client.runtime.now(), Validity::new(Duration::from_secs(4), 1_000));
+    assert!(shorter.until(sent) < client.valid_until(), "the longer ttl would not be believed in for longer");
+    client.keepalive.schedule.as_mut().unwrap().on_sent(sent);
+    client.connection.shorter_ttl.set(Duration::from_secs(4)).unwrap();
+    assert_eq!(client.renewed(sent, 0), None);
+    assert_eq!(client.valid_until(), shorter.until(sent));
 
     let next = sent + shorter.period();
     assert_eq!(
-        desk.keepalive.schedule.as_mut().unwrap().step(sent),
+        client.keepalive.schedule.as_mut().unwrap().step(sent),
         Step::Wait(next),
         "it is renewed more often"
     );
-    desk.runtime.advance(shorter.period());
-    assert_eq!(desk.renewed(next, 0), None);
+    client.runtime.advance(shorter.period());
+    assert_eq!(client.renewed(next, 0), None);
     let late = start + Duration::from_secs(2);
-    assert_eq!(desk.renewed(late, 0), None, "an answer to an earlier renewal is late");
-    assert_eq!(desk.valid_until(), shorter.until(next));
+    assert_eq!(client.renewed(late, 0), None, "an answer to an earlier renewal is late");
+    assert_eq!(client.valid_until(), shorter.until(next));
 }

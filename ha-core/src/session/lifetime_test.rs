@@ -14,13 +14,13 @@ const SECOND: Duration = Duration::from_secs(1);
 /// A session that is valid for nine seconds, and a grant of it.
 fn nine_seconds() -> (Manual, Arc<Lifetime>, Grant) {
     let (runtime, backend) = (Manual::default(), Unreliable::default());
-    let shared: Arc<dyn Runtime> = Arc::new(runtime.clone());
+    let clock: Arc<dyn Runtime> = Arc::new(runtime.clone());
     let name = |text| Name::parse(text).unwrap();
-    let request = SessionRequest::observer(name("n"), name("a"), Arc::clone(&shared)).with_ttl(10 * SECOND);
+    let request = SessionRequest::observer(name("n"), name("a"), Arc::clone(&clock)).with_ttl(10 * SECOND);
     let session = runtime.block_on(backend.open_session(request)).unwrap();
     let life = Lifetime::new(
         session,
-        shared,
+        clock,
         1,
         Format { token_base: 100, ..Format::default() },
         runtime.now() + 9 * SECOND,

@@ -28,9 +28,9 @@ pub use lifetime::{LossReason, Standing};
 pub use overrun::OverrunPolicy;
 pub use reporting::Observer;
 
-pub(crate) use client::{Desk, Work};
+pub(crate) use client::{Client, Work};
 pub(crate) use lifetime::Lifetime;
 pub(crate) use renewal::Validity;
 pub(crate) use reporting::{ObservedBy, Reporter};
-pub(crate) use shared::{Control, Hub, Identity, Listener, Signal, closed};
+pub(crate) use shared::{Control, Identity, Listener, Shared, Signal, closed};
 pub(crate) use supervisor::{Settings, Supervisor};

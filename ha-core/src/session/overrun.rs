@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::events::Event;
 use super::lifetime::Lifetime;
 use super::renewal::Validity;
-use super::shared::Hub;
+use super::shared::Shared;
 use crate::visible::Visible;
 
 /// What to do when guarded work has not ended by the time at which another process may hold the same thing.
@@ -20,27 +20,32 @@ pub enum OverrunPolicy {
 }
 
 /// Looks, half a margin after the loss of `life`, whether work that it guarded still runs.
-pub(super) fn watch(hub: &Arc<Hub>, life: &Arc<Lifetime>, validity: Option<Validity>, policy: OverrunPolicy) {
+pub(super) fn watch(
+    shared: &Arc<Shared>,
+    life: &Arc<Lifetime>,
+    validity: Option<Validity>,
+    policy: OverrunPolicy,
+) {
     let Some(validity) = validity else { return };
     if life.works().is_empty() {
         return;
     }
-    let at = hub.runtime().now() + validity.margin() / 2;
-    let sleep = hub.runtime().sleep_until(at);
-    let (hub_, life) = (Arc::clone(hub), Arc::clone(life));
+    let at = shared.runtime().now() + validity.margin() / 2;
+    let sleep = shared.runtime().sleep_until(at);
+    let (hub_, life) = (Arc::clone(shared), Arc::clone(life));
     let task = async move {
         sleep.await;
         report(&hub_, &life, policy);
     };
-    hub.runtime().spawn("overrun", Box::pin(task));
+    shared.runtime().spawn("overrun", Box::pin(task));
 }
 
 /// Reports the work that still runs under `life`.
-pub(super) fn report(hub: &Hub, life: &Lifetime, policy: OverrunPolicy) {
+pub(super) fn report(shared: &Shared, life: &Lifetime, policy: OverrunPolicy) {
     let works = life.works();
     for what in &works {
         tracing::error!(what = %Visible(what), "guarded work goes on after its grant was lost");
-        hub.emit(Event::Overrun { what: what.clone() });
+        shared.emit(Event::Overrun { what: what.clone() });
     }
     if policy == OverrunPolicy::Abort && !works.is_empty() {
         tracing::error!("aborting the process, as the overrun policy says");

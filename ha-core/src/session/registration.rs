@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::events::Event;
 use super::identity::{self, Death, Identified, Record};
-use super::shared::Hub;
+use super::shared::Shared;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::names::Key;
@@ -25,7 +25,7 @@ const LOOK: Duration = Duration::from_millis(200);
 
 /// One session's claim to the name of its node.
 pub(super) struct Claim {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     session: Arc<dyn Session>,
     identified: Identified,
     /// The sessions that this coordinator had before.
@@ -46,15 +46,15 @@ pub(super) async fn read(session: &dyn Session, key: &Key) -> Result<Found, Erro
 
 impl Claim {
     pub(super) fn new(
-        hub: Arc<Hub>,
+        shared: Arc<Shared>,
         session: Arc<dyn Session>,
         identified: Identified,
         own: Vec<SessionId>,
     ) -> Self {
-        let key = identity::key(&hub.identity().node);
+        let key = identity::key(&shared.identity().node);
         let mut record = identified.record(session.ttl().unwrap_or_default());
-        record.since = Some(hub.timestamp());
-        Self { hub, session, identified, own, key, record }
+        record.since = Some(shared.timestamp());
+        Self { shared, session, identified, own, key, record }
     }
 
     /// Takes the name. `found` is what was there when the session was opened, if that was looked at.
@@ -64,7 +64,7 @@ impl Claim {
             rounds += 1;
             if rounds > ROUNDS {
                 // What was ended is still shown: its end takes its time.
-                self.hub.runtime().sleep_until(self.now() + PAUSE).await;
+                self.shared.runtime().sleep_until(self.now() + PAUSE).await;
             }
             let now = match found.take() {
                 Some(found) => Ok(found),
@@ -88,18 +88,18 @@ impl Claim {
     async fn pause(&self, error: &Error) {
         tracing::debug!(%error, "cannot take the name of the node; trying again");
         let soon = self.now() + PAUSE;
-        self.hub.runtime().sleep_until(error.until().map_or(soon, |until| until.max(soon))).await;
+        self.shared.runtime().sleep_until(error.until().map_or(soon, |until| until.max(soon))).await;
     }
 
     fn now(&self) -> Instant {
-        self.hub.runtime().now()
+        self.shared.runtime().now()
     }
 
     /// Creates our entry, if there is none.
     async fn create(&self) -> Result<ControlFlow<()>, Error> {
         let txn = Txn::new().create_owned(self.key.clone(), self.record.encode(), Naming::Reusable);
         let outcome = self.session.commit(txn).await?;
-        self.hub.observe(outcome.lineage());
+        self.shared.observe(outcome.lineage());
         Ok(match outcome {
             Outcome::Committed(_) => ControlFlow::Break(()),
             Outcome::Conflict(_) => ControlFlow::Continue(()),
@@ -113,7 +113,7 @@ impl Claim {
             return Err(error.because("it belongs to no session, so it never goes; delete it"));
         };
         let proof = self.proof(&entry, &owner);
-        self.hub.emit(Event::Predecessor { session: owner.to_string(), death: proof });
+        self.shared.emit(Event::Predecessor { session: owner.to_string(), death: proof });
         if let Some(death) = proof {
             tracing::info!(session = %owner, reason = %death, "a dead predecessor has the name of this node");
             match self.take_over(&entry, &owner, death).await {
@@ -142,7 +142,7 @@ impl Claim {
         owner: &SessionId,
         death: Death,
     ) -> Result<ControlFlow<()>, Error> {
-        if self.hub.capabilities().ends_sessions {
+        if self.shared.capabilities().ends_sessions {
             let (ended, created) = tokio::join!(biased; self.session.end(owner), self.create());
             return match (ended, created) {
                 (_, Ok(ControlFlow::Break(()))) => Ok(ControlFlow::Break(())),
@@ -153,7 +153,7 @@ impl Claim {
         if death == Death::Own {
             // Nothing that we know is in flight can create this entry again: the name alone may go before its session.
             let outcome = self.session.commit(Txn::new().delete(entry.stamp().clone())).await?;
-            self.hub.observe(outcome.lineage());
+            self.shared.observe(outcome.lineage());
             return Ok(ControlFlow::Continue(()));
         }
         Err(Error::new(ErrorKind::Unsupported, "end the session of a dead predecessor"))
@@ -161,7 +161,7 @@ impl Claim {
 
     /// Waits until the incarnation of `entry` is gone, its owner has died, or a dead owner would have gone.
     async fn wait(&self, entry: &Entry, owner: &SessionId, lineage: Lineage) -> Result<(), Error> {
-        let slack = self.hub.capabilities().expiry_slack;
+        let slack = self.shared.capabilities().expiry_slack;
         let patience = Record::of(entry).unwrap_or_else(|| self.record.clone()).patience(slack);
         let mut until = self.now() + patience;
         // A hold ends no session, so the wait begins anew after it.
@@ -180,7 +180,7 @@ impl Claim {
                 view.apply(event);
             }
             let there = view.get(&self.key).is_some_and(|e| e.stamp().is_same_incarnation(entry.stamp()));
-            let died = self.hub.capabilities().ends_sessions && self.proof(entry, owner).is_some();
+            let died = self.shared.capabilities().ends_sessions && self.proof(entry, owner).is_some();
             if (view.is_known() && !there) || died {
                 return Ok(());
             }
@@ -198,12 +198,12 @@ impl Claim {
             event = watch.next() => event.map(Some).ok_or_else(|| {
                 Error::new(ErrorKind::SessionLost, "take the name of the node").on(&self.key)
             }),
-            () = self.hub.runtime().sleep_until(until) => Ok(None),
+            () = self.shared.runtime().sleep_until(until) => Ok(None),
         }
     }
 
     fn duplicate(&self, owner: &SessionId, waited: Duration) -> Error {
-        let node = &self.hub.identity().node;
+        let node = &self.shared.identity().node;
         Error::new(ErrorKind::DuplicateNode, "take the name of the node").on(format_args!("\"{node}\"")).because(
             format_args!(
                 "session {owner} still has it after {waited:?}: either a live process has the same name, then give each process a name of \

@@ -21,7 +21,7 @@ use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::{Backoff, ForkGuard, Instant, Runtime};
-use crate::session::commands::{Orders, OwnWishes, Successor};
+use crate::session::commands::{Commands, OwnCommands, Successor};
 use crate::spi::{Capabilities, Lineage, Renewal};
 use crate::sync::lock;
 use crate::time::Timestamp;
@@ -35,9 +35,9 @@ pub(crate) enum Signal {
     /// The session `epoch` is over.
     SessionDown { epoch: u64 },
     /// The store may have forgotten commits.
-    Discontinuity(Lineage),
-    /// [`Hub::orders`] has changed.
-    Orders,
+    Rollback(Lineage),
+    /// [`Shared::commands`] has changed.
+    Commands,
     /// The coordinator shuts down.
     Closing,
 }
@@ -95,13 +95,13 @@ struct State {
     lineage: Lineage,
     listeners: BTreeMap<u64, Weak<dyn Listener>>,
     reconciling: BTreeSet<u64>,
-    orders: Orders,
+    commands: Commands,
     recipes: Recipes,
     /// At how many recipes those without a handle are forgotten.
     prune_at: usize,
 }
 
-pub(crate) struct Hub {
+pub(crate) struct Shared {
     home: ForkGuard,
     identity: Identity,
     backend: Capabilities,
@@ -117,21 +117,21 @@ pub(crate) struct Hub {
     state: Mutex<State>,
     /// The leaderships of this process, by term.
     leading: Mutex<BTreeMap<Token, Grant>>,
-    own_wishes: OwnWishes,
+    own_commands: OwnCommands,
     meters: Meters,
     reporter: OnceLock<Reporter>,
 }
 
-impl Hub {
+impl Shared {
     pub(crate) fn new(
         identity: Identity,
         backend: Capabilities,
         runtime: Arc<dyn Runtime>,
     ) -> (Arc<Self>, mpsc::UnboundedReceiver<Control>) {
-        let (control, commands) = mpsc::unbounded_channel();
+        let (control, controls) = mpsc::unbounded_channel();
         let events = broadcast::Sender::new(Events::CAPACITY);
         let meters = Meters::new(&identity.namespace, &identity.node);
-        let hub = Self {
+        let shared = Self {
             home: ForkGuard::new(),
             identity,
             backend,
@@ -145,11 +145,11 @@ impl Hub {
             last_busy: AtomicU64::new(0),
             state: Mutex::default(),
             leading: Mutex::default(),
-            own_wishes: OwnWishes::default(),
+            own_commands: OwnCommands::default(),
             meters,
             reporter: OnceLock::new(),
         };
-        (Arc::new(hub), commands)
+        (Arc::new(shared), controls)
     }
 
     pub(crate) fn identity(&self) -> &Identity {
@@ -197,28 +197,28 @@ impl Hub {
     // Operators -------------------------------------------------------------------------------------------------
 
     /// The drains and pauses that concern this node.
-    pub(crate) fn orders(&self) -> Orders {
-        if self.is_forked() { Orders::default() } else { lock(&self.state).orders.clone() }
+    pub(crate) fn commands(&self) -> Commands {
+        if self.is_forked() { Commands::default() } else { lock(&self.state).commands.clone() }
     }
 
     /// Passes on what the watch of the session `epoch` shows.
-    pub(crate) fn set_orders(&self, epoch: u64, orders: Orders) {
+    pub(crate) fn set_commands(&self, epoch: u64, commands: Commands) {
         let mut state = lock(&self.state);
-        if state.orders == orders || state.life.as_ref().is_none_or(|life| life.epoch() != epoch) {
+        if state.commands == commands || state.life.as_ref().is_none_or(|life| life.epoch() != epoch) {
             return;
         }
-        let is_drained = orders.is_drained;
-        let was_drained = std::mem::replace(&mut state.orders, orders).is_drained;
+        let is_drained = commands.is_drained;
+        let was_drained = std::mem::replace(&mut state.commands, commands).is_drained;
         drop(state);
         if is_drained != was_drained {
             tracing::info!(drained = is_drained, "an operator has changed the status of this node");
             self.emit(if is_drained { Event::Drained } else { Event::Undrained });
         }
-        self.broadcast(&Signal::Orders);
+        self.broadcast(&Signal::Commands);
     }
 
-    pub(crate) fn own_wishes(&self) -> &OwnWishes {
-        &self.own_wishes
+    pub(crate) fn own_commands(&self) -> &OwnCommands {
+        &self.own_commands
     }
 
     // Forks -----------------------------------------------------------------------------------------------------
@@ -328,7 +328,7 @@ impl Hub {
         let lineage = {
             let mut state = lock(&self.state);
             state.life = Some(Arc::clone(&life));
-            state.orders.are_current = planted(Bug::OrdersNotAwaited);
+            state.commands.are_current = planted(Bug::OrdersNotAwaited);
             state.lineage
         };
         // Told once it can be seen, and before anything is granted in it.
@@ -374,7 +374,7 @@ impl Hub {
         let hold = lineage.hold_until().map_or_else(Default::default, |until| until.saturating_since(now));
         tracing::warn!(generation = lineage.generation(), ?hold, "the store may have forgotten commits");
         self.emit(Event::Discontinuity { generation: lineage.generation(), hold });
-        self.broadcast(&Signal::Discontinuity(lineage));
+        self.broadcast(&Signal::Rollback(lineage));
         self.control(Control::Reconciled);
     }
 
@@ -481,7 +481,7 @@ impl Hub {
     }
 }
 
-impl fmt::Debug for Hub {
+impl fmt::Debug for Shared {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Hub").field("identity", &self.identity).finish_non_exhaustive()
     }

@@ -13,7 +13,7 @@ use super::keepalive::Keepalive;
 use super::lifetime::{Lifetime, LossReason};
 use super::overrun::{self, OverrunPolicy};
 use super::renewal::Step;
-use super::shared::{Control, Hub};
+use super::shared::{Control, Shared};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::runtime::{Instant, IoThread};
@@ -43,11 +43,11 @@ type Done = oneshot::Sender<Result<(), Error>>;
 
 /// The task that owns the session of a coordinator. Ends when the coordinator is shut down.
 pub(crate) struct Supervisor {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     backend: Arc<dyn Backend>,
     request: SessionRequest,
     settings: Settings,
-    commands: mpsc::UnboundedReceiver<Control>,
+    controls: mpsc::UnboundedReceiver<Control>,
     healthy: bool,
     epoch: u64,
     /// Until when the first session is tried for.
@@ -94,20 +94,20 @@ fn lost_early() -> Error {
 
 impl Supervisor {
     pub(crate) fn new(
-        hub: Arc<Hub>,
+        shared: Arc<Shared>,
         backend: Arc<dyn Backend>,
         request: SessionRequest,
         settings: Settings,
-        commands: mpsc::UnboundedReceiver<Control>,
+        controls: mpsc::UnboundedReceiver<Control>,
         io_thread: Option<IoThread>,
     ) -> Self {
-        let give_up = hub.runtime().now() + settings.connect_timeout;
+        let give_up = shared.runtime().now() + settings.connect_timeout;
         Self {
-            hub,
+            shared,
             backend,
             request,
             settings,
-            commands,
+            controls,
             healthy: true,
             epoch: 0,
             give_up,
@@ -165,13 +165,13 @@ impl Supervisor {
 
     async fn pause(&mut self, error: &Error, pause: Duration) {
         tracing::warn!(%error, "cannot open a session; trying again");
-        self.hub.emit(Event::OpenFailed { cause: error.to_string() });
-        let jitter = Duration::from_micros(self.hub.runtime().random() % 10_000);
+        self.shared.emit(Event::OpenFailed { cause: error.to_string() });
+        let jitter = Duration::from_micros(self.shared.runtime().random() % 10_000);
         self.wait(Some(self.now() + pause + jitter)).await;
     }
 
     fn now(&self) -> Instant {
-        self.hub.runtime().now()
+        self.shared.runtime().now()
     }
 
     /// Keeps a session until it is lost or drained, then ends it. Returns whether everything was released.
@@ -188,13 +188,13 @@ impl Supervisor {
             life.end(reason);
         }
         if reason == LossReason::Shutdown {
-            overrun::report(&self.hub, &life, self.settings.overrun);
+            overrun::report(&self.shared, &life, self.settings.overrun);
         } else if self.announced {
             tracing::warn!(%reason, "session lost");
-            self.hub.emit(Event::SessionLost(reason));
-            overrun::watch(&self.hub, &life, keepalive.validity, self.settings.overrun);
+            self.shared.emit(Event::SessionLost(reason));
+            overrun::watch(&self.shared, &life, keepalive.validity, self.settings.overrun);
         }
-        self.hub.session_down(life.epoch());
+        self.shared.session_down(life.epoch());
         let wait = matches!(reason, LossReason::Shutdown | LossReason::Unhealthy) || kept.is_err();
         self.close(&life, wait).await;
         kept
@@ -212,13 +212,13 @@ impl Supervisor {
                 Some(Step::Wait(until)) => Some(until),
                 None => None,
             };
-            keepalive.report(&self.hub, None);
+            keepalive.report(&self.shared, None);
             if let Some(closing) = &mut self.closing {
-                if self.hub.is_idle() {
+                if self.shared.is_idle() {
                     return Ended::Drained { complete: true };
                 }
                 if now >= closing.deadline {
-                    closing.unreleased = self.hub.unreleased();
+                    closing.unreleased = self.shared.unreleased();
                     return Ended::Drained { complete: false };
                 }
                 let next = if now < closing.last_call {
@@ -239,17 +239,18 @@ impl Supervisor {
     fn send_renewal(&self, keepalive: &mut Keepalive, now: Instant) {
         let (Some(schedule), Some(validity)) = (&mut keepalive.schedule, keepalive.validity) else { return };
         schedule.on_sent(now);
-        let (hub, session, epoch) = (Arc::clone(&self.hub), Arc::clone(keepalive.life.session()), self.epoch);
-        let given_up = hub.runtime().sleep_until(now + validity.patience());
+        let (shared, session, epoch) =
+            (Arc::clone(&self.shared), Arc::clone(keepalive.life.session()), self.epoch);
+        let given_up = shared.runtime().sleep_until(now + validity.patience());
         let task = async move {
             let result = tokio::select! {
                 biased;
                 result = session.renew() => result,
-                () = given_up => return hub.meters().renewal_failed(),
+                () = given_up => return shared.meters().renewal_failed(),
             };
-            hub.control(Control::Renewed { epoch, sent: now, result });
+            shared.control(Control::Renewed { epoch, sent: now, result });
         };
-        self.hub.runtime().spawn("renew", Box::pin(task));
+        self.shared.runtime().spawn("renew", Box::pin(task));
     }
 
     /// Takes a message about the session that is kept. Returns how it ends, if it does.
@@ -257,8 +258,8 @@ impl Supervisor {
         match control {
             Control::Renewed { epoch, sent, result } if epoch == self.epoch => {
                 let lost = match result {
-                    Ok(renewal) => keepalive.renewed(&self.hub, sent, renewal),
-                    Err(error) => keepalive.failed(&self.hub, &error),
+                    Ok(renewal) => keepalive.renewed(&self.shared, sent, renewal),
+                    Err(error) => keepalive.failed(&self.shared, &error),
                 };
                 return lost.map(Ended::Lost);
             }
@@ -270,15 +271,15 @@ impl Supervisor {
             }
             Control::Reconciled => {
                 // The store may have forgotten who has the name.
-                if self.announced && self.claimed < self.hub.lineage().generation() {
+                if self.announced && self.claimed < self.shared.lineage().generation() {
                     self.claim(&keepalive.life, None);
                 }
-                return keepalive.reconciled(&self.hub).map(Ended::Lost);
+                return keepalive.reconciled(&self.shared).map(Ended::Lost);
             }
             Control::Health(false) => return Some(Ended::Lost(LossReason::Unhealthy)),
             Control::Shutdown { .. } => {
                 keepalive.life.begin_shutdown();
-                self.hub.begin_closing();
+                self.shared.begin_closing();
             }
             Control::Renewed { .. }
             | Control::Claimed { .. }
@@ -293,13 +294,13 @@ impl Supervisor {
     async fn wait(&mut self, until: Option<Instant>) -> Option<Control> {
         let timer = async {
             match until {
-                Some(until) => self.hub.runtime().sleep_until(until).await,
+                Some(until) => self.shared.runtime().sleep_until(until).await,
                 None => std::future::pending().await,
             }
         };
         let control = tokio::select! {
             biased;
-            control = self.commands.recv() => control?,
+            control = self.controls.recv() => control?,
             () = timer => return None,
         };
         match control {
@@ -329,7 +330,7 @@ impl Supervisor {
     async fn close(&self, life: &Arc<Lifetime>, wait: bool) {
         let session = Arc::clone(life.session());
         let timeout = self
-            .hub
+            .shared
             .runtime()
             .sleep_until(self.now() + session.ttl().unwrap_or(CLOSE_TIMEOUT).min(CLOSE_TIMEOUT));
         let closing = async move {
@@ -344,13 +345,13 @@ impl Supervisor {
         if wait {
             closing.await;
         } else {
-            self.hub.runtime().spawn("close", Box::pin(closing));
+            self.shared.runtime().spawn("close", Box::pin(closing));
         }
     }
 
     /// Answers those who wait for the shutdown.
     fn finish(&mut self, complete: bool) {
-        self.hub.abandon();
+        self.shared.abandon();
         let Some(closing) = &mut self.closing else { return };
         for done in closing.done.drain(..) {
             let result = if complete {
@@ -369,6 +370,6 @@ impl Supervisor {
 impl Drop for Supervisor {
     /// Without a supervisor nothing is renewed or released any more, also when the runtime under it is torn down in the middle.
     fn drop(&mut self) {
-        self.hub.abandon();
+        self.shared.abandon();
     }
 }

@@ -18,7 +18,7 @@ use crate::names::Name;
 use crate::note::Note;
 use crate::report::{Holder, Reading};
 use crate::session::commands::Successor;
-use crate::session::{Grant, Hub, Lifetime, LossReason, closed};
+use crate::session::{Grant, Lifetime, LossReason, Shared, closed};
 use crate::sync::lock;
 use state::{Delivery, Request, State};
 
@@ -63,14 +63,14 @@ impl Slots {
     /// The most slots of one name.
     pub const MAX_COUNT: u32 = 1_000;
 
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name, count: u32) -> Result<Self, Error> {
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name, count: u32) -> Result<Self, Error> {
         if count == 0 || count > Self::MAX_COUNT {
             return Err(Error::new(ErrorKind::InvalidInput, "use slots")
                 .on(format_args!("\"{name}\""))
                 .because(format_args!("{count} slots; there are 1 to {}", Self::MAX_COUNT)));
         }
-        let engine = hub.recipe("slots", &name, || {
-            Engine::start(hub, State::new(&name, hub.identity().node.clone()), Ports::new(name.clone()))
+        let engine = shared.recipe("slots", &name, || {
+            Engine::start(shared, State::new(&name, shared.identity().node.clone()), Ports::new(name.clone()))
         });
         Ok(Self { engine, count, note: Note::default() })
     }
@@ -87,7 +87,7 @@ impl Slots {
     /// The name.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.engine.ports.name.as_str()
+        self.engine.callers.name.as_str()
     }
 
     /// How many slots there are.
@@ -127,16 +127,16 @@ impl Slots {
     /// # Cancel safety
     /// Reads only.
     pub async fn holder(&self, ordinal: u32) -> Result<Option<Holder>, Error> {
-        let slots = record::read(&Reading::begin(self.engine.hub()), &self.engine.ports.name).await?;
+        let slots = record::read(&Reading::begin(self.engine.shared()), &self.engine.callers.name).await?;
         Ok(slots.and_then(|mut slots| slots.holders.remove(&ordinal)))
     }
 
     async fn ask(&self, waits: bool) -> Result<Option<Slot>, Error> {
-        self.engine.hub().refuse_fork("acquire slot", self.name())?;
+        self.engine.shared().refuse_fork("acquire slot", self.name())?;
         let (sender, answer) = oneshot::channel();
-        let ports = &self.engine.ports;
-        let caller = ports.next.fetch_add(1, Ordering::Relaxed);
-        lock(&ports.waiters).insert(caller, sender);
+        let callers = &self.engine.callers;
+        let caller = callers.next.fetch_add(1, Ordering::Relaxed);
+        lock(&callers.waiters).insert(caller, sender);
         let mut waiting = Waiting { engine: &self.engine, caller: Some(caller) };
         self.engine.request(Request::Take { caller, count: self.count, waits, note: self.note.clone() });
         let answer = answer.await;
@@ -158,8 +158,8 @@ struct Waiting<'a> {
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        if let Some(caller) = self.caller.filter(|_| !self.engine.hub().is_forked()) {
-            lock(&self.engine.ports.waiters).remove(&caller);
+        if let Some(caller) = self.caller.filter(|_| !self.engine.shared().is_forked()) {
+            lock(&self.engine.callers.waiters).remove(&caller);
             self.engine.request(Request::Cancel { caller });
         }
     }
@@ -198,12 +198,12 @@ impl Slot {
     /// # Cancel safety
     /// It goes on in the background.
     pub async fn release(mut self) -> Result<(), Error> {
-        if self.engine.hub().is_forked() {
+        if self.engine.shared().is_forked() {
             return Ok(());
         }
         let (sender, done) = oneshot::channel();
-        let caller = self.engine.ports.next.fetch_add(1, Ordering::Relaxed);
-        lock(&self.engine.ports.releases).insert(caller, sender);
+        let caller = self.engine.callers.next.fetch_add(1, Ordering::Relaxed);
+        lock(&self.engine.callers.releases).insert(caller, sender);
         self.let_go(Some(caller));
         // An answer that cannot come any more means that the session is over.
         drop(done.await);
@@ -227,7 +227,7 @@ impl Deref for Slot {
 
 impl Drop for Slot {
     fn drop(&mut self) {
-        if !self.released && !self.engine.hub().is_forked() && !planted(Bug::DroppedSlotKept) {
+        if !self.released && !self.engine.shared().is_forked() && !planted(Bug::DroppedSlotKept) {
             self.let_go(None);
         }
     }
@@ -275,18 +275,18 @@ impl Ports {
 }
 
 fn end(engine: &Engine<State>, number: u64, reason: LossReason) {
-    let ended = lock(&engine.ports.grants).remove(&number);
+    let ended = lock(&engine.callers.grants).remove(&number);
     if let Some(grant) = ended {
         grant.end(reason);
-        engine.hub().ended(NOUN, &grant);
+        engine.shared().ended(NOUN, &grant);
     }
 }
 
 impl Driver for State {
-    type Ports = Ports;
+    type Callers = Ports;
 
-    fn grants(ports: &Ports) -> Vec<(u64, Grant)> {
-        lock(&ports.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
+    fn grants(callers: &Ports) -> Vec<(u64, Grant)> {
+        lock(&callers.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
     }
 
     fn give_up(engine: &Arc<Engine<Self>>, number: u64, _: Option<Successor>) {
@@ -299,16 +299,16 @@ impl Driver for State {
                 let Some(life) = life.filter(|life| life.is_valid()) else {
                     return engine.request(Request::Undelivered { want, number });
                 };
-                let grant = Grant::new(NOUN, engine.ports.name.clone(), stamp, Arc::clone(life));
-                engine.hub().granted(NOUN, &grant);
-                lock(&engine.ports.grants).insert(number, grant.clone());
+                let grant = Grant::new(NOUN, engine.callers.name.clone(), stamp, Arc::clone(life));
+                engine.shared().granted(NOUN, &grant);
+                lock(&engine.callers.grants).insert(number, grant.clone());
                 let slot = Slot { engine: Arc::clone(engine), ordinal, number, grant, released: false };
-                engine.ports.answer(want.caller, Ok(Some(slot)));
+                engine.callers.answer(want.caller, Ok(Some(slot)));
             }
-            Delivery::Nothing { caller } => engine.ports.answer(caller, Ok(None)),
-            Delivery::Rejected { caller, error } => engine.ports.answer(caller, Err(error)),
+            Delivery::Nothing { caller } => engine.callers.answer(caller, Ok(None)),
+            Delivery::Rejected { caller, error } => engine.callers.answer(caller, Err(error)),
             Delivery::Released { caller } => {
-                let sender = lock(&engine.ports.releases).remove(&caller);
+                let sender = lock(&engine.callers.releases).remove(&caller);
                 // Whoever released may have stopped waiting.
                 sender.into_iter().for_each(|sender| sender.send(()).unwrap_or_default());
             }

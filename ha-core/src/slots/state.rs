@@ -10,7 +10,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::note::Note;
 use crate::runtime::Instant;
-use crate::session::commands::{Orders, Restraint};
+use crate::session::commands::{Commands, Restraint};
 use crate::session::{LossReason, closed};
 use crate::spi::{Naming, Outcome, SessionId, Stamp, Txn, WatchTarget};
 use crate::time::Timestamp;
@@ -333,8 +333,8 @@ impl Machine for State {
 
     const OBEYS: bool = true;
 
-    fn obey(&mut self, orders: &Orders) {
-        self.restraint = orders.of_node();
+    fn obey(&mut self, commands: &Commands) {
+        self.restraint = commands.of_node();
     }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
@@ -366,7 +366,7 @@ impl Machine for State {
                     self.look(out);
                 }
             }
-            Input::Voided { tag } => {
+            Input::Stale { tag } => {
                 // What a take did is seen in the view of the new history.
                 if let Some((_, Asked::Release(release))) = self.asked.take_if(|(asked, _)| *asked == tag) {
                     self.releasing.push_front(release);
@@ -378,7 +378,7 @@ impl Machine for State {
                 self.taken.clear();
                 self.look(out);
             }
-            Input::Discontinuity { hold_until } => {
+            Input::Rollback { hold_until } => {
                 self.hold_until = hold_until;
                 match self.session.is_some() {
                     true => {

@@ -20,7 +20,7 @@ use crate::session::commands::Wanted;
 use crate::session::commands::record::{
     Action, Address, Incarnation, Record, Wish, collection, covers, standing_key,
 };
-use crate::session::{Desk, Hub, Kind};
+use crate::session::{Client, Kind, Shared};
 use crate::spi::{Naming, SessionId, Stamp, Txn};
 use crate::token::Token;
 use crate::visible::first_few;
@@ -41,14 +41,19 @@ pub(super) enum Task {
 pub(super) struct Asking<'a> {
     steering: &'a Steering,
     /// Of a coordinator that can write.
-    desk: Arc<Desk>,
+    client: Arc<Client>,
     name: Name,
     deadline: Instant,
 }
 
 impl<'a> Asking<'a> {
-    pub(super) fn new(steering: &'a Steering, writer: &Arc<Hub>, name: Name) -> Self {
-        Self { steering, desk: Desk::of(writer), name, deadline: writer.runtime().now() + steering.timeout }
+    pub(super) fn new(steering: &'a Steering, writer: &Arc<Shared>, name: Name) -> Self {
+        Self {
+            steering,
+            client: Client::of(writer),
+            name,
+            deadline: writer.runtime().now() + steering.timeout,
+        }
     }
 
     pub(super) async fn run(self, task: Task) -> Result<Answer, Error> {
@@ -142,7 +147,7 @@ impl<'a> Asking<'a> {
             if self.has_time_after(&mut backoff).await {
                 continue;
             }
-            return Ok(match self.desk.commit(Txn::new().delete(posted.stamp.clone())).await {
+            return Ok(match self.client.commit(Txn::new().delete(posted.stamp.clone())).await {
                 Ok(outcome) if outcome.is_committed() => Refused(format!(
                     "node {node:?} did not accept the wish in time; it may be frozen, cut off, or letting go already"
                 )),
@@ -230,7 +235,7 @@ impl<'a> Asking<'a> {
             .map(|(session, _)| session.clone())
             .collect();
         // A wish also goes with our own session. If that still has its name, the other process deleted it.
-        let own = reading.process(&self.desk.hub().identity().node).await?.map(|own| own.session);
+        let own = reading.process(&self.client.shared().identity().node).await?.map(|own| own.session);
         for session in gone {
             if asked.remove(&session).is_some_and(|posted| Some(posted.session.as_str()) == own.as_deref()) {
                 given.insert(session);
@@ -266,7 +271,7 @@ impl<'a> Asking<'a> {
             }
             return Ok(Some(concerned));
         }
-        if self.desk.hub().capabilities().lists_collections {
+        if self.client.shared().capabilities().lists_collections {
             let all = reading.processes().await?.iter();
             concerned.extend(all.filter(|it| covers(self.name.as_str(), &it.node)).map(Concerned::of));
         } else {
@@ -286,7 +291,7 @@ impl<'a> Asking<'a> {
         }
         match reading.one(&standing_key(kind, &self.name)).await? {
             // A conflict means that another operator was faster.
-            Some(entry) => self.desk.commit(Txn::new().delete(entry.stamp().clone())).await.map(|_| Done),
+            Some(entry) => self.client.commit(Txn::new().delete(entry.stamp().clone())).await.map(|_| Done),
             None if self.steering.allows_absent || self.concerned(&reading, kind).await?.is_some() => {
                 Ok(Done)
             }
@@ -295,8 +300,8 @@ impl<'a> Asking<'a> {
     }
 
     async fn end(&self, session: SessionId) -> Result<Answer, Error> {
-        let hub = self.desk.hub();
-        if self.name == hub.identity().node {
+        let shared = self.client.shared();
+        if self.name == shared.identity().node {
             return Ok(Refused(format!("{:?} is this very process; shut it down instead", self.name)));
         }
         let Some(process) = self.reading().process(&self.name).await? else {
@@ -308,14 +313,14 @@ impl<'a> Asking<'a> {
                 self.name
             )));
         }
-        if !hub.capabilities().ends_sessions {
-            let (backend, ttl) = (hub.capabilities().backend, Duration::from_millis(process.ttl_ms));
+        if !shared.capabilities().ends_sessions {
+            let (backend, ttl) = (shared.capabilities().backend, Duration::from_millis(process.ttl_ms));
             return Ok(Refused(format!(
                 "the backend {backend} cannot end sessions; this one ends by its ttl of {ttl:?}"
             )));
         }
         tracing::warn!(node = ?self.name, process.session, "ending the session of a node that is said to be dead");
-        match self.desk.end(session).await {
+        match self.client.end(session).await {
             Ok(()) => Ok(Done),
             Err(error) if error.kind() == ErrorKind::Unsupported => Ok(Refused(error.to_string())),
             Err(error) if error.kind() == ErrorKind::Denied => Err(error),
@@ -324,23 +329,23 @@ impl<'a> Asking<'a> {
     }
 
     fn wish(&self, action: Action, kind: Kind, of: Option<&str>) -> Wish {
-        let hub = &self.steering.hub;
+        let shared = &self.steering.shared;
         Wish {
             action,
             kind,
             name: self.name.to_string(),
             of: of.map(str::to_owned),
-            by: hub.identity().node.to_string(),
-            since: hub.timestamp(),
+            by: shared.identity().node.to_string(),
+            since: shared.timestamp(),
         }
     }
 
     /// Writes a wish that ends with our session.
     async fn post(&self, wish: Wish, address: Address) -> Result<Posted, Error> {
-        let life = self.desk.life("make a wish")?;
+        let life = self.client.life("make a wish")?;
         let (session, number) = (life.session().id().clone(), life.numbers().fetch_add(1, Ordering::Relaxed));
         let key = collection().key(Name::internal(format!("{session}-{number}")));
-        let _wanted = Wanted::new(self.desk.hub(), key.clone());
+        let _wanted = Wanted::new(self.client.shared(), key.clone());
         let record = Record { wish, address: Some(address) };
         match self.create(Txn::new().create_owned(key.clone(), record.encode(), Naming::Unique)).await {
             Ok(Some(stamp)) => Ok(Posted { stamp, session, _wanted }),
@@ -355,7 +360,7 @@ impl<'a> Asking<'a> {
 
     /// The stamp of what `txn` creates; `None` after a conflict.
     async fn create(&self, txn: Txn) -> Result<Option<Stamp>, Error> {
-        Ok(self.desk.commit(txn).await?.committed().and_then(|mut done| done.stamps.pop().flatten()))
+        Ok(self.client.commit(txn).await?.committed().and_then(|mut done| done.stamps.pop().flatten()))
     }
 
     async fn is_there(&self, stamp: &Stamp) -> Result<bool, Error> {
@@ -368,16 +373,16 @@ impl<'a> Asking<'a> {
 
     /// Pauses before the next look. False if the time is up.
     async fn has_time_after(&self, backoff: &mut Backoff) -> bool {
-        let hub = self.desk.hub();
-        let has_time = hub.runtime().now() < self.deadline && !hub.is_closing();
+        let shared = self.client.shared();
+        let has_time = shared.runtime().now() < self.deadline && !shared.is_closing();
         if has_time {
-            hub.pause(backoff).await;
+            shared.pause(backoff).await;
         }
         has_time
     }
 
     fn reading(&self) -> Reading {
-        Reading::begin(self.desk.hub())
+        Reading::begin(self.client.shared())
     }
 
     fn not_there(&self, kind: Kind) -> Answer {

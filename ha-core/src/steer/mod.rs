@@ -18,7 +18,7 @@ use crate::coordinator::{Coordinator, CoordinatorBuilder};
 use crate::error::{Effect, Error};
 use crate::names::Name;
 use crate::runtime::within;
-use crate::session::{Desk, Hub, Kind, Work, closed};
+use crate::session::{Client, Kind, Shared, Work, closed};
 use crate::spi::SessionId;
 use crate::token::Token;
 use asking::{Asking, Task};
@@ -67,7 +67,7 @@ const GRACE: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug)]
 #[must_use = "it does nothing until a wish is made"]
 pub struct Steering {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     writer: Option<CoordinatorBuilder>,
     timeout: Duration,
     allows_absent: bool,
@@ -87,8 +87,8 @@ pub enum Answer {
 }
 
 impl Steering {
-    pub(crate) fn new(hub: &Arc<Hub>, writer: Option<CoordinatorBuilder>) -> Self {
-        Self { hub: Arc::clone(hub), writer, timeout: Duration::from_secs(30), allows_absent: false }
+    pub(crate) fn new(shared: &Arc<Shared>, writer: Option<CoordinatorBuilder>) -> Self {
+        Self { shared: Arc::clone(shared), writer, timeout: Duration::from_secs(30), allows_absent: false }
     }
 
     /// How long a wish waits for the nodes. Default: 30 s, in which a dead node's session ends too.
@@ -185,11 +185,11 @@ impl Steering {
     }
 
     async fn ask(&self, name: Name, task: Task) -> Result<Answer, Error> {
-        self.hub.refuse_fork("steer", name.as_str())?;
-        if self.hub.is_closing() {
+        self.shared.refuse_fork("steer", name.as_str())?;
+        if self.shared.is_closing() {
             return Err(closed("steer", name.as_str()));
         }
-        let runtime = self.hub.runtime();
+        let runtime = self.shared.runtime();
         let mut writer = None;
         if let Some(builder) = self.writer.clone() {
             writer =
@@ -197,16 +197,16 @@ impl Steering {
         }
         if let Some(writer) = &writer {
             // It runs on our thread. If this future is dropped, our shutdown must let it close.
-            let (work, hub) = (Work::begin(&Desk::of(&self.hub)), Arc::clone(writer.hub()));
+            let (work, shared) = (Work::begin(&Client::of(&self.shared)), Arc::clone(writer.shared()));
             runtime.spawn(
                 "writer",
                 Box::pin(async move {
-                    hub.until_closed().await;
+                    shared.until_closed().await;
                     drop(work);
                 }),
             );
         }
-        let asking = Asking::new(self, writer.as_ref().map_or(&self.hub, Coordinator::hub), name);
+        let asking = Asking::new(self, writer.as_ref().map_or(&self.shared, Coordinator::shared), name);
         let answer = within(&**runtime, self.timeout.saturating_add(GRACE), Box::pin(asking.run(task))).await;
         if let Some(writer) = writer {
             // A session that cannot be closed ends by its ttl.

@@ -102,7 +102,7 @@ impl Entries {
     /// # Cancel safety
     /// Reads only.
     pub async fn list(&self, page: Page) -> Result<Listing, Error> {
-        self.store.desk().list(self.collection.clone(), page).await
+        self.store.client().list(self.collection.clone(), page).await
     }
 
     /// Creates the entry `name`. A conflict: there is one already.
@@ -148,7 +148,7 @@ impl Entries {
     /// Follows the whole collection, from now on until the coordinator is shut down.
     #[must_use]
     pub fn watch(&self) -> Watch {
-        Watch::open(self.store.desk().hub(), WatchTarget::Collection(self.collection.clone()))
+        Watch::open(self.store.client().shared(), WatchTarget::Collection(self.collection.clone()))
     }
 
     /// Follows the entry `name`, which need not exist.
@@ -156,7 +156,7 @@ impl Entries {
     /// # Errors
     /// `InvalidInput` for a bad name.
     pub fn watch_entry(&self, name: &str) -> Result<Watch, Error> {
-        Ok(Watch::open(self.store.desk().hub(), WatchTarget::Entry(self.key(name)?)))
+        Ok(Watch::open(self.store.client().shared(), WatchTarget::Entry(self.key(name)?)))
     }
 
     async fn write(&self, txn: Txn) -> Result<Written, Error> {

@@ -66,7 +66,7 @@ pub use watch::Watch;
 
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
-use crate::session::{Desk, Hub};
+use crate::session::{Client, Shared};
 use crate::spi::{Operation, Outcome, Txn};
 
 /// The first segment of all collections of users; no recipe uses it.
@@ -110,12 +110,12 @@ const LAYOUT: &str = "store";
 /// to all replicas.
 #[derive(Clone)]
 pub struct Store {
-    desk: Arc<Desk>,
+    client: Arc<Client>,
 }
 
 impl Store {
-    pub(crate) fn new(hub: &Arc<Hub>) -> Self {
-        Self { desk: Desk::of(hub) }
+    pub(crate) fn new(shared: &Arc<Shared>) -> Self {
+        Self { client: Client::of(shared) }
     }
 
     /// The collection of this name. It need not exist: one that was never written is empty.
@@ -156,11 +156,11 @@ impl Store {
     /// An end by itself while the node is cut off: it waits until the backend knows what became of the commit. Put a timeout around it.
     pub async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
         check(&txn)?;
-        self.desk.commit(txn).await
+        self.client.commit(txn).await
     }
 
-    fn desk(&self) -> &Arc<Desk> {
-        &self.desk
+    fn client(&self) -> &Arc<Client> {
+        &self.client
     }
 }
 

@@ -11,7 +11,7 @@ use futures_core::Stream;
 use super::feed::Feed;
 use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::runtime::Instant;
-use crate::session::{Hub, Lifetime};
+use crate::session::{Lifetime, Shared};
 use crate::spi::{WatchEvent, WatchTarget};
 use crate::sync::lock;
 
@@ -34,14 +34,14 @@ impl Machine for Watching {
             Input::SessionUp { .. } => out.push(Output::Watch { slot: 0, target: self.0.clone() }),
             Input::SessionDown => out.push(Output::Deliver(Told::Interrupted)),
             Input::Watched { event, .. } => out.push(Output::Deliver(Told::Event(event))),
-            Input::Discontinuity { .. } => {
+            Input::Rollback { .. } => {
                 // Somebody has heard of it; the watch will say so itself, and what is known until then may be wrong.
                 out.extend([Output::Deliver(Told::Interrupted), Output::Reconciled]);
             }
             Input::Closing => out.push(Output::Deliver(Told::Ended)),
             Input::Committed { .. }
             | Input::Listed { .. }
-            | Input::Voided { .. }
+            | Input::Stale { .. }
             | Input::Tick
             | Input::Request(()) => {}
         }
@@ -65,11 +65,11 @@ struct Post {
 }
 
 impl Driver for Watching {
-    type Ports = Mutex<Post>;
+    type Callers = Mutex<Post>;
 
     fn deliver(engine: &Arc<Engine<Self>>, told: Told, _: Option<&Arc<Lifetime>>) {
         let reader = {
-            let mut post = lock(&engine.ports);
+            let mut post = lock(&engine.callers);
             match told {
                 Told::Event(event) => post.feed.take(event),
                 Told::Interrupted => post.feed.interrupt(),
@@ -97,8 +97,8 @@ pub struct Watch {
 }
 
 impl Watch {
-    pub(crate) fn open(hub: &Arc<Hub>, target: WatchTarget) -> Self {
-        Self { engine: Engine::start(hub, Watching(target), Mutex::default()) }
+    pub(crate) fn open(shared: &Arc<Shared>, target: WatchTarget) -> Self {
+        Self { engine: Engine::start(shared, Watching(target), Mutex::default()) }
     }
 
     /// The next item; `None` once the coordinator shuts down.
@@ -110,10 +110,10 @@ impl Watch {
     }
 
     fn poll(&self, cx: &task::Context<'_>) -> Poll<Option<WatchEvent>> {
-        if self.engine.hub().is_forked() {
+        if self.engine.shared().is_forked() {
             return Poll::Ready(None);
         }
-        let mut post = lock(&self.engine.ports);
+        let mut post = lock(&self.engine.callers);
         if let Some(event) = post.feed.pop() {
             return Poll::Ready(Some(event));
         }

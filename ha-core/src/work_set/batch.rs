@@ -84,7 +84,7 @@ impl<T> WorkSet<T> {
         let claims = claims.into_iter().map(place).collect::<Result<Vec<_>, _>>()?;
         let mut settled = Vec::with_capacity(claims.len());
         // Of each it is looked whether it is as it was claimed, and whether its list is there.
-        for some in claims.chunks((self.hub.capabilities().operations_max / 2).max(1)) {
+        for some in claims.chunks((self.shared.capabilities().operations_max / 2).max(1)) {
             let claims = some.to_vec();
             let answer =
                 ask(&self.engine, "extend claims", |caller| Request::Extend { caller, claims, span });

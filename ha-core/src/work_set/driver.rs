@@ -52,13 +52,13 @@ impl Ports {
 
     /// Ends the grant of a claim, if nothing has ended it.
     pub(super) fn end(engine: &Engine<State>, claim: u64, reason: LossReason) {
-        if engine.hub().is_forked() {
+        if engine.shared().is_forked() {
             return;
         }
-        let ended = lock(&engine.ports.grants).remove(&claim);
+        let ended = lock(&engine.callers.grants).remove(&claim);
         if let Some(grant) = ended {
             grant.end(reason);
-            engine.hub().ended(NOUN, &grant);
+            engine.shared().ended(NOUN, &grant);
         }
     }
 }
@@ -69,11 +69,11 @@ pub(super) async fn ask(
     operation: &'static str,
     request: impl FnOnce(u64) -> Request,
 ) -> Result<Answer, Error> {
-    engine.hub().refuse_fork(operation, engine.ports.name.as_str())?;
+    engine.shared().refuse_fork(operation, engine.callers.name.as_str())?;
     let (sender, answer) = oneshot::channel();
-    let caller = engine.ports.wait(Waiter::Answer(sender));
+    let caller = engine.callers.wait(Waiter::Answer(sender));
     engine.request(request(caller));
-    answer.await.unwrap_or_else(|_gone| Err(closed(operation, engine.ports.name.as_str())))
+    answer.await.unwrap_or_else(|_gone| Err(closed(operation, engine.callers.name.as_str())))
 }
 
 /// Asks the machine for claims. If the future is dropped, those that are made are given back.
@@ -81,14 +81,14 @@ pub(super) async fn claim(
     engine: &Arc<Engine<State>>,
     request: impl FnOnce(u64) -> Request,
 ) -> Result<Vec<Ticket>, Error> {
-    engine.hub().refuse_fork("claim items", engine.ports.name.as_str())?;
+    engine.shared().refuse_fork("claim items", engine.callers.name.as_str())?;
     let (sender, answer) = oneshot::channel();
-    let caller = engine.ports.wait(Waiter::Claims(sender));
+    let caller = engine.callers.wait(Waiter::Claims(sender));
     let mut waiting = Waiting { engine, caller: Some(caller) };
     engine.request(request(caller));
     let answer = answer.await;
     waiting.caller = None;
-    answer.unwrap_or_else(|_gone| Err(closed("claim items", engine.ports.name.as_str())))
+    answer.unwrap_or_else(|_gone| Err(closed("claim items", engine.callers.name.as_str())))
 }
 
 struct Waiting<'a> {
@@ -98,20 +98,20 @@ struct Waiting<'a> {
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        if let Some(caller) = self.caller.filter(|_| !self.engine.hub().is_forked()) {
-            drop(self.engine.ports.take(caller));
+        if let Some(caller) = self.caller.filter(|_| !self.engine.shared().is_forked()) {
+            drop(self.engine.callers.take(caller));
             self.engine.request(Request::Cancel { caller });
         }
     }
 }
 
 impl Driver for State {
-    type Ports = Ports;
+    type Callers = Ports;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         match delivery {
             Delivery::Claimed { want, claims } => claimed(engine, want, claims, life),
-            Delivery::Answered { caller, answer } => match engine.ports.take(caller) {
+            Delivery::Answered { caller, answer } => match engine.callers.take(caller) {
                 // Whoever asked may have stopped waiting.
                 Some(Waiter::Answer(sender)) => drop(sender.send(answer)),
                 Some(Waiter::Claims(sender)) => drop(answer.err().map(|error| sender.send(Err(error)))),
@@ -127,7 +127,7 @@ fn claimed(engine: &Arc<Engine<State>>, want: Want, claims: Vec<Taken>, life: Op
         let claims = claims.into_iter().map(|taken| (taken.claim, taken.id)).collect();
         return engine.request(Request::Undelivered { want, claims });
     };
-    let ports = &engine.ports;
+    let callers = &engine.callers;
     let mut grants = Vec::with_capacity(claims.len());
     let ticket = |taken: Taken| {
         let Taken { claim, id, item, list, payload, attempts } = taken;
@@ -137,14 +137,14 @@ fn claimed(engine: &Arc<Engine<State>>, want: Want, claims: Vec<Taken>, life: Op
         };
         // The list is there while others of it are claimed, and the item stays as it is in a store that has forgotten the claim.
         let fence = (Guard::Unchanged(item), Some(Guard::Held(list)));
-        let grant = Grant::numbered(NOUN, ports.name.clone(), token, fence, Arc::clone(life));
-        engine.hub().granted(NOUN, &grant);
+        let grant = Grant::numbered(NOUN, callers.name.clone(), token, fence, Arc::clone(life));
+        engine.shared().granted(NOUN, &grant);
         grants.push((claim, grant.clone()));
         Ticket::new(Arc::clone(engine), (claim, id), payload, attempts, grant, want.policy)
     };
     let tickets: Vec<_> = claims.into_iter().map(ticket).collect();
-    lock(&ports.grants).extend(grants);
-    if let Some(Waiter::Claims(sender)) = ports.take(want.caller) {
+    lock(&callers.grants).extend(grants);
+    if let Some(Waiter::Claims(sender)) = callers.take(want.caller) {
         // Tickets that nobody takes any more give their claims back when they are dropped here.
         drop(sender.send(Ok(tickets)));
     }

@@ -9,7 +9,7 @@ use super::records::{Keys, Record, Stage, Tally};
 use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::runtime::Backoff;
-use crate::session::{Desk, closed};
+use crate::session::{Client, closed};
 use crate::spi::{Entry, Page, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::view::View;
@@ -85,7 +85,7 @@ impl<T> WorkSet<T> {
     /// Reads only.
     pub async fn wait_drained(&self) -> Result<Stats, Error> {
         let target = WatchTarget::Collection(Keys::new(&self.name).tallies);
-        let (mut watch, mut view) = (Watch::open(&self.hub, target), View::default());
+        let (mut watch, mut view) = (Watch::open(&self.shared, target), View::default());
         while let Some(event) = watch.next().await {
             let is_news = !matches!(event, WatchEvent::Interrupted);
             view.apply(event);
@@ -106,7 +106,7 @@ impl<T> WorkSet<T> {
         let mut backoff = Backoff::urgent();
         loop {
             match self.stats().await {
-                Err(error) if error.is_transient() => backoff.wait(&**self.hub.runtime()).await,
+                Err(error) if error.is_transient() => backoff.wait(&**self.shared.runtime()).await,
                 result => return result,
             }
         }
@@ -137,8 +137,8 @@ impl<T> WorkSet<T> {
     }
 
     async fn list(&self, collection: &Collection, page: Page) -> Result<(Vec<Entry>, bool), Error> {
-        let desk = Desk::of(&self.hub);
-        let listing = desk.list(collection.clone(), page).await?;
+        let client = Client::of(&self.shared);
+        let listing = client.list(collection.clone(), page).await?;
         let more = listing.has_more();
         Ok((listing.into_entries(), more))
     }

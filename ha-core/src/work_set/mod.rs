@@ -39,7 +39,7 @@ use crate::engine::Engine;
 use crate::error::{Effect, Error, ErrorKind};
 use crate::json;
 use crate::names::Name;
-use crate::session::{Hub, closed};
+use crate::session::{Shared, closed};
 use crate::visible::Visible;
 use claim::{Ticket, shorten};
 use driver::{Ports, ask};
@@ -92,7 +92,7 @@ use state::{Answer, Request, State, Verdict, Want};
 /// [`fence`](crate::Grant::fence). That items are claimed in exactly the order of their age: workers take
 /// from different ends of what is oldest.
 pub struct WorkSet<T> {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     name: Name,
     engine: Arc<Engine<State>>,
     policy: Policy,
@@ -103,11 +103,11 @@ impl<T> WorkSet<T> {
     /// The most bytes of a payload, and of a result, as JSON.
     pub const PAYLOAD_BYTES: usize = 32 * 1024;
 
-    pub(crate) fn new(hub: &Arc<Hub>, name: Name) -> Self {
-        let engine = hub.recipe("work-set", &name, || {
-            Engine::start(hub, State::new(name.clone(), hub.capabilities()), Ports::new(name.clone()))
+    pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
+        let engine = shared.recipe("work-set", &name, || {
+            Engine::start(shared, State::new(name.clone(), shared.capabilities()), Ports::new(name.clone()))
         });
-        Self { hub: Arc::clone(hub), name, engine, policy: Policy::default(), payload: PhantomData }
+        Self { shared: Arc::clone(shared), name, engine, policy: Policy::default(), payload: PhantomData }
     }
 
     /// How often an item is tried, and when again. Default: [`Retry::default`].
@@ -184,7 +184,7 @@ impl<T> WorkSet<T> {
     }
 
     fn refuse_observer(&self, operation: &'static str) -> Result<(), Error> {
-        if self.hub.identity().observer {
+        if self.shared.identity().observer {
             return Err(Error::new(ErrorKind::Unsupported, operation)
                 .on(format_args!("\"{}\"", self.name))
                 .because(
@@ -232,7 +232,7 @@ impl<T: Serialize> WorkSet<T> {
         refuse_size("add item", id, &payload)?;
         let since_1970 = match start {
             Start::Now => Duration::ZERO,
-            Start::After(delay) => self.hub.runtime().wall_clock().saturating_add(delay),
+            Start::After(delay) => self.shared.runtime().wall_clock().saturating_add(delay),
             Start::At(time) => time.duration_since(std::time::UNIX_EPOCH).unwrap_or_default(),
         };
         let due = u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX).min(Record::DUE_MAX);
@@ -374,7 +374,7 @@ fn refuse_size(operation: &'static str, id: &str, json: &Bytes) -> Result<(), Er
 impl<T> Clone for WorkSet<T> {
     fn clone(&self) -> Self {
         Self {
-            hub: Arc::clone(&self.hub),
+            shared: Arc::clone(&self.shared),
             name: self.name.clone(),
             engine: Arc::clone(&self.engine),
             policy: self.policy,

@@ -312,7 +312,7 @@ impl State {
         }
     }
 
-    pub(super) fn on_voided(&mut self, tag: u64, out: &mut Outputs) {
+    pub(super) fn on_stale(&mut self, tag: u64, out: &mut Outputs) {
         match self.answered(tag) {
             Some(Asked::Heir { leadership, target, caller }) => {
                 self.look_for_heir(leadership, target, caller, out)

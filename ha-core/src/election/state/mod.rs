@@ -22,7 +22,7 @@ use crate::names::{Key, Name};
 use crate::note::Note;
 use crate::runtime::Instant;
 use crate::session::LossReason;
-use crate::session::commands::{Orders, Restraint, Successor};
+use crate::session::commands::{Commands, Restraint, Successor};
 use crate::spi::{Revision, SessionId, Stamp};
 use crate::view::View;
 use party::{Candidate, Lead, Stray};
@@ -239,10 +239,10 @@ impl Machine for State {
 
     const OBEYS: bool = true;
 
-    fn obey(&mut self, orders: &Orders) {
+    fn obey(&mut self, commands: &Commands) {
         // Draining takes an assignor, which moves the partitions away. So that office is exempt.
         if self.keys.record.segments().first().is_some_and(|kind| kind.as_str() != "partition") {
-            self.restraint = orders.of_node();
+            self.restraint = commands.of_node();
         }
     }
 
@@ -257,10 +257,10 @@ impl Machine for State {
             Input::SessionDown => self.on_session_down(out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context.now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, context.now, out),
-            Input::Voided { tag } => self.on_voided(tag, out),
+            Input::Stale { tag } => self.on_stale(tag, out),
             Input::Watched { slot: RECORD, event } => self.record.apply(event),
             Input::Watched { slot: _, event } => self.candidates.apply(event),
-            Input::Discontinuity { hold_until } => self.on_discontinuity(hold_until, out),
+            Input::Rollback { hold_until } => self.on_rollback(hold_until, out),
             Input::Tick => {}
             Input::Closing => self.close(out),
             Input::Request(request) => self.on_request(request, out),

@@ -199,6 +199,6 @@ fn looking_again_goes_on_after_a_listing_that_failed() {
 #[test]
 fn without_a_session_there_is_nothing_to_look_at() {
     let mut process = Process::<State>::new(0);
-    process.feed(Input::Discontinuity { hold_until: None });
+    process.feed(Input::Rollback { hold_until: None });
     assert!(process.is_done());
 }

@@ -215,7 +215,7 @@ impl State {
         }
     }
 
-    pub(super) fn on_voided(&mut self, tag: u64) {
+    pub(super) fn on_stale(&mut self, tag: u64) {
         match self.answered(tag) {
             Some(Asked::OwnMembers | Asked::OwnId) | None => {}
             Some(asked) => self.undo(asked),

@@ -21,7 +21,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
 use crate::runtime::Instant;
 use crate::session::LossReason;
-use crate::session::commands::{Orders, Restraint};
+use crate::session::commands::{Commands, Restraint};
 use crate::spi::{Revision, SessionId, Stamp};
 use crate::view::View;
 
@@ -211,8 +211,8 @@ impl Machine for State {
 
     const OBEYS: bool = true;
 
-    fn obey(&mut self, orders: &Orders) {
-        self.restraint = orders.of_node();
+    fn obey(&mut self, commands: &Commands) {
+        self.restraint = commands.of_node();
     }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
@@ -225,9 +225,9 @@ impl Machine for State {
             Input::SessionDown => self.on_session_down(out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context.now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, context.now, out),
-            Input::Voided { tag } => self.on_voided(tag),
+            Input::Stale { tag } => self.on_stale(tag),
             Input::Watched { event, .. } => self.view.apply(event),
-            Input::Discontinuity { hold_until } => self.on_discontinuity(hold_until, out),
+            Input::Rollback { hold_until } => self.on_rollback(hold_until, out),
             Input::Tick => {}
             Input::Closing => self.close(out),
             Input::Request(request) => self.on_request(request, out),

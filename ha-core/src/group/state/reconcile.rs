@@ -11,7 +11,7 @@ use crate::spi::{Entry, Listing, Page};
 const OWN_MEMBERS: usize = 16;
 
 impl State {
-    pub(super) fn on_discontinuity(&mut self, hold_until: Option<Instant>, out: &mut Outputs) {
+    pub(super) fn on_rollback(&mut self, hold_until: Option<Instant>, out: &mut Outputs) {
         self.hold_until = hold_until;
         // At once, whatever was refused before.
         self.retry_at = None;

@@ -316,7 +316,7 @@ fn everything_is_answered_when_the_coordinator_closes() {
 #[test]
 fn without_a_session_there_is_nothing_to_look_at() {
     let mut process = Process::<State>::new(0);
-    process.feed(Input::Discontinuity { hold_until: None });
+    process.feed(Input::Rollback { hold_until: None });
     assert!(process.is_done());
 }
 

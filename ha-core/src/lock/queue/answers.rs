@@ -257,7 +257,7 @@ impl Queue {
         }
     }
 
-    pub(super) fn on_voided(&mut self, tag: u64) {
+    pub(super) fn on_stale(&mut self, tag: u64) {
         let asked = self.answered(tag);
         self.took_along(tag, false);
         match asked {

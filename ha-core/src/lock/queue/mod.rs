@@ -220,9 +220,9 @@ impl Machine for Queue {
             Input::SessionDown => self.on_session_down(out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context.now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, context.now, out),
-            Input::Voided { tag } => self.on_voided(tag),
+            Input::Stale { tag } => self.on_stale(tag),
             Input::Watched { slot, event } => self.on_watched(slot, &event, context.now, out),
-            Input::Discontinuity { hold_until } => self.on_discontinuity(hold_until, out),
+            Input::Rollback { hold_until } => self.on_rollback(hold_until, out),
             Input::Tick => {}
             Input::Closing => self.close(out),
             Input::Request(request) => self.on_request(request, context.now, out),

@@ -19,7 +19,7 @@ pub(super) struct OwnPlaces {
 }
 
 impl Queue {
-    pub(super) fn on_discontinuity(&mut self, hold_until: Option<Instant>, out: &mut Outputs) {
+    pub(super) fn on_rollback(&mut self, hold_until: Option<Instant>, out: &mut Outputs) {
         self.hold_until = hold_until;
         self.expected = Expected::default();
         // At once, whatever was refused before.

@@ -190,7 +190,7 @@ fn a_view_without_our_place_grants_nothing() {
 fn whoever_has_no_session_has_nothing_to_look_at() {
     let mut scene = held();
     scene.lose(0);
-    scene.processes[0].feed(Input::Discontinuity { hold_until: None });
+    scene.processes[0].feed(Input::Rollback { hold_until: None });
     assert!(scene.processes[0].is_reconciled());
 }
 
@@ -208,6 +208,6 @@ fn looking_again_is_over_when_the_session_is() {
 #[test]
 fn without_a_session_there_is_nothing_to_look_at() {
     let mut process = Process::<Queue>::new(0);
-    process.feed(Input::Discontinuity { hold_until: None });
+    process.feed(Input::Rollback { hold_until: None });
     assert!(process.is_done());
 }

@@ -278,7 +278,7 @@ impl Machine for Assignor {
             }
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
-            Input::Voided { .. } => {
+            Input::Stale { .. } => {
                 self.asked = None;
                 self.forget();
             }
@@ -291,7 +291,7 @@ impl Machine for Assignor {
                     self.compare = true;
                 }
             },
-            Input::Discontinuity { hold_until } => {
+            Input::Rollback { hold_until } => {
                 // Nothing here is granted to this process: it has only to read everything again.
                 self.hold_until = hold_until;
                 self.forget();

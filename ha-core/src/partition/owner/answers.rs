@@ -27,7 +27,7 @@ impl Owner {
         self.finish_reconciling(out);
     }
 
-    pub(super) fn on_discontinuity(&mut self, hold_until: Option<Instant>, out: &mut Outputs) {
+    pub(super) fn on_rollback(&mut self, hold_until: Option<Instant>, out: &mut Outputs) {
         self.hold_until = hold_until;
         self.retry_at = None;
         self.reconciling = true;
@@ -184,7 +184,7 @@ impl Owner {
         }
     }
 
-    pub(super) fn on_voided(&mut self, tag: u64) {
+    pub(super) fn on_stale(&mut self, tag: u64) {
         match self.answered(tag) {
             Some(Asked::Write | Asked::Delete) => self.own = Own::None,
             Some(Asked::Acks | Asked::Record | Asked::Stray) | None => {}

@@ -262,7 +262,7 @@ impl Machine for Owner {
             Input::SessionDown => self.on_session_down(out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
-            Input::Voided { tag } => self.on_voided(tag),
+            Input::Stale { tag } => self.on_stale(tag),
             Input::Watched { slot: RECORD, event } => {
                 self.view.apply(event);
                 self.read_view(out);
@@ -271,7 +271,7 @@ impl Machine for Owner {
                 self.ack_view.apply(event);
                 self.read_ack_view();
             }
-            Input::Discontinuity { hold_until } => self.on_discontinuity(hold_until, out),
+            Input::Rollback { hold_until } => self.on_rollback(hold_until, out),
             Input::Tick => {}
             Input::Closing => {
                 self.closing = true;

@@ -109,7 +109,7 @@ fn a_member_that_never_lived_has_ceased_as_soon_as_it_is_gone() {
 fn a_member_that_leaves_ends_at_once_when_the_store_has_lost_its_acknowledgement() {
     let mut bench = Bench::leaving();
     let hold_until = Some(crate::runtime::Instant::from_nanos(1_000_000_000));
-    bench.feed(Input::Discontinuity { hold_until });
+    bench.feed(Input::Rollback { hold_until });
     let granted = vec![Granted { token: 20, set: vec![0] }];
     let record = bench.entry(&Assigned { seq: 20, granted, ..Assigned::default() });
     bench.answer(&[], &[record], 90);

@@ -13,14 +13,14 @@ pub use record::{Action, Wish};
 pub(crate) use record::{collection, covers};
 pub(crate) use watcher::obey;
 
-use super::Hub;
+use super::Shared;
 use crate::names::{Key, Name};
 use crate::spi::Revision;
 use crate::sync::lock;
 
 /// The drains and pauses that concern this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Orders {
+pub(crate) struct Commands {
     /// Whether the watch of the present session has shown them.
     pub(crate) are_current: bool,
     pub(crate) is_drained: bool,
@@ -36,7 +36,7 @@ pub(crate) enum Restraint {
     Stopped,
 }
 
-impl Orders {
+impl Commands {
     pub(crate) fn of_node(&self) -> Restraint {
         self.restraint(self.is_drained)
     }
@@ -65,32 +65,32 @@ pub(crate) struct Successor {
 
 /// The wishes for which a caller of this process waits. The watch deletes all others of our session.
 #[derive(Default)]
-pub(crate) struct OwnWishes(Mutex<BTreeMap<Key, CancellationToken>>);
+pub(crate) struct OwnCommands(Mutex<BTreeMap<Key, CancellationToken>>);
 
-impl OwnWishes {
+impl OwnCommands {
     /// Fires when the caller has gone; `None` if it has already.
     fn withdrawal(&self, key: &Key) -> Option<CancellationToken> {
         lock(&self.0).get(key).cloned()
     }
 }
 
-/// Keeps a wish among the [`OwnWishes`].
+/// Keeps a wish among the [`OwnCommands`].
 pub(crate) struct Wanted {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     key: Key,
 }
 
 impl Wanted {
-    pub(crate) fn new(hub: &Arc<Hub>, key: Key) -> Self {
-        lock(&hub.own_wishes().0).insert(key.clone(), CancellationToken::new());
-        Self { hub: Arc::clone(hub), key }
+    pub(crate) fn new(shared: &Arc<Shared>, key: Key) -> Self {
+        lock(&shared.own_commands().0).insert(key.clone(), CancellationToken::new());
+        Self { shared: Arc::clone(shared), key }
     }
 }
 
 impl Drop for Wanted {
     fn drop(&mut self) {
-        if !self.hub.is_forked() {
-            let withdrawal = lock(&self.hub.own_wishes().0).remove(&self.key);
+        if !self.shared.is_forked() {
+            let withdrawal = lock(&self.shared.own_commands().0).remove(&self.key);
             withdrawal.iter().for_each(CancellationToken::cancel);
         }
     }

@@ -1,6 +1,6 @@
 //! The side of a node: one watch of all wishes in each session.
 //!
-//! Drains and pauses become [`Orders`] for the engines. A wish for one of our grants is accepted by
+//! Drains and pauses become [`Commands`] for the engines. A wish for one of our grants is accepted by
 //! deleting it under the fence of that grant. The operator withdraws a wish by deleting it too, so
 //! exactly one of the two succeeds, and both know which.
 
@@ -11,11 +11,11 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::Instrument;
 
 use super::record::{Action, Address, Record, Wish, collection};
-use super::{Orders, Successor};
+use super::{Commands, Successor};
 use crate::defects::{Bug, planted};
 use crate::names::Key;
 use crate::runtime::Backoff;
-use crate::session::{Control, Desk, Hub, Lifetime};
+use crate::session::{Client, Control, Lifetime, Shared};
 use crate::spi::{Entry, Revision, Stamp, Txn, WatchEvent, WatchStream, WatchTarget};
 use crate::view::View;
 
@@ -23,19 +23,19 @@ use crate::view::View;
 ///
 /// The session has the name of its node by now. So either an operator finds the node and waits for
 /// its confirmation, or the drain is older than the name, and the first snapshot shows it.
-pub(crate) fn obey(hub: &Arc<Hub>, life: &Arc<Lifetime>) {
+pub(crate) fn obey(shared: &Arc<Shared>, life: &Arc<Lifetime>) {
     let watch = life.session().watch(WatchTarget::Collection(collection()));
     let watcher = Watcher {
-        hub: Arc::clone(hub),
+        shared: Arc::clone(shared),
         life: Arc::clone(life),
         view: View::default(),
         begun: BTreeMap::new(),
     };
-    hub.runtime().spawn("wishes", Box::pin(watcher.run(watch).instrument(hub.span())));
+    shared.runtime().spawn("wishes", Box::pin(watcher.run(watch).instrument(shared.span())));
 }
 
 struct Watcher {
-    hub: Arc<Hub>,
+    shared: Arc<Shared>,
     life: Arc<Lifetime>,
     view: View,
     /// The wishes that are dealt with. Dropping the guard tells their tasks that the wish is gone.
@@ -51,7 +51,7 @@ impl Watcher {
                 event = watch.next() => event,
             };
             let Some(event) = event else { break };
-            event.lineage().into_iter().for_each(|lineage| self.hub.observe(lineage));
+            event.lineage().into_iter().for_each(|lineage| self.shared.observe(lineage));
             if matches!(event, WatchEvent::Snapshot { .. }) {
                 // After a rollback, a wish can be back that was dealt with.
                 self.begun.clear();
@@ -63,18 +63,18 @@ impl Watcher {
         }
         // A watch ends only with its session.
         if !planted(Bug::WatchEndIgnored) {
-            self.hub.control(Control::SessionLost { epoch: self.life.epoch() });
+            self.shared.control(Control::SessionLost { epoch: self.life.epoch() });
         }
     }
 
     fn act(&mut self) {
-        let mut orders = Orders { are_current: true, ..Orders::default() };
+        let mut commands = Commands { are_current: true, ..Commands::default() };
         for wish in self.view.entries().filter(|entry| entry.owner().is_none()).filter_map(Wish::of) {
-            orders.is_drained |= wish.drains(self.hub.identity().node.as_str());
-            orders.paused.extend((wish.action == Action::Pause).then_some(wish.name));
+            commands.is_drained |= wish.drains(self.shared.identity().node.as_str());
+            commands.paused.extend((wish.action == Action::Pause).then_some(wish.name));
         }
         // First, so that each engine takes this before any answer that is younger than a confirmation.
-        self.hub.set_orders(self.life.epoch(), orders);
+        self.shared.set_commands(self.life.epoch(), commands);
 
         self.begun.retain(|(key, _), _| self.view.get(key).is_some());
         for entry in self.view.entries() {
@@ -93,10 +93,10 @@ impl Watcher {
     fn begin(&self, entry: &Entry, duty: Duty) -> Option<CancellationToken> {
         let (session, gone) = (self.life.session().id(), CancellationToken::new());
         let pending =
-            || Pending { desk: Desk::of(&self.hub), stamp: entry.stamp().clone(), gone: gone.clone() };
+            || Pending { client: Client::of(&self.shared), stamp: entry.stamp().clone(), gone: gone.clone() };
         if duty == Duty::Withdraw {
             if entry.owner() == Some(session) && !planted(Bug::DroppedWishStays) {
-                self.hub.runtime().spawn("own wish", Box::pin(pending().withdraw_when_unwanted()));
+                self.shared.runtime().spawn("own wish", Box::pin(pending().withdraw_when_unwanted()));
             }
         } else if let Some(Record { wish, address: Some(address) }) = Record::of(entry)
             && address.session == session.as_str()
@@ -104,9 +104,9 @@ impl Watcher {
             if wish.action == Action::Confirm {
                 // A watch need not show the entries of a collection in the order of their commits.
                 self.view.entries().find(|order| address.entry.is(order.stamp()))?;
-                self.hub.runtime().spawn("confirmation", Box::pin(pending().delete()));
+                self.shared.runtime().spawn("confirmation", Box::pin(pending().delete()));
             } else {
-                self.hub.runtime().spawn("wish", Box::pin(pending().give_up(wish, address)));
+                self.shared.runtime().spawn("wish", Box::pin(pending().give_up(wish, address)));
             }
         }
         Some(gone)
@@ -122,7 +122,7 @@ enum Duty {
 
 /// A wish in the store.
 struct Pending {
-    desk: Arc<Desk>,
+    client: Arc<Client>,
     stamp: Stamp,
     /// Ends pauses only. The watch can show our own deletion before its commit is answered.
     gone: CancellationToken,
@@ -137,7 +137,7 @@ impl Pending {
         let mut backoff = Backoff::urgent();
         loop {
             // The store can show us as the holder a moment before the engine knows.
-            let held = self.desk.hub().listeners().into_iter().find_map(|engine| {
+            let held = self.client.shared().listeners().into_iter().find_map(|engine| {
                 let mut grants = engine.grants().into_iter();
                 Some((
                     engine,
@@ -149,7 +149,7 @@ impl Pending {
                 if let Some(successor) = &successor {
                     txn = txn.present(successor.candidate.clone());
                 }
-                match self.desk.commit(txn).await {
+                match self.client.commit(txn).await {
                     Ok(outcome) if outcome.is_committed() || planted(Bug::WithdrawnWishObeyed) => {
                         tracing::info!(?wish, "obeying an operator");
                         return engine.give_up(number, successor);
@@ -165,7 +165,7 @@ impl Pending {
 
     /// Deletes a wish of our own session once its caller has gone (R5).
     async fn withdraw_when_unwanted(self) {
-        if let Some(withdrawal) = self.desk.hub().own_wishes().withdrawal(self.stamp.key()) {
+        if let Some(withdrawal) = self.client.shared().own_commands().withdrawal(self.stamp.key()) {
             tokio::select! {
                 biased;
                 () = self.gone.cancelled() => return,
@@ -177,12 +177,12 @@ impl Pending {
 
     async fn delete(self) {
         let mut backoff = Backoff::urgent();
-        while self.desk.commit(Txn::new().delete(self.stamp.clone())).await.is_err()
+        while self.client.commit(Txn::new().delete(self.stamp.clone())).await.is_err()
             && self.is_there_after(&mut backoff).await
         {}
     }
 
     async fn is_there_after(&self, backoff: &mut Backoff) -> bool {
-        self.gone.run_until_cancelled(backoff.wait(&**self.desk.hub().runtime())).await.is_some()
+        self.gone.run_until_cancelled(backoff.wait(&**self.client.shared().runtime())).await.is_some()
     }
 }

@@ -2,7 +2,7 @@
 
 use tokio::sync::broadcast;
 
-use super::{Hub, Identity};
+use super::{Identity, Shared};
 use crate::session::events::{Event, Events};
 use crate::session::grant::Grant;
 use crate::session::lifetime::LossReason;
@@ -12,7 +12,7 @@ use crate::sync::lock;
 use crate::token::Token;
 use crate::visible::Visible;
 
-impl Hub {
+impl Shared {
     pub(crate) fn subscribe(&self) -> Events {
         if self.is_forked() {
             return Events::new(broadcast::channel(1).1);

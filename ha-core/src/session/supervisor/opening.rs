@@ -33,7 +33,7 @@ impl Supervisor {
                 let held = self.held_at_first(&found);
                 self.claim(&keepalive.life, Some(found));
                 if let Some(hold) = held {
-                    let advice = self.hub.capabilities().hold_advice;
+                    let advice = self.shared.capabilities().hold_advice;
                     tracing::warn!(
                         ?hold,
                         advice,
@@ -57,29 +57,29 @@ impl Supervisor {
     /// Takes the name of the node in the background; the session is renewed meanwhile.
     pub(super) fn claim(&mut self, life: &Arc<Lifetime>, found: Option<Found>) {
         let Some(identified) = self.settings.identified.clone() else { return };
-        let generation = self.hub.lineage().generation();
+        let generation = self.shared.lineage().generation();
         self.claimed = generation;
-        let (hub, life, epoch) = (Arc::clone(&self.hub), Arc::clone(life), self.epoch);
+        let (shared, life, epoch) = (Arc::clone(&self.shared), Arc::clone(life), self.epoch);
         let session = Arc::clone(life.session());
         let earlier = self.sessions.iter().filter(|own| *own != session.id()).cloned().collect();
-        let claim = Claim::new(Arc::clone(&hub), session, identified, earlier);
+        let claim = Claim::new(Arc::clone(&shared), session, identified, earlier);
         let task = async move {
             let result = tokio::select! {
                 biased;
                 () = life.over().cancelled() => return,
                 result = claim.take(found) => result,
             };
-            hub.control(Control::Claimed { epoch, generation, result });
+            shared.control(Control::Claimed { epoch, generation, result });
         };
-        self.hub.runtime().spawn("claim", Box::pin(task));
+        self.shared.runtime().spawn("claim", Box::pin(task));
     }
 
     /// From now on the session can be used.
     fn announce(&mut self, life: &Arc<Lifetime>) {
         self.announced = true;
-        self.hub.session_up(Arc::clone(life));
-        if !self.hub.identity().observer {
-            crate::session::commands::obey(&self.hub, life);
+        self.shared.session_up(Arc::clone(life));
+        if !self.shared.identity().observer {
+            crate::session::commands::obey(&self.shared, life);
         }
         if let Some(connected) = self.connected.take() {
             // A caller that no longer waits has dropped the coordinator: a shutdown follows.
@@ -95,7 +95,7 @@ impl Supervisor {
         life: &Arc<Lifetime>,
     ) -> Option<Ended> {
         match result {
-            Ok(()) if generation < self.hub.lineage().generation() => self.claim(life, None),
+            Ok(()) if generation < self.shared.lineage().generation() => self.claim(life, None),
             Ok(()) if !self.announced => self.announce(life),
             Ok(()) => {}
             Err(error) if error.kind() == ErrorKind::SessionLost => {
@@ -108,9 +108,9 @@ impl Supervisor {
 
     /// Opens a session, reads the record of the namespace and who has the name of the node. `None`: shut down meanwhile.
     async fn open(&mut self) -> Result<Option<(Keepalive, Option<Found>)>, Error> {
-        let (backend, request, hub) =
-            (Arc::clone(&self.backend), self.request.clone(), Arc::clone(&self.hub));
-        let validity_per_mille = self.hub.capabilities().validity_per_mille;
+        let (backend, request, shared) =
+            (Arc::clone(&self.backend), self.request.clone(), Arc::clone(&self.shared));
+        let validity_per_mille = self.shared.capabilities().validity_per_mille;
         let written = self.settings.written.clone();
         let opening = async move {
             let runtime = Arc::clone(&request.runtime);
@@ -119,7 +119,7 @@ impl Supervisor {
             }
             let sent = runtime.now();
             let name = request.ttl.map(|_| identity::key(&request.node));
-            let session = hub.meters().wrap(backend.open_session(request).await?, &runtime);
+            let session = shared.meters().wrap(backend.open_session(request).await?, &runtime);
             let found = async {
                 match &name {
                     Some(name) => registration::read(&*session, name).await.map(Some),
@@ -159,9 +159,9 @@ impl Supervisor {
         };
         self.settings.written = None;
         if self.epoch == 0 {
-            self.hub.adopt(format.lineage);
+            self.shared.adopt(format.lineage);
         } else {
-            self.hub.observe(format.lineage);
+            self.shared.observe(format.lineage);
         }
         self.epoch += 1;
         self.sessions.push(session.id().clone());
@@ -195,11 +195,11 @@ impl Supervisor {
 
     fn keepalive(&self, sent: Instant, session: Arc<dyn Session>, format: Format) -> Keepalive {
         let granted = session.ttl();
-        let validity = granted.map(|ttl| Validity::new(ttl, self.hub.capabilities().validity_per_mille));
+        let validity = granted.map(|ttl| Validity::new(ttl, self.shared.capabilities().validity_per_mille));
         let schedule = validity.map(|validity| Schedule::new(validity, sent));
         // An observer holds nothing that could be lost.
         let until = schedule.as_ref().map_or(Instant::from_nanos(u64::MAX), Schedule::deadline);
-        let runtime = Arc::clone(self.hub.runtime());
+        let runtime = Arc::clone(self.shared.runtime());
         let life = Lifetime::new(session, runtime, self.epoch, format, until);
         Keepalive::new(life, schedule, validity)
     }

@@ -135,7 +135,7 @@ impl<M: Play> Process<M> {
             self.lineage = lineage;
             self.reconciling = true;
             self.pending = None;
-            self.feed(Input::Discontinuity { hold_until: lineage.hold_until() });
+            self.feed(Input::Rollback { hold_until: lineage.hold_until() });
         }
     }
 
@@ -150,7 +150,7 @@ impl<M: Play> Process<M> {
         let void = request.lineage().is_some_and(|l| l.generation() < self.lineage.generation());
         match request {
             Request::Commit { tag, .. } | Request::List { tag, .. } if void => {
-                self.feed(Input::Voided { tag });
+                self.feed(Input::Stale { tag });
             }
             Request::Commit { tag, answer, .. } => {
                 self.feed(Input::Committed { tag, outcome: answer.unwrap() });

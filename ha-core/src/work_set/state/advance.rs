@@ -18,7 +18,7 @@ use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::Instant;
-use crate::session::commands::Orders;
+use crate::session::commands::Commands;
 use crate::session::{LossReason, closed};
 use crate::spi::{Change, Naming, SessionId, Txn, WatchEvent, WatchTarget};
 use crate::work_set::lists::worker_of;
@@ -43,8 +43,8 @@ impl Machine for State {
 
     const OBEYS: bool = true;
 
-    fn obey(&mut self, orders: &Orders) {
-        self.restraint = orders.of_work_set(&self.name);
+    fn obey(&mut self, commands: &Commands) {
+        self.restraint = commands.of_work_set(&self.name);
     }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
@@ -52,9 +52,9 @@ impl Machine for State {
             Input::SessionUp { session, hold_until } => self.session_up(session, hold_until),
             Input::SessionDown => self.session_down(out),
             Input::Committed { tag, outcome } => self.committed(tag, outcome, context, out),
-            Input::Voided { tag } => self.voided(tag, out),
+            Input::Stale { tag } => self.voided(tag, out),
             Input::Watched { slot, event } => self.watched(slot, event, context, out),
-            Input::Discontinuity { hold_until } => {
+            Input::Rollback { hold_until } => {
                 self.hold_until = hold_until;
                 if self.session.is_some() {
                     self.begin_reconcile(out);
