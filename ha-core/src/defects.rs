@@ -1,269 +1,266 @@
-//! Planted defects, for tests of the tests: the simulation has to catch each of them.
+//! Planted defects: tests of the tests. The simulator has to catch each of them.
 //!
-//! Private: the feature `zoo` is for `ha-conformance` alone. Without it `planted` is a constant, and nothing of this is left in a program.
+//! The product has a one-line hook for each defect, `if planted(Bug::…)`. A defect that needs more
+//! code has it in the `defects.rs` of its recipe. Only `ha-conformance` turns on the feature `zoo`.
+//! Without it `planted` is the constant `false`, and the compiler removes all of this.
 
-/// A defect of the core that can be planted. Those of elections, mutexes and discontinuities are the failing variants of models of their protocols.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Bug {
+/// Defines [`Bug`] and the list of its variants.
+macro_rules! defects {
+    ($($(#[$doc:meta])* $name:ident,)*) => {
+        /// A defect of the core. Those of locks, elections and rollbacks are the variants that failed
+        /// in the models of their protocols; N1 to X4 name those of partitions.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
+        pub enum Bug {
+            $($(#[$doc])* $name,)*
+        }
+
+        impl Bug {
+            /// All defects.
+            #[cfg(feature = "zoo")]
+            pub const ALL: &'static [Self] = &[$(Self::$name,)*];
+        }
+    };
+}
+
+defects! {
     // The mutex.
-    /// A place whose waiter is gone is forgotten while its creation is under way.
+    /// The queue forgets an entry whose waiter leaves while its creation is under way.
     CreationForgotten,
-    /// Whoever sees its predecessor vanish believes that it is the oldest.
+    /// A waiter takes the lock when the entry ahead of it vanishes, without reading the queue.
     VanishedMeansTurn,
-    /// A place that is left by a waiter says that its holder released it.
+    /// A waiter that gives up writes a release notice, as if it had held the lock.
     WaiterSaysReleased,
-    /// Whoever was let in by that word does not look whether its place is there.
+    /// A waiter that a release notice admits does not check that its own entry exists.
     LetInUnseen,
-    /// That the place ahead was written counts as that word also where holders write something else.
+    /// Any write to the entry ahead counts as a release notice, also a downgrade.
     AnyTouchIsTheWord,
-    /// A place that was created for a caller who was expected back stays, though nobody came.
+    /// An entry that was queued ahead for a returning caller stays when the caller does not come.
     KeptForNobody,
-    /// A place that is released goes to the next waiter of the process, with the same token.
+    /// A released entry serves the next waiter of the process, with the same token.
     PlaceServedTwice,
-    /// The place that is created in the same step as a release is granted at once.
+    /// An entry that is created together with a release is granted at once.
     HandOverIsGrant,
-    /// The oldest place is kept though nobody waits for it any more.
+    /// The oldest entry stays although no caller waits for it.
     OldestPlaceKept,
-    /// A view decides that does not show the own place.
+    /// A listing decides about an entry that it does not show.
     ForeignViewDecides,
-    /// The first snapshot of a watch is not compared with what is waited for.
+    /// A waiter ignores the first snapshot of its watch.
     FirstSnapshotIgnored,
-    /// Places that a discontinuity brought back stay.
+    /// Queue entries that a rollback restored stay.
     ResurrectedPlacesKept,
-    /// A guard that is dropped does not release.
+    /// A dropped guard does not release its lock.
     DropKeepsLock,
+
     // Read-write locks and semaphores.
     /// Every share of a semaphore counts as one permit.
     WeightsIgnored,
     /// A reader passes writers.
     ReadersPassWriters,
+
     // The election.
-    /// A candidate withdraws while its grant is under way, and forgets the grant.
+    /// A candidate withdraws while its bid is under way, and forgets the bid.
     WithdrawnWhileGranted,
-    /// A leader's entry of the own session is taken for the own leadership.
+    /// A process leads because the leader's entry belongs to its session.
     SessionsRecordIsMine,
-    /// A leader's entry with the own node's name is taken for the own leadership.
+    /// A process leads because the leader's entry has the name of its node.
     NodesRecordIsMine,
-    /// Only the candidate that leadership was handed to tries to lead.
+    /// After a hand-over only the named successor tries to lead.
     HintObeyed,
-    /// The entry that a resignation deletes is the one that is seen, whoever's it is.
+    /// A resignation deletes the leader's entry that the watch shows, also that of another node.
     ResignsWhatItSees,
-    /// Leadership that is granted when nobody waits any more is kept.
+    /// A process keeps leadership that arrives after its caller has left.
     UnwantedLeadershipKept,
-    /// Entries that a discontinuity brought back stay.
+    /// Entries of an election that a rollback restored stay.
     StraysKept,
-    /// The term is taken from an entry that outlives it.
+    /// The term comes from the tenure record, which outlives a leader.
     TermOfTenure,
+
     // The group.
     /// A member does not join again in a new session.
     RejoinForgotten,
     /// A member does not notice that its entry was deleted.
     DeletedMemberStaysOut,
-    /// What is written counts as all that was said meanwhile.
+    /// A finished update counts for all later changes of the profile too.
     UpdateOvertaken,
-    /// A join goes on when nobody waits for it any more.
+    /// A join goes on after its caller has left.
     DroppedJoinStays,
-    /// Entries of members that a discontinuity brought back stay.
+    /// Entries of members that a rollback restored stay.
     MemberStraysKept,
+
     // The name of the node.
-    /// The session that has the name is ended for the name alone.
+    /// A process ends the session that has its node name, without proof of a death.
     NameProvesDeath,
+
     // Partitions.
-    /// A member that has not said that it runs a partition is taken not to run it (N1 of the protocol's models).
+    /// A partition counts as released if its owner has not confirmed that it runs it (N1).
     SilenceIsRelease,
-    /// A step of the assignor that takes long is believed not to have happened, and the next one does not compare the plan (N4).
+    /// The assignor takes a slow step for lost, and its next step does not guard the plan (N4).
     LateStepAssumedLost,
-    /// Whoever leads again goes on from what it knew, and its steps do not compare the plan (X1).
+    /// An assignor that is elected again keeps its old table, and does not guard the plan (X1).
     OldTableKept,
-    /// Steps compare neither the leader nor the plan, and a deposed leader goes on (X2).
+    /// Steps guard neither the leader nor the plan, and a deposed assignor goes on (X2).
     LeaderNotCompared,
-    /// What an evicted member has is given away at once (X3).
+    /// The partitions of an evicted member move at once (X3).
     EvictedAtOnce,
-    /// A member is evicted though its acknowledgement was deleted: then nothing says that it may still run something.
+    /// A member without an acknowledgement is evicted, so no entry shows that it may still work.
     EvictedUnheard,
-    /// An acknowledgement counts for whatever is revoked later, too (X4).
+    /// An acknowledgement also counts for partitions that are revoked later (X4).
     BareAck,
-    /// Each plan is made as if nobody owned anything yet.
+    /// Each plan ignores the present owners.
     OwnersForgotten,
     /// A member does not notice that its acknowledgement was deleted.
     DeletedAckUnseen,
+
     // Work-sets.
-    /// A completion is written whoever has claimed the item by then, and whatever has become of it.
+    /// A completion guards neither the claim nor the state of the item.
     CompletedUntokened,
-    /// The attempt is the token of a claim.
+    /// The number of the attempt is the token of a claim.
     AttemptAsToken,
-    /// A claim is taken back without comparing that its worker is gone.
+    /// A rescue takes a claim back without the guard that its worker is gone.
     TakenFromTheLiving,
-    /// What a list of done items names is deleted, whatever has become of it.
+    /// Retention deletes the items of a list of done items without reading their state.
     SweptUnseen,
-    /// What was put off is claimed before its time.
+    /// A delayed item is claimed before it is due.
     ClaimedBeforeItsTime,
-    /// An item that a list names is claimed, though it has begun another life since and another list names it now.
+    /// An old list lets an item be claimed that was added anew and is on another list.
     NamedMeansOpen,
     /// An item is forgotten when it is completed.
     ForgottenAtCompletion,
-    /// An item that is done is begun anew when it is added again.
+    /// Adding an item that is done makes it ready again.
     DoneBegunAnew,
-    /// A claim that takes too long is given back, and its holder is not told.
+    /// An overdue claim is given back, and its grant stays valid.
     OverdueUntold,
-    /// A claim that is dropped is not given back.
+    /// A dropped claim is not given back.
     DroppedClaimKept,
-    /// Nobody looks for the claims of workers that are gone.
+    /// No worker rescues the claims of dead workers.
     DeadWorkersKept,
-    /// A stale settlement is answered as applied.
+    /// The settlement of a stale claim is reported as applied.
     StaleIsApplied,
-    /// A claim that a discontinuity forgot is held on to.
+    /// A worker keeps a claim that a rollback lost.
     ForgottenClaimsKept,
-    /// No list says of an item that is put off when it comes.
+    /// A postponed item is on no list of delayed items.
     PutOffUnlisted,
-    /// A delayed item that is due stands behind all that is ready, however young that is.
+    /// A delayed item that is due waits behind all ready items, also younger ones.
     DueItemsLast,
+
     // Slots.
-    /// A slot that was forgotten or deleted is held on to.
+    /// A process keeps a slot whose entry was lost or deleted.
     ForgottenSlotsKept,
-    /// A slot that is dropped is not given back.
+    /// A dropped slot is not given back.
     DroppedSlotKept,
+
     // Locks and elections.
-    /// What a discontinuity forgot is held on to.
+    /// A process keeps a lock or leadership that a rollback lost.
     ForgottenGrantsKept,
     /// A grant that ran out before its caller woke is handed out.
     ExpiredGrantHandedOut,
-    // The coordinator.
-    /// Validity is counted from when a renewal was answered.
+
+    // The session and the engine.
+    /// Validity counts from the answer to a renewal, not from its sending.
     DeadlineFromReply,
-    /// That the store grants a session less than before is ignored.
+    /// The session ignores that the store has shortened its ttl.
     ShorterTtlIgnored,
     /// Grants have no local deadline.
     NoLocalDeadline,
-    /// Nothing is kept back for the difference between two clocks.
+    /// Validity has no margin for clock drift.
     NoMargin,
-    /// A renewal of a newer history extends grants before anybody has looked which of them still exist.
+    /// A renewal after a rollback extends grants before the recipes have checked them.
     RenewalBeforeReconciled,
-    /// Answers of a history that is over are believed.
+    /// Answers from before a rollback count.
     OldHistoryBelieved,
-    /// The end of a session is not told to those who hold grants.
+    /// The holders of grants do not learn that their session has ended.
     LossNotAnnounced,
     /// A lost session is not replaced.
     SessionNotReplaced,
-    /// The end of a watch is taken for nothing.
+    /// The end of a watch does not end the session.
     WatchEndIgnored,
 
-    // Wishes.
+    // Operator commands.
     /// A new session grants before it knows whether its node is drained.
     OrdersNotAwaited,
-    /// A drain or a pause is called done before the nodes have seen it.
+    /// A drain or a pause is reported as done before the nodes have confirmed it.
     DrainUnconfirmed,
-    /// A holder obeys a wish that it could not accept.
+    /// A holder obeys a command that it has failed to accept.
     WithdrawnWishObeyed,
-    /// A wish releases a lock while its holder still works.
+    /// A command releases a lock while its holder still works.
     WishReleasesAtOnce,
-    /// A wish stays in the store when its caller has gone.
+    /// A command stays in the store after its caller has left.
     DroppedWishStays,
 
     // Jobs.
     /// A node whose clock is behind runs a time that is older than the last run.
     SlowClockRepeatsRun,
+
+    // The assertions of the state machines.
+    /// A machine goes on waiting for the answers of a session that has ended.
+    PendingOutlivesSession,
 }
 
-impl Bug {
-    /// All of them.
-    #[cfg(feature = "zoo")]
-    pub const ALL: &'static [Self] = &[
-        Self::CreationForgotten,
-        Self::VanishedMeansTurn,
-        Self::WaiterSaysReleased,
-        Self::LetInUnseen,
-        Self::AnyTouchIsTheWord,
-        Self::KeptForNobody,
-        Self::PlaceServedTwice,
-        Self::HandOverIsGrant,
-        Self::OldestPlaceKept,
-        Self::ForeignViewDecides,
-        Self::FirstSnapshotIgnored,
-        Self::ResurrectedPlacesKept,
-        Self::DropKeepsLock,
-        Self::WeightsIgnored,
-        Self::ReadersPassWriters,
-        Self::WithdrawnWhileGranted,
-        Self::SessionsRecordIsMine,
-        Self::NodesRecordIsMine,
-        Self::HintObeyed,
-        Self::ResignsWhatItSees,
-        Self::UnwantedLeadershipKept,
-        Self::StraysKept,
-        Self::TermOfTenure,
-        Self::RejoinForgotten,
-        Self::DeletedMemberStaysOut,
-        Self::UpdateOvertaken,
-        Self::DroppedJoinStays,
-        Self::MemberStraysKept,
-        Self::NameProvesDeath,
-        Self::SilenceIsRelease,
-        Self::LateStepAssumedLost,
-        Self::OldTableKept,
-        Self::LeaderNotCompared,
-        Self::EvictedAtOnce,
-        Self::EvictedUnheard,
-        Self::BareAck,
-        Self::OwnersForgotten,
-        Self::DeletedAckUnseen,
-        Self::CompletedUntokened,
-        Self::AttemptAsToken,
-        Self::TakenFromTheLiving,
-        Self::SweptUnseen,
-        Self::ClaimedBeforeItsTime,
-        Self::NamedMeansOpen,
-        Self::ForgottenAtCompletion,
-        Self::DoneBegunAnew,
-        Self::OverdueUntold,
-        Self::DroppedClaimKept,
-        Self::DeadWorkersKept,
-        Self::StaleIsApplied,
-        Self::ForgottenClaimsKept,
-        Self::PutOffUnlisted,
-        Self::DueItemsLast,
-        Self::ForgottenSlotsKept,
-        Self::DroppedSlotKept,
-        Self::ForgottenGrantsKept,
-        Self::ExpiredGrantHandedOut,
-        Self::DeadlineFromReply,
-        Self::ShorterTtlIgnored,
-        Self::NoLocalDeadline,
-        Self::NoMargin,
-        Self::RenewalBeforeReconciled,
-        Self::OldHistoryBelieved,
-        Self::LossNotAnnounced,
-        Self::SessionNotReplaced,
-        Self::WatchEndIgnored,
-        Self::OrdersNotAwaited,
-        Self::DrainUnconfirmed,
-        Self::WithdrawnWishObeyed,
-        Self::WishReleasesAtOnce,
-        Self::DroppedWishStays,
-        Self::SlowClockRepeatsRun,
-    ];
-}
-
-#[cfg(feature = "zoo")]
-thread_local! {
-    static PLANTED: std::cell::Cell<Option<Bug>> = const { std::cell::Cell::new(None) };
-}
-
-/// Plants a defect in everything that this thread runs, or removes it.
-#[cfg(feature = "zoo")]
-pub fn plant(bug: Option<Bug>) {
-    PLANTED.set(bug);
-}
-
-/// Whether `bug` is planted.
-#[cfg(feature = "zoo")]
-pub(crate) fn planted(bug: Bug) -> bool {
-    PLANTED.get() == Some(bug)
-}
-
-/// Whether `bug` is planted: never.
 #[cfg(not(feature = "zoo"))]
-pub(crate) const fn planted(_: Bug) -> bool {
-    false
+pub(crate) use absent::{is_simulated, planted, record_broken};
+#[cfg(feature = "zoo")]
+pub use present::{begin_run, end_run, plant};
+#[cfg(feature = "zoo")]
+pub(crate) use present::{is_simulated, planted, record_broken};
+
+/// A simulated run has a thread to itself, so its state is local to the thread.
+#[cfg(feature = "zoo")]
+mod present {
+    use std::cell::Cell;
+
+    use super::Bug;
+
+    thread_local! {
+        static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
+        static IS_SIMULATED: Cell<bool> = const { Cell::new(false) };
+        static FIRST_BROKEN: Cell<Option<&'static str>> = const { Cell::new(None) };
+    }
+
+    /// Plants a defect in all code that this thread runs, or removes it.
+    pub fn plant(bug: Option<Bug>) {
+        PLANTED.set(bug);
+    }
+
+    /// Makes the state machines of this thread check their invariants, also in a release build.
+    /// They record a broken one and go on, so that the history can be judged too.
+    pub fn begin_run() {
+        IS_SIMULATED.set(true);
+        FIRST_BROKEN.set(None);
+    }
+
+    /// Ends what [`begin_run`] began. Returns the first invariant that a machine has broken.
+    pub fn end_run() -> Option<&'static str> {
+        IS_SIMULATED.set(false);
+        FIRST_BROKEN.take()
+    }
+
+    pub(crate) fn planted(bug: Bug) -> bool {
+        PLANTED.get() == Some(bug)
+    }
+
+    pub(crate) fn is_simulated() -> bool {
+        IS_SIMULATED.get()
+    }
+
+    /// Records a broken invariant. Returns false outside a simulated run.
+    pub(crate) fn record_broken(statement: &'static str) -> bool {
+        FIRST_BROKEN.set(FIRST_BROKEN.get().or(Some(statement)));
+        is_simulated()
+    }
+}
+
+#[cfg(not(feature = "zoo"))]
+mod absent {
+    pub(crate) const fn planted(_: super::Bug) -> bool {
+        false
+    }
+
+    pub(crate) const fn is_simulated() -> bool {
+        false
+    }
+
+    pub(crate) const fn record_broken(_: &'static str) -> bool {
+        false
+    }
 }

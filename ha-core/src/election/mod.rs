@@ -87,7 +87,7 @@ impl Election {
     pub(crate) fn of(kind: &'static str, office: &'static str, shared: &Arc<Shared>, name: Name) -> Self {
         let engine = shared.recipe(office, &name, || {
             let state = State::new(Keys::new(kind, &name), shared.identity().node.clone());
-            Engine::start(shared, state, Ports::new(office, name.clone()))
+            Engine::start(shared, name.clone(), state, Ports::new(office, name.clone()))
         });
         Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }

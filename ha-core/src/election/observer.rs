@@ -176,7 +176,7 @@ impl Observer {
                 told: None,
             };
             let board = Board { latest: Mutex::new((0, Observation::Unknown)), changed: Notify::new() };
-            Engine::start(shared, state, board)
+            Engine::start(shared, name.clone(), state, board)
         });
         Self { engine, seen: 0 }
     }

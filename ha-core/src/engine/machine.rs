@@ -1,86 +1,33 @@
-//! The pure half of a recipe: what its state machine is told, and what it asks for.
+//! The two halves of a recipe: a pure state machine, and the driver that connects it to callers.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::Engine;
+use crate::defects;
 use crate::error::Error;
-use crate::names::Collection;
-use crate::runtime::Instant;
+use crate::names::{Collection, Name};
 use crate::session::commands::{Commands, Successor};
 use crate::session::{Grant, Lifetime};
 use crate::spi::{Listing, Outcome, Page, SessionId, Txn, WatchEvent, WatchTarget};
+use crate::time::Instant;
 
-/// What a state machine may look at while it decides.
-pub(crate) struct Context<'a> {
-    /// The present instant.
-    pub(crate) now: Instant,
-    /// The wall clock, as the time since 1970: for `not before` and retention, never for ownership.
-    pub(crate) wall: Duration,
-    /// Unique numbers of the session, for the names of new entries.
-    pub(crate) numbers: &'a AtomicU64,
-    /// The granted ttl of the session; `None` without one, or for an observer.
-    pub(crate) ttl: Option<Duration>,
-}
-
-/// What a state machine is told.
-#[derive(Debug)]
-pub(crate) enum Input<R> {
-    /// A session is open; the state of an earlier one is void. New grants are held back until `hold_until`.
-    SessionUp { session: SessionId, hold_until: Option<Instant> },
-    /// The session is over, with everything that it owned.
-    SessionDown,
-    /// The commit `tag` was decided, or refused.
-    Committed { tag: u64, outcome: Result<Outcome, Error> },
-    /// The listing `tag` arrived, or failed.
-    Listed { tag: u64, listing: Result<Listing, Error> },
-    /// The answer to `tag` belongs to a history that is over: it says nothing.
-    Stale { tag: u64 },
-    /// The watch in `slot` delivered.
-    Watched { slot: u8, event: WatchEvent },
-    /// The store may have forgotten commits: look again, at once. Always answered with [`Output::Reconciled`], also
-    /// without a session.
-    Rollback { hold_until: Option<Instant> },
-    /// The instant of `next_wake` has come.
-    Tick,
-    /// The coordinator shuts down: nothing new is granted.
-    Closing,
-    /// A caller asks for something.
-    Request(R),
-}
-
-/// What a state machine asks for.
-#[derive(Debug)]
-pub(crate) enum Output<D> {
-    /// Commit a transaction; the answer comes as `Committed` or `Voided`.
-    Commit { tag: u64, txn: Txn },
-    /// Read a page; the answer comes as `Listed` or `Voided`.
-    List { tag: u64, collection: Collection, page: Page },
-    /// Watch in `slot`, instead of what was watched there.
-    Watch { slot: u8, target: WatchTarget },
-    /// Stop watching in `slot`.
-    Unwatch { slot: u8 },
-    /// Everything forgotten or resurrected has been dealt with.
-    Reconciled,
-    /// Something for a caller.
-    Deliver(D),
-}
-
-/// A recipe's pure state: no I/O, no clock, no randomness.
+/// The protocol of a recipe. It does no I/O, reads no clock and draws no random number, so a test
+/// can put its inputs in any order.
 pub(crate) trait Machine: Send + 'static {
     /// What callers ask for.
     type Request: Send + 'static;
-    /// What callers are given.
+    /// What callers receive.
     type Delivery: Send + 'static;
 
-    /// Whether drains or pauses concern it.
+    /// Whether drains or pauses concern this recipe.
     const OBEYS: bool = false;
 
-    /// Takes note of what operators have ordered. An input follows, in which it acts on that.
+    /// Records the drains and pauses in force. An input follows, in which the machine acts on them.
     fn obey(&mut self, _: &Commands) {}
 
-    /// Takes one input; appends what is to be done.
+    /// Handles one input, and appends the work that follows from it to `out`.
     fn on_input(
         &mut self,
         input: Input<Self::Request>,
@@ -88,26 +35,119 @@ pub(crate) trait Machine: Send + 'static {
         out: &mut Vec<Output<Self::Delivery>>,
     );
 
-    /// When it wants a `Tick`.
+    /// States, by calls of [`invariant`], what holds between any two inputs.
+    ///
+    /// Debug builds of services run this after each input. So an invariant is about the machine's
+    /// own state, never about data in the store, and a check of a collection visits at most
+    /// [`SAMPLE`] of its elements.
+    fn check_invariants(&self) {}
+
+    /// When the machine needs an [`Input::Tick`].
     fn next_wake(&self) -> Option<Instant>;
 
-    /// Whether nothing is held, wanted or under way.
+    /// Whether the machine holds nothing, wants nothing and waits for no answer.
     fn is_idle(&self) -> bool;
+
+    /// Handles one input, then checks the invariants in debug builds and in the simulator.
+    fn step(
+        &mut self,
+        input: Input<Self::Request>,
+        context: &Context<'_>,
+        out: &mut Vec<Output<Self::Delivery>>,
+    ) {
+        self.on_input(input, context, out);
+        if cfg!(debug_assertions) || defects::is_simulated() {
+            self.check_invariants();
+        }
+    }
 }
 
-/// A machine together with the way its deliveries reach callers.
+/// How many elements of a collection a check of invariants visits. A process may hold 50,000
+/// claims, and a visit of all after each input would take quadratic time.
+pub(crate) const SAMPLE: usize = 32;
+
+/// Asserts that `statement` holds. The simulator records a failure and goes on.
+#[track_caller]
+pub(crate) fn invariant(holds: bool, statement: &'static str) {
+    if !holds && !defects::record_broken(statement) {
+        panic!("bug in ha-core, please report it: this invariant does not hold: {statement}");
+    }
+}
+
+/// Carries the deliveries of a machine to its callers.
 pub(crate) trait Driver: Machine + Sized {
-    /// Where callers wait.
+    /// The callers that wait, and the grants that they hold.
     type Callers: Send + Sync + 'static;
 
-    /// Hands `delivery` to whoever waits for it. `life` is the session that it was decided under.
+    /// Hands `delivery` to its caller. `life` is the session in which the machine decided it.
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Self::Delivery, life: Option<&Arc<Lifetime>>);
 
-    /// The grants that an operator can ask for, each with its number in this engine.
+    /// The grants that an operator can ask back, each with its number in this engine.
     fn grants(_: &Self::Callers) -> Vec<(u64, Grant)> {
         Vec::new()
     }
 
-    /// Ends one of those, and leaves the release to its holder.
+    /// Ends one of those grants. Its holder releases it once the guarded work has ended (R4).
     fn give_up(_: &Arc<Engine<Self>>, _grant: u64, _: Option<Successor>) {}
+}
+
+/// An event for a machine.
+#[derive(Debug)]
+pub(crate) enum Input<R> {
+    /// A session is open. The machine grants nothing before `hold_until`.
+    SessionUp { session: SessionId, hold_until: Option<Instant> },
+    /// The session has ended, with its entries and its watches. No pending request gets an answer.
+    SessionDown,
+    /// The store decided the commit `tag`, or refused it.
+    Committed { tag: u64, outcome: Result<Outcome, Error> },
+    /// The listing `tag` arrived, or failed.
+    Listed { tag: u64, listing: Result<Listing, Error> },
+    /// The answer to `tag` is from before a rollback, so it proves nothing.
+    Stale { tag: u64 },
+    /// The watch in `slot` has an event.
+    Watched { slot: u8, event: WatchEvent },
+    /// The store may have lost commits. The machine compares its state with the store at once, and
+    /// then answers with [`Output::Reconciled`], also when it has no session.
+    Rollback { hold_until: Option<Instant> },
+    /// The instant of [`Machine::next_wake`] has come, or the commands of operators have changed.
+    Tick,
+    /// The coordinator shuts down. The machine grants nothing more.
+    Closing,
+    /// A caller asks for something.
+    Request(R),
+}
+
+/// Work that a machine gives its engine.
+#[derive(Debug)]
+pub(crate) enum Output<D> {
+    /// Commit a transaction. The answer is `Committed` or `Stale`.
+    Commit { tag: u64, txn: Txn },
+    /// Read a page. The answer is `Listed` or `Stale`.
+    List { tag: u64, collection: Collection, page: Page },
+    /// Start a watch in `slot`. It replaces the watch that was there.
+    Watch { slot: u8, target: WatchTarget },
+    /// Stop the watch in `slot`.
+    Unwatch { slot: u8 },
+    /// The machine has ended the grants that the rollback lost. Renewals may extend the others.
+    Reconciled,
+    /// Pass this to [`Driver::deliver`].
+    Deliver(D),
+}
+
+/// The clocks and the session, as they are when an input arrives.
+pub(crate) struct Context<'a> {
+    pub(crate) now: Instant,
+    /// The wall clock, as the time since 1970. It decides delays and retention, never ownership.
+    pub(crate) wall: Duration,
+    /// A counter that all machines of the session share.
+    pub(crate) numbers: &'a AtomicU64,
+    /// The granted ttl of the session; `None` without a session, and for an observer.
+    pub(crate) ttl: Option<Duration>,
+}
+
+impl Context<'_> {
+    /// Makes a name for an entry of `session` that no process has used or will use (C3).
+    pub(crate) fn unique_name(&self, session: &SessionId) -> Name {
+        Name::internal(format!("{session}-{}", self.numbers.fetch_add(1, Ordering::Relaxed)))
+    }
 }

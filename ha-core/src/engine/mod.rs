@@ -1,27 +1,57 @@
-//! Runs the pure state machine of a recipe: feeds it what happened, does what it asks for.
+//! Runs the state machine of a recipe, and holds the kit that recipes are built from.
 //!
-//! One engine serves all handles of one recipe name in one coordinator. It owns every commit that it sends; a caller's
-//! future only waits for an answer, so dropping that future drops no commit (R5). Inputs are taken one at a time, by whichever
-//! thread brought one; where the backend commits inline that is the caller's own thread, so that an uncontended lock costs no switch of threads.
+//! A recipe is a pure [`Machine`]: it takes an [`Input`] and returns [`Output`]s. An [`Engine`]
+//! turns the outputs into commits, listings, watches and timers, and feeds their results back as
+//! inputs. All handles of one recipe name in one coordinator share an engine.
+//!
+//! The engine owns every commit that it sends (C1). A caller's future only waits for an answer, so
+//! dropping it is one more input and never cuts a request short (R5). The engine also filters the
+//! inputs. A machine sees no answer of an earlier session or of a replaced watch, and it learns of a
+//! rollback before any data of the new generation (C4).
+//!
+//! The engine has no task. The thread that brings an input runs the machine, and other threads leave
+//! their inputs in a queue meanwhile. An uncontended lock therefore needs no switch of threads on a
+//! backend that commits inline.
+//!
+//! | part of the kit | its job |
+//! |---|---|
+//! | [`SessionState`] | the session, the hold and the back-off |
+//! | [`Pending`] | the requests under way, each with its purpose |
+//! | [`Reconciler`], [`Orphans`] | the scan after a rollback |
+//! | [`Callers`], [`Grants`] | the callers that wait, and the grants that they hold |
+//! | [`Latest`] | the view of a machine that only observes |
 
-mod cell;
+mod callers;
+mod latest;
 mod machine;
+mod pending;
+mod reconcile;
+mod session_state;
+#[cfg(test)]
+mod tests;
 
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, Weak};
 
 use tokio_util::sync::CancellationToken;
 
-pub(crate) use machine::{Context, Driver, Input, Machine, Output};
+pub(crate) use callers::{Callers, Grants};
+pub(crate) use latest::Latest;
+pub(crate) use machine::{Context, Driver, Input, Machine, Output, SAMPLE, invariant};
+pub(crate) use pending::Pending;
+pub(crate) use reconcile::{Orphans, Reconciler, scan_page};
+pub(crate) use session_state::SessionState;
 
-use self::cell::{Cell, Item, Watch};
 use crate::defects::{Bug, planted};
 use crate::error::Error;
-use crate::names::Collection;
+use crate::names::{Collection, Name};
 use crate::runtime::{Instant, begin};
 use crate::session::commands::Successor;
 use crate::session::{Control, Grant, Lifetime, Listener, Shared, Signal};
-use crate::spi::{Lineage, Outcome, Page, Txn, WatchTarget};
+use crate::spi::{Lineage, Listing, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use crate::sync::lock;
 use crate::visible::Visible;
 
@@ -29,16 +59,35 @@ use crate::visible::Visible;
 pub(crate) struct Engine<D: Driver> {
     pub(crate) callers: D::Callers,
     shared: Arc<Shared>,
+    name: Name,
     id: u64,
     cell: Mutex<Cell<D>>,
 }
 
 impl<D: Driver> Engine<D> {
-    /// Starts an engine and tells it of the present session.
-    pub(crate) fn start(shared: &Arc<Shared>, machine: D, callers: D::Callers) -> Arc<Self> {
+    /// Returns the engine of `kind` and `name`. If there is none, starts one with the parts of `make`.
+    pub(crate) fn of(
+        shared: &Arc<Shared>,
+        kind: impl Into<Cow<'static, str>>,
+        name: &Name,
+        make: impl FnOnce() -> (D, D::Callers),
+    ) -> Arc<Self> {
+        shared.recipe(kind, name, || {
+            let (machine, callers) = make();
+            Self::start(shared, name.clone(), machine, callers)
+        })
+    }
+
+    /// Starts an engine that no other handle shares.
+    pub(crate) fn start(shared: &Arc<Shared>, name: Name, machine: D, callers: D::Callers) -> Arc<Self> {
         let id = shared.next_listener();
-        let engine =
-            Arc::new(Self { callers, shared: Arc::clone(shared), id, cell: Mutex::new(Cell::new(machine)) });
+        let engine = Arc::new(Self {
+            callers,
+            shared: Arc::clone(shared),
+            name,
+            id,
+            cell: Mutex::new(Cell::new(machine)),
+        });
         let weak: Weak<Self> = Arc::downgrade(&engine);
         for signal in shared.register(id, weak) {
             engine.feed(Item::Signal(signal));
@@ -50,7 +99,11 @@ impl<D: Driver> Engine<D> {
         &self.shared
     }
 
-    /// Takes a caller's request. In a fork nothing comes of it: see [`Shared::refuse_fork`].
+    pub(crate) fn name(&self) -> &Name {
+        &self.name
+    }
+
+    /// Feeds a caller's request to the machine. Does nothing in a fork: see [`Shared::refuse_fork`].
     pub(crate) fn request(self: &Arc<Self>, request: D::Request) {
         if self.shared.is_forked() {
             return;
@@ -70,7 +123,8 @@ impl<D: Driver> Engine<D> {
         self.drain();
     }
 
-    /// Takes items until none is left. Only one thread at a time; the others leave theirs in the queue.
+    /// Runs the machine until the queue is empty. The cell is unlocked while outputs are carried
+    /// out, because they can feed further items.
     fn drain(self: &Arc<Self>) {
         let mut out = Vec::new();
         loop {
@@ -79,10 +133,12 @@ impl<D: Driver> Engine<D> {
                 let Some(item) = cell.queue.pop_front() else {
                     cell.draining = false;
                     let idle = cell.machine.is_idle();
-                    let (useless, until) = cell.keep(&self.shared);
+                    let linger = cell.linger(&self.shared);
                     drop(cell);
-                    drop(useless);
-                    until.into_iter().for_each(|until| self.arm(until));
+                    match linger {
+                        Linger::Until(at) => self.arm(at),
+                        Linger::No(itself) => drop(itself),
+                    }
                     self.shared.on_drained(idle);
                     return;
                 };
@@ -96,7 +152,9 @@ impl<D: Driver> Engine<D> {
                 self.carry_out(output, life.as_ref(), lineage);
             }
             let wake = lock(&self.cell).machine.next_wake();
-            wake.into_iter().for_each(|at| self.arm(at));
+            if let Some(at) = wake {
+                self.arm(at);
+            }
         }
     }
 
@@ -113,7 +171,7 @@ impl<D: Driver> Engine<D> {
             (Output::List { tag, collection, page }, Some(life)) => self.list(tag, collection, page, life),
             (Output::Watch { slot, target }, Some(life)) => self.watch(slot, target, life),
             (Output::Unwatch { slot }, _) => self.unwatch(slot),
-            // Without a session there is nobody to ask; the next `SessionUp` starts anew.
+            // Without a session nothing can be sent. The machine starts anew at `SessionUp`.
             (Output::Commit { .. } | Output::List { .. } | Output::Watch { .. }, None) => {}
         }
     }
@@ -121,7 +179,7 @@ impl<D: Driver> Engine<D> {
     fn commit(self: &Arc<Self>, tag: u64, txn: Txn, life: &Arc<Lifetime>) {
         let (life, engine) = (Arc::clone(life), Arc::clone(self));
         let task = Box::pin(async move {
-            // The end of the session answers all that a machine has asked.
+            // If the session ends first, `SessionDown` is the answer.
             let Some(permit) = life.throttle().pass(txn.only_asks()).await else { return };
             let outcome = life.session().commit(txn).await;
             drop(permit);
@@ -158,7 +216,7 @@ impl<D: Driver> Engine<D> {
     }
 
     fn watch(self: &Arc<Self>, slot: u8, target: WatchTarget, life: &Arc<Lifetime>) {
-        // For whoever asks what a node waits for: the entry of the one ahead, or of the leader.
+        // This line shows an operator which entry a waiter or a candidate is blocked by.
         tracing::debug!(node = %Visible(&self.shared.identity().node), ?target, "waits for a change");
         let stop = CancellationToken::new();
         let watch = {
@@ -193,12 +251,13 @@ impl<D: Driver> Engine<D> {
         self.shared.runtime().spawn("watch", Box::pin(task));
     }
 
-    /// The stream of a session ends with it. A session that came back (the store forgot its end) has no watch any more, so it is of no use
-    /// either.
+    /// Reports the session as lost, because a watch ends only with its session. A rollback can
+    /// restore that session in the store, but not its watches.
     fn watch_ended(&self, epoch: u64) {
-        if !planted(Bug::WatchEndIgnored) {
-            self.shared.control(Control::SessionLost { epoch });
+        if planted(Bug::WatchEndIgnored) {
+            return;
         }
+        self.shared.control(Control::SessionLost { epoch });
     }
 
     fn unwatch(&self, slot: u8) {
@@ -207,7 +266,7 @@ impl<D: Driver> Engine<D> {
         }
     }
 
-    /// Sees to it that a `Tick` comes at the instant `at` or before.
+    /// Makes sure that a `Tick` comes at `at` or earlier.
     fn arm(self: &Arc<Self>, at: Instant) {
         {
             let mut cell = lock(&self.cell);
@@ -262,9 +321,205 @@ impl<D: Driver> Drop for Engine<D> {
 
 impl<D: Driver> fmt::Debug for Engine<D> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Engine").field("id", &self.id).finish_non_exhaustive()
+        f.debug_struct("Engine").field("name", &self.name).finish_non_exhaustive()
     }
 }
 
-#[cfg(test)]
-mod tests;
+/// The part of an engine that its lock protects: the machine, and the inputs that wait for it.
+struct Cell<D: Driver> {
+    machine: D,
+    queue: VecDeque<Item<D::Request>>,
+    /// Whether a thread runs [`Engine::drain`].
+    draining: bool,
+    life: Option<Arc<Lifetime>>,
+    /// The number of the latest session that the machine knows.
+    epoch: u64,
+    lineage: Lineage,
+    watches: BTreeMap<u8, Watch>,
+    next_watch: u64,
+    /// The instants of the timers that run.
+    armed: BTreeSet<Instant>,
+    /// Keeps the engine alive without a handle: see [`Cell::linger`].
+    itself: Option<Arc<Engine<D>>>,
+    idle_since: Option<Instant>,
+}
+
+impl<D: Driver> Cell<D> {
+    fn new(machine: D) -> Self {
+        Self {
+            machine,
+            queue: VecDeque::new(),
+            draining: false,
+            life: None,
+            epoch: 0,
+            lineage: Lineage::default(),
+            watches: BTreeMap::new(),
+            next_watch: 0,
+            armed: BTreeSet::new(),
+            itself: None,
+            idle_since: None,
+        }
+    }
+
+    /// Decides whether the engine outlives its handles.
+    ///
+    /// A busy engine has to, because it may have to retry a release. An idle engine stays until a
+    /// renewal was sent a ttl after its last work. Until then a failover could undo a release, and
+    /// only this engine would delete the restored entry.
+    fn linger(&mut self, shared: &Shared) -> Linger<D> {
+        if self.itself.is_none() || !self.machine.is_idle() {
+            self.idle_since = None;
+            return Linger::No(None);
+        }
+        let now = shared.runtime().now();
+        let since = *self.idle_since.get_or_insert(now);
+        let wait = self.life.as_ref().and_then(|life| Some((life, life.session().ttl()?)));
+        match wait {
+            Some((life, ttl)) if !shared.is_closing() && !shared.is_crowded() => {
+                let until = since + ttl;
+                if life.renewed_at() >= until {
+                    return Linger::No(self.itself.take());
+                }
+                Linger::Until(if now < until { until } else { now + ttl / 4 })
+            }
+            _ => Linger::No(self.itself.take()),
+        }
+    }
+
+    /// Feeds one item to the machine, together with the rollback that the item may reveal.
+    fn take(&mut self, item: Item<D::Request>, shared: &Shared, out: &mut Vec<Output<D::Delivery>>) {
+        if D::OBEYS && matches!(item, Item::Signal(Signal::SessionUp { .. } | Signal::Commands)) {
+            self.machine.obey(&shared.commands());
+        }
+        let newer = item.lineage().filter(|lineage| lineage.generation() > self.lineage.generation());
+        // The store may have rolled back before this engine started. The machine then needs the
+        // session first, to delete the restored entries of engines that were dropped.
+        let late = newer.filter(|lineage| item.session_is_older(*lineage));
+        // Otherwise the machine learns of the rollback before any data of the new generation.
+        if let Some(lineage) = newer.filter(|_| late.is_none()) {
+            self.lineage = lineage;
+            self.step(Input::Rollback { hold_until: lineage.hold_until() }, shared, out);
+        }
+        if let Some(input) = self.admit(item) {
+            self.step(input, shared, out);
+        }
+        if let Some(lineage) = late {
+            self.step(Input::Rollback { hold_until: lineage.hold_until() }, shared, out);
+        }
+    }
+
+    fn step(&mut self, input: Input<D::Request>, shared: &Shared, out: &mut Vec<Output<D::Delivery>>) {
+        let none = AtomicU64::new(0);
+        let numbers = self.life.as_ref().map_or(&none, |life| life.numbers());
+        let ttl = self.life.as_ref().and_then(|life| life.session().ttl());
+        let (now, wall) = (shared.runtime().now(), shared.runtime().wall_clock());
+        self.machine.step(input, &Context { now, wall, numbers, ttl }, out);
+    }
+
+    /// Turns an item into an input. Returns `None` for one of an earlier session or a replaced watch.
+    fn admit(&mut self, item: Item<D::Request>) -> Option<Input<D::Request>> {
+        match item {
+            Item::Request(request) => Some(Input::Request(request)),
+            Item::Tick { armed } => {
+                self.armed.remove(&armed);
+                Some(Input::Tick)
+            }
+            Item::Signal(signal) => self.admit_signal(signal),
+            Item::Committed { epoch, tag, outcome } if epoch == self.epoch && self.life.is_some() => {
+                let old = outcome.as_ref().is_ok_and(|outcome| self.is_stale(outcome.lineage()));
+                Some(if old { Input::Stale { tag } } else { Input::Committed { tag, outcome } })
+            }
+            Item::Listed { epoch, tag, listing } if epoch == self.epoch && self.life.is_some() => {
+                let old = listing.as_ref().is_ok_and(|listing| self.is_stale(listing.lineage()));
+                Some(if old { Input::Stale { tag } } else { Input::Listed { tag, listing } })
+            }
+            Item::Watched { epoch, slot, watch, event } if epoch == self.epoch && self.life.is_some() => {
+                let current = self.watches.get(&slot).is_some_and(|current| current.id == watch);
+                let old = event.lineage().is_some_and(|lineage| self.is_stale(lineage));
+                (current && !old).then_some(Input::Watched { slot, event })
+            }
+            Item::Committed { .. } | Item::Listed { .. } | Item::Watched { .. } => None,
+        }
+    }
+
+    fn admit_signal(&mut self, signal: Signal) -> Option<Input<D::Request>> {
+        match signal {
+            Signal::SessionUp { life, lineage } => {
+                if life.epoch() <= self.epoch {
+                    return None;
+                }
+                if !self.is_stale(lineage) {
+                    self.lineage = lineage;
+                }
+                self.epoch = life.epoch();
+                let session = life.session().id().clone();
+                self.life = Some(life);
+                Some(Input::SessionUp { session, hold_until: self.lineage.hold_until() })
+            }
+            Signal::SessionDown { epoch } => {
+                let known = self.life.take().is_some();
+                self.epoch = self.epoch.max(epoch);
+                std::mem::take(&mut self.watches).into_values().for_each(|watch| watch.stop.cancel());
+                known.then_some(Input::SessionDown)
+            }
+            // `take` has passed it on, if its generation is new.
+            Signal::Rollback(_) => None,
+            Signal::Closing => Some(Input::Closing),
+            Signal::Commands => Some(Input::Tick),
+        }
+    }
+
+    /// Whether `lineage` is from before a rollback that the machine knows.
+    fn is_stale(&self, lineage: Lineage) -> bool {
+        if planted(Bug::OldHistoryBelieved) {
+            return false;
+        }
+        lineage.generation() < self.lineage.generation()
+    }
+}
+
+/// Whether an idle engine waits before it ends.
+enum Linger<D: Driver> {
+    /// The engine decides again at this instant.
+    Until(Instant),
+    /// No timer is needed. A reference of the engine to itself is dropped once the cell is unlocked.
+    No(Option<Arc<Engine<D>>>),
+}
+
+/// A watch that runs for the machine.
+struct Watch {
+    id: u64,
+    stop: CancellationToken,
+}
+
+/// An input before [`Cell::admit`] has filtered it. An answer carries the epoch of its session.
+enum Item<R> {
+    Signal(Signal),
+    Request(R),
+    Committed { epoch: u64, tag: u64, outcome: Result<Outcome, Error> },
+    Listed { epoch: u64, tag: u64, listing: Result<Listing, Error> },
+    Watched { epoch: u64, slot: u8, watch: u64, event: WatchEvent },
+    Tick { armed: Instant },
+}
+
+impl<R> Item<R> {
+    /// The generation of the store that the item comes from.
+    fn lineage(&self) -> Option<Lineage> {
+        match self {
+            Self::Signal(Signal::SessionUp { lineage, .. } | Signal::Rollback(lineage)) => Some(*lineage),
+            Self::Committed { outcome: Ok(outcome), .. } => Some(outcome.lineage()),
+            Self::Committed { outcome: Err(error), .. } => error.lineage(),
+            Self::Listed { listing: Ok(listing), .. } => Some(listing.lineage()),
+            Self::Watched { event, .. } => event.lineage(),
+            Self::Signal(Signal::SessionDown { .. } | Signal::Closing | Signal::Commands)
+            | Self::Request(_)
+            | Self::Listed { .. }
+            | Self::Tick { .. } => None,
+        }
+    }
+
+    /// Whether the item announces a session that was opened before the generation of `lineage`.
+    fn session_is_older(&self, lineage: Lineage) -> bool {
+        matches!(self, Self::Signal(Signal::SessionUp { life, .. }) if life.generation() < lineage.generation())
+    }
+}

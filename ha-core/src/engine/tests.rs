@@ -13,19 +13,19 @@ use crate::sync::lock;
 use crate::testing::model_test::{Manual, Unreliable};
 
 /// What the probe was told, in one word each.
-type Diary = Arc<Mutex<Vec<String>>>;
+type Log = Arc<Mutex<Vec<String>>>;
 
 /// A machine that notes what it is told, and wants what it is asked to want.
 #[derive(Debug)]
 struct Probe {
-    diary: Diary,
+    log: Log,
     busy: bool,
     wake: Option<Instant>,
     /// Whether it answers a discontinuity at once.
     prompt: bool,
 }
 
-enum Wish {
+enum Ask {
     Busy(bool),
     Wake(Instant),
     Reconcile,
@@ -34,10 +34,10 @@ enum Wish {
 }
 
 impl Machine for Probe {
-    type Request = Wish;
+    type Request = Ask;
     type Delivery = ();
 
-    fn on_input(&mut self, input: Input<Wish>, context: &Context<'_>, out: &mut Vec<Output<()>>) {
+    fn on_input(&mut self, input: Input<Ask>, context: &Context<'_>, out: &mut Vec<Output<()>>) {
         let word = match input {
             Input::SessionUp { hold_until, .. } => format!("up {hold_until:?}"),
             Input::SessionDown => "down".into(),
@@ -52,19 +52,19 @@ impl Machine for Probe {
                 "tick".into()
             }
             Input::Closing => "closing".into(),
-            Input::Request(Wish::Busy(busy)) => {
+            Input::Request(Ask::Busy(busy)) => {
                 self.busy = busy;
                 "busy".into()
             }
-            Input::Request(Wish::Wake(at)) => {
+            Input::Request(Ask::Wake(at)) => {
                 self.wake = Some(at);
                 "wake".into()
             }
-            Input::Request(Wish::Reconcile) => {
+            Input::Request(Ask::Reconcile) => {
                 out.push(Output::Reconciled);
                 "reconcile".into()
             }
-            Input::Request(Wish::Write) => {
+            Input::Request(Ask::Write) => {
                 out.push(Output::Commit { tag: 1, txn: Txn::new().create(note(), "") });
                 "write".into()
             }
@@ -74,7 +74,7 @@ impl Machine for Probe {
             },
             Input::Watched { .. } => "watched".into(),
         };
-        lock(&self.diary).push(word);
+        lock(&self.log).push(word);
     }
 
     fn next_wake(&self) -> Option<Instant> {
@@ -98,7 +98,7 @@ struct Client {
     session: Arc<dyn Session>,
     engine: Option<Arc<Engine<Probe>>>,
     memory: MemoryBackend,
-    diary: Diary,
+    log: Log,
     /// The latest session.
     life: Mutex<Option<Arc<Lifetime>>>,
 }
@@ -121,10 +121,10 @@ impl Client {
         let identity =
             Identity { namespace: name("n"), node: name("a"), capabilities: [].into(), observer: false };
         let (shared, _control) = Shared::new(identity, backend.capabilities().clone(), clock);
-        let diary = Diary::default();
-        let probe = Probe { diary: Arc::clone(&diary), busy: false, wake: None, prompt };
-        let engine = Some(Engine::start(&shared, probe, ()));
-        Self { runtime, shared, session, engine, memory: backend.memory, diary, life: Mutex::default() }
+        let log = Log::default();
+        let probe = Probe { log: Arc::clone(&log), busy: false, wake: None, prompt };
+        let engine = Some(Engine::start(&shared, name("probe"), probe, ()));
+        Self { runtime, shared, session, engine, memory: backend.memory, log, life: Mutex::default() }
     }
 
     fn engine(&self) -> &Arc<Engine<Probe>> {
@@ -146,13 +146,13 @@ impl Client {
         life.into_iter().for_each(|life| life.set_renewed_at(self.runtime.now()));
     }
 
-    fn listed(&self, lineage: Lineage) -> Item<Wish> {
+    fn listed(&self, lineage: Lineage) -> Item<Ask> {
         let listing = Listing::new(Vec::new(), false, Revision::new(1), lineage);
         Item::Listed { epoch: 1, tag: 1, listing: Ok(listing) }
     }
 
-    fn diary(&self) -> Vec<String> {
-        std::mem::take(&mut *lock(&self.diary))
+    fn log(&self) -> Vec<String> {
+        std::mem::take(&mut *lock(&self.log))
     }
 }
 
@@ -161,10 +161,10 @@ fn an_engine_with_something_to_do_outlives_its_handles_and_no_longer() {
     let mut client = Client::new(true);
     let engine = client.engine.take().unwrap();
     let weak: Weak<_> = Arc::downgrade(&engine);
-    engine.request(Wish::Busy(true));
+    engine.request(Ask::Busy(true));
     drop(engine);
     let engine = weak.upgrade().expect("a release may have to be repeated");
-    engine.request(Wish::Busy(false));
+    engine.request(Ask::Busy(false));
     drop(engine);
     assert!(weak.upgrade().is_none());
 }
@@ -175,13 +175,13 @@ fn an_engine_stays_for_a_ttl_to_delete_what_a_failover_brings_back() {
     let engine = client.engine.take().unwrap();
     let weak: Weak<_> = Arc::downgrade(&engine);
     engine.feed(Item::Signal(client.up(1, Lineage::default())));
-    engine.request(Wish::Busy(true));
-    engine.request(Wish::Busy(false));
+    engine.request(Ask::Busy(true));
+    engine.request(Ask::Busy(false));
     drop(engine);
-    client.diary();
+    client.log();
     client.runtime.advance(Duration::from_secs(9));
     client.shared.observe(Lineage::new(1));
-    assert_eq!(client.diary(), ["discontinuity"]);
+    assert_eq!(client.log(), ["discontinuity"]);
     client.renewed();
     client.runtime.advance(Duration::from_millis(1_100));
     assert!(weak.upgrade().is_some(), "the renewal does not tell of all that time");
@@ -195,13 +195,13 @@ fn an_engine_stays_while_nobody_knows_what_the_store_has_forgotten() {
     let mut client = Client::new(true);
     let engine = client.engine.take().unwrap();
     engine.feed(Item::Signal(client.up(1, Lineage::default())));
-    engine.request(Wish::Busy(true));
-    engine.request(Wish::Busy(false));
+    engine.request(Ask::Busy(true));
+    engine.request(Ask::Busy(false));
     drop(engine);
     client.runtime.advance(Duration::from_secs(40));
-    client.diary();
+    client.log();
     client.shared.observe(Lineage::new(1));
-    assert_eq!(client.diary(), ["discontinuity"]);
+    assert_eq!(client.log(), ["discontinuity"]);
 }
 
 #[test]
@@ -209,7 +209,7 @@ fn a_newcomer_in_a_session_that_is_older_than_the_history_looks_for_what_that_br
     let client = Client::new(true);
     let until = Instant::from_start(Duration::from_secs(7));
     client.engine().feed(Item::Signal(client.up(1, Lineage::new(3).held_until(until))));
-    assert_eq!(client.diary(), [format!("up {:?}", Some(until)), "discontinuity".into()]);
+    assert_eq!(client.log(), [format!("up {:?}", Some(until)), "discontinuity".into()]);
 }
 
 #[test]
@@ -228,8 +228,8 @@ fn an_engine_that_is_kept_for_a_failover_goes_when_its_session_does() {
     let engine = client.engine.take().unwrap();
     let weak: Weak<_> = Arc::downgrade(&engine);
     engine.feed(Item::Signal(client.up(1, Lineage::default())));
-    engine.request(Wish::Busy(true));
-    engine.request(Wish::Busy(false));
+    engine.request(Ask::Busy(true));
+    engine.request(Ask::Busy(false));
     drop(engine);
     client.shared.session_down(1);
     assert!(weak.upgrade().is_none());
@@ -242,16 +242,16 @@ fn an_answer_that_is_the_first_to_tell_of_a_newer_history_comes_after_the_news()
     client.engine().feed(client.listed(Lineage::new(1)));
     // The signal of whoever saw it first arrives later, and is no news.
     client.engine().feed(Item::Signal(Signal::Rollback(Lineage::new(1))));
-    assert_eq!(client.diary(), ["up None", "discontinuity", "listed"]);
+    assert_eq!(client.log(), ["up None", "discontinuity", "listed"]);
 }
 
 #[test]
 fn an_answer_of_an_older_history_is_void() {
     let client = Client::new(true);
     client.engine().feed(Item::Signal(client.up(1, Lineage::new(2))));
-    client.diary();
+    client.log();
     client.engine().feed(client.listed(Lineage::new(1)));
-    assert_eq!(client.diary(), ["voided"]);
+    assert_eq!(client.log(), ["voided"]);
 }
 
 #[test]
@@ -260,7 +260,7 @@ fn a_session_that_was_opened_in_an_older_history_does_not_end_the_hold_of_the_ne
     let until = Instant::from_start(Duration::from_secs(7));
     client.engine().feed(Item::Signal(Signal::Rollback(Lineage::new(2).held_until(until))));
     client.engine().feed(Item::Signal(client.up(1, Lineage::new(1))));
-    assert_eq!(client.diary(), ["discontinuity".into(), format!("up {:?}", Some(until))]);
+    assert_eq!(client.log(), ["discontinuity".into(), format!("up {:?}", Some(until))]);
 }
 
 #[test]
@@ -268,7 +268,7 @@ fn a_session_opened_in_a_hold_that_is_no_news_keeps_it() {
     let client = Client::new(true);
     let until = Instant::from_start(Duration::from_secs(7));
     client.engine().feed(Item::Signal(client.up(1, Lineage::new(0).held_until(until))));
-    assert_eq!(client.diary(), [format!("up {:?}", Some(until))]);
+    assert_eq!(client.log(), [format!("up {:?}", Some(until))]);
 }
 
 #[test]
@@ -280,7 +280,7 @@ fn what_belongs_to_a_session_that_is_over_is_dropped() {
     client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
     client.engine().feed(Item::Signal(client.up(2, Lineage::default())));
     client.engine().feed(client.listed(Lineage::default()));
-    assert_eq!(client.diary(), ["up None", "down", "up None"]);
+    assert_eq!(client.log(), ["up None", "down", "up None"]);
 }
 
 #[test]
@@ -292,7 +292,7 @@ fn looking_again_for_one_discontinuity_does_not_count_for_the_next() {
     client.shared.observe(Lineage::new(2));
     client.shared.reconciled(id, 1);
     assert!(client.shared.is_reconciling(), "an answer to the first one");
-    client.engine().request(Wish::Reconcile);
+    client.engine().request(Ask::Reconcile);
     assert!(!client.shared.is_reconciling());
 }
 
@@ -310,11 +310,11 @@ fn wake_ups_do_not_pile_up() {
     let client = Client::new(true);
     let late = client.runtime.now() + Duration::from_secs(3_600);
     for _ in 0..50 {
-        client.engine().request(Wish::Wake(late));
-        client.engine().request(Wish::Wake(client.runtime.now() + Duration::from_millis(20)));
+        client.engine().request(Ask::Wake(late));
+        client.engine().request(Ask::Wake(client.runtime.now() + Duration::from_millis(20)));
         client.runtime.advance(Duration::from_millis(40));
     }
-    assert!(client.diary().iter().filter(|word| *word == "tick").count() >= 50);
+    assert!(client.log().iter().filter(|word| *word == "tick").count() >= 50);
     assert_eq!(client.runtime.tasks("tick"), 1);
 }
 
@@ -323,11 +323,11 @@ fn what_a_machine_asks_for_is_bound_to_the_history_that_it_has_seen() {
     let client = Client::new(true);
     client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
     client.memory.faults().forget("n", 0, Duration::ZERO);
-    client.diary();
+    client.log();
     // The store has begun another history, and the engine has not heard of it.
-    client.engine().request(Wish::Write);
-    assert_eq!(client.diary(), ["write", "discontinuity", "Recovering"]);
+    client.engine().request(Ask::Write);
+    assert_eq!(client.log(), ["write", "discontinuity", "Recovering"]);
     assert_eq!(client.memory.entries("n", note().collection()), []);
-    client.engine().request(Wish::Write);
-    assert_eq!(client.diary(), ["write", "committed"]);
+    client.engine().request(Ask::Write);
+    assert_eq!(client.log(), ["write", "committed"]);
 }

@@ -107,7 +107,7 @@ impl Group {
             let node = shared.identity().node.clone();
             let keys = Keys::of(kind, &name, &node).with_acts(acts);
             let state = State::new(keys, node, shared.capabilities().expiry_slack);
-            Engine::start(shared, state, Ports::new(name.clone()))
+            Engine::start(shared, name.clone(), state, Ports::new(name.clone()))
         });
         Self { engine, kind, view_of: view, viewing: Arc::new(OnceLock::new()) }
     }
@@ -257,7 +257,7 @@ impl Group {
             let (shared, name) = (self.engine.shared(), self.engine.callers.name());
             shared.recipe(self.view_of, name, || {
                 let keys = Keys::of(self.kind, name, &shared.identity().node);
-                Engine::start(shared, Viewing::new(keys), Board::new(self.name()))
+                Engine::start(shared, name.clone(), Viewing::new(keys), Board::new(self.name()))
             })
         })
     }

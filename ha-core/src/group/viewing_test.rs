@@ -61,7 +61,7 @@ impl Client {
     fn feed(&mut self, input: Input<()>) {
         let mut out = Vec::new();
         let now = Instant::from_start(Duration::ZERO);
-        self.viewing.on_input(
+        self.viewing.step(
             input,
             &Context { now, wall: now.since_start(), numbers: &AtomicU64::new(1), ttl: None },
             &mut out,

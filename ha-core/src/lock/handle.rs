@@ -49,7 +49,7 @@ impl Handle {
             let state = state
                 .telling(watches_tell_values || watches_tell_touches)
                 .hearing_touches(watches_tell_touches && !watches_tell_values);
-            Engine::start(shared, state, Ports::new(name.clone(), kind))
+            Engine::start(shared, name.clone(), state, Ports::new(name.clone(), kind))
         });
         Self { engine, note: Note::default() }
     }

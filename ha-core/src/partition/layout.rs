@@ -126,7 +126,7 @@ impl Atlas {
             let keys = Keys::new(name);
             let atlas =
                 Self { keys, assigned: View::default(), plan: View::default(), shares: BTreeMap::new() };
-            Engine::start(shared, atlas, Board::default())
+            Engine::start(shared, name.clone(), atlas, Board::default())
         })
     }
 

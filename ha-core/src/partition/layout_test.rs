@@ -26,7 +26,7 @@ fn told(atlas: &mut Atlas, slot: u8, event: WatchEvent) -> Vec<Layout> {
         numbers: &numbers,
         ttl: None,
     };
-    atlas.on_input(Input::Watched { slot, event }, &context, &mut out);
+    atlas.step(Input::Watched { slot, event }, &context, &mut out);
     let layouts = out.into_iter().filter_map(|output| match output {
         Output::Deliver(layout) => Some(layout),
         _ => None,

@@ -112,7 +112,7 @@ impl Partitions {
         let keys = Keys::new(&name);
         let acks = Some(keys.acks.clone());
         let engine = shared.recipe("partition owner", &name, || {
-            Engine::start(shared, owner::Owner::new(keys), Ports::new(name.clone()))
+            Engine::start(shared, name.clone(), owner::Owner::new(keys), Ports::new(name.clone()))
         });
         let group = Group::of(Keys::KIND, "partition view", shared, name.clone(), acks);
         let policy = Policy {

@@ -97,7 +97,7 @@ impl Bench {
             numbers: &numbers,
             ttl: Some(Duration::from_secs(1)),
         };
-        self.owner.on_input(input, &context, &mut out);
+        self.owner.step(input, &context, &mut out);
         for output in out {
             match output {
                 Output::Deliver(delivery) => self.told.push(delivery),

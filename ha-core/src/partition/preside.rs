@@ -23,7 +23,7 @@ pub(super) fn start(shared: &Arc<Shared>, name: &Name, policy: Policy, stop: Can
     let (operations, bytes) =
         (limits.operations_max, limits.value_bytes_max.min(crate::spi::Capabilities::VALUE_BYTES));
     let assignor = shared.recipe("partition assignor", name, || {
-        Engine::start(shared, Assignor::new(keys, operations, bytes), name.clone())
+        Engine::start(shared, name.clone(), Assignor::new(keys, operations, bytes), name.clone())
     });
     let election = Election::of(Keys::KIND, "assignor", shared, name.clone());
     let runtime = Arc::clone(shared.runtime());

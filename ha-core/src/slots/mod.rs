@@ -70,7 +70,12 @@ impl Slots {
                 .because(format_args!("{count} slots; there are 1 to {}", Self::MAX_COUNT)));
         }
         let engine = shared.recipe("slots", &name, || {
-            Engine::start(shared, State::new(&name, shared.identity().node.clone()), Ports::new(name.clone()))
+            Engine::start(
+                shared,
+                name.clone(),
+                State::new(&name, shared.identity().node.clone()),
+                Ports::new(name.clone()),
+            )
         });
         Ok(Self { engine, count, note: Note::default() })
     }

@@ -10,6 +10,7 @@ use futures_core::Stream;
 
 use super::feed::Feed;
 use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
+use crate::names::Name;
 use crate::runtime::Instant;
 use crate::session::{Lifetime, Shared};
 use crate::spi::{WatchEvent, WatchTarget};
@@ -98,7 +99,7 @@ pub struct Watch {
 
 impl Watch {
     pub(crate) fn open(shared: &Arc<Shared>, target: WatchTarget) -> Self {
-        Self { engine: Engine::start(shared, Watching(target), Mutex::default()) }
+        Self { engine: Engine::start(shared, Name::internal("store"), Watching(target), Mutex::default()) }
     }
 
     /// The next item; `None` once the coordinator shuts down.

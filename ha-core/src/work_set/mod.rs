@@ -105,7 +105,12 @@ impl<T> WorkSet<T> {
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
         let engine = shared.recipe("work-set", &name, || {
-            Engine::start(shared, State::new(name.clone(), shared.capabilities()), Ports::new(name.clone()))
+            Engine::start(
+                shared,
+                name.clone(),
+                State::new(name.clone(), shared.capabilities()),
+                Ports::new(name.clone()),
+            )
         });
         Self { shared: Arc::clone(shared), name, engine, policy: Policy::default(), payload: PhantomData }
     }

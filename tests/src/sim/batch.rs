@@ -4,9 +4,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use ha_core::defects::Bug;
+
 use super::counters::{Counter, Counters};
 use super::defects::Defect;
-use super::run::{Report, Settings, Subject, run};
+use super::run::{ASSERTION, Report, Settings, Subject, run};
 use crate::clock::Stopwatch;
 
 /// In a batch of this many seeds or more, every kind of fault must have happened.
@@ -132,7 +134,10 @@ fn catch_at(subject: Subject, seed: u64, defect: Defect) -> Option<Catch> {
     let report = run(subject, seed, Settings { defect: Some(defect), ..Settings::default() });
     let id = |violation: &String| violation.split(':').next().unwrap_or_default().to_owned();
     let invariants: Vec<_> = report.violations.iter().map(id).collect();
-    (!invariants.is_empty()).then(|| Catch { seed, subject: subject.name(), invariants })
+    // An assertion must not hide that the checkers of histories no longer see a defect.
+    let is_for_assertions = defect == Defect::Core(Bug::PendingOutlivesSession);
+    let is_caught = invariants.iter().any(|id| (id == ASSERTION) == is_for_assertions);
+    is_caught.then(|| Catch { seed, subject: subject.name(), invariants })
 }
 
 /// The first seed of the batch that catches `defect`.

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use ha_core::zoo::{Bug, plant};
+use ha_core::defects::{Bug, plant};
 
 use super::run::Subject;
 
@@ -143,6 +143,7 @@ impl Defect {
             | Bug::UnwantedLeadershipKept
             | Bug::StraysKept
             | Bug::TermOfTenure => subject == Subject::Election,
+            Bug::PendingOutlivesSession => true,
             _ => [Subject::Mutex, Subject::Shared, Subject::Election].contains(&subject),
         }
     }

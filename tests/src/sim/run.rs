@@ -172,6 +172,9 @@ impl fmt::Display for Report {
     }
 }
 
+/// The id of a violation that a state machine has found in its own state.
+pub(super) const ASSERTION: &str = "A1";
+
 /// Runs `seed`.
 #[must_use]
 pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
@@ -193,6 +196,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         Subject::Steering => steering::program(),
     };
     let _planted = Planted::new(settings.defect);
+    ha_core::defects::begin_run();
     let cluster = Cluster::new(seed, plan, settings.defect, program, subject.collections());
     if subject == Subject::Store {
         cluster.write_log();
@@ -213,6 +217,9 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     }
     let (history, mut violations) = cluster.recorder.finish();
     violations.extend(super::judge::judge(&history, &cluster.plan));
+    if let Some(statement) = ha_core::defects::end_run() {
+        violations.push(format!("{ASSERTION}: a state machine has broken its invariant: {statement}"));
+    }
     let (trace, polls) = (cluster.world.trace(), cluster.world.polls());
     let counters = Arc::clone(&cluster.counters);
     cluster.world.end();

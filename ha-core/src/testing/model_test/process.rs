@@ -286,7 +286,7 @@ impl<M: Play> Process<M> {
                 numbers: &self.numbers,
                 ttl: Some(TTL),
             };
-            self.machine.on_input(input, &context, &mut out);
+            self.machine.step(input, &context, &mut out);
             out.into_iter().for_each(|output| self.carry_out(output));
             let wake = self.machine.next_wake();
             assert!(wake.is_none_or(|at| at > self.now), "a wake-up that is due is asked for again for ever");
