@@ -1,164 +1,102 @@
-//! Carries the deliveries of a membership to those who wait for them.
+//! Carries the deliveries of a membership to its callers, and to the recipe on top of the group.
 
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 use super::membership::Membership;
 use super::state::{Delivery, State};
-use crate::engine::{Driver, Engine};
-use crate::error::Error;
-use crate::names::Name;
+use crate::engine::{Callers, Driver, Engine};
 use crate::session::{Event, Lifetime, LossReason};
 use crate::spi::Stamp;
 use crate::sync::lock;
 use crate::token::Token;
 use crate::visible::Visible;
 
-/// Callers of one kind, by number.
-type Callers<T> = Mutex<BTreeMap<u64, oneshot::Sender<T>>>;
-
-/// Whether this node is in the group.
+/// A change of this node's member entry.
 #[derive(Clone, Debug)]
 pub(crate) enum Presence {
-    /// By this entry, from now on.
+    /// The node is a member by this entry.
     Entered(Stamp),
-    /// Not by this entry any more.
+    /// The entry is gone, or about to be deleted.
     Gone(Stamp),
 }
 
-/// Is told whether this node is in the group.
 type Follower = Box<dyn Fn(Presence) + Send + Sync>;
 
-/// Where callers of one group wait.
-pub(super) struct Ports {
-    name: Name,
-    next: AtomicU64,
-    joins: Callers<Result<Membership, Error>>,
-    updates: Callers<Result<(), Error>>,
-    leaves: Callers<()>,
-    /// The membership that is in the group now, and as which incarnation.
-    present: Mutex<Option<(u64, Token)>>,
-    /// The entry of that, and whoever else wants to know.
-    entry: Mutex<Option<Stamp>>,
+/// The callers of one group.
+#[derive(Default)]
+pub(super) struct GroupCallers {
+    pub(super) joins: Callers<Membership>,
+    /// The callers of updates and of leaves.
+    pub(super) changes: Callers<()>,
+    present: Mutex<Option<Incarnation>>,
     follower: Mutex<Option<Follower>>,
-    /// Fires when the engine is gone; ends the monitors of its health checks.
+    /// Fires when the engine is dropped, and ends the monitors of its health checks.
     pub(super) gone: CancellationToken,
 }
 
-impl Drop for Ports {
-    fn drop(&mut self) {
-        self.gone.cancel();
-    }
+/// The membership that is in the group.
+struct Incarnation {
+    membership: u64,
+    token: Token,
+    entry: Stamp,
 }
 
-impl Ports {
-    pub(super) fn new(name: Name) -> Self {
-        Self {
-            name,
-            next: AtomicU64::new(1),
-            joins: Callers::default(),
-            updates: Callers::default(),
-            leaves: Callers::default(),
-            present: Mutex::default(),
-            entry: Mutex::default(),
-            follower: Mutex::default(),
-            gone: CancellationToken::new(),
-        }
-    }
-
-    pub(super) fn name(&self) -> &Name {
-        &self.name
-    }
-
+impl GroupCallers {
+    /// Calls `follower` at each later change of the member entry.
     pub(super) fn follow(&self, follower: Follower) {
         *lock(&self.follower) = Some(follower);
     }
 
-    fn tell(&self, presence: Presence) {
+    fn notify(&self, presence: Presence) {
         if let Some(follower) = &*lock(&self.follower) {
             follower(presence);
         }
     }
 
-    /// A number for a caller or a membership.
-    pub(super) fn number(&self) -> u64 {
-        self.next.fetch_add(1, Ordering::Relaxed)
-    }
-
-    fn register<T>(&self, callers: &Callers<T>) -> (u64, oneshot::Receiver<T>) {
-        let (id, (sender, receiver)) = (self.number(), oneshot::channel());
-        lock(callers).insert(id, sender);
-        (id, receiver)
-    }
-
-    pub(super) fn wait_join(&self) -> (u64, oneshot::Receiver<Result<Membership, Error>>) {
-        self.register(&self.joins)
-    }
-
-    pub(super) fn cancel_join(&self, caller: u64) {
-        lock(&self.joins).remove(&caller);
-    }
-
-    pub(super) fn wait_update(&self) -> (u64, oneshot::Receiver<Result<(), Error>>) {
-        self.register(&self.updates)
-    }
-
-    pub(super) fn wait_leave(&self) -> (u64, oneshot::Receiver<()>) {
-        self.register(&self.leaves)
-    }
-
-    /// As which incarnation the membership is in the group now, if it is.
+    /// The incarnation of `membership`, while it is in the group.
     pub(super) fn incarnation(&self, membership: u64) -> Option<Token> {
-        lock(&self.present).filter(|(present, _)| *present == membership).map(|(_, token)| token)
+        lock(&self.present).as_ref().filter(|it| it.membership == membership).map(|it| it.token)
     }
 }
 
-/// Answers a caller, who may have stopped waiting.
-fn answer<T>(callers: &Callers<T>, caller: u64, value: T) {
-    let sender = lock(callers).remove(&caller);
-    if let Some(sender) = sender {
-        // What comes back undelivered is dropped: a membership leaves by itself.
-        drop(sender.send(value).err());
+impl Drop for GroupCallers {
+    fn drop(&mut self) {
+        self.gone.cancel();
     }
 }
 
 impl Driver for State {
-    type Callers = Ports;
+    type Callers = GroupCallers;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let callers = &engine.callers;
+        let (callers, shared, group) = (&engine.callers, engine.shared(), engine.name());
         match delivery {
-            Delivery::Rejected { caller, error } => answer(&callers.joins, caller, Err(error)),
-            Delivery::Updated { caller, result } => answer(&callers.updates, caller, result),
-            Delivery::Left { caller } => answer(&callers.leaves, caller, ()),
+            Delivery::Rejected { caller, error } => callers.joins.answer(caller, Err(error)),
+            Delivery::Updated { caller, result } => callers.changes.answer(caller, result),
+            Delivery::Left { caller } => callers.changes.answer(caller, Ok(())),
             Delivery::Entered { membership, stamp, caller } => {
                 let base = life.map_or(0, |life| life.token_base());
                 let token = Token::new(stamp.created().as_u64().saturating_add(base));
-                *lock(&callers.present) = Some((membership, token));
-                *lock(&callers.entry) = Some(stamp.clone());
-                callers.tell(Presence::Entered(stamp));
-                tracing::info!(group = %Visible(&callers.name), incarnation = %token, "joined");
-                let group = callers.name.as_str().to_owned();
-                engine.shared().emit(Event::Joined { group, incarnation: token });
+                *lock(&callers.present) = Some(Incarnation { membership, token, entry: stamp.clone() });
+                callers.notify(Presence::Entered(stamp));
+                tracing::info!(group = %Visible(group), incarnation = %token, "joined");
+                shared.emit(Event::Joined { group: group.as_str().to_owned(), incarnation: token });
                 if let Some((caller, profile)) = caller {
-                    let held = Membership::new(Arc::clone(engine), membership, *profile);
-                    answer(&callers.joins, caller, Ok(held));
+                    callers
+                        .joins
+                        .answer(caller, Ok(Membership::new(Arc::clone(engine), membership, *profile)));
                 }
             }
             Delivery::Gone { membership, reason } => {
-                let gone = lock(&callers.present).take_if(|(present, _)| *present == membership);
-                let Some((_, incarnation)) = gone else { return };
-                let entry = lock(&callers.entry).take();
-                entry.into_iter().for_each(|entry| callers.tell(Presence::Gone(entry)));
-                let closing = reason == LossReason::Released && engine.shared().is_closing();
-                let reason = if closing { LossReason::Shutdown } else { reason };
-                tracing::info!(group = %Visible(&callers.name), %incarnation, %reason, "left");
-                let group = callers.name.as_str().to_owned();
-                engine.shared().emit(Event::Left { group, incarnation, reason });
+                let gone = lock(&callers.present).take_if(|it| it.membership == membership);
+                let Some(Incarnation { token: incarnation, entry, .. }) = gone else { return };
+                callers.notify(Presence::Gone(entry));
+                let is_shutdown = reason == LossReason::Released && shared.is_closing();
+                let reason = if is_shutdown { LossReason::Shutdown } else { reason };
+                tracing::info!(group = %Visible(group), %incarnation, %reason, "left");
+                shared.emit(Event::Left { group: group.as_str().to_owned(), incarnation, reason });
             }
         }
     }

@@ -1,7 +1,7 @@
 //! The fuzz target for the record of a member.
 
 use super::profile::Profile;
-use super::records::{MemberRecord, decode, encode};
+use super::record::{MemberRecord, decode, encode};
 use crate::fuzz::{self, Random, entry};
 use crate::names::Name;
 

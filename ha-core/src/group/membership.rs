@@ -64,7 +64,7 @@ impl Membership {
     /// # Cancel safety
     /// The change is made.
     pub async fn update(&self, change: impl FnOnce(Profile) -> Profile) -> Result<(), Error> {
-        self.engine.shared().refuse_fork("update membership", self.engine.callers.name().as_str())?;
+        self.engine.shared().refuse_fork("update membership", self.engine.name().as_str())?;
         let (caller, done) = {
             let mut wanted = lock(&self.wanted);
             let profile = change(wanted.profile.clone());
@@ -73,15 +73,15 @@ impl Membership {
             wanted.version += 1;
             let version = wanted.version;
             drop(wanted);
-            let (caller, done) = self.engine.callers.wait_update();
+            let (caller, done) = self.engine.callers.changes.register();
             let (membership, profile) = (self.id, Box::new(profile));
             self.engine.request(Request::Update { membership, caller, version, profile });
             (caller, done)
         };
         let answer = done.await;
         answer.unwrap_or_else(|_gone| {
-            tracing::debug!(caller, "nobody is left to store the change");
-            Err(closed("update membership", self.engine.callers.name().as_str()))
+            tracing::debug!(caller, "profile update dropped: the coordinator has shut down");
+            Err(closed("update membership", self.engine.name().as_str()))
         })
     }
 
@@ -143,7 +143,7 @@ impl Membership {
         if self.engine.shared().is_forked() {
             return Ok(());
         }
-        let (caller, done) = self.engine.callers.wait_leave();
+        let (caller, done) = self.engine.callers.changes.register();
         self.let_go(Some(caller));
         // An answer that cannot come any more means that the session is over.
         drop(done.await);
@@ -167,7 +167,7 @@ impl Drop for Membership {
 impl fmt::Debug for Membership {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Membership")
-            .field("group", &self.engine.callers.name())
+            .field("group", &self.engine.name())
             .field("incarnation", &self.incarnation())
             .finish_non_exhaustive()
     }

@@ -7,7 +7,7 @@ mod driver;
 mod fuzz_test;
 mod membership;
 mod profile;
-mod records;
+mod record;
 pub(crate) mod report;
 mod state;
 mod status;
@@ -24,7 +24,7 @@ pub use profile::Profile;
 pub use view::{Change, Member, Status, View};
 
 pub(crate) use driver::Presence;
-pub(crate) use records::MemberRecord;
+pub(crate) use record::MemberRecord;
 pub(crate) use view::is_drained;
 
 use crate::engine::Engine;
@@ -34,8 +34,8 @@ use crate::report::Reading;
 use crate::session::{Shared, closed};
 use crate::spi::Stamp;
 use board::Board;
-use driver::Ports;
-use records::Keys;
+use driver::GroupCallers;
+use record::Keys;
 use state::{Request, State};
 use viewing::Viewing;
 
@@ -103,11 +103,10 @@ impl Group {
         name: Name,
         acts: Option<Collection>,
     ) -> Self {
-        let engine = shared.recipe(format!("{kind} members"), &name, || {
+        let engine = Engine::of(shared, format!("{kind} members"), &name, || {
             let node = shared.identity().node.clone();
             let keys = Keys::of(kind, &name, &node).with_acts(acts);
-            let state = State::new(keys, node, shared.capabilities().expiry_slack);
-            Engine::start(shared, name.clone(), state, Ports::new(name.clone()))
+            (State::new(keys, node, shared.capabilities().expiry_slack), GroupCallers::default())
         });
         Self { engine, kind, view_of: view, viewing: Arc::new(OnceLock::new()) }
     }
@@ -128,7 +127,7 @@ impl Group {
     /// The name.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.engine.callers.name().as_str()
+        self.engine.name().as_str()
     }
 
     /// Joins, and stays a member until the membership is left or dropped, in new sessions as well.
@@ -152,14 +151,9 @@ impl Group {
                 ));
         }
         profile.check("join group", &identity.node)?;
-        self.engine.shared().refuse_fork("join group", self.name())?;
-        let (caller, answer) = self.engine.callers.wait_join();
-        let membership = self.engine.callers.number();
-        let mut cancel = CancelOnDrop { engine: &self.engine, joining: Some((caller, membership)) };
-        self.engine.request(Request::Join { caller, membership, profile: Box::new(profile) });
-        let answer = answer.await;
-        cancel.joining = None;
-        answer.unwrap_or_else(|_gone| Err(closed("join group", self.name())))
+        let join = |caller| Request::Join { caller, profile: Box::new(profile) };
+        let cancel = |membership| Request::Cancel { membership };
+        self.engine.call_or_cancel("join group", &self.engine.callers.joins, join, cancel).await
     }
 
     /// The present view; the first time, once anything is known. Later without waiting, as long as this handle, a clone or its [`Changes`] are kept:
@@ -186,8 +180,7 @@ impl Group {
     /// # Cancel safety
     /// Reads only.
     pub async fn read(&self) -> Result<View, Error> {
-        let info = report::read(&Reading::begin(self.engine.shared()), self.kind, self.engine.callers.name())
-            .await?;
+        let info = report::read(&Reading::begin(self.engine.shared()), self.kind, self.engine.name()).await?;
         let members = info.into_iter().flat_map(|info| info.members);
         let members = members.map(|member| (member.node.clone(), Arc::new(member))).collect();
         Ok(View { number: 0, is_current: true, members })
@@ -239,7 +232,7 @@ impl Group {
     /// The status may or may not have been set.
     pub async fn set_status(&self, node: &str, status: Status) -> Result<(), Error> {
         let node = Name::parse_user("node", node)?;
-        status::set(self.engine.shared(), (self.kind, self.engine.callers.name()), node, status).await
+        status::set(self.engine.shared(), (self.kind, self.engine.name()), node, status).await
     }
 
     async fn until<T>(
@@ -254,7 +247,7 @@ impl Group {
 
     fn viewing(&self) -> &Arc<Engine<Viewing>> {
         self.viewing.get_or_init(|| {
-            let (shared, name) = (self.engine.shared(), self.engine.callers.name());
+            let (shared, name) = (self.engine.shared(), self.engine.name());
             shared.recipe(self.view_of, name, || {
                 let keys = Keys::of(self.kind, name, &shared.identity().node);
                 Engine::start(shared, name.clone(), Viewing::new(keys), Board::new(self.name()))
@@ -266,20 +259,5 @@ impl Group {
 impl fmt::Debug for Group {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Group").field("name", &self.name()).finish_non_exhaustive()
-    }
-}
-
-/// Leaves when the future of a join is dropped.
-struct CancelOnDrop<'a> {
-    engine: &'a Arc<Engine<State>>,
-    joining: Option<(u64, u64)>,
-}
-
-impl Drop for CancelOnDrop<'_> {
-    fn drop(&mut self) {
-        if let Some((caller, membership)) = self.joining.filter(|_| !self.engine.shared().is_forked()) {
-            self.engine.callers.cancel_join(caller);
-            self.engine.request(Request::Cancel { membership });
-        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::records::{MemberRecord, encode};
+use super::record::{MemberRecord, encode};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 

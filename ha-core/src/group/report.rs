@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::records::Keys;
+use super::record::Keys;
 use super::view::{Member, Status, is_drained};
 use crate::error::Error;
 use crate::names::Name;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tokio::sync::oneshot;
 
-use super::records::{Keys, StatusRecord, encode};
+use super::record::{Keys, StatusRecord, encode};
 use super::view::Status;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};

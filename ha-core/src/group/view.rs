@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::records::{MemberRecord, StatusRecord, decode};
+use super::record::{MemberRecord, StatusRecord, decode};
 use crate::spi::Entry;
 use crate::token::Token;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::records::Keys;
+use super::record::Keys;
 use super::view::Member;
 use crate::engine::{Context, Input, Machine, Output};
 use crate::names::Name;

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use super::{MEMBERS, News, STATUS, Step, Viewing};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::group::profile::Profile;
-use crate::group::records::{Keys, MemberRecord, StatusRecord, encode};
+use crate::group::record::{Keys, MemberRecord, StatusRecord, encode};
 use crate::group::view::{Member, Status};
 use crate::names::{Key, Name};
 use crate::runtime::Instant;

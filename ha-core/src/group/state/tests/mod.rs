@@ -1,17 +1,14 @@
 //! The membership of one process: its rules one by one, and random interleavings of several processes of one node.
 
-#[path = "state_test/acting.rs"]
 mod acting;
-#[path = "state_test/interleavings.rs"]
 mod interleavings;
-#[path = "state_test/rules.rs"]
 mod rules;
 
 use std::time::Duration;
 
 use super::{Delivery, Request, State};
 use crate::group::profile::Profile;
-use crate::group::records::Keys;
+use crate::group::record::Keys;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::testing::model_test::{News, Play, Random};
@@ -20,7 +17,7 @@ use crate::testing::model_test::{News, Play, Random};
 const NOBODY: u64 = u64::MAX;
 
 fn join(caller: u64) -> Request {
-    Request::Join { caller, membership: caller, profile: Box::new(Profile::new()) }
+    Request::Join { caller, profile: Box::new(Profile::new()) }
 }
 
 fn update(membership: u64, caller: u64, weight: u32) -> Request {

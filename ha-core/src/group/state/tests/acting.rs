@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Request, State, join};
-use crate::group::records::Keys;
+use crate::group::record::Keys;
 use crate::names::{Collection, Name};
 use crate::spi::{Entry, Naming, Stamp, Txn};
 use crate::testing::model_test::Scene;

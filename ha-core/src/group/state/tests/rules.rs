@@ -6,7 +6,7 @@ use super::{Request, State, join, update};
 use crate::engine::Input;
 use crate::error::ErrorKind;
 use crate::group::profile::Profile;
-use crate::group::records::MemberRecord;
+use crate::group::record::MemberRecord;
 use crate::spi::{Entry, Operation};
 use crate::testing::model_test::{Process, Scene};
 
