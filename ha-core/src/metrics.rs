@@ -1,7 +1,8 @@
-//! What is counted and measured, with feature `metrics`, for the recorder that the service has installed.
+//! The metrics of the toolkit, with the feature `metrics`.
 //!
-//! Install a recorder of the `metrics` crate, call [`describe`], then connect. Every metric has the labels `namespace` and `node`, and those of its
-//! own. **Names and labels are API**: they change with a major version only. What to alert on is in the [guide](crate::guide::operating).
+//! Install a recorder of the `metrics` crate, call [`describe`], then connect. Every metric has the
+//! labels `namespace` and `node`, and those of its own. **Names and labels are API**: they change
+//! with a major version only. What to alert on is in the [guide](crate::guide::operating).
 
 use ::metrics::Unit;
 
@@ -27,7 +28,7 @@ pub struct Metric {
     pub kind: Kind,
     /// Its labels beside `namespace` and `node`.
     pub labels: &'static [&'static str],
-    /// What it says.
+    /// Its description.
     pub description: &'static str,
 }
 
@@ -60,17 +61,17 @@ pub const ALL: &[Metric] = &[
     counter(
         "ha_requests_total",
         &["operation", "result"],
-        "requests to the backend; a result `Unknown` is a write of which nobody knows whether it was applied",
+        "requests to the backend; the result `Unknown` is a write that may or may not have been applied",
     ),
     histogram(
         "ha_request_seconds",
         &["operation"],
-        "how long a request to the backend took, whatever its result",
+        "how long a request to the backend took, with any result",
     ),
     counter(
         "ha_commits_in_doubt_total",
         &["resolved"],
-        "commits whose answer was lost: `true` if the backend found out what became of them, `false` if nobody can know",
+        "commits whose answer was lost: `true` if the backend found their outcome, otherwise `false`",
     ),
     counter("ha_watches_opened_total", &[], "watches that were opened"),
     counter(
@@ -78,11 +79,11 @@ pub const ALL: &[Metric] = &[
         &[],
         "snapshots that watches delivered: one for each watch, and one after each gap",
     ),
-    counter("ha_watch_interruptions_total", &[], "times at which a watch could not know"),
+    counter("ha_watch_interruptions_total", &[], "times at which a watch lost contact with the store"),
     gauge(
         "ha_watch_lag_revisions",
         &[],
-        "how much older than the newest state this node had been shown the state was that a watch delivered last",
+        "by how many revisions the latest event of a watch lagged behind the newest known state",
     ),
     counter("ha_discontinuities_total", &[], "times at which the store may have forgotten commits"),
     gauge("ha_leader", &["election"], "1 while this node leads"),
@@ -90,11 +91,11 @@ pub const ALL: &[Metric] = &[
     histogram(
         "ha_takeover_seconds",
         &["election"],
-        "how long this node saw that nobody led, after somebody had, until it led itself",
+        "how long this node saw the election vacant before it succeeded another leader",
     ),
     gauge("ha_member", &["group"], "1 while this node is a member"),
-    gauge("ha_members", &["group"], "how many members this node sees, if it looks"),
-    counter("ha_granted_total", &["kind"], "leaderships, locks and whatever else was granted to this node"),
+    gauge("ha_members", &["group"], "how many members this node sees, while it watches the group"),
+    counter("ha_granted_total", &["kind"], "leaderships, locks and all other grants of this node"),
     counter("ha_ended_total", &["kind", "reason"], "grants of this node that ended"),
     histogram("ha_wait_seconds", &["kind"], "how long a caller waited for a grant that it got"),
     histogram("ha_hold_seconds", &["kind"], "how long a grant was held"),
@@ -109,10 +110,10 @@ pub const ALL: &[Metric] = &[
         &["partitions"],
         "partitions, and standbys of partitions, without a place in the latest plan of this node",
     ),
-    counter("ha_overruns_total", &[], "guarded works that went on after their grant was lost"),
+    counter("ha_overruns_total", &[], "times at which guarded work went on after its grant was lost"),
 ];
 
-/// Tells the installed recorder the description of each metric. Once, before connecting.
+/// Gives the installed recorder the description of each metric. Call it once, before connecting.
 pub fn describe() {
     for metric in ALL {
         match metric.kind {
@@ -129,7 +130,8 @@ pub fn describe() {
 mod tests {
     use super::{ALL, Kind};
 
-    /// Dashboards and alarms of others hang on these: change the list in the changelog first.
+    /// Users' dashboards and alerts depend on these names. Announce a change in the changelog
+    /// first.
     #[test]
     fn names_and_labels_are_api() {
         let shown: Vec<String> =

@@ -1,4 +1,4 @@
-//! What an HTTP service answers when it is asked how it is and who leads: a status code and a body, for any framework.
+//! Answers for `/health` and `/leader`: a status code and a body, for any HTTP framework.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -18,7 +18,8 @@
 //! # }
 //! ```
 //!
-//! Neither asks the store: they tell what the coordinator knows, at once, also when the store hangs.
+//! Neither asks the store. They answer at once from what the coordinator knows, also when the store
+//! hangs.
 
 use serde::Serialize;
 
@@ -51,12 +52,13 @@ impl<B: Serialize> Answer<B> {
     /// What to send, as JSON: `content-type: application/json`.
     #[must_use]
     pub fn to_json(&self) -> String {
-        // The bodies of this module are structures of texts and numbers, which always have a JSON form.
+        // The bodies of this module are structures of texts and numbers, which always have a JSON
+        // form.
         serde_json::to_string(&self.body).unwrap_or_default()
     }
 }
 
-/// How a node is.
+/// The health of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct HealthReport {
@@ -66,8 +68,9 @@ pub struct HealthReport {
     pub namespace: String,
     /// The backend, as its URL scheme.
     pub backend: &'static str,
-    /// `healthy`, `suspect` (a renewal is late, grants are still valid), `recovering` (the store may have forgotten commits and holds
-    /// back new grants), `lost` (there is no session now), or `closing`.
+    /// `healthy`, `suspect` (a renewal is late, grants are still valid), `recovering` (the store
+    /// may have forgotten commits and holds back new grants), `lost` (there is no session now), or
+    /// `closing`.
     pub state: &'static str,
     /// How much longer grants are valid without a renewal, in milliseconds, while `suspect`.
     pub remaining_ms: Option<u64>,
@@ -75,11 +78,12 @@ pub struct HealthReport {
 
 /// Whether `node` can do its part: for a load balancer or a readiness probe.
 ///
-/// 200 while it has a session, also a suspect one and while the store recovers: what it holds is still valid. 503 while it has none, and from the
-/// beginning of a shutdown on.
+/// The status is 200 while the node has a session, also a suspect one and while the store recovers,
+/// because its grants are still valid. It is 503 without a session, and during a shutdown.
 ///
 /// # Not promised
-/// It is no liveness probe. A node without a session gets one by itself once the store is back; restarting it makes an outage of the store an outage of the service.
+/// It is no liveness probe. A node gets a new session by itself once the store is back. Restarting
+/// it would turn an outage of the store into an outage of the service.
 #[must_use]
 pub fn health(node: &Coordinator) -> Answer<HealthReport> {
     let health = node.health();
@@ -112,19 +116,22 @@ pub struct LeaderReport {
     pub leader: Option<Leader>,
 }
 
-/// Whether `node` leads the election that `observer` follows: for a load balancer that sends requests to the leader.
+/// Whether `node` leads the election that `observer` follows: for a load balancer that sends
+/// requests to the leader.
 ///
-/// 200 while it holds a valid grant of the term that the observer shows, 503 otherwise. The body says who leads in any case, so that a client can be redirected.
+/// 200 while it holds a valid grant of the term that the observer shows, 503 otherwise. The body
+/// says who leads in any case, so that a client can be redirected.
 ///
 /// # Not promised
-/// It routes requests; it is no right to act on them. Guard what they do by the [fence](crate::Grant::fence) or the token of the grant.
+/// The answer routes requests, and gives no right to act on them. Guard their work by the
+/// [fence](crate::Grant::fence) or the token of the grant.
 #[must_use]
 pub fn leader(node: &Coordinator, observer: &Observer) -> Answer<LeaderReport> {
     let (state, leader) = match observer.current() {
         Observation::Unknown => ("unknown", None),
         Observation::Vacant => ("vacant", None),
         Observation::Leader(leader) if node.leads_in(leader.term) => ("leads", Some(leader)),
-        // A record of its own that it does not hold any more: it is about to vanish.
+        // The record is this node's, but its grant has ended, so the record is about to vanish.
         Observation::Leader(leader) if leader.node == node.node() => ("unknown", Some(leader)),
         Observation::Leader(leader) => ("follows", Some(leader)),
     };

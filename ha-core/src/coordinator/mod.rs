@@ -1,4 +1,8 @@
-//! One process's connection to a store: its session, kept alive and replaced by itself, and the recipes on it.
+//! The top floor: the handle that a service holds, and that hands out all recipes.
+//!
+//! A [`Coordinator`] has almost no logic. It owns a `session::Connection`, checks the names that
+//! callers pass, and creates the handle of each recipe on the connection's shared state. No other
+//! module of the core imports it, except the probes.
 
 mod builder;
 mod signal;
@@ -11,7 +15,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
-use tokio_util::sync::CancellationToken;
 
 pub use builder::CoordinatorBuilder;
 
@@ -25,7 +28,7 @@ use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
 use crate::partition::Partitions;
 use crate::runtime::Runtime;
-use crate::session::{Control, Events, Shared, Standing, closed, format};
+use crate::session::{Connection, Events, Shared, Standing, closed, format};
 use crate::slots::Slots;
 use crate::spi::{Backend, Capabilities};
 use crate::steer::Steering;
@@ -33,10 +36,11 @@ use crate::store::Store;
 use crate::token::Token;
 use crate::work_set::WorkSet;
 
-/// The connection of this process to the store. It hands out locks, elections and all other recipes.
+/// The connection of this process to the store. It hands out locks, elections and all other
+/// recipes.
 ///
-/// Open one for each process. It is cheap to clone, and all clones share one session with the store,
-/// however many locks they hold.
+/// Open one for each process. It is cheap to clone, and all clones share one session with the
+/// store, however many locks they hold.
 ///
 /// ```
 /// use std::sync::Arc;
@@ -60,47 +64,28 @@ use crate::work_set::WorkSet;
 /// # Guarantees
 /// * Renewals, timers and backend I/O run on a thread of their own: a blocked user runtime loses
 ///   nothing.
-/// * When the session is lost, every grant is lost first. Then the coordinator opens a new session by
-///   itself. Waiting callers and running elections go on with it, and [`events`](Self::events) tells.
+/// * When the session is lost, every grant is lost first. Then the coordinator opens a new session
+///   by itself. Waiting callers and running elections go on with it, and [`events`](Self::events)
+///   tells.
 /// * Idle cost is one renewal per third of the validity, for any number of grants.
 ///
 /// # Dropping
-/// When the last clone is dropped without [`shutdown`](Self::shutdown), the grants end (`lost` fires).
-/// The coordinator then waits for guards that are still held, at most for a ttl, and closes the session,
-/// all in the background. If the process exits right away, its session has to expire.
+/// The handle of a recipe does not keep the coordinator alive, so keep a clone while you use one.
+///
+/// When the last clone is dropped without [`shutdown`](Self::shutdown), the grants end (`lost`
+/// fires). The coordinator then waits for guards that are still held, at most for a ttl, and closes
+/// the session, all in the background. If the process exits right away, its session has to expire.
 ///
 /// # Forks
-/// A fork of this process does not share the session. There every grant is lost, each call fails with
-/// `Closed`, and dropping what was inherited does nothing. The parent notices nothing. The child can
-/// connect anew, but not to a local file that its parent has open.
+/// A fork of this process does not share the session. There every grant is lost, each call fails
+/// with `Closed`, and dropping what was inherited does nothing. The parent notices nothing. The
+/// child can connect anew, but not to a local file that its parent has open.
 #[derive(Clone)]
-pub struct Coordinator(Arc<Owner>);
+pub struct Coordinator(Arc<Inner>);
 
-/// Ends the supervisor when the last handle is gone.
-struct Owner {
-    shared: Arc<Shared>,
-    dropped: CancellationToken,
-    /// How an observer gets a session that can write a wish.
-    writer: Option<CoordinatorBuilder>,
+struct Inner {
+    connection: Connection,
     termination: Termination,
-}
-
-impl Owner {
-    fn new(shared: Arc<Shared>, writer: Option<CoordinatorBuilder>) -> Self {
-        Self { shared, dropped: CancellationToken::new(), writer, termination: Termination::default() }
-    }
-}
-
-impl Drop for Owner {
-    fn drop(&mut self) {
-        if self.shared.is_forked() {
-            return;
-        }
-        self.dropped.cancel();
-        let ttl = self.shared.life().and_then(|life| life.session().ttl()).unwrap_or_default();
-        let deadline = self.shared.runtime().now() + ttl;
-        self.shared.control(Control::Shutdown { deadline, done: None });
-    }
 }
 
 /// How a coordinator is doing.
@@ -118,6 +103,10 @@ pub struct Health {
 }
 
 impl Coordinator {
+    fn new(connection: Connection) -> Self {
+        Self(Arc::new(Inner { connection, termination: Termination::default() }))
+    }
+
     /// Starts to configure a coordinator on `backend`.
     pub fn builder(backend: Arc<dyn Backend>) -> CoordinatorBuilder {
         CoordinatorBuilder::new(backend)
@@ -126,34 +115,34 @@ impl Coordinator {
     /// The election of this name.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name; `Unsupported` on an observer that wants more than to observe comes later, from the call.
+    /// `InvalidInput` for a bad name. An observer gets `Unsupported` later, when it campaigns.
     pub fn election(&self, name: &str) -> Result<Election, Error> {
-        Ok(Election::new(&self.0.shared, Name::parse_user("election", name)?))
+        Ok(Election::new(self.shared(), Name::parse_user("election", name)?))
     }
 
-    /// The group of this name. It does not keep the coordinator: dropping the last clone of that ends the session under it.
+    /// The group of this name.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name; `Unsupported` on an observer that wants to join comes later, from the call.
+    /// `InvalidInput` for a bad name. An observer gets `Unsupported` later, when it joins.
     pub fn group(&self, name: &str) -> Result<Group, Error> {
-        Ok(Group::new(&self.0.shared, Name::parse_user("group", name)?))
+        Ok(Group::new(self.shared(), Name::parse_user("group", name)?))
     }
 
-    /// The mutex of this name. It does not keep the coordinator: dropping the last clone of that ends the session under it.
+    /// The mutex of this name.
     ///
     /// # Errors
     /// `InvalidInput` for a bad name; `Unsupported` on an observer, which can hold nothing.
     pub fn mutex(&self, name: &str) -> Result<Mutex, Error> {
         let name = Name::parse_user("mutex", name)?;
         self.refuse_observer("use mutex", &name)?;
-        Ok(Mutex::new(&self.0.shared, name))
+        Ok(Mutex::new(self.shared(), name))
     }
 
-    /// The mutexes of these names, to be held together or not at all; a name that is there twice counts once. They do not keep the coordinator,
-    /// as [`mutex`](Self::mutex) says.
+    /// The mutexes of these names, to be held together or not at all. A repeated name counts once.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name, for none, or for more than [`LockAll::MAX_NAMES`]; `Unsupported` on an observer, which can hold nothing.
+    /// `InvalidInput` for a bad name, for none, or for more than [`LockAll::MAX_NAMES`];
+    /// `Unsupported` on an observer, which can hold nothing.
     pub fn lock_all<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Result<LockAll, Error> {
         let mut parsed = BTreeSet::new();
         for name in names {
@@ -161,55 +150,58 @@ impl Coordinator {
             self.refuse_observer("use mutex", &name)?;
             parsed.insert(name);
         }
-        LockAll::new(&self.0.shared, parsed)
+        LockAll::new(self.shared(), parsed)
     }
 
-    /// The partitions of this name: so many that members of a group share among them. They do not keep the coordinator, as [`mutex`](Self::mutex) says.
+    /// `count` partitions of this name, which the members of a group share.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name, or for none or more than [`Partitions::MAX_COUNT`] partitions; `Unsupported` on an observer that wants to own some comes later,
-    /// from the call.
+    /// `InvalidInput` for a bad name, or for a count of zero or above [`Partitions::MAX_COUNT`]. An
+    /// observer gets `Unsupported` later, when it asks to own some.
     pub fn partitions(&self, name: &str, count: u32) -> Result<Partitions, Error> {
-        Partitions::new(&self.0.shared, Name::parse_user("partitions", name)?, count)
+        Partitions::new(self.shared(), Name::parse_user("partitions", name)?, count)
     }
 
-    /// The read-write lock of this name. It does not keep the coordinator, as [`mutex`](Self::mutex) says.
+    /// The read-write lock of this name.
     ///
     /// # Errors
     /// `InvalidInput` for a bad name; `Unsupported` on an observer, which can hold nothing.
     pub fn rw_lock(&self, name: &str) -> Result<RwLock, Error> {
         let name = Name::parse_user("read-write lock", name)?;
         self.refuse_observer("use read-write lock", &name)?;
-        Ok(RwLock::new(&self.0.shared, name))
+        Ok(RwLock::new(self.shared(), name))
     }
 
-    /// The semaphore of this name, with as many permits as all its users say: 1 to [`Semaphore::MAX_PERMITS`]. It does not keep the
-    /// coordinator, as [`mutex`](Self::mutex) says.
+    /// The semaphore of this name. All of its users must give the same number of permits, from 1 to
+    /// [`Semaphore::MAX_PERMITS`].
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name or number of permits; `Unsupported` on an observer, which can hold nothing.
+    /// `InvalidInput` for a bad name or number of permits; `Unsupported` on an observer, which can
+    /// hold nothing.
     pub fn semaphore(&self, name: &str, permits: u32) -> Result<Semaphore, Error> {
         let name = Name::parse_user("semaphore", name)?;
         self.refuse_observer("use semaphore", &name)?;
-        Semaphore::new(&self.0.shared, name, permits)
+        Semaphore::new(self.shared(), name, permits)
     }
 
-    /// The work-set of this name: items of type `T`, as JSON, each to be completed once. It does not keep the coordinator, as [`mutex`](Self::mutex) says.
+    /// The work-set of this name: a queue of items of type `T`, stored as JSON, each completed
+    /// once.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name; `Unsupported` on an observer that wants more than to look comes later, from the call.
+    /// `InvalidInput` for a bad name. An observer gets `Unsupported` later, when it writes.
     pub fn work_set<T>(&self, name: &str) -> Result<WorkSet<T>, Error> {
-        Ok(WorkSet::new(&self.0.shared, Name::parse_user("work-set", name)?))
+        Ok(WorkSet::new(self.shared(), Name::parse_user("work-set", name)?))
     }
 
-    /// So many slots of this name: one of several configurations for each process. They do not keep the coordinator, as [`mutex`](Self::mutex) says.
+    /// `count` numbered slots of this name, such as one configuration for each process.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name, or for none or more than [`Slots::MAX_COUNT`] slots; `Unsupported` on an observer, which can hold nothing.
+    /// `InvalidInput` for a bad name, or for none or more than [`Slots::MAX_COUNT`] slots;
+    /// `Unsupported` on an observer, which can hold nothing.
     pub fn slots(&self, name: &str, count: u32) -> Result<Slots, Error> {
         let name = Name::parse_user("slots", name)?;
         self.refuse_observer("use slots", &name)?;
-        Slots::new(&self.0.shared, name, count)
+        Slots::new(self.shared(), name, count)
     }
 
     /// The job of this name, which runs once in the whole platform for each time of `schedule`.
@@ -219,68 +211,70 @@ impl Coordinator {
     pub fn job(&self, name: &str, schedule: Schedule) -> Result<Job, Error> {
         let name = Name::parse_user("job", name)?;
         self.refuse_observer("use job", &name)?;
-        Ok(Job::new(&self.0.shared, name, schedule))
+        Ok(Job::new(self.shared(), name, schedule))
     }
 
-    /// Shows what there is in the namespace, and who holds it.
+    /// Lists the recipes and nodes of the namespace, and shows who holds what.
     #[must_use]
     pub fn inspect(&self) -> Inspector {
-        Inspector::new(&self.0.shared)
+        Inspector::new(self.shared())
     }
 
     /// Asks other nodes to hand over, let go, drain or pause.
     pub fn steer(&self) -> Steering {
-        Steering::new(&self.0.shared, self.0.writer.clone())
+        Steering::new(self.shared(), self.0.connection.writer().cloned())
     }
 
     /// The collections of the service itself. An observer reads and watches them.
     #[must_use]
     pub fn store(&self) -> Store {
-        Store::new(&self.0.shared)
+        Store::new(self.shared())
     }
 
     /// The name of this node.
     #[must_use]
     pub fn node(&self) -> &str {
-        self.0.shared.identity().node.as_str()
+        self.shared().identity().node.as_str()
     }
 
     /// The namespace.
     #[must_use]
     pub fn namespace(&self) -> &str {
-        self.0.shared.identity().namespace.as_str()
+        self.shared().identity().namespace.as_str()
     }
 
     /// What the backend can do.
     #[must_use]
     pub fn capabilities(&self) -> &Capabilities {
-        self.0.shared.capabilities()
+        self.shared().capabilities()
     }
 
-    /// The clock and the timers of this coordinator. They work on any executor, until it is shut down.
+    /// The clock and the timers of this coordinator. They work on any executor, until it is shut
+    /// down.
     ///
     /// Tasks that are spawned there share their thread with the renewals, so they must not block.
     #[must_use]
     pub fn runtime(&self) -> Arc<dyn Runtime> {
-        Arc::clone(self.0.shared.runtime())
+        Arc::clone(self.shared().runtime())
     }
 
-    /// The ttl that the backend granted to the present session; `None` on an observer or while there is no session.
+    /// The ttl that the backend granted to the present session; `None` on an observer or while
+    /// there is no session.
     #[must_use]
     pub fn granted_ttl(&self) -> Option<Duration> {
-        self.0.shared.life().and_then(|life| life.session().ttl())
+        self.shared().life().and_then(|life| life.session().ttl())
     }
 
-    /// What happens from now on.
+    /// Subscribes to the events from now on.
     #[must_use]
     pub fn events(&self) -> Events {
-        self.0.shared.subscribe()
+        self.shared().subscribe()
     }
 
     /// How the coordinator is doing right now, without asking the backend.
     #[must_use]
     pub fn health(&self) -> Health {
-        let shared = &self.0.shared;
+        let shared = self.shared();
         let now = shared.runtime().now();
         Health {
             session: shared.life().map(|life| life.standing()),
@@ -290,14 +284,15 @@ impl Coordinator {
         }
     }
 
-    /// Ends all grants, waits until their holders have let go, releases them, and closes the session, so that successors
-    /// need not wait for the ttl.
+    /// Ends all grants, waits until their holders have let go, releases them, and closes the
+    /// session, so that successors need not wait for the ttl.
     ///
-    /// Nothing new is granted from the call on: waiting callers get `Closed`, `run` ends its work and returns `Closed`. Holders of guards
-    /// learn by `lost()`, with the reason `Shutdown`, and should drop them. At `deadline` the session is closed nevertheless.
+    /// The coordinator grants nothing after this call. Waiting callers get `Closed`, and `run` ends
+    /// its work and returns `Closed`. Holders see `lost()` with the reason `Shutdown`, and should
+    /// drop their guards. At `deadline` the session is closed in any case.
     ///
-    /// Claimed items can still be completed. A [`Run`](crate::job::Run) of a job stays valid until a second
-    /// before `deadline`, or for half of the time if that is longer.
+    /// Claimed items can still be completed. A [`Run`](crate::job::Run) of a job stays valid until
+    /// a second before `deadline`, or for half of the time if that is longer.
     ///
     /// # Errors
     /// `Timeout` when something was still held at the deadline. The error names it.
@@ -305,18 +300,14 @@ impl Coordinator {
     /// # Cancel safety
     /// The shutdown goes on in the background.
     pub async fn shutdown(&self, deadline: Duration) -> Result<(), Error> {
-        let (done, result) = oneshot::channel();
-        let deadline = self.0.shared.runtime().now() + deadline;
-        self.0.shared.control(Control::Shutdown { deadline, done: Some(done) });
-        // Without an answer the supervisor is gone: somebody else has shut down.
-        result.await.unwrap_or(Ok(()))
+        self.0.connection.shutdown(deadline).await
     }
 
     /// What this process holds or waits for, such as `mutex "deploy"`. During a
     /// [`shutdown`](Self::shutdown), this is what the shutdown still waits for.
     #[must_use]
     pub fn unreleased(&self) -> Vec<String> {
-        self.0.shared.unreleased()
+        self.shared().unreleased()
     }
 
     /// Waits for SIGTERM or SIGINT, then returns; call [`shutdown`](Self::shutdown) next.
@@ -330,16 +321,16 @@ impl Coordinator {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped, but the signals stay redirected.
     pub async fn terminated(&self) -> Result<(), Error> {
-        self.0.shared.refuse_fork(signal::OPERATION, self.node())?;
-        self.0.termination.wait(&**self.0.shared.runtime()).await
+        self.shared().refuse_fork(signal::OPERATION, self.node())?;
+        self.0.termination.wait(&**self.shared().runtime()).await
     }
 
-    /// Raises what is added to every token of the namespace, from the next session of each node on, to at least `base`; returns the
-    /// base in force. For operators who restored a backup: revisions that the backup forgot are handed out again, and the base keeps
-    /// tokens growing. It never goes down.
+    /// Raises the number that is added to every token of the namespace to at least `base`, and
+    /// returns the base in force. The base never goes down. Use it after restoring a backup: the
+    /// store then repeats revisions, and the base keeps tokens growing.
     ///
-    /// Do it while no node of the namespace runs, or restart them right after: a node goes on with the base that its session began with, so
-    /// for a while its tokens would be smaller than those of a node that knows the new one.
+    /// A node reads the base when it opens a session. So raise it while no node runs, or restart
+    /// all nodes right after. Otherwise a node with the old base hands out smaller tokens.
     ///
     /// # Errors
     /// `Unavailable` while there is no session, and the errors of a commit.
@@ -348,31 +339,31 @@ impl Coordinator {
     /// The base may or may not have been raised.
     pub async fn raise_token_base(&self, base: u64) -> Result<u64, Error> {
         let operation = "raise the token base";
-        self.0.shared.refuse_fork(operation, self.namespace())?;
-        let life = self.0.shared.life().ok_or_else(|| {
+        self.shared().refuse_fork(operation, self.namespace())?;
+        let life = self.shared().life().ok_or_else(|| {
             Error::new(ErrorKind::Unavailable, operation).because("there is no session now; try again later")
         })?;
         let (answer, result) = oneshot::channel();
         let task = async move {
             let raised = format::raise_token_base(&**life.session(), base).await;
-            // Whoever asked may have stopped waiting.
+            // The caller may have stopped waiting.
             drop(answer.send(raised));
         };
-        self.0.shared.runtime().spawn("token base", Box::pin(task));
+        self.shared().runtime().spawn("token base", Box::pin(task));
         result.await.map_err(|_stopped| closed(operation, self.namespace()))?
     }
 
     pub(crate) fn shared(&self) -> &Arc<Shared> {
-        &self.0.shared
+        self.0.connection.shared()
     }
 
     /// Whether this process leads an election in this term, by its own grant.
     pub(crate) fn leads_in(&self, term: Token) -> bool {
-        self.0.shared.leads_in(term)
+        self.shared().leads_in(term)
     }
 
     fn refuse_observer(&self, operation: &'static str, name: &Name) -> Result<(), Error> {
-        if self.0.shared.identity().observer {
+        if self.shared().identity().observer {
             return Err(Error::new(ErrorKind::Unsupported, operation)
                 .on(format_args!("\"{name}\""))
                 .because(

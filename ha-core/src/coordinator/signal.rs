@@ -1,4 +1,4 @@
-//! Being told to end.
+//! Waits for SIGTERM and SIGINT.
 
 use std::io;
 use std::sync::Mutex;
@@ -14,7 +14,7 @@ pub(super) const OPERATION: &str = "wait for SIGTERM";
 /// Receives SIGTERM and SIGINT from the first wait on, so that none is lost between two waits.
 #[derive(Debug, Default)]
 pub(super) struct Termination {
-    /// Has seen the signals that a wait has returned for.
+    /// Marks the signals that an earlier wait has reported.
     arrivals: Mutex<Option<Arrivals>>,
 }
 
@@ -43,7 +43,7 @@ impl Termination {
 
 /// Redirects the signals, and starts the task that receives them.
 fn listen(runtime: &dyn Runtime) -> Arrivals {
-    // Here and not in the task: until that runs, a signal would still end the process.
+    // Catch them before the task runs. Until then a signal would still end the process.
     let caught = runtime.tokio().map(|tokio| {
         let _entered = tokio.enter();
         Signals::catch()

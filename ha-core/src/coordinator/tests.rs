@@ -72,14 +72,14 @@ fn leadership_is_resigned_though_that_is_refused_at_first_and_nobody_has_a_handl
 fn a_session_that_was_opened_for_a_service_that_is_no_longer_healthy_grants_nothing() {
     let client = Client::new();
     client.backend.connection.shut.store(true, Ordering::SeqCst);
-    client.node.0.shared.control(Control::SessionLost { epoch: 1 });
+    client.node.shared().control(Control::SessionLost { epoch: 1 });
     client.runtime.run();
-    client.node.0.shared.control(Control::Health(false));
+    client.node.shared().control(Control::Health(false));
     client.runtime.run();
     client.backend.connection.shut.store(false, Ordering::SeqCst);
     client.runtime.run();
     assert_eq!(client.node.health().session, None);
-    client.node.0.shared.control(Control::Health(true));
+    client.node.shared().control(Control::Health(true));
     client.runtime.run();
     assert_eq!(client.node.health().session, Some(Standing::Healthy));
 }
@@ -126,15 +126,15 @@ fn a_runtime_that_is_torn_down_ends_what_is_held_and_leaves_nothing_behind() {
     let mut waiting = Box::pin(mutex.acquire());
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
     assert!(waiting.as_mut().poll(&mut context).is_pending());
-    let shared = Arc::downgrade(&client.node.0.shared);
+    let shared = Arc::downgrade(client.node.shared());
     client.runtime.tear_down();
     assert!(!guard.is_valid());
     assert_eq!(client.runtime.block_on(waiting).unwrap_err().kind(), ErrorKind::Closed);
     client.runtime.block_on(guard.release()).unwrap();
     drop((mutex, client.node));
-    // What was started meanwhile found nobody to do it.
+    // Tasks that were spawned meanwhile never ran.
     client.runtime.tear_down();
-    assert!(shared.upgrade().is_none(), "an engine keeps itself, and the coordinator with it");
+    assert!(shared.upgrade().is_none(), "an engine keeps itself and the coordinator alive");
 }
 
 /// A server that refuses connections, and a backend that goes on trying for a time, or for ever.

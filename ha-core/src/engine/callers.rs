@@ -33,8 +33,8 @@ impl<T> Callers<T> {
         (caller, receiver)
     }
 
-    /// Answers `caller`. If it has stopped waiting, this drops the answer, and a guard in the answer
-    /// releases itself (R5).
+    /// Answers `caller`. If it has stopped waiting, this drops the answer, and a guard in the
+    /// answer releases itself (R5).
     pub(crate) fn answer(&self, caller: u64, answer: Result<T, Error>) {
         // A guard that is dropped sends a request, so the map must be unlocked by then.
         let sender = lock(&self.waiting).remove(&caller);
@@ -59,7 +59,8 @@ impl<D: Driver> Engine<D> {
         answer.await.unwrap_or_else(|_gone| Err(closed(operation, self.name().as_str())))
     }
 
-    /// Like [`call`](Self::call), but sends `cancel` if the future is dropped before the answer (R5).
+    /// Like [`call`](Self::call), but sends `cancel` if the future is dropped before the answer
+    /// (R5).
     pub(crate) async fn call_or_cancel<T>(
         self: &Arc<Self>,
         operation: &'static str,

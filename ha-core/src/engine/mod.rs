@@ -6,12 +6,12 @@
 //!
 //! The engine owns every commit that it sends (C1). A caller's future only waits for an answer, so
 //! dropping it is one more input and never cuts a request short (R5). The engine also filters the
-//! inputs. A machine sees no answer of an earlier session or of a replaced watch, and it learns of a
-//! rollback before any data of the new generation (C4).
+//! inputs. A machine sees no answer of an earlier session or of a replaced watch, and it learns of
+//! a rollback before any data of the new generation (C4).
 //!
-//! The engine has no task. The thread that brings an input runs the machine, and other threads leave
-//! their inputs in a queue meanwhile. An uncontended lock therefore needs no switch of threads on a
-//! backend that commits inline.
+//! The engine has no task. The thread that brings an input runs the machine, and other threads
+//! leave their inputs in a queue meanwhile. An uncontended lock therefore needs no switch of
+//! threads on a backend that commits inline.
 //!
 //! | part of the kit | its job |
 //! |---|---|
@@ -65,7 +65,8 @@ pub(crate) struct Engine<D: Driver> {
 }
 
 impl<D: Driver> Engine<D> {
-    /// Returns the engine of `kind` and `name`. If there is none, starts one with the parts of `make`.
+    /// Returns the engine of `kind` and `name`. If there is none, starts one with the parts of
+    /// `make`.
     pub(crate) fn of(
         shared: &Arc<Shared>,
         kind: impl Into<Cow<'static, str>>,
@@ -103,7 +104,8 @@ impl<D: Driver> Engine<D> {
         &self.name
     }
 
-    /// Feeds a caller's request to the machine. Does nothing in a fork: see [`Shared::refuse_fork`].
+    /// Feeds a caller's request to the machine. Does nothing in a fork: see
+    /// [`Shared::refuse_fork`].
     pub(crate) fn request(self: &Arc<Self>, request: D::Request) {
         if self.shared.is_forked() {
             return;
@@ -416,7 +418,8 @@ impl<D: Driver> Cell<D> {
         self.machine.step(input, &Context { now, wall, numbers, ttl }, out);
     }
 
-    /// Turns an item into an input. Returns `None` for one of an earlier session or a replaced watch.
+    /// Turns an item into an input. Returns `None` for one of an earlier session or a replaced
+    /// watch.
     fn admit(&mut self, item: Item<D::Request>) -> Option<Input<D::Request>> {
         match item {
             Item::Request(request) => Some(Input::Request(request)),
@@ -482,7 +485,8 @@ impl<D: Driver> Cell<D> {
 enum Linger<D: Driver> {
     /// The engine decides again at this instant.
     Until(Instant),
-    /// No timer is needed. A reference of the engine to itself is dropped once the cell is unlocked.
+    /// No timer is needed. A reference of the engine to itself is dropped once the cell is
+    /// unlocked.
     No(Option<Arc<Engine<D>>>),
 }
 
@@ -520,6 +524,7 @@ impl<R> Item<R> {
 
     /// Whether the item announces a session that was opened before the generation of `lineage`.
     fn session_is_older(&self, lineage: Lineage) -> bool {
-        matches!(self, Self::Signal(Signal::SessionUp { life, .. }) if life.generation() < lineage.generation())
+        let Self::Signal(Signal::SessionUp { life, .. }) = self else { return false };
+        life.generation() < lineage.generation()
     }
 }

@@ -48,7 +48,8 @@ impl Reconciler {
         *self = if self.is_reconciling() { Self::RollbackScanSent } else { Self::Settled };
     }
 
-    /// Reports the end of the rollback, if the coordinator waits for it. A scan that is due stays so.
+    /// Reports the end of the rollback, if the coordinator waits for it. A scan that is due stays
+    /// so.
     pub(crate) fn finish<D>(&mut self, out: &mut Vec<Output<D>>) {
         if self.is_reconciling() {
             out.push(Output::Reconciled);

@@ -12,16 +12,16 @@ use crate::spi::{Backend, Lineage, Listing, Revision, Session, SessionRequest, T
 use crate::sync::lock;
 use crate::testing::model_test::{Manual, Unreliable};
 
-/// What the probe was told, in one word each.
+/// The inputs of the probe, in one word each.
 type Log = Arc<Mutex<Vec<String>>>;
 
-/// A machine that notes what it is told, and wants what it is asked to want.
+/// A machine that logs its inputs, and does what a test asks of it.
 #[derive(Debug)]
 struct Probe {
     log: Log,
     busy: bool,
     wake: Option<Instant>,
-    /// Whether it answers a discontinuity at once.
+    /// Whether it reconciles at once after a rollback.
     prompt: bool,
 }
 
@@ -240,7 +240,7 @@ fn an_answer_that_is_the_first_to_tell_of_a_newer_history_comes_after_the_news()
     let client = Client::new(true);
     client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
     client.engine().feed(client.listed(Lineage::new(1)));
-    // The signal of whoever saw it first arrives later, and is no news.
+    // The signal of the engine that saw the rollback first arrives later, and changes nothing.
     client.engine().feed(Item::Signal(Signal::Rollback(Lineage::new(1))));
     assert_eq!(client.log(), ["up None", "discontinuity", "listed"]);
 }
@@ -324,7 +324,7 @@ fn what_a_machine_asks_for_is_bound_to_the_history_that_it_has_seen() {
     client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
     client.memory.faults().forget("n", 0, Duration::ZERO);
     client.log();
-    // The store has begun another history, and the engine has not heard of it.
+    // The store has rolled back, and the engine does not know yet.
     client.engine().request(Ask::Write);
     assert_eq!(client.log(), ["write", "discontinuity", "Recovering"]);
     assert_eq!(client.memory.entries("n", note().collection()), []);

@@ -1,6 +1,7 @@
 //! Seeing a running platform: what there is, who holds it, and who waits.
 //!
-//! Begin with [`Inspector`]. The guide has the [tasks of operators](crate::guide::steering).
+//! Begin with [`Inspector`]. It keeps no state: each call reads the entries of one recipe and
+//! decodes them. The guide has the [tasks of operators](crate::guide::steering).
 
 pub(crate) mod node;
 
@@ -21,9 +22,12 @@ use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::report::Reading;
 use crate::session::Shared;
-use crate::session::commands::Wish;
+use crate::session::commands::{Command, Wish};
 use crate::spi::{CollectionPage, Order, Page};
 use crate::{election, group, job, lock, partition, slots, work_set};
+
+/// An entry in the queue of a lock: the better name of [`Place`].
+pub type QueueEntry = Place;
 
 /// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
 ///
@@ -53,7 +57,7 @@ use crate::{election, group, job, lock, partition, slots, work_set};
 /// ```
 ///
 /// # Guarantees
-/// * Every look asks the store, and only reads. It costs the nodes nothing, and its future can be
+/// * Every call asks the store, and only reads. It costs the nodes nothing, and its future can be
 ///   dropped at any point.
 /// * An unknown name is found as `None`. A store that cannot be reached is an error, never an empty
 ///   or an old answer.
@@ -63,7 +67,7 @@ use crate::{election, group, job, lock, partition, slots, work_set};
 /// the right to read; `Corrupt` for an entry that no recipe wrote; `Closed` after a shutdown.
 ///
 /// # Not promised
-/// A report is news, not a right. One that takes several requests is not of one instant.
+/// A report gives no right to act. One that takes several requests does not show a single instant.
 #[derive(Clone, Debug)]
 pub struct Inspector {
     shared: Arc<Shared>,
@@ -83,17 +87,18 @@ impl Inspector {
     /// The leader, the candidates, and how the last term ended.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn election(&self, name: &str) -> Result<Report<Option<ElectionInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("election", name)?);
         let found = election::report::read(&reading, Kind::Election, &name).await?;
         reading.report_on(Kind::Election, &name, found).await
     }
 
-    /// The holders and waiters of a lock of any kind. Two requests, for up to a thousand places.
+    /// The holders and waiters of a lock of any kind. It takes two requests for up to a thousand of
+    /// them.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn lock(&self, name: &str) -> Result<Report<Option<LockInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("lock", name)?);
         let found = lock::report::read(&reading, &name).await?;
@@ -103,7 +108,7 @@ impl Inspector {
     /// The members of a group.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn group(&self, name: &str) -> Result<Report<Option<GroupInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("group", name)?);
         let found = group::report::read(&reading, Kind::Group.segment(), &name).await?;
@@ -113,7 +118,7 @@ impl Inspector {
     /// Which node has which partitions, and which node assigns.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn partitions(&self, name: &str) -> Result<Report<Option<PartitionsInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("partitions", name)?);
         let found = partition::report::read(&reading, &name).await?;
@@ -123,7 +128,7 @@ impl Inspector {
     /// The holders of slots.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn slots(&self, name: &str) -> Result<Report<Option<SlotsInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("slots", name)?);
         let found = slots::record::read(&reading, &name).await?;
@@ -133,7 +138,7 @@ impl Inspector {
     /// The last run of a job, and the node that has the next one.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn job(&self, name: &str) -> Result<Report<Option<JobInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("job", name)?);
         let found = job::record::read(&reading, &name).await?;
@@ -146,7 +151,7 @@ impl Inspector {
     /// [`names`](Self::names), it needs a backend that lists collections.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn node(&self, name: &str) -> Result<Report<Option<NodeInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("node", name)?);
         let found = node::read(&reading, &name).await?;
@@ -156,7 +161,7 @@ impl Inspector {
     /// The counts and workers of a work-set. Naming the workers takes a request for each node.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn work_set(&self, name: &str) -> Result<Report<Option<WorkSetInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
         let found = work_set::report::read(&reading, &name).await?;
@@ -169,7 +174,7 @@ impl Inspector {
     /// empty although [more](Paged::next) follow.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn items(
         &self,
         name: &str,
@@ -186,7 +191,7 @@ impl Inspector {
     /// Up to `limit` entries of a collection of the [store](crate::store), behind the name `after`.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
+    /// As [all reports](Self#errors).
     pub async fn collection(
         &self,
         name: &str,
@@ -200,14 +205,22 @@ impl Inspector {
         Ok(reading.report(Paged { items: items.iter().map(EntryInfo::of).collect(), next }))
     }
 
-    /// All wishes that are pending, and all drains and pauses.
+    /// All pending commands of operators, and all drains and pauses.
     ///
     /// # Errors
-    /// As [all looks](Self#errors).
-    pub async fn wishes(&self) -> Result<Report<Vec<Wish>>, Error> {
+    /// As [all reports](Self#errors).
+    pub async fn commands(&self) -> Result<Report<Vec<Command>>, Error> {
         let reading = Reading::begin(&self.shared);
-        let wishes = reading.wishes().await?.to_vec();
-        Ok(reading.report(wishes))
+        let commands = reading.commands().await?.to_vec();
+        Ok(reading.report(commands))
+    }
+
+    /// The same as [`commands`](Self::commands), which is the better name.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn wishes(&self) -> Result<Report<Vec<Wish>>, Error> {
+        self.commands().await
     }
 }
 
@@ -225,7 +238,8 @@ impl Names {
     /// The next page, of at most a thousand names and perhaps none; `None` behind the last page.
     ///
     /// # Errors
-    /// `Unsupported` if the backend cannot list collections. Otherwise as [all looks](Inspector#errors).
+    /// `Unsupported` if the backend cannot list collections. Otherwise as [all
+    /// reports](Inspector#errors).
     ///
     /// # Cancel safety
     /// After an error or a dropped future, the next call asks for the same page.

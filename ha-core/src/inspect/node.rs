@@ -61,14 +61,14 @@ pub enum Role {
     Claims(String),
 }
 
-/// Says which nodes are asked about.
+/// Selects the nodes that a report is about.
 type IsMeant<'a> = &'a (dyn Fn(&str) -> bool + Sync);
 
 pub(super) async fn read(reading: &Reading, name: &Name) -> Result<Option<NodeInfo>, Error> {
     let is_meant = |node: &str| covers(name.as_str(), node);
     let processes: Vec<_> =
         reading.processes().await?.iter().filter(|it| is_meant(&it.node)).cloned().collect();
-    let drained = reading.wishes().await?.iter().any(|wish| wish.drains(name.as_str()));
+    let drained = reading.commands().await?.iter().any(|command| command.drains(name.as_str()));
     if processes.is_empty() && !drained {
         return Ok(None);
     }
@@ -78,7 +78,7 @@ pub(super) async fn read(reading: &Reading, name: &Name) -> Result<Option<NodeIn
     Ok(Some(NodeInfo { processes, drained, holdings }))
 }
 
-/// What some nodes have in the recipes of these kinds. Keeps no more than that in memory.
+/// Lists what the selected nodes hold in all recipes of these kinds. It keeps only that in memory.
 pub(crate) async fn holdings(
     reading: &Reading,
     kinds: &[Kind],

@@ -1,4 +1,7 @@
-//! What all reports have in common.
+//! The types that all reports for operators share.
+//!
+//! Each recipe has a `report.rs` that decodes its entries through a [`Reading`]. `crate::inspect`
+//! calls those, so the common types stand here, below the recipes.
 
 mod reading;
 
@@ -8,34 +11,34 @@ pub(crate) use reading::{Reading, each};
 
 use crate::names::Name;
 use crate::session::commands::Wish;
-use crate::session::identity::Record;
+use crate::session::registration::Record;
 use crate::spi::{Entry, Stamp};
 use crate::time::Timestamp;
 use crate::token::Token;
 
-/// The answer to a look.
+/// What the store showed of one thing, and when.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Report<T> {
     /// The version of the serialized form: 1. Fields and variants may be added without a new one.
     pub format: u32,
-    /// As of when it is.
+    /// The time and the revision of the report.
     pub as_of: AsOf,
     /// What was found.
     pub found: T,
-    /// What operators want of the thing that was looked at.
+    /// The commands of operators that concern the thing.
     pub wishes: Vec<Wish>,
 }
 
-/// As of when a report is.
+/// The time and the revision of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct AsOf {
-    /// When the look began, on the clock of the process that looked.
+    /// When the reading began, on the clock of the process that read.
     pub time: Timestamp,
-    /// The latest revision of the store that the look has seen.
+    /// The latest revision of the store that the reading saw.
     pub revision: u64,
-    /// The history of the store. It grows when the store may have forgotten commits.
+    /// The store's generation. It grows when the store may have lost commits.
     pub generation: u64,
 }
 
@@ -49,7 +52,7 @@ pub struct Paged<T> {
     pub next: Option<String>,
 }
 
-/// The process that has a leadership, a place in a lock, or a slot.
+/// The process that has a leadership, an entry in a lock's queue, or a slot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Holder {
@@ -62,7 +65,7 @@ pub struct Holder {
     /// Since when it leads, has the slot, or is in the queue of the lock, its wait included.
     /// `None` for a release that does not record it.
     pub since: Option<Timestamp>,
-    /// What it says that it does.
+    /// The note that the holder has given.
     pub note: Option<String>,
     #[serde(skip)]
     pub(crate) stamp: Stamp,
@@ -101,7 +104,8 @@ pub struct ProcessInfo {
     pub node: String,
     /// Its session.
     pub session: String,
-    /// When that session began. `None` for a release that does not record it, and obeys no wishes.
+    /// When that session began. `None` for a release that does not record it, and takes no
+    /// commands.
     pub since: Option<Timestamp>,
     /// The ttl of the session, in milliseconds.
     pub ttl_ms: u64,

@@ -1,4 +1,4 @@
-//! The requests of one look.
+//! The requests for one report.
 
 use std::future::poll_fn;
 use std::sync::Arc;
@@ -11,22 +11,22 @@ use super::{AsOf, Holder, Paged, ProcessInfo, Report};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::runtime::BoxFuture;
-use crate::session::commands::{self, Wish};
-use crate::session::{Client, Kind, Shared, identity};
+use crate::session::commands::{self, Command};
+use crate::session::{Client, Kind, Shared, registration};
 use crate::spi::{CollectionPage, Entry, Page};
 use crate::time::Timestamp;
 use crate::token::Token;
 
-/// How many reads one look has under way. It leaves most of the throttle to the recipes.
+/// How many reads a report has under way. It leaves most of the throttle to the recipes.
 const AT_ONCE: usize = 32;
 
-/// Reads for one report, and remembers as of when.
+/// Reads for one report, and records the newest revision that it has seen.
 pub(crate) struct Reading {
     client: Arc<Client>,
     began: Timestamp,
     revision: AtomicU64,
     token_base: AtomicU64,
-    wishes: OnceCell<Vec<Wish>>,
+    commands: OnceCell<Vec<Command>>,
     processes: OnceCell<Vec<ProcessInfo>>,
 }
 
@@ -37,7 +37,7 @@ impl Reading {
             began: shared.timestamp(),
             revision: AtomicU64::new(0),
             token_base: AtomicU64::new(0),
-            wishes: OnceCell::new(),
+            commands: OnceCell::new(),
             processes: OnceCell::new(),
         }
     }
@@ -86,15 +86,15 @@ impl Reading {
         Ok(Some(names.into_names()))
     }
 
-    pub(crate) async fn wishes(&self) -> Result<&[Wish], Error> {
+    pub(crate) async fn commands(&self) -> Result<&[Command], Error> {
         let read =
-            async { Ok(self.all(&commands::collection()).await?.iter().filter_map(Wish::of).collect()) };
-        self.wishes.get_or_try_init(|| read).await.map(Vec::as_slice)
+            async { Ok(self.all(&commands::collection()).await?.iter().filter_map(Command::of).collect()) };
+        self.commands.get_or_try_init(|| read).await.map(Vec::as_slice)
     }
 
     /// The process that has the name `node`.
     pub(crate) async fn process(&self, node: &Name) -> Result<Option<ProcessInfo>, Error> {
-        Ok(self.one(&identity::key(node)).await?.and_then(|entry| ProcessInfo::of(node, &entry)))
+        Ok(self.one(&registration::key(node)).await?.and_then(|entry| ProcessInfo::of(node, &entry)))
     }
 
     /// The processes of all nodes.
@@ -152,10 +152,10 @@ impl Reading {
         }
     }
 
-    /// The report on one thing, with the wishes that concern it.
+    /// The report on one thing, with the commands that concern it.
     pub(crate) async fn report_on<T>(&self, kind: Kind, name: &Name, found: T) -> Result<Report<T>, Error> {
-        let wishes = self.wishes().await?.iter().filter(|wish| wish.concerns(kind, name.as_str()));
-        Ok(Report { wishes: wishes.cloned().collect(), ..self.report(found) })
+        let commands = self.commands().await?.iter().filter(|command| command.concerns(kind, name.as_str()));
+        Ok(Report { wishes: commands.cloned().collect(), ..self.report(found) })
     }
 }
 

@@ -1,4 +1,8 @@
-//! Carries the requests of users to the backend, on the coordinator's runtime, and the answers back.
+//! Sends single requests on the present session, for callers that need no state machine: the store,
+//! reports and operator commands.
+//!
+//! A commit runs on the coordinator's runtime, so it goes on when its caller is dropped (R5). Each
+//! answer also informs the coordinator of a rollback or of the loss of the session.
 
 use std::future::Future;
 use std::pin::pin;
@@ -14,10 +18,10 @@ use crate::runtime::BoxFuture;
 use crate::session::{Lifetime, Listener, Shared, Signal, closed};
 use crate::spi::{CollectionNames, CollectionPage, Listing, Outcome, Page, SessionId, Txn};
 
-/// How often a read is repeated because the store forgot something while its answer was on its way.
+/// How often a read is repeated because its answer was from before a rollback.
 const ROUNDS: usize = 8;
 
-/// One for all handles of a coordinator's store.
+/// The client of one coordinator. All handles share it.
 pub(crate) struct Client {
     shared: Arc<Shared>,
     id: u64,
@@ -33,7 +37,7 @@ impl Client {
         let id = shared.next_listener();
         let client = Arc::new(Self { shared: Arc::clone(shared), id, under_way: AtomicUsize::new(0) });
         let weak: Weak<Self> = Arc::downgrade(&client);
-        // What it has missed does not concern it: it asks for the session when it needs one.
+        // It needs no missed signal, because it asks for the session with each request.
         drop(shared.register(id, weak));
         client
     }
@@ -42,7 +46,7 @@ impl Client {
         &self.shared
     }
 
-    /// Commits; whoever waits may leave, the commit goes on.
+    /// Commits `txn`. The commit goes on if the future is dropped.
     pub(crate) async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
         if self.shared.identity().observer {
             return Err(Error::new(ErrorKind::Unsupported, "commit")
@@ -63,7 +67,7 @@ impl Client {
             return outcome;
         }
         let (answer, result) = oneshot::channel();
-        // Whoever asked may have stopped waiting.
+        // The caller may have stopped waiting.
         let task = async move { drop(answer.send(commit.await)) };
         self.shared.runtime().spawn("store commit", Box::pin(task));
         result.await.unwrap_or_else(|_gone| {
@@ -122,7 +126,7 @@ impl Client {
                 life.session().list(collection, page.clone()).await.map_err(|error| self.for_caller(error));
             self.note(life, listing.as_ref().map(Listing::lineage));
             match listing {
-                // Of a history that was over before the answer was here.
+                // The answer is from before a rollback, so read again.
                 Ok(listing) if listing.lineage().generation() < self.shared.lineage().generation() => {}
                 Err(error) if error.kind() == ErrorKind::SessionLost => {
                     return Err(Error::new(ErrorKind::Unavailable, "list")
@@ -135,7 +139,7 @@ impl Client {
         }
         Err(Error::new(ErrorKind::Unavailable, "list")
             .on(collection)
-            .because("the server still answers from a history that is over; try again later"))
+            .because("the server still answers with data from before a rollback; try again later"))
     }
 
     /// The coordinator closes a session that it has lost, and goes on with the next one. A caller
@@ -149,7 +153,7 @@ impl Client {
             .with_effect(error.effect())
     }
 
-    /// Tells the coordinator what an answer says about the store or the session.
+    /// Passes on a rollback or a lost session that an answer reveals.
     fn note(&self, life: &Lifetime, lineage: Result<crate::spi::Lineage, &Error>) {
         match lineage {
             Ok(lineage) => self.shared.observe(lineage),
@@ -174,7 +178,7 @@ fn no_session(operation: &'static str) -> Error {
 
 impl Listener for Client {
     fn signal(self: Arc<Self>, signal: Signal) {
-        // It holds nothing that could have been forgotten.
+        // The client holds no grant, so it has nothing to reconcile.
         if let Signal::Rollback(lineage) = signal {
             self.shared.reconciled(self.id, lineage.generation());
         }

@@ -1,12 +1,19 @@
-//! What a coordinator tells an operator.
+//! The events of a coordinator, and the two ways in which a service receives them.
 
+use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::broadcast;
 
-use super::identity::Death;
 use super::lifetime::LossReason;
+use super::registration::Death;
+use crate::error::{Error, ErrorKind};
 use crate::runtime::ForkGuard;
+use crate::sync::lock;
 use crate::token::Token;
 
 /// Something that happened to a coordinator or to one of its recipes.
@@ -24,7 +31,7 @@ pub enum Event {
     Suspect {
         /// How much longer grants are valid without a successful renewal.
         remaining: Duration,
-        /// What the backend said, if it said anything.
+        /// The backend's error, if there was one.
         cause: Option<String>,
     },
     /// A renewal succeeded after all.
@@ -33,12 +40,12 @@ pub enum Event {
     SessionLost(LossReason),
     /// Opening a session failed; it is tried again.
     OpenFailed {
-        /// What the backend said.
+        /// The backend's error.
         cause: String,
     },
     /// The store may have forgotten commits. Nothing is granted for `hold`.
     Discontinuity {
-        /// The generation of the store's history.
+        /// The store's generation, which grows with each rollback.
         generation: u64,
         /// How long new grants are held back.
         hold: Duration,
@@ -63,7 +70,8 @@ pub enum Event {
         /// Why it ended.
         reason: LossReason,
     },
-    /// Another session has the name of this node. With a proof that its process is dead it is ended at once; otherwise this node waits until it is over.
+    /// Another session has the name of this node. If its process is proven dead, this node ends it
+    /// at once. Otherwise this node waits for its end.
     Predecessor {
         /// The backend's id of that session.
         session: String,
@@ -77,7 +85,8 @@ pub enum Event {
         /// The incarnation, larger than all before it.
         incarnation: Token,
     },
-    /// This node is no longer a member of a group. If it is not for its own leaving or shutting down, it joins again by itself.
+    /// This node is no longer a member of a group. It joins again by itself, unless it has left or
+    /// shuts down.
     Left {
         /// The name of the group.
         group: String,
@@ -86,9 +95,10 @@ pub enum Event {
         /// Why it ended.
         reason: LossReason,
     },
-    /// Work guarded by a grant went on after the grant was lost, up to the instant at which others may hold it.
+    /// Work guarded by a grant went on after the grant was lost, up to the instant at which others
+    /// may hold it.
     Overrun {
-        /// What the work is guarded by.
+        /// The grant that guarded the work.
         what: String,
     },
     /// This many events were missed, because they were not read in time.
@@ -97,7 +107,7 @@ pub enum Event {
     Closed,
     /// An operator has [drained](crate::steer::Steering::drain) this node.
     Drained,
-    /// An operator has undone that.
+    /// An operator has undone the drain.
     Undrained,
 }
 
@@ -129,5 +139,188 @@ impl Events {
             Err(broadcast::error::RecvError::Lagged(missed)) => Some(Event::Missed(missed)),
             Err(broadcast::error::RecvError::Closed) => None,
         }
+    }
+}
+
+/// How many events wait for an observer that is slow.
+const WAITING_MAX: usize = 4_096;
+
+/// Receives every event of a coordinator, for the logs, alarms and metrics of a service.
+///
+/// Give one to [`CoordinatorBuilder::report_to`](crate::CoordinatorBuilder::report_to). [`Events`]
+/// offers the same events as a stream. To learn which node leads, use an [observer of an
+/// election](crate::election::Observer) instead.
+///
+/// # Guarantees
+/// * It receives each [`Event`] in order, from the first session to [`Event::Closed`]. The calls
+///   run one at a time on a thread of their own, so a slow observer delays nothing else.
+/// * While 4,096 events wait, further ones are dropped, and [`Event::Missed`] says how many.
+/// * A panic in it is logged, and it still receives the next event.
+///
+/// # Not promised
+/// An event may come too late to prevent anything: work that has to end with a grant waits for
+/// [`Grant::lost`](crate::Grant::lost). A process that exits right after a shutdown may miss the
+/// last events.
+pub trait Observer: Send + Sync + 'static {
+    /// Handles one event.
+    fn on_event(&self, event: &Event);
+}
+
+/// An observer, as a setting.
+#[derive(Clone)]
+pub(crate) struct ObservedBy(pub(crate) Arc<dyn Observer>);
+
+impl fmt::Debug for ObservedBy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ObservedBy")
+    }
+}
+
+/// The queue from the coordinator to the thread of its observer.
+pub(crate) struct Reporter {
+    queue: Mutex<Queue>,
+    waiting: Arc<AtomicUsize>,
+}
+
+struct Queue {
+    /// `None` after the last event.
+    sender: Option<Sender<Event>>,
+    missed: u64,
+}
+
+impl Reporter {
+    /// Starts the thread of `observer`. It ends after the last event, or when the reporter is
+    /// dropped.
+    pub(crate) fn start(ObservedBy(observer): ObservedBy) -> Result<Self, Error> {
+        let (sender, events) = channel();
+        let waiting = Arc::new(AtomicUsize::new(0));
+        let taken = Arc::clone(&waiting);
+        std::thread::Builder::new()
+            .name("ha-observer".into())
+            .spawn(move || {
+                for event in events {
+                    tell(&*observer, &event);
+                    taken.fetch_sub(1, Ordering::AcqRel);
+                }
+            })
+            .map_err(|error| {
+                Error::new(ErrorKind::Unavailable, "start the thread of the observer")
+                    .because("check the limit on threads")
+                    .with_source(error)
+            })?;
+        Ok(Self { queue: Mutex::new(Queue { sender: Some(sender), missed: 0 }), waiting })
+    }
+
+    pub(crate) fn report(&self, event: Event) {
+        let mut queue = lock(&self.queue);
+        let is_last = event == Event::Closed;
+        if self.waiting.load(Ordering::Acquire) >= WAITING_MAX && !is_last {
+            queue.missed += 1;
+            return;
+        }
+        let missed = std::mem::take(&mut queue.missed);
+        let Some(sender) = &queue.sender else { return };
+        for event in (missed > 0).then_some(Event::Missed(missed)).into_iter().chain([event]) {
+            self.waiting.fetch_add(1, Ordering::AcqRel);
+            // The send fails only if the thread has ended.
+            drop(sender.send(event));
+        }
+        if is_last {
+            queue.sender = None;
+        }
+    }
+}
+
+impl fmt::Debug for Reporter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Reporter").field("waiting", &self.waiting).finish_non_exhaustive()
+    }
+}
+
+fn tell(observer: &dyn Observer, event: &Event) {
+    if catch_unwind(AssertUnwindSafe(|| observer.on_event(event))).is_err() {
+        tracing::error!(?event, "the observer panicked; it still gets the next event");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ObservedBy, Observer, Reporter, WAITING_MAX};
+    use crate::session::events::Event;
+    use std::sync::mpsc::{Receiver, Sender, channel};
+    use std::sync::{Arc, Mutex};
+
+    /// Forwards each event, then blocks until the test lets it go on.
+    struct Gated {
+        told: Sender<Event>,
+        go_on: Mutex<Receiver<()>>,
+    }
+
+    impl Observer for Gated {
+        fn on_event(&self, event: &Event) {
+            self.told.send(event.clone()).unwrap();
+            self.go_on.lock().unwrap().recv().ok();
+        }
+    }
+
+    fn start() -> (Reporter, Receiver<Event>, Sender<()>) {
+        let ((told, seen), (go, go_on)) = (channel(), channel());
+        let observer = Arc::new(Gated { told, go_on: Mutex::new(go_on) });
+        (Reporter::start(ObservedBy(observer)).unwrap(), seen, go)
+    }
+
+    fn failed(cause: usize) -> Event {
+        Event::OpenFailed { cause: cause.to_string() }
+    }
+
+    #[test]
+    fn events_are_told_in_order_and_the_last_one_ends_it() {
+        let (reporter, seen, go) = start();
+        drop(go);
+        for cause in 0..100 {
+            reporter.report(failed(cause));
+        }
+        reporter.report(Event::Closed);
+        reporter.report(failed(100));
+        let seen: Vec<Event> = seen.iter().collect();
+        let expected: Vec<Event> = (0..100).map(failed).chain([Event::Closed]).collect();
+        assert_eq!(seen, expected);
+    }
+
+    #[test]
+    fn a_slow_observer_holds_up_nobody_and_learns_how_many_it_missed() {
+        let (reporter, seen, go) = start();
+        for cause in 0..WAITING_MAX + 7 {
+            reporter.report(failed(cause));
+        }
+        assert_eq!(seen.recv().unwrap(), failed(0), "it is still at the first one");
+        drop(go);
+        let told: Vec<Event> = seen.iter().take(WAITING_MAX - 1).collect();
+        assert_eq!(told.last(), Some(&failed(WAITING_MAX - 1)));
+        while reporter.waiting.load(std::sync::atomic::Ordering::Acquire) > 0 {
+            std::thread::yield_now();
+        }
+        reporter.report(Event::Recovered);
+        reporter.report(Event::Closed);
+        let rest: Vec<Event> = seen.iter().collect();
+        assert_eq!(rest, [Event::Missed(7), Event::Recovered, Event::Closed]);
+    }
+
+    struct Panicking(Sender<Event>);
+
+    impl Observer for Panicking {
+        fn on_event(&self, event: &Event) {
+            self.0.send(event.clone()).unwrap();
+            panic!("on purpose");
+        }
+    }
+
+    #[test]
+    fn an_observer_that_panics_is_told_the_next_event() {
+        let (told, seen) = channel();
+        let reporter = Reporter::start(ObservedBy(Arc::new(Panicking(told)))).unwrap();
+        reporter.report(Event::Recovered);
+        reporter.report(Event::Closed);
+        assert_eq!(seen.iter().collect::<Vec<_>>(), [Event::Recovered, Event::Closed]);
     }
 }

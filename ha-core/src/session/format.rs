@@ -1,15 +1,15 @@
-//! The record of a namespace: the format of what is stored in it, and the base of its tokens.
+//! The record of a namespace: the format of its data, and the base of its tokens.
 
 use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
-use crate::spi::{Entry, Lineage, Naming, Outcome, Page, Session, Txn};
+use crate::spi::{Backend, Entry, Lineage, Naming, Outcome, Page, Session, SessionRequest, Txn};
 
-/// The format that this release writes. It reads this one and the one before.
+/// The format that this release writes. It reads `OLDEST_READ` up to this one.
 const FORMAT: u32 = 1;
 const OLDEST_READ: u32 = 1;
-/// Each round of reading and writing the record can be overtaken by another node once in a while, not many times.
+/// How often a write of the record is retried when another node is faster.
 const ROUNDS: usize = 16;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +41,8 @@ fn decode(entry: &Entry) -> Result<Record, Error> {
             .with_source(error)
     })?;
     if record.format < OLDEST_READ || record.format > FORMAT {
-        return Err(Error::new(ErrorKind::Incompatible, "use the namespace").on(entry.key()).because(format_args!(
+        let error = Error::new(ErrorKind::Incompatible, "use the namespace").on(entry.key());
+        return Err(error.because(format_args!(
             "it is stored in format {}, this release reads {OLDEST_READ} to {FORMAT}; use a matching release",
             record.format
         )));
@@ -73,19 +74,19 @@ pub(crate) async fn check(session: &dyn Session) -> Result<Format, Error> {
         }
         let record = Record { format: FORMAT, token_base: 0 };
         let txn = Txn::new().absent(key()).create_persistent(key(), encode(&record), Naming::Reusable);
-        // A conflict: another node was faster. The next round reads what was written, whoever did it.
+        // After a conflict another node has written the record. The next round reads it either way.
         drop(session.commit(txn).await?);
     }
     Err(contended())
 }
 
-/// Whether there ever was a session in the namespace: each one writes the record before anything else.
-pub(crate) async fn is_used(session: &dyn Session) -> Result<bool, Error> {
+/// Whether the namespace was ever used. Each session writes the record before anything else.
+async fn is_used(session: &dyn Session) -> Result<bool, Error> {
     let listing = session.list(&collection(), Page::only(key().name().clone())).await?;
     Ok(!listing.entries().is_empty())
 }
 
-/// Raises what is added to each token from the next session of each node on. It never goes down.
+/// Raises the number that later sessions add to each token. It never goes down.
 pub(crate) async fn raise_token_base(session: &dyn Session, token_base: u64) -> Result<u64, Error> {
     for _ in 0..ROUNDS {
         let (found, _) = read(session).await?;
@@ -107,4 +108,54 @@ pub(crate) async fn raise_token_base(session: &dyn Session, token_base: u64) -> 
 fn contended() -> Error {
     Error::new(ErrorKind::Unavailable, "write the namespace record")
         .because("other nodes keep changing it; try again")
+}
+
+/// Fails if the namespace has data under its untrimmed name, which `observer` opens.
+///
+/// An older release that does not trim may still run there. Its processes and this one would not
+/// see each other, and each side would elect a leader.
+pub(super) async fn refuse_if_used(
+    backend: &dyn Backend,
+    namespace: &Name,
+    observer: SessionRequest,
+) -> Result<(), Error> {
+    let SessionRequest { namespace: written, runtime, .. } = &observer;
+    let used = async {
+        let session = backend.open_session(observer.clone()).await?;
+        // A failure that was overcome must not explain a later timeout.
+        drop(observer.take_failure());
+        let used = is_used(&*session).await;
+        runtime.spawn("close", Box::pin(async move { drop(session.close().await) }));
+        used
+    };
+    match used.await {
+        Ok(false) => Ok(()),
+        // These credentials cannot have written there. If they are wrong altogether, opening the
+        // real session fails next.
+        Err(error) if error.kind() == ErrorKind::Denied => Ok(()),
+        Err(error) if !matches!(error.kind(), ErrorKind::Incompatible | ErrorKind::Corrupt) => {
+            Err(of_written(error, namespace, written))
+        }
+        Ok(true) | Err(_) => Err(Error::new(ErrorKind::InvalidInput, "connect to the namespace")
+            .on(format_args!("{:?}", namespace.as_str()))
+            .because(format_args!(
+                "its setting says {0:?}, and the store has a namespace of exactly that name, which older \
+                 processes may still use; to go on in {1:?}, stop them and correct the setting; to keep \
+                 the old one, name it in code, by `namespace({0:?})`",
+                written.as_str(),
+                namespace.as_str()
+            ))),
+    }
+}
+
+/// Adds both names to a failure to read `written`. A store in use by older processes may refuse
+/// newer ones.
+pub(super) fn of_written(error: Error, namespace: &Name, written: &Name) -> Error {
+    let reason = format!(
+        "the setting of the namespace {:?} says {:?}, which has to be unused and cannot be read: {}",
+        namespace.as_str(),
+        written.as_str(),
+        error.reason()
+    );
+    error.because(reason)
 }

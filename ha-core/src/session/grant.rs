@@ -1,4 +1,4 @@
-//! What a holder holds: leadership, a lock, a partition, a claim.
+//! The holder's side of a leadership, a lock, a partition or a claim.
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -14,8 +14,8 @@ use crate::spi::{Guard, Revision, Stamp, Txn};
 use crate::sync::lock;
 use crate::token::Token;
 
-/// What you hold: leadership, a lock, a partition, a job. It has a fencing token, and tells you when it
-/// is lost.
+/// What you hold: leadership, a lock, a partition, a job. It has a fencing token, and tells you
+/// when it is lost.
 ///
 /// All guards deref to a `Grant`. Clone it for work that you spawn; a clone keeps nothing alive and
 /// releases nothing.
@@ -44,14 +44,15 @@ use crate::token::Token;
 ///
 /// # Guarantees
 /// * [`is_valid`](Self::is_valid) turns false, and [`lost`](Self::lost) and
-///   [`cancellation`](Self::cancellation) fire, before the backend may give the same thing to another
-///   holder, provided that the clocks of this machine and of the backend run at nearly the same rate.
+///   [`cancellation`](Self::cancellation) fire, before the backend may give the same thing to
+///   another holder, provided that the clocks of this machine and of the backend run at nearly the
+///   same rate.
 /// * Once lost it never becomes valid again.
 /// * Its [`token`](Self::token) is larger than that of every earlier holder of the same thing.
 ///
 /// # Not promised
-/// A process that is frozen between a check and an act can act after the loss. Let the resource check
-/// the token, or guard a write in the same store with [`fence`](Self::fence).
+/// A process that is frozen between a check and an act can act after the loss. Let the resource
+/// check the token, or guard a write in the same store with [`fence`](Self::fence).
 #[derive(Clone)]
 pub struct Grant(Arc<Inner>);
 
@@ -60,34 +61,39 @@ struct Inner {
     name: Name,
     token: Token,
     fence: Guards,
+    /// Whether the grant has an entry of its own, which stays until its holder releases it.
+    has_entry: bool,
     life: Arc<Lifetime>,
     since: Instant,
     end: Mutex<End>,
 }
 
-/// What has to hold in the store while the grant does: one guard, or two.
+/// The one or two guards that hold in the store for as long as the grant does.
 type Guards = (Guard, Option<Guard>);
 
-/// Whether a grant has ended apart from its session, and which tasks to tell. Under one lock: a task that asks sees the end, or is told of it.
+/// The end of a grant whose session lives on. One lock covers both fields, so a task that begins to
+/// wait either sees the end or is woken by it.
 #[derive(Default)]
 struct End {
     reason: Option<LossReason>,
-    /// Cancelled at the end. Made when it is first asked for: most claims of a work-set end unwatched.
+    /// Cancelled at the end. It is made on first use, because most claims of a work-set never wait
+    /// for it.
     watch: Option<CancellationToken>,
 }
 
 impl Grant {
-    /// The grant that the entry of `stamp`, created by the session of `life`, stands for.
+    /// A grant that lasts as long as the incarnation of `stamp`. Its creation gives the token.
     pub(crate) fn new(kind: &'static str, name: Name, stamp: Stamp, life: Arc<Lifetime>) -> Self {
-        Self::fenced(kind, name, stamp.created(), (Guard::Held(stamp), None), life)
+        Self::fenced(kind, name, stamp.created(), (Guard::Held(stamp), None), true, life)
     }
 
-    /// The grant that the entry of `stamp` stands for as long as it has this very state.
+    /// A grant that lasts only as long as the entry of `stamp` is unchanged.
     pub(crate) fn of_state(kind: &'static str, name: Name, stamp: Stamp, life: Arc<Lifetime>) -> Self {
-        Self::fenced(kind, name, stamp.created(), (Guard::Unchanged(stamp), None), life)
+        Self::fenced(kind, name, stamp.created(), (Guard::Unchanged(stamp), None), true, life)
     }
 
-    /// The grant of this number, which lies above that of every earlier grant of the same thing, for as long as `fence` holds.
+    /// A grant without an entry of its own, which lasts as long as `fence` holds. `number` has to
+    /// exceed that of every earlier grant of the same thing (R3).
     pub(crate) fn numbered(
         kind: &'static str,
         name: Name,
@@ -95,13 +101,20 @@ impl Grant {
         fence: Guards,
         life: Arc<Lifetime>,
     ) -> Self {
-        Self::fenced(kind, name, Revision::new(number), fence, life)
+        Self::fenced(kind, name, Revision::new(number), fence, false, life)
     }
 
-    fn fenced(kind: &'static str, name: Name, created: Revision, fence: Guards, life: Arc<Lifetime>) -> Self {
+    fn fenced(
+        kind: &'static str,
+        name: Name,
+        created: Revision,
+        fence: Guards,
+        has_entry: bool,
+        life: Arc<Lifetime>,
+    ) -> Self {
         let token = Token::new(created.as_u64().saturating_add(life.token_base()));
         let (since, end) = (life.now(), Mutex::default());
-        Self(Arc::new(Inner { kind, name, token, fence, life, since, end }))
+        Self(Arc::new(Inner { kind, name, token, fence, has_entry, life, since, end }))
     }
 
     /// The fencing token.
@@ -137,18 +150,20 @@ impl Grant {
         self.is_valid().then(|| self.0.life.valid_until())
     }
 
-    /// Until when no other holder can get it without a further renewal; `None` if one may have it now.
+    /// Until when no other holder can get it without a further renewal; `None` if one may have it
+    /// now.
     ///
     /// This is [`valid_until`](Self::valid_until), with one difference. A leadership, lock, slot or
-    /// job that was lost to a hand-over, a request or a drain stays reserved while you keep its guard,
-    /// and renewals still move the instant. So work can take its time to end in good order. The answer
-    /// means nothing once the guard is dropped.
+    /// job that was lost to a hand-over, a request or a drain stays reserved while you keep its
+    /// guard, and renewals still move the instant. So work can take its time to end in good order.
+    /// The answer means nothing once the guard is dropped.
     #[must_use]
     pub fn reserved_until(&self) -> Option<Instant> {
         let waits_for_holder = match self.reason() {
             None | Some(LossReason::Requested | LossReason::Drained) => true,
-            // A partition is revoked first. Once it counts as handed over, another node may have it.
-            Some(LossReason::Transferred) => self.kind() != "partition",
+            // A partition is revoked first. Once it counts as handed over, another node may have
+            // it.
+            Some(LossReason::Transferred) => self.0.has_entry,
             Some(_) => false,
         };
         (waits_for_holder && self.0.life.is_valid()).then(|| self.0.life.valid_until())
@@ -163,8 +178,8 @@ impl Grant {
         }
     }
 
-    /// Waits until a renewal is late, and says how much longer the grant is valid (zero: it is lost). A renewal that
-    /// succeeds afterwards makes it healthy again; nothing has to be done.
+    /// Waits until a renewal is late, and returns how much longer the grant is valid; zero if it is
+    /// lost. A later successful renewal makes it healthy again by itself.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
@@ -186,22 +201,24 @@ impl Grant {
         self.loss().unwrap_or(LossReason::Expired)
     }
 
-    /// A token that is cancelled when the grant is lost, for work that is spawned. Cancelling it affects no other task.
+    /// A token that is cancelled when the grant is lost, for work that is spawned. Cancelling it
+    /// affects no other task.
     #[must_use]
     pub fn cancellation(&self) -> CancellationToken {
         self.watch().child_token()
     }
 
-    /// Adds the guard that this grant is still held. The transaction then changes nothing once another
-    /// holder was granted the same thing, even if this process still believes in its grant.
+    /// Adds the guard that this grant is still held. The transaction then changes nothing once
+    /// another holder was granted the same thing, even if this process still believes in its grant.
     ///
-    /// Commit it by [`store().commit(..)`](crate::store::Store::commit) of a coordinator of the same namespace in the same store. What is
-    /// checked is the entry behind the grant: it is there until the grant is released or its session is over, so the fence
-    /// can hold for a moment after the grant was lost here, but never once another holder has it.
+    /// Commit it by [`store().commit(..)`](crate::store::Store::commit) of a coordinator of the
+    /// same namespace and store. The guard checks the entry behind the grant, which exists until
+    /// the release or the end of the session. So the fence can hold for a moment after a local
+    /// loss, but never once another holder has the grant.
     ///
     /// # Not promised
-    /// The fence of a [partition](crate::partition::Partitions#not-promised) checks only its member.
-    /// It still holds after that partition has moved to another member.
+    /// The fence of a [partition](crate::partition::Partitions#not-promised) checks only its
+    /// member. It still holds after that partition has moved to another member.
     pub fn fence(&self, txn: Txn) -> Txn {
         let (guard, other) = self.0.fence.clone();
         other.into_iter().fold(txn.guard(guard), Txn::guard)
@@ -214,7 +231,7 @@ impl Grant {
         Fence([guard].into_iter().chain(other).collect())
     }
 
-    /// Is cancelled once the grant has ended, by itself or with its session.
+    /// A token that is cancelled when the grant or its session ends.
     fn watch(&self) -> CancellationToken {
         if self.0.life.is_forked() {
             let over = CancellationToken::new();
@@ -249,7 +266,8 @@ impl Grant {
         self.0.kind
     }
 
-    /// Ends the grant locally, before anything is sent. The first reason stays, also that of the whole session.
+    /// Ends the grant locally, before anything is sent. The first reason stays, also that of the
+    /// whole session.
     pub(crate) fn end(&self, reason: LossReason) {
         let reason = self.0.life.reason().unwrap_or(reason);
         let mut end = lock(&self.0.end);
@@ -258,9 +276,11 @@ impl Grant {
         }
         end.reason = Some(reason);
         let watch = end.watch.clone();
-        // Whoever is woken may use the grant.
+        // A woken task may use the grant, so unlock first.
         drop(end);
-        watch.into_iter().for_each(|watch| watch.cancel());
+        if let Some(watch) = watch {
+            watch.cancel();
+        }
     }
 
     /// For how long it has been held.
@@ -277,12 +297,21 @@ impl Grant {
         self.reason().or_else(|| self.0.life.reason())
     }
 
-    /// A second grant of the same thing, which a shutdown ends only shortly before its deadline. The
-    /// recipe has to end both.
+    /// A second grant of the same thing, which a shutdown ends only shortly before its deadline.
+    /// The recipe has to end both.
     pub(crate) fn lasting(&self) -> Self {
-        let Inner { kind, name, token, fence, life, since, .. } = &*self.0;
+        let Inner { kind, name, token, fence, has_entry, life, since, .. } = &*self.0;
         let (name, fence, life) = (name.clone(), fence.clone(), Arc::clone(life.lasting()));
-        Self(Arc::new(Inner { kind, name, token: *token, fence, life, since: *since, end: Mutex::default() }))
+        Self(Arc::new(Inner {
+            kind,
+            name,
+            token: *token,
+            fence,
+            has_entry: *has_entry,
+            life,
+            since: *since,
+            end: Mutex::default(),
+        }))
     }
 }
 

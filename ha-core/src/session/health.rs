@@ -1,4 +1,4 @@
-//! Turning a hung service into a prompt resignation.
+//! Makes a service that hangs give up its grants.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,11 +11,12 @@ use tokio_util::sync::CancellationToken;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::{Instant, Runtime};
 
-/// A sign of life that a service has to give, or else it loses what it holds.
+/// A sign of life that a service has to give regularly to keep its grants.
 ///
-/// Renewals run on a thread of their own, so a service that hangs would stay leader for ever. With a heartbeat, given to a
-/// coordinator or to one election, it has to call [`feed`](Self::feed) from the work that matters, more often than the
-/// limit. Once the limit has passed since the last call, leadership is given up; feeding again makes the node a candidate again.
+/// Renewals run on a thread of their own, so a service that hangs would stay leader for ever. To
+/// prevent that, give a heartbeat to a coordinator or to an election. Call [`feed`](Self::feed)
+/// from the work that matters, more often than the limit. When the limit passes, the node gives up
+/// leadership. The next call makes it a candidate again.
 #[derive(Clone)]
 pub struct Heartbeat(Arc<Beat>);
 
@@ -27,7 +28,8 @@ struct Beat {
 }
 
 impl Heartbeat {
-    /// A heartbeat that has to be fed at least every `limit`. The time runs from when it is given to a coordinator or a recipe.
+    /// A heartbeat that has to be fed at least every `limit`. The time runs from when it is given
+    /// to a coordinator or a recipe.
     ///
     /// # Errors
     /// `InvalidInput` for a limit below a millisecond or above a day.
@@ -45,8 +47,9 @@ impl Heartbeat {
         })))
     }
 
-    /// A heartbeat that is fed whenever `check` returns true. A thread of its own calls it every third of the limit; a check that
-    /// hangs or keeps returning false lets the limit pass. The thread ends when the heartbeat is no longer used.
+    /// A heartbeat that is fed whenever `check` returns true. A thread of its own calls it every
+    /// third of the limit; a check that hangs or keeps returning false lets the limit pass. The
+    /// thread ends when the heartbeat is no longer used.
     ///
     /// # Errors
     /// As [`new`](Self::new); `Unavailable` when the operating system gives no thread.
@@ -71,7 +74,7 @@ impl Heartbeat {
         Ok(heartbeat)
     }
 
-    /// Gives the sign of life. Cheap; from any thread.
+    /// Gives the sign of life. It is cheap, and any thread may call it.
     pub fn feed(&self) {
         if let Some(runtime) = self.0.runtime.get() {
             self.0.last.fetch_max(runtime.now().nanos(), Ordering::AcqRel);
@@ -95,7 +98,8 @@ impl Heartbeat {
         }
     }
 
-    /// Reports, on `runtime`, each time the heartbeat stops or starts being fed, until `report` returns false or `stop` fires.
+    /// Calls `report` each time the heartbeat stops or resumes, until it returns false or `stop`
+    /// fires.
     pub(crate) fn monitor(
         &self,
         runtime: &Arc<dyn Runtime>,

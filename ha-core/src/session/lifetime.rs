@@ -24,7 +24,7 @@ pub enum LossReason {
     Expired,
     /// The backend said that the session is over.
     SessionLost,
-    /// The entry behind the grant vanished while the session lived: it was deleted by hand.
+    /// The entry behind the grant was deleted by hand while the session lived.
     Removed,
     /// The store forgot the grant, in a failover or by a restored backup.
     Forgotten,
@@ -42,9 +42,11 @@ pub enum LossReason {
     Overdue,
     /// This process is a fork of the holder, which goes on.
     Forked,
-    /// An operator [asked](crate::steer::Steering::let_go) for it. Others get it once the guard is dropped.
+    /// An operator [asked](crate::steer::Steering::let_go) for it. Others get it once the guard is
+    /// dropped.
     Requested,
-    /// An operator [drained](crate::steer::Steering::drain) the node. Others get it once the guard is dropped.
+    /// An operator [drained](crate::steer::Steering::drain) the node. Others get it once the guard
+    /// is dropped.
     Drained,
 }
 
@@ -74,7 +76,8 @@ impl fmt::Display for LossReason {
 pub enum Standing {
     /// The latest renewal was answered in time.
     Healthy,
-    /// A renewal failed or is late. The grants stay valid for `remaining`, unless a renewal succeeds before.
+    /// A renewal failed or is late. The grants stay valid for `remaining`, unless a renewal
+    /// succeeds before.
     Suspect {
         /// How much longer the grants are valid without a successful renewal.
         remaining: Duration,
@@ -90,7 +93,7 @@ pub(crate) struct Lifetime {
     runtime: Arc<dyn Runtime>,
     epoch: u64,
     token_base: u64,
-    /// The history of the store in which it was opened.
+    /// The generation of the store in which the session was opened.
     generation: u64,
     /// Unique numbers for the names of the entries that this session creates.
     numbers: AtomicU64,
@@ -99,7 +102,7 @@ pub(crate) struct Lifetime {
     suspect: AtomicBool,
     standing_changed: Notify,
     over: CancellationToken,
-    /// The same session for grants that a shutdown lets go on: those of the runs of jobs.
+    /// A twin for the runs of jobs, whose grants stay valid during most of a shutdown.
     lasting: Option<Arc<Self>>,
     reason: OnceLock<LossReason>,
     works: Mutex<BTreeMap<u64, String>>,
@@ -139,7 +142,7 @@ impl Lifetime {
         &self.session
     }
 
-    /// What the requests of recipes pass before they are sent.
+    /// Bounds the requests of the recipes in this session.
     pub(crate) fn throttle(&self) -> &Throttle {
         &self.throttle
     }
@@ -154,17 +157,18 @@ impl Lifetime {
         self.epoch
     }
 
-    /// What is added to a revision to make a token.
+    /// The number that is added to a revision to make a token.
     pub(crate) fn token_base(&self) -> u64 {
         self.token_base
     }
 
-    /// The history of the store in which it was opened: what a later one brings back may be its own.
+    /// The generation in which the session was opened. A later rollback may restore its entries.
     pub(crate) fn generation(&self) -> u64 {
         self.generation
     }
 
-    /// When the latest renewal was sent of which the answer counts: if the store had gone back before that, the answer would have told.
+    /// When the latest renewal that counts was sent. Its answer rules out an unseen rollback before
+    /// then.
     pub(crate) fn renewed_at(&self) -> Instant {
         Instant::from_nanos(self.renewed_at.load(Ordering::Acquire))
     }
@@ -182,8 +186,8 @@ impl Lifetime {
         &self.over
     }
 
-    /// The lifetime that is like this one, except that [`begin_shutdown`](Self::begin_shutdown) does
-    /// not end it. It carries grants and their work, and no requests.
+    /// The twin that [`begin_shutdown`](Self::begin_shutdown) does not end. It carries grants and
+    /// their work, and no requests.
     pub(crate) fn lasting(self: &Arc<Self>) -> &Arc<Self> {
         self.lasting.as_ref().unwrap_or(self)
     }
@@ -203,9 +207,10 @@ impl Lifetime {
 
     /// Whether grants of this session may be acted on at this instant.
     pub(crate) fn is_valid(&self) -> bool {
-        !self.is_forked()
-            && !self.over.is_cancelled()
-            && (self.runtime.now() < self.valid_until() || planted(Bug::NoLocalDeadline))
+        if planted(Bug::NoLocalDeadline) {
+            return !self.over.is_cancelled();
+        }
+        !self.is_forked() && !self.over.is_cancelled() && self.runtime.now() < self.valid_until()
     }
 
     /// How much longer grants are valid without a further renewal.
@@ -219,8 +224,8 @@ impl Lifetime {
         self.valid_until().saturating_since(self.runtime.now())
     }
 
-    /// Moves the deadline on. Refused once it has passed: what was lost for an instant stays lost (R1), because
-    /// somebody may have looked in that instant.
+    /// Moves the deadline to `until`, unless it has passed. A holder may have seen the loss in that
+    /// instant, so it has to last (R1).
     pub(crate) fn extend(&self, until: Instant) -> bool {
         if let Some(lasting) = &self.lasting {
             lasting.extend(until);
@@ -232,13 +237,14 @@ impl Lifetime {
         extended.is_ok()
     }
 
-    /// Ends the grants of this session at `until`, unless they end before: the store grants it a shorter ttl.
+    /// Moves the deadline back to `until`, because the store has shortened the ttl.
     pub(crate) fn shorten(&self, until: Instant) {
         self.lasting.iter().for_each(|lasting| lasting.shorten(until));
         self.valid_until.fetch_min(until.nanos(), Ordering::AcqRel);
     }
 
-    /// Records whether a renewal is late; returns whether that is new. Wakes those who wait for it.
+    /// Records whether a renewal is late, and wakes the tasks in `suspected`. Returns whether it
+    /// changed.
     pub(crate) fn set_suspect(&self, suspect: bool) -> bool {
         if let Some(lasting) = &self.lasting {
             lasting.set_suspect(suspect);
@@ -294,7 +300,7 @@ impl Lifetime {
         }
     }
 
-    /// Notes that guarded work runs, so that work which outlives its grant is noticed.
+    /// Records that guarded work runs, so that an overrun is noticed.
     pub(crate) fn work_started(&self, what: String) -> u64 {
         let id = self.numbers.fetch_add(1, Ordering::Relaxed);
         lock(&self.works).insert(id, what);
@@ -305,7 +311,7 @@ impl Lifetime {
         lock(&self.works).remove(&id);
     }
 
-    /// What guarded work runs now.
+    /// Describes the guarded work that still runs.
     pub(crate) fn works(&self) -> Vec<String> {
         let lasting = self.lasting.as_ref().map(|lasting| lasting.works()).unwrap_or_default();
         lock(&self.works).values().cloned().chain(lasting).collect()
@@ -313,7 +319,8 @@ impl Lifetime {
 }
 
 impl Drop for Lifetime {
-    /// A fork leaves the session to its parent: what a backend does when a session is dropped could reach it.
+    /// Leaks the session in a fork. The backend's `Drop` could otherwise close the parent's
+    /// session.
     fn drop(&mut self) {
         if self.is_forked() {
             std::mem::forget(Arc::clone(&self.session));
@@ -332,5 +339,4 @@ impl fmt::Debug for Lifetime {
 }
 
 #[cfg(test)]
-#[path = "lifetime_test.rs"]
 mod tests;

@@ -1,36 +1,52 @@
-//! One session with the store: opened, renewed and replaced.
+//! One session with the store: opened, renewed, replaced, and closed.
+//!
+//! A process has one session for all that it holds (R6). The store deletes the entries of a session
+//! that is not renewed, so everything a dead process held becomes free at once. This folder keeps
+//! the session alive, and ends each grant locally before the store can give it to another process.
+//!
+//! | file | its job |
+//! |---|---|
+//! | `connection` | starts the supervisor, and stops it when the last handle is dropped |
+//! | `supervisor` | opens a session, keeps it, and opens the next after a loss |
+//! | `format`, `registration` | check the namespace, and take the name of the node |
+//! | `keepalive` | sends renewals and sets the deadline: how a dead or frozen node is noticed |
+//! | `lifetime`, `grant` | what a holder sees: a token, validity, and the reason of a loss |
+//! | `shared` | the state that the supervisor shares with the engines |
+//! | `client`, `throttle` | send single requests, and bound how many are under way |
+//! | `commands` | the commands of operators, and how this node obeys them |
+//! | `health`, `overrun` | notice a service that hangs, and work that outlives its grant |
+//! | `events`, `meters` | report to the service |
 
 mod client;
 pub(crate) mod commands;
+mod connection;
 mod events;
 pub(crate) mod format;
 mod grant;
 mod health;
-pub(crate) mod identity;
 mod keepalive;
 mod kind;
 mod lifetime;
 mod meters;
 mod overrun;
-mod registration;
-mod renewal;
-mod reporting;
+pub(crate) mod registration;
 mod shared;
 mod supervisor;
 mod throttle;
 
-pub use events::{Event, Events};
+pub use events::{Event, Events, Observer};
 pub use grant::Grant;
 pub use health::Heartbeat;
-pub use identity::Death;
 pub use kind::Kind;
 pub use lifetime::{LossReason, Standing};
 pub use overrun::OverrunPolicy;
-pub use reporting::Observer;
+pub use registration::Death;
 
 pub(crate) use client::{Client, Work};
+pub(crate) use connection::{Connection, Options};
+pub(crate) use events::ObservedBy;
+pub(crate) use keepalive::Validity;
 pub(crate) use lifetime::Lifetime;
-pub(crate) use renewal::Validity;
-pub(crate) use reporting::{ObservedBy, Reporter};
-pub(crate) use shared::{Control, Identity, Listener, Shared, Signal, closed};
-pub(crate) use supervisor::{Settings, Supervisor};
+#[cfg(test)]
+pub(crate) use shared::Identity;
+pub(crate) use shared::{Control, Listener, Shared, Signal, closed};

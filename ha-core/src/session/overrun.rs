@@ -3,23 +3,23 @@
 use std::sync::Arc;
 
 use super::events::Event;
+use super::keepalive::Validity;
 use super::lifetime::Lifetime;
-use super::renewal::Validity;
 use super::shared::Shared;
 use crate::visible::Visible;
 
-/// What to do when guarded work has not ended by the time at which another process may hold the same thing.
+/// What to do when guarded work still runs at the time when another process may get its grant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum OverrunPolicy {
-    /// Say so in an event and in the log. The resource has to check the token.
+    /// Report it in an event and in the log. The resource has to check the token.
     #[default]
     Report,
     /// Also abort the process: for work that must never overlap and whose resource checks no token.
     Abort,
 }
 
-/// Looks, half a margin after the loss of `life`, whether work that it guarded still runs.
+/// Checks, half a margin after the loss of `life`, whether its guarded work still runs.
 pub(super) fn watch(
     shared: &Arc<Shared>,
     life: &Arc<Lifetime>,
@@ -32,10 +32,10 @@ pub(super) fn watch(
     }
     let at = shared.runtime().now() + validity.margin() / 2;
     let sleep = shared.runtime().sleep_until(at);
-    let (hub_, life) = (Arc::clone(shared), Arc::clone(life));
+    let (owned, life) = (Arc::clone(shared), Arc::clone(life));
     let task = async move {
         sleep.await;
-        report(&hub_, &life, policy);
+        report(&owned, &life, policy);
     };
     shared.runtime().spawn("overrun", Box::pin(task));
 }

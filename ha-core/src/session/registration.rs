@@ -1,30 +1,44 @@
-//! Takes the name of the node for a session: at once where nobody has it or its owner is proven dead, otherwise once it is free.
+//! Gives the name of a node to one process at a time (R8, P3).
+//!
+//! A process registers by creating the session-owned entry `identity` in `_ha/nodes/<node>`. If the
+//! entry exists, the process ends the session of its owner where that is proven dead. Otherwise it
+//! waits for as long as the session of a dead process can last, and then refuses to start.
+//!
+//! The name alone never proves a death. A frozen predecessor believes in its grants until its own
+//! deadline, so ending its session early would give two holders.
 
+#[cfg(test)]
+mod tests;
+
+use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 use super::events::Event;
-use super::identity::{self, Death, Identified, Record};
+use super::keepalive::Validity;
 use super::shared::Shared;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
-use crate::names::Key;
-use crate::runtime::Instant;
+use crate::names::{Collection, Key, Name};
+use crate::runtime::{Instant, Process, Processes, is_same};
 use crate::spi::{
     Entry, Lineage, Naming, Outcome, Page, Session, SessionId, Txn, WatchEvent, WatchStream, WatchTarget,
 };
+use crate::time::Timestamp;
 use crate::view::View;
 
-/// How long to wait before asking a backend again that could not be reached.
-const PAUSE: Duration = Duration::from_millis(50);
-/// How many rounds follow each other without a pause: the owner, its end, our entry.
+/// The back-off after a transient failure.
+const BACK_OFF: Duration = Duration::from_millis(50);
+/// How many rounds run without a back-off. A takeover needs three: read, end, create.
 const ROUNDS: usize = 3;
-/// How often it is looked whether an owner that lived has died: it may have been about to.
-const LOOK: Duration = Duration::from_millis(200);
+/// How often a waiting process checks whether the owner has died meanwhile.
+const PROOF_INTERVAL: Duration = Duration::from_millis(200);
 
-/// One session's claim to the name of its node.
-pub(super) struct Claim {
+/// Registers the node's name for one session.
+pub(super) struct Registration {
     shared: Arc<Shared>,
     session: Arc<dyn Session>,
     identified: Identified,
@@ -34,37 +48,37 @@ pub(super) struct Claim {
     record: Record,
 }
 
-/// What is at the name.
+/// The registration in the store, and the generation that it was read in.
 pub(super) type Found = (Option<Entry>, Lineage);
 
-/// Reads who has the name of `node`.
+/// Reads the registration at `key`.
 pub(super) async fn read(session: &dyn Session, key: &Key) -> Result<Found, Error> {
     let listing = session.list(key.collection(), Page::by_name(1)).await?;
     let lineage = listing.lineage();
     Ok((listing.into_entries().into_iter().find(|entry| entry.key() == key), lineage))
 }
 
-impl Claim {
+impl Registration {
     pub(super) fn new(
         shared: Arc<Shared>,
         session: Arc<dyn Session>,
         identified: Identified,
         own: Vec<SessionId>,
     ) -> Self {
-        let key = identity::key(&shared.identity().node);
+        let key = key(&shared.identity().node);
         let mut record = identified.record(session.ttl().unwrap_or_default());
         record.since = Some(shared.timestamp());
         Self { shared, session, identified, own, key, record }
     }
 
-    /// Takes the name. `found` is what was there when the session was opened, if that was looked at.
-    pub(super) async fn take(&self, mut found: Option<Found>) -> Result<(), Error> {
+    /// Takes the name. `found` saves the first read if the supervisor has made it.
+    pub(super) async fn run(&self, mut found: Option<Found>) -> Result<(), Error> {
         let mut rounds = 0;
         loop {
             rounds += 1;
             if rounds > ROUNDS {
-                // What was ended is still shown: its end takes its time.
-                self.shared.runtime().sleep_until(self.now() + PAUSE).await;
+                // The store still shows the session that was ended. Give it time.
+                self.shared.runtime().sleep_until(self.now() + BACK_OFF).await;
             }
             let now = match found.take() {
                 Some(found) => Ok(found),
@@ -73,7 +87,7 @@ impl Claim {
             let step = match now {
                 Ok((None, _)) => self.create().await,
                 Ok((Some(entry), _)) if entry.owner() == Some(self.session.id()) => return Ok(()),
-                Ok((Some(entry), lineage)) => self.succeed(entry, lineage).await,
+                Ok((Some(entry), lineage)) => self.replace_owner(entry, lineage).await,
                 Err(error) => Err(error),
             };
             match step {
@@ -87,7 +101,7 @@ impl Claim {
 
     async fn pause(&self, error: &Error) {
         tracing::debug!(%error, "cannot take the name of the node; trying again");
-        let soon = self.now() + PAUSE;
+        let soon = self.now() + BACK_OFF;
         self.shared.runtime().sleep_until(error.until().map_or(soon, |until| until.max(soon))).await;
     }
 
@@ -106,11 +120,11 @@ impl Claim {
         })
     }
 
-    /// Somebody has the name: takes it over from the dead, waits for everybody else.
-    async fn succeed(&self, entry: Entry, lineage: Lineage) -> Result<ControlFlow<()>, Error> {
+    /// Takes the name over if its owner is proven dead. Otherwise waits for the owner to go.
+    async fn replace_owner(&self, entry: Entry, lineage: Lineage) -> Result<ControlFlow<()>, Error> {
         let Some(owner) = entry.owner().cloned() else {
             let error = Error::new(ErrorKind::Corrupt, "take the name of the node").on(entry.key());
-            return Err(error.because("it belongs to no session, so it never goes; delete it"));
+            return Err(error.because("the entry belongs to no session, so it never expires; delete it"));
         };
         let proof = self.proof(&entry, &owner);
         self.shared.emit(Event::Predecessor { session: owner.to_string(), death: proof });
@@ -121,21 +135,28 @@ impl Claim {
                 result => return result,
             }
         } else {
-            tracing::warn!(session = %owner, "the name of this node is in use; waiting for its session to end");
+            tracing::warn!(
+                session = %owner,
+                "the name of this node is in use; waiting for its session to end"
+            );
         }
         self.wait(&entry, &owner, lineage).await?;
         Ok(ControlFlow::Continue(()))
     }
 
     fn proof(&self, entry: &Entry, owner: &SessionId) -> Option<Death> {
-        if self.own.contains(owner) || planted(Bug::NameProvesDeath) {
+        if planted(Bug::NameProvesDeath) {
+            return Some(Death::Own);
+        }
+        if self.own.contains(owner) {
             return Some(Death::Own);
         }
         self.identified.proof(Record::of(entry).as_ref())
     }
 
-    /// Ends the session of a dead owner, as a whole: of single entries one that is created late would stay as a ghost. Our own entry is sent right
-    /// behind it; should it arrive first, nothing is lost but a round trip.
+    /// Ends the whole session of a dead owner. If only its entries were deleted, a late request
+    /// could still create one. The own entry is sent at the same time; if it arrives first, that
+    /// costs one round trip.
     async fn take_over(
         &self,
         entry: &Entry,
@@ -151,7 +172,7 @@ impl Claim {
             };
         }
         if death == Death::Own {
-            // Nothing that we know is in flight can create this entry again: the name alone may go before its session.
+            // No request of an own earlier session can create this entry again, so it may go alone.
             let outcome = self.session.commit(Txn::new().delete(entry.stamp().clone())).await?;
             self.shared.observe(outcome.lineage());
             return Ok(ControlFlow::Continue(()));
@@ -159,12 +180,13 @@ impl Claim {
         Err(Error::new(ErrorKind::Unsupported, "end the session of a dead predecessor"))
     }
 
-    /// Waits until the incarnation of `entry` is gone, its owner has died, or a dead owner would have gone.
+    /// Waits until `entry` is gone or its owner has died. Fails if it outlasts any dead owner's
+    /// entry.
     async fn wait(&self, entry: &Entry, owner: &SessionId, lineage: Lineage) -> Result<(), Error> {
         let slack = self.shared.capabilities().expiry_slack;
         let patience = Record::of(entry).unwrap_or_else(|| self.record.clone()).patience(slack);
         let mut until = self.now() + patience;
-        // A hold ends no session, so the wait begins anew after it.
+        // The store ends no session during a hold, so the wait begins anew after it.
         let hold = |until: Instant, lineage: Lineage| {
             lineage.hold_until().map_or(until, |hold| until.max(hold + patience))
         };
@@ -172,8 +194,8 @@ impl Claim {
         let mut watch = self.session.watch(WatchTarget::Entry(self.key.clone()));
         let mut view = View::default();
         while self.now() < until {
-            let look = until.min(self.now() + LOOK);
-            if let Some(event) = self.next(&mut watch, look).await? {
+            let check_at = until.min(self.now() + PROOF_INTERVAL);
+            if let Some(event) = self.next(&mut watch, check_at).await? {
                 if let Some(lineage) = event.lineage() {
                     until = hold(until, lineage);
                 }
@@ -191,7 +213,7 @@ impl Claim {
         if same && !held { Err(self.duplicate(owner, patience)) } else { Ok(()) }
     }
 
-    /// What the watch says next, if it says anything before `until`.
+    /// The next event of the watch, if it comes before `until`.
     async fn next(&self, watch: &mut WatchStream, until: Instant) -> Result<Option<WatchEvent>, Error> {
         tokio::select! {
             biased;
@@ -204,11 +226,149 @@ impl Claim {
 
     fn duplicate(&self, owner: &SessionId, waited: Duration) -> Error {
         let node = &self.shared.identity().node;
-        Error::new(ErrorKind::DuplicateNode, "take the name of the node").on(format_args!("\"{node}\"")).because(
-            format_args!(
-                "session {owner} still has it after {waited:?}: either a live process has the same name, then give each process a name of \
-                 its own; or a dead one's session is late to expire, then try again"
-            ),
-        )
+        Error::new(ErrorKind::DuplicateNode, "take the name of the node")
+            .on(format_args!("\"{node}\""))
+            .because(format_args!(
+                "session {owner} still has it after {waited:?}: either a live process has the same name, \
+                 then give each process a name of its own; or a dead one's session is late to expire, \
+                 then try again"
+            ))
+    }
+}
+
+/// Why a predecessor is known to be dead.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Death {
+    /// Its process is gone: same boot, same pid namespace, and no process has its id and start
+    /// time.
+    ProcessGone,
+    /// Its machine has rebooted, and the operator has declared that machine ids are unique.
+    MachineRestarted,
+    /// The operator asserted that no two processes are given this name at the same time.
+    Asserted,
+    /// It is an earlier session of this very coordinator, whose grants are all over.
+    Own,
+}
+
+impl fmt::Display for Death {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::ProcessGone => "its process is gone",
+            Self::MachineRestarted => "its machine was started anew",
+            Self::Asserted => "the identity is asserted to be exclusive",
+            Self::Own => "it is an earlier session of this coordinator",
+        })
+    }
+}
+
+/// What the operator has asserted about names and machines. The toolkit cannot check it.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Assertions {
+    pub(crate) unique_machines: bool,
+    pub(crate) exclusive: bool,
+}
+
+/// The stored value of a registration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Record {
+    pub(crate) ttl_ms: u64,
+    /// The process that does the work. Releases that know no `helper` wait for this one's death.
+    pub(crate) process: Process,
+    /// The process that has the session, if that is another one (R13).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    helper: Option<Process>,
+    /// When the session took the name. Only releases that obey operator commands write it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) since: Option<Timestamp>,
+}
+
+impl Record {
+    pub(crate) fn new(ttl: Duration, process: Process) -> Self {
+        Self {
+            ttl_ms: u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX),
+            process,
+            helper: None,
+            since: None,
+        }
+    }
+
+    /// Decodes `entry`. An unreadable entry still blocks the name, but proves nothing about its
+    /// owner.
+    pub(crate) fn of(entry: &Entry) -> Option<Self> {
+        serde_json::from_slice(entry.value()).ok()
+    }
+
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        serde_json::to_vec(self).unwrap_or_default()
+    }
+
+    /// How long a session can outlive its process: the ttl, the clock's margin, and the backend's
+    /// slack.
+    pub(crate) fn patience(&self, slack: Duration) -> Duration {
+        let ttl = Duration::from_millis(self.ttl_ms);
+        ttl + Validity::new(ttl, 1_000).margin() + slack
+    }
+}
+
+/// The key of the registration of `node`.
+pub(crate) fn key(node: &Name) -> Key {
+    Collection::of("_ha", &[&Name::internal("nodes"), node]).key(Name::internal("identity"))
+}
+
+/// The identity of this process, and the means to prove the death of another.
+#[derive(Clone, Debug)]
+pub(crate) struct Identified {
+    processes: Arc<dyn Processes>,
+    assertions: Assertions,
+    process: Process,
+    /// The process for which this one holds its grants.
+    served: Option<Process>,
+}
+
+impl Identified {
+    pub(crate) fn new(processes: Arc<dyn Processes>, assertions: Assertions) -> Self {
+        let mut process = processes.process();
+        if !assertions.unique_machines {
+            // No process would use the machine id, so do not publish it.
+            process.machine = None;
+        }
+        Self { processes, assertions, process, served: None }
+    }
+
+    /// Holds the grants for the process `served`, which then counts as the owner (R13).
+    pub(crate) fn serving(mut self, served: Option<Process>) -> Self {
+        self.served = served.map(|served| Process { machine: self.process.machine.clone(), ..served });
+        self
+    }
+
+    /// The value of this process's registration.
+    pub(crate) fn record(&self, ttl: Duration) -> Record {
+        let own = self.process.clone();
+        match &self.served {
+            Some(served) => Record { helper: Some(own), ..Record::new(ttl, served.clone()) },
+            None => Record::new(ttl, own),
+        }
+    }
+
+    /// The proof that the process of `record` is dead, if there is one.
+    pub(crate) fn proof(&self, record: Option<&Record>) -> Option<Death> {
+        if let Some(record) = record {
+            let (me, other) = (&self.process, record.helper.as_ref().unwrap_or(&record.process));
+            let shares_pids = me.shares_pids_with(other);
+            if shares_pids && (me.pid, me.started) == (other.pid, other.started) && me.pid.is_some() {
+                // Another coordinator of this very process has the name. No assertion makes it
+                // dead.
+                return None;
+            }
+            if shares_pids && self.processes.is_gone(other) && self.processes.is_gone(&record.process) {
+                return Some(Death::ProcessGone);
+            }
+            let another_boot = other.boot.is_some() && me.boot.is_some() && other.boot != me.boot;
+            if self.assertions.unique_machines && is_same(&me.machine, &other.machine) && another_boot {
+                return Some(Death::MachineRestarted);
+            }
+        }
+        self.assertions.exclusive.then_some(Death::Asserted)
     }
 }

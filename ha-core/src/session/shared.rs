@@ -1,6 +1,7 @@
-//! What the parts of one coordinator share: the present session, the engines, the history seen, the events.
-
-mod telling;
+//! The state that the supervisor, the engines and the handles of one coordinator share.
+//!
+//! [`Shared`] connects the floors without an import that goes up. The supervisor sends a [`Signal`]
+//! to each [`Listener`], which is an engine. Engines send a [`Control`] message to the supervisor.
 
 use std::any::Any;
 use std::borrow::Cow;
@@ -12,22 +13,22 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use tokio::sync::{broadcast, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use super::events::{Event, Events};
+use super::commands::{Commands, OwnCommands, Successor};
+use super::events::{Event, Events, Reporter};
 use super::grant::Grant;
 use super::lifetime::{Lifetime, LossReason};
 use super::meters::Meters;
-use super::reporting::Reporter;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::runtime::{Backoff, ForkGuard, Instant, Runtime};
-use crate::session::commands::{Commands, OwnCommands, Successor};
 use crate::spi::{Capabilities, Lineage, Renewal};
 use crate::sync::lock;
 use crate::time::Timestamp;
 use crate::token::Token;
+use crate::visible::Visible;
 
-/// What an engine is told about the coordinator.
+/// A message from the coordinator to its engines.
 #[derive(Clone)]
 pub(crate) enum Signal {
     /// A session is open.
@@ -42,29 +43,29 @@ pub(crate) enum Signal {
     Closing,
 }
 
-/// An engine, as the hub sees it.
+/// An engine, as this floor sees it.
 pub(crate) trait Listener: Send + Sync {
     fn signal(self: Arc<Self>, signal: Signal);
     fn is_idle(&self) -> bool;
 
-    /// See [`Driver::grants`](super::Driver::grants).
+    /// The grants that an operator can ask back, each with its number in this engine.
     fn grants(&self) -> Vec<(u64, Grant)> {
         Vec::new()
     }
 
-    /// See [`Driver::give_up`](super::Driver::give_up).
+    /// Ends one of those grants, and leaves its release to the holder.
     fn give_up(self: Arc<Self>, _grant: u64, _: Option<Successor>) {}
 }
 
-/// What the supervisor is told.
+/// A message to the supervisor.
 pub(crate) enum Control {
     /// The renewal that was sent at `sent` was answered.
     Renewed { epoch: u64, sent: Instant, result: Result<Renewal, Error> },
-    /// The name of the node was taken for the session, in the history of `generation`, or could not be.
-    Claimed { epoch: u64, generation: u64, result: Result<(), Error> },
-    /// The backend told somebody that the session is over.
+    /// A registration that began in `generation` has succeeded or failed.
+    Registered { epoch: u64, generation: u64, result: Result<(), Error> },
+    /// An answer or the end of a watch shows that the session is over.
     SessionLost { epoch: u64 },
-    /// Every engine has dealt with the discontinuity.
+    /// A rollback has begun, or the last engine has reconciled.
     Reconciled,
     /// An engine became idle while the coordinator shuts down.
     Idle,
@@ -74,7 +75,7 @@ pub(crate) enum Control {
     Shutdown { deadline: Instant, done: Option<oneshot::Sender<Result<(), Error>>> },
 }
 
-/// Who a coordinator is: constant for its life.
+/// The settings that identify a coordinator. They never change.
 #[derive(Clone, Debug)]
 pub(crate) struct Identity {
     pub(crate) namespace: Name,
@@ -83,10 +84,10 @@ pub(crate) struct Identity {
     pub(crate) observer: bool,
 }
 
-/// How many engines a process has before those without a handle are no longer kept for a while.
+/// Above this many engines, an idle engine ends at once with its last handle.
 const CROWD: usize = 10_000;
 
-/// Recipe handles of one name share an engine; found by kind and name.
+/// The engines by kind and name, so that handles of one name share an engine.
 type Recipes = BTreeMap<(Cow<'static, str>, Name), Weak<dyn Any + Send + Sync>>;
 
 #[derive(Default)]
@@ -97,7 +98,7 @@ struct State {
     reconciling: BTreeSet<u64>,
     commands: Commands,
     recipes: Recipes,
-    /// At how many recipes those without a handle are forgotten.
+    /// The size of `recipes` at which dead entries are pruned.
     prune_at: usize,
 }
 
@@ -165,13 +166,13 @@ impl Shared {
     }
 
     pub(crate) fn control(&self, control: Control) {
-        // Without a supervisor the coordinator is gone, and so is whatever this was about.
+        // The send fails only after the shutdown, when no message matters.
         if !self.is_forked() {
             drop(self.control.send(control));
         }
     }
 
-    /// The present session; none in a fork, which has no part in that of its parent.
+    /// The present session. A fork has none.
     pub(crate) fn life(&self) -> Option<Arc<Lifetime>> {
         if self.is_forked() { None } else { lock(&self.state).life.clone() }
     }
@@ -194,14 +195,14 @@ impl Shared {
         }
     }
 
-    // Operators -------------------------------------------------------------------------------------------------
+    // Operators -----------------------------------------------------------------------------------
 
     /// The drains and pauses that concern this node.
     pub(crate) fn commands(&self) -> Commands {
         if self.is_forked() { Commands::default() } else { lock(&self.state).commands.clone() }
     }
 
-    /// Passes on what the watch of the session `epoch` shows.
+    /// Adopts the drains and pauses that the watch of the session `epoch` shows.
     pub(crate) fn set_commands(&self, epoch: u64, commands: Commands) {
         let mut state = lock(&self.state);
         if state.commands == commands || state.life.as_ref().is_none_or(|life| life.epoch() != epoch) {
@@ -221,15 +222,16 @@ impl Shared {
         &self.own_commands
     }
 
-    // Forks -----------------------------------------------------------------------------------------------------
+    // Forks ---------------------------------------------------------------------------------------
 
-    /// Whether this process is a fork of the one that has connected. Then no lock of the coordinator may be taken, because a thread
-    /// that is not here may have it, and nothing may be sent.
+    /// Whether this process is a fork of the one that connected. A fork must send nothing. It must
+    /// also take no lock of the coordinator, because a thread of the parent may have held it at the
+    /// fork.
     pub(crate) fn is_forked(&self) -> bool {
         self.home.is_forked()
     }
 
-    /// Refuses what a fork asks of the coordinator of its parent.
+    /// Fails in a fork.
     pub(crate) fn refuse_fork(&self, operation: &'static str, name: &str) -> Result<(), Error> {
         if !self.is_forked() {
             return Ok(());
@@ -239,13 +241,13 @@ impl Shared {
             .because("this process was forked after its parent had connected; connect anew in this process"))
     }
 
-    // Engines ---------------------------------------------------------------------------------------------------
+    // Engines -------------------------------------------------------------------------------------
 
     pub(crate) fn next_listener(&self) -> u64 {
         self.next_listener.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Adds an engine; returns what it has missed.
+    /// Adds an engine, and returns the signals that it has missed.
     pub(crate) fn register(&self, id: u64, listener: Weak<dyn Listener>) -> Vec<Signal> {
         if self.is_forked() {
             return Vec::new();
@@ -291,9 +293,10 @@ impl Shared {
         }
         let made = make();
         let mut state = lock(&self.state);
-        // Somebody else may have made one meanwhile; two engines of one name are safe, sharing is for economy.
+        // Another thread may have made one meanwhile. Two engines of one name are safe, only
+        // wasteful.
         if let Some(recipe) = find(&state) {
-            // Dropped only when the lock is free again: an engine takes its leave of the hub.
+            // Unlock before `made` is dropped, because a dropped engine deregisters.
             drop(state);
             return recipe;
         }
@@ -306,7 +309,7 @@ impl Shared {
         made
     }
 
-    /// Whether there are more engines than should be kept for nothing but a failover.
+    /// Whether there are too many engines to keep idle ones in case of a failover.
     pub(crate) fn is_crowded(&self) -> bool {
         lock(&self.state).listeners.len() > CROWD
     }
@@ -322,7 +325,7 @@ impl Shared {
         }
     }
 
-    // The session -----------------------------------------------------------------------------------------------
+    // The session ---------------------------------------------------------------------------------
 
     pub(crate) fn session_up(&self, life: Arc<Lifetime>) {
         let lineage = {
@@ -331,7 +334,7 @@ impl Shared {
             state.commands.are_current = planted(Bug::OrdersNotAwaited);
             state.lineage
         };
-        // Told once it can be seen, and before anything is granted in it.
+        // The event comes after the session is visible, and before its first grant.
         let session = life.session();
         tracing::info!(session = %session.id(), ttl = ?session.ttl(), "session opened");
         self.emit(Event::SessionOpened { session: session.id().to_string(), ttl: session.ttl() });
@@ -346,17 +349,19 @@ impl Shared {
         self.broadcast(&Signal::SessionDown { epoch });
     }
 
-    /// Takes note of an error that concerns the whole session.
+    /// Acts on an error that reveals a lost session or a rollback.
     pub(crate) fn observe_error(&self, epoch: u64, error: &Error) {
         if error.kind() == ErrorKind::SessionLost {
             self.control(Control::SessionLost { epoch });
         }
-        error.lineage().into_iter().for_each(|lineage| self.observe(lineage));
+        if let Some(lineage) = error.lineage() {
+            self.observe(lineage);
+        }
     }
 
-    // Discontinuity ---------------------------------------------------------------------------------------------
+    // Rollbacks -----------------------------------------------------------------------------------
 
-    /// Takes note of the history that an answer belongs to. On first sight of a newer one every engine looks again.
+    /// Acts on the generation of an answer. A newer one makes every engine reconcile (P6).
     pub(crate) fn observe(&self, lineage: Lineage) {
         if lineage.generation() <= self.generation.load(Ordering::Acquire) {
             return;
@@ -378,14 +383,16 @@ impl Shared {
         self.control(Control::Reconciled);
     }
 
-    /// The history at the opening of the very first session is simply the present one.
+    /// Adopts the generation of the first session. The process held nothing before, so it is no
+    /// rollback.
     pub(crate) fn adopt(&self, lineage: Lineage) {
         let mut state = lock(&self.state);
         state.lineage = lineage;
         self.generation.store(lineage.generation(), Ordering::Release);
     }
 
-    /// Engine `id` has dealt with the discontinuity that began `generation`; if a newer one was seen since, that does not count.
+    /// Records that engine `id` has reconciled with `generation`. It does not count after a newer
+    /// rollback.
     pub(crate) fn reconciled(&self, id: u64, generation: u64) {
         let mut state = lock(&self.state);
         if generation < state.lineage.generation() {
@@ -396,12 +403,13 @@ impl Shared {
         }
     }
 
-    /// Whether an engine has yet to deal with the latest discontinuity: until then no renewal extends a grant.
+    /// Whether an engine has yet to reconcile after the latest rollback. Until then no renewal
+    /// counts.
     pub(crate) fn is_reconciling(&self) -> bool {
         !lock(&self.state).reconciling.is_empty()
     }
 
-    // Shutting down ---------------------------------------------------------------------------------------------
+    // Shutting down -------------------------------------------------------------------------------
 
     pub(crate) fn is_closing(&self) -> bool {
         self.closing.load(Ordering::Acquire) || self.is_forked()
@@ -421,8 +429,8 @@ impl Shared {
 
     /// Whether no engine holds or wants anything.
     ///
-    /// A shutdown asks each time that an engine becomes idle. The search goes on where it stopped,
-    /// because a look at all of 50,000 engines for each of them would starve the renewals.
+    /// A shutdown asks each time an engine becomes idle. The search resumes where it stopped,
+    /// because a scan of 50,000 engines for each of them would starve the renewals.
     pub(crate) fn is_idle(&self) -> bool {
         let busy = self.first_busy(self.last_busy.load(Ordering::Relaxed)).or_else(|| self.first_busy(0));
         self.last_busy.store(busy.unwrap_or(0), Ordering::Relaxed);
@@ -447,22 +455,22 @@ impl Shared {
         }
         let listeners = self.listeners();
         let busy = listeners.iter().filter(|listener| !listener.is_idle());
-        // An engine stands in both maps, and only that of the recipes knows its name.
+        // An engine is in both maps, and only `recipes` has its name.
         let busy: BTreeSet<_> = busy.map(|listener| Arc::as_ptr(listener).addr()).collect();
         let state = lock(&self.state);
         let named = state.recipes.iter().filter(|(_, recipe)| busy.contains(&recipe.as_ptr().addr()));
         named.map(|((kind, name), _)| format!("{kind} {name:?}")).collect()
     }
 
-    /// Says so to whoever still listens, and ends the event streams.
+    /// Emits the last event, and ends the event streams.
     fn closed(&self) {
         self.emit(Event::Closed);
         lock(&self.events).take();
         self.closed.cancel();
     }
 
-    /// The supervisor is gone, perhaps in the middle: the engines are told, so that nobody waits for what will not be done, and none keeps itself
-    /// for it.
+    /// Handles the end of the supervisor, also a sudden one. Ends all grants and informs the
+    /// engines, so that no caller waits for ever and no engine keeps itself alive.
     pub(crate) fn abandon(&self) {
         let life = self.life();
         if let Some(life) = life {
@@ -479,6 +487,85 @@ impl Shared {
             self.closed.cancelled().await;
         }
     }
+
+    // Events, metrics and traces ------------------------------------------------------------------
+
+    pub(crate) fn subscribe(&self) -> Events {
+        if self.is_forked() {
+            return Events::new(broadcast::channel(1).1);
+        }
+        let events = lock(&self.events);
+        Events::new(events.as_ref().map_or_else(|| broadcast::channel(1).1, broadcast::Sender::subscribe))
+    }
+
+    /// Sends each later event to `reporter`. Only the first call counts.
+    pub(crate) fn report_to(&self, reporter: Reporter) {
+        drop(self.reporter.set(reporter));
+    }
+
+    pub(crate) fn emit(&self, event: Event) {
+        self.meters.event(&event);
+        self.emit_with(|| event);
+    }
+
+    /// Makes the event only if there is a listener, because grants come by the hundred thousand.
+    fn emit_with(&self, event: impl FnOnce() -> Event) {
+        let reporter = self.reporter.get();
+        let events = lock(&self.events);
+        let events = events.as_ref().filter(|events| events.receiver_count() > 0);
+        if events.is_none() && reporter.is_none() {
+            return;
+        }
+        let event = event();
+        if let Some(reporter) = reporter {
+            reporter.report(event.clone());
+        }
+        // The last listener may just have left.
+        if let Some(events) = events {
+            drop(events.send(event));
+        }
+    }
+
+    /// The span of this coordinator's tasks.
+    pub(crate) fn span(&self) -> tracing::Span {
+        let Identity { namespace, node, .. } = &self.identity;
+        let (namespace, node) = (Visible(namespace), Visible(node));
+        tracing::info_span!("coordinator", %namespace, %node, backend = self.backend.backend)
+    }
+
+    pub(crate) fn meters(&self) -> &Meters {
+        &self.meters
+    }
+
+    pub(crate) fn granted(&self, kind: &'static str, grant: &Grant) {
+        if kind == "election" {
+            lock(&self.leading).insert(grant.token(), grant.clone());
+        }
+        self.meters.granted(kind, grant);
+        self.emit_with(|| Event::Granted { kind, name: grant.name().into(), token: grant.token() });
+    }
+
+    /// Reports the end of `grant`, with the first reason that it got.
+    pub(crate) fn ended(&self, kind: &'static str, grant: &Grant) {
+        if kind == "election" {
+            lock(&self.leading).remove(&grant.token());
+        }
+        let reason = grant.loss().unwrap_or(LossReason::Expired);
+        let (name, token, node) = (grant.name(), grant.token(), Visible(&self.identity.node));
+        match kind {
+            "election" => {
+                tracing::info!(election = %Visible(name), %node, term = %token, %reason, "leadership ended")
+            }
+            _ => tracing::debug!(kind, name, %node, %token, %reason, "grant ended"),
+        }
+        self.meters.ended(kind, grant, reason);
+        self.emit_with(|| Event::Ended { kind, name: grant.name().into(), token: grant.token(), reason });
+    }
+
+    /// Whether this process leads an election in this term, by its own grant.
+    pub(crate) fn leads_in(&self, term: Token) -> bool {
+        lock(&self.leading).get(&term).is_some_and(Grant::is_valid)
+    }
 }
 
 impl fmt::Debug for Shared {
@@ -487,7 +574,7 @@ impl fmt::Debug for Shared {
     }
 }
 
-/// The error of whoever still waits when the coordinator is gone.
+/// The error of a call that a shutdown has cut short.
 pub(crate) fn closed(operation: &'static str, name: &str) -> Error {
     Error::new(ErrorKind::Closed, operation)
         .on(format_args!("\"{name}\""))

@@ -1,6 +1,11 @@
-//! Keeps one session open: opens it, renews it, notices its loss, opens the next, closes the last.
-
-mod opening;
+//! The task that keeps one session open until the coordinator shuts down.
+//!
+//! Each round of its loop opens a session, registers the node's name, announces the session to the
+//! engines, and renews it until it is lost. The next round then opens a new session (R7).
+//!
+//! The order at a loss makes it safe (C4). The supervisor ends the grants first, then informs the
+//! engines, and closes the session in the store last. So a holder has its notice before the store
+//! can give its grant away (R2).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,34 +13,36 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 
 use super::events::Event;
-use super::identity::Identified;
-use super::keepalive::Keepalive;
+use super::format::{self, Format};
+use super::keepalive::{Keepalive, Schedule, Step, Validity};
 use super::lifetime::{Lifetime, LossReason};
 use super::overrun::{self, OverrunPolicy};
-use super::renewal::Step;
+use super::registration::{self, Found, Identified, Registration};
 use super::shared::{Control, Shared};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
-use crate::runtime::{Instant, IoThread};
-use crate::spi::{Backend, SessionId, SessionRequest};
+use crate::runtime::{Instant, IoThread, Runtime};
+use crate::spi::{Backend, Session, SessionId, SessionRequest};
 use crate::visible::first_few;
 
-/// The pause after the first failure to open a session; it doubles up to [`PAUSE_MAX`].
-const PAUSE_MIN: Duration = Duration::from_millis(20);
-const PAUSE_MAX: Duration = Duration::from_secs(2);
-/// So long before the deadline of a shutdown, at most, the runs of jobs are cut short.
+/// The back-off after the first failure to open a session. It doubles up to [`BACK_OFF_MAX`].
+const BACK_OFF_MIN: Duration = Duration::from_millis(20);
+const BACK_OFF_MAX: Duration = Duration::from_secs(2);
+/// A shutdown ends the runs of jobs at most this long before its deadline.
 const LAST_CALL: Duration = Duration::from_secs(1);
 /// How long closing a session may take when no other bound is known.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How many of its own earlier sessions a coordinator remembers. Older ones have long expired.
+const KNOWN_SESSIONS: usize = 32;
 
 /// How a coordinator keeps its sessions.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) connect_timeout: Duration,
     pub(crate) overrun: OverrunPolicy,
-    /// Who this process is; `None` for an observer, which needs no name of its own.
+    /// The identity of this process; `None` for an observer, which registers no name.
     pub(crate) identified: Option<Identified>,
-    /// An observer of the namespace as a setting has it, if that is another name: it has to be empty.
+    /// Opens the namespace under its untrimmed name, if that differs. It has to be empty.
     pub(crate) written: Option<SessionRequest>,
 }
 
@@ -50,18 +57,18 @@ pub(crate) struct Supervisor {
     controls: mpsc::UnboundedReceiver<Control>,
     healthy: bool,
     epoch: u64,
-    /// Until when the first session is tried for.
+    /// When `connect` gives up on the first session.
     give_up: Instant,
-    /// Who waits for the first session.
+    /// The caller of `connect`, until it has its answer.
     connected: Option<Done>,
-    /// Whether the session that is kept has the name of the node, and was told to everybody.
+    /// Whether the engines may use the present session.
     announced: bool,
-    /// The generation in which the name was last taken, or is being taken.
-    claimed: u64,
+    /// The generation of the store in which the latest registration began.
+    registered_in: u64,
     /// The sessions of this coordinator, the present one last.
     sessions: Vec<SessionId>,
     closing: Option<Closing>,
-    /// The thread that all of this runs on, if it is the coordinator's own. It ends with the supervisor.
+    /// The I/O thread, if the coordinator has its own. It ends with the supervisor.
     _io_thread: Option<IoThread>,
 }
 
@@ -77,19 +84,12 @@ struct Closing {
 /// Why the supervisor stopped keeping a session.
 enum Ended {
     Lost(LossReason),
-    /// Shutting down: everything is released, or the deadline has passed.
+    /// A shutdown has released everything, or its deadline has passed.
     Drained {
         complete: bool,
     },
     /// Another process has the name of this node.
     Refused(Error),
-}
-
-/// No session lived until it could be used.
-fn lost_early() -> Error {
-    Error::new(ErrorKind::Unavailable, "connect").because(
-        "sessions are lost before they can be used; is the ttl long enough for the way to the servers?",
-    )
 }
 
 impl Supervisor {
@@ -113,31 +113,34 @@ impl Supervisor {
             give_up,
             connected: None,
             announced: false,
-            claimed: 0,
+            registered_in: 0,
             sessions: Vec::new(),
             closing: None,
             _io_thread: io_thread,
         }
     }
 
-    /// Opens the first session, tells `connected`, and keeps sessions until the coordinator is shut down.
+    /// Keeps sessions open until the shutdown. Answers `connected` when the first one can be used.
     pub(crate) async fn run(mut self, connected: Done) {
         self.connected = Some(connected);
-        let mut pause = PAUSE_MIN;
+        let mut pause = BACK_OFF_MIN;
         let mut complete = true;
         while self.closing.is_none() {
-            if !self.healthy || (planted(Bug::SessionNotReplaced) && self.epoch > 0) {
+            if planted(Bug::SessionNotReplaced) && self.epoch > 0 {
+                self.healthy = false;
+            }
+            if !self.healthy {
                 self.wait(None).await;
                 continue;
             }
             self.announced = false;
             let kept = self.open_and_keep().await;
             if self.announced {
-                pause = PAUSE_MIN;
+                pause = BACK_OFF_MIN;
             }
             match kept {
                 Ok(None) => {}
-                // Lost before anybody could use it: the next one may be, but not for ever.
+                // The session was lost before `connect` returned. Retry only until the timeout.
                 Ok(Some(_))
                     if self.connected.is_some() && self.closing.is_none() && self.now() >= self.give_up =>
                 {
@@ -148,7 +151,8 @@ impl Supervisor {
                 }
                 Ok(Some(drained)) => complete = drained,
                 Err(error) => {
-                    // A session that is lost while it is opened is like one that could not be opened.
+                    // A session that is lost while it is opened is like one that could not be
+                    // opened.
                     let is_transient = error.is_transient() || error.kind() == ErrorKind::SessionLost;
                     let is_final = !is_transient || self.now() + pause >= self.give_up;
                     if let Some(connected) = self.connected.take_if(|_| is_final) {
@@ -156,7 +160,7 @@ impl Supervisor {
                         break;
                     }
                     self.pause(&error, pause).await;
-                    pause = (pause * 2).min(PAUSE_MAX);
+                    pause = (pause * 2).min(BACK_OFF_MAX);
                 }
             }
         }
@@ -174,13 +178,14 @@ impl Supervisor {
         self.shared.runtime().now()
     }
 
-    /// Keeps a session until it is lost or drained, then ends it. Returns whether everything was released.
+    /// Keeps a session until it is lost or drained, then ends it. Returns whether everything was
+    /// released.
     async fn keep(&mut self, mut keepalive: Keepalive) -> Result<bool, Error> {
         let ended = self.renew_until_ended(&mut keepalive).await;
         let (reason, kept) = match ended {
             Ended::Lost(reason) => (reason, Ok(true)),
             Ended::Drained { complete } => (LossReason::Shutdown, Ok(complete)),
-            // What the session has granted, if anything, was granted before the store forgot who has the name.
+            // Any grant of this session dates from before the store lost the registration.
             Ended::Refused(error) => (LossReason::Forgotten, Err(error)),
         };
         let life = keepalive.life;
@@ -230,7 +235,7 @@ impl Supervisor {
                 until = Some(until.map_or(next, |until| until.min(next)));
             }
             let Some(control) = self.wait(until).await else { continue };
-            if let Some(ended) = self.take(control, keepalive) {
+            if let Some(ended) = self.on_control(control, keepalive) {
                 return ended;
             }
         }
@@ -253,8 +258,8 @@ impl Supervisor {
         self.shared.runtime().spawn("renew", Box::pin(task));
     }
 
-    /// Takes a message about the session that is kept. Returns how it ends, if it does.
-    fn take(&mut self, control: Control, keepalive: &mut Keepalive) -> Option<Ended> {
+    /// Handles a message. Returns how the session ends, if the message ends it.
+    fn on_control(&mut self, control: Control, keepalive: &mut Keepalive) -> Option<Ended> {
         match control {
             Control::Renewed { epoch, sent, result } if epoch == self.epoch => {
                 let lost = match result {
@@ -263,16 +268,16 @@ impl Supervisor {
                 };
                 return lost.map(Ended::Lost);
             }
-            Control::Claimed { epoch, generation, result } if epoch == self.epoch => {
-                return self.take_claim(generation, result, &keepalive.life);
+            Control::Registered { epoch, generation, result } if epoch == self.epoch => {
+                return self.on_registered(generation, result, &keepalive.life);
             }
             Control::SessionLost { epoch } if epoch == self.epoch => {
                 return Some(Ended::Lost(LossReason::SessionLost));
             }
             Control::Reconciled => {
-                // The store may have forgotten who has the name.
-                if self.announced && self.claimed < self.shared.lineage().generation() {
-                    self.claim(&keepalive.life, None);
+                // The rollback may have lost the registration.
+                if self.announced && self.registered_in < self.shared.lineage().generation() {
+                    self.register(&keepalive.life, None);
                 }
                 return keepalive.reconciled(&self.shared).map(Ended::Lost);
             }
@@ -282,7 +287,7 @@ impl Supervisor {
                 self.shared.begin_closing();
             }
             Control::Renewed { .. }
-            | Control::Claimed { .. }
+            | Control::Registered { .. }
             | Control::SessionLost { .. }
             | Control::Idle
             | Control::Health(true) => {}
@@ -290,7 +295,7 @@ impl Supervisor {
         None
     }
 
-    /// Waits for a message, at most until `until`. Notes what concerns the coordinator as a whole.
+    /// Waits for a message, at most until `until`. Records a change of health and a shutdown.
     async fn wait(&mut self, until: Option<Instant>) -> Option<Control> {
         let timer = async {
             match until {
@@ -326,7 +331,7 @@ impl Supervisor {
         }
     }
 
-    /// Closes the session of `life`: waits for it where somebody waits for us, otherwise in the background.
+    /// Closes the session of `life`, in the background unless `wait` is set.
     async fn close(&self, life: &Arc<Lifetime>, wait: bool) {
         let session = Arc::clone(life.session());
         let timeout = self
@@ -349,7 +354,7 @@ impl Supervisor {
         }
     }
 
-    /// Answers those who wait for the shutdown.
+    /// Answers the callers of `shutdown`.
     fn finish(&mut self, complete: bool) {
         self.shared.abandon();
         let Some(closing) = &mut self.closing else { return };
@@ -357,19 +362,236 @@ impl Supervisor {
             let result = if complete {
                 Ok(())
             } else {
-                Err(Error::new(ErrorKind::Timeout, "shut down").because(
-                    format_args!("not everything was released before the deadline ({}); the session was closed nevertheless", first_few(&closing.unreleased)),
-                ))
+                Err(Error::new(ErrorKind::Timeout, "shut down").because(format_args!(
+                    "not everything was released before the deadline ({}); the session was closed \
+                     nevertheless",
+                    first_few(&closing.unreleased)
+                )))
             };
-            // Whoever asked may have stopped waiting.
+            // The caller may have stopped waiting.
             drop(done.send(result));
         }
+    }
+
+    // Opening a session -----------------------------------------------------------------------
+
+    /// Opens, registers and keeps one session. Returns whether everything was released, or `None`
+    /// if the session was never used.
+    async fn open_and_keep(&mut self) -> Result<Option<bool>, Error> {
+        let Some((keepalive, found)) = self.open().await? else { return Ok(None) };
+        if !self.healthy {
+            // The service has become unhealthy meanwhile, so it must get no grant.
+            self.close(&keepalive.life, true).await;
+            return Ok(None);
+        }
+        match found {
+            Some(found) => {
+                let held = self.initial_hold(&found);
+                self.register(&keepalive.life, Some(found));
+                if let Some(hold) = held {
+                    let advice = self.shared.capabilities().hold_advice;
+                    tracing::warn!(
+                        ?hold,
+                        advice,
+                        "connected; the store grants nothing yet, because it is used for the first time or \
+                         may have forgotten grants"
+                    );
+                    self.announce(&keepalive.life);
+                }
+            }
+            None => self.announce(&keepalive.life),
+        }
+        self.keep(keepalive).await.map(Some)
+    }
+
+    /// The rest of the store's hold, if `connect` may return before the registration. It may if no
+    /// process is known to have the name. Callers can then read, and wait for grants.
+    fn initial_hold(&self, (owner, lineage): &Found) -> Option<Duration> {
+        let hold = lineage.hold_until()?.saturating_since(self.now());
+        (self.connected.is_some() && owner.is_none() && !hold.is_zero()).then_some(hold)
+    }
+
+    /// Registers the node's name in the background, while the supervisor renews the session.
+    fn register(&mut self, life: &Arc<Lifetime>, found: Option<Found>) {
+        let Some(identified) = self.settings.identified.clone() else { return };
+        let generation = self.shared.lineage().generation();
+        self.registered_in = generation;
+        let (shared, life, epoch) = (Arc::clone(&self.shared), Arc::clone(life), self.epoch);
+        let session = Arc::clone(life.session());
+        let earlier = self.sessions.iter().filter(|own| *own != session.id()).cloned().collect();
+        let registration = Registration::new(Arc::clone(&shared), session, identified, earlier);
+        let task = async move {
+            let result = tokio::select! {
+                biased;
+                () = life.over().cancelled() => return,
+                result = registration.run(found) => result,
+            };
+            shared.control(Control::Registered { epoch, generation, result });
+        };
+        self.shared.runtime().spawn("registration", Box::pin(task));
+    }
+
+    /// Lets the engines use the session.
+    fn announce(&mut self, life: &Arc<Lifetime>) {
+        self.announced = true;
+        self.shared.session_up(Arc::clone(life));
+        if !self.shared.identity().observer {
+            super::commands::obey(&self.shared, life);
+        }
+        if let Some(connected) = self.connected.take() {
+            // A caller that no longer waits has dropped the coordinator: a shutdown follows.
+            drop(connected.send(Ok(())));
+        }
+    }
+
+    /// Handles the result of a registration that began in `generation`.
+    fn on_registered(
+        &mut self,
+        generation: u64,
+        result: Result<(), Error>,
+        life: &Arc<Lifetime>,
+    ) -> Option<Ended> {
+        match result {
+            Ok(()) if generation < self.shared.lineage().generation() => self.register(life, None),
+            Ok(()) if !self.announced => self.announce(life),
+            Ok(()) => {}
+            Err(error) if error.kind() == ErrorKind::SessionLost => {
+                return Some(Ended::Lost(LossReason::SessionLost));
+            }
+            Err(error) => return Some(Ended::Refused(error)),
+        }
+        None
+    }
+
+    /// Opens a session, and reads the namespace record and the registration. Returns `None` if a
+    /// shutdown begins meanwhile.
+    async fn open(&mut self) -> Result<Option<(Keepalive, Option<Found>)>, Error> {
+        let (backend, request, shared) =
+            (Arc::clone(&self.backend), self.request.clone(), Arc::clone(&self.shared));
+        let validity_per_mille = self.shared.capabilities().validity_per_mille;
+        let written = self.settings.written.clone();
+        let opening = async move {
+            let runtime = Arc::clone(&request.runtime);
+            if let Some(written) = written {
+                format::refuse_if_used(&*backend, &request.namespace, written).await?;
+            }
+            let sent = runtime.now();
+            let name = request.ttl.map(|_| registration::key(&request.node));
+            let session = shared.meters().wrap(backend.open_session(request).await?, &runtime);
+            let found = async {
+                match &name {
+                    Some(name) => registration::read(&*session, name).await.map(Some),
+                    None => Ok(None),
+                }
+            };
+            let prove = |sent| prove_if_late(&*session, &*runtime, sent, validity_per_mille);
+            // Renew while reading. On a slow network the validity may not last for one after the
+            // other.
+            let (sent, format, found) = tokio::join!(biased; prove(sent), format::check(&*session), found);
+            let opened = async {
+                let (sent, format, found) = (sent?, format?, found?);
+                Ok((prove(sent).await?, format, found))
+            };
+            match opened.await {
+                Ok((sent, format, found)) => Ok((sent, session, format, found)),
+                Err(error) => {
+                    // The next attempt opens another session, so do not leave this one to its ttl.
+                    runtime.spawn("close", Box::pin(async move { drop(session.close().await) }));
+                    Err(error)
+                }
+            }
+        };
+        tokio::pin!(opening);
+        let deadline = self.opening_deadline();
+        let (sent, session, format, found) = loop {
+            let control = tokio::select! {
+                biased;
+                opened = &mut opening => break opened?,
+                control = self.wait(Some(deadline)) => control,
+            };
+            if self.closing.is_some() {
+                return Ok(None);
+            }
+            if control.is_none() && self.now() >= deadline {
+                return Err(self.too_late());
+            }
+        };
+        self.settings.written = None;
+        if self.epoch == 0 {
+            self.shared.adopt(format.lineage);
+        } else {
+            self.shared.observe(format.lineage);
+        }
+        self.epoch += 1;
+        self.sessions.push(session.id().clone());
+        let forgotten = self.sessions.len().saturating_sub(KNOWN_SESSIONS);
+        self.sessions.drain(..forgotten);
+        Ok(Some((self.keepalive(sent, session, format), found)))
+    }
+
+    /// When the present attempt has to have a session.
+    fn opening_deadline(&self) -> Instant {
+        let deadline = self.now() + self.settings.connect_timeout;
+        if self.connected.is_some() { deadline.min(self.give_up) } else { deadline }
+    }
+
+    /// The error of a timeout, with the backend's latest failure if it has reported one.
+    fn too_late(&self) -> Error {
+        let timeout = self.settings.connect_timeout;
+        let failure = self.request.take_failure().or_else(|| {
+            let written = self.settings.written.as_ref()?;
+            Some(format::of_written(written.take_failure()?, &self.request.namespace, &written.namespace))
+        });
+        match failure {
+            Some(failure) => {
+                let reason = format!("{}; given up after {timeout:?}", failure.reason());
+                failure.because(reason)
+            }
+            None => Error::new(ErrorKind::Unavailable, "open a session")
+                .because(format_args!("no answer in {timeout:?}; can the server be reached?")),
+        }
+    }
+
+    fn keepalive(&self, sent: Instant, session: Arc<dyn Session>, format: Format) -> Keepalive {
+        let granted = session.ttl();
+        let validity = granted.map(|ttl| Validity::new(ttl, self.shared.capabilities().validity_per_mille));
+        let schedule = validity.map(|validity| Schedule::new(validity, sent));
+        // An observer holds nothing that could be lost.
+        let until = schedule.as_ref().map_or(Instant::from_nanos(u64::MAX), Schedule::deadline);
+        let runtime = Arc::clone(self.shared.runtime());
+        let life = Lifetime::new(session, runtime, self.epoch, format, until);
+        Keepalive::new(life, schedule, validity)
     }
 }
 
 impl Drop for Supervisor {
-    /// Without a supervisor nothing is renewed or released any more, also when the runtime under it is torn down in the middle.
+    /// Ends all grants, also when the runtime is torn down. Nothing renews them any more.
     fn drop(&mut self) {
         self.shared.abandon();
     }
+}
+
+/// The error of `connect` when each session was lost before it could be used.
+fn lost_early() -> Error {
+    Error::new(ErrorKind::Unavailable, "connect").because(
+        "sessions are lost before they can be used; is the ttl long enough for the latency to the servers?",
+    )
+}
+
+/// Renews a session whose opening has used up half of its validity. Returns the instant from which
+/// its validity counts.
+async fn prove_if_late(
+    session: &dyn Session,
+    runtime: &dyn Runtime,
+    sent: Instant,
+    validity_per_mille: u32,
+) -> Result<Instant, Error> {
+    let now = runtime.now();
+    let half = |ttl| Validity::new(ttl, validity_per_mille).patience();
+    let is_late = session.ttl().is_some_and(|ttl| now >= sent + half(ttl));
+    if !is_late {
+        return Ok(sent);
+    }
+    session.renew().await?;
+    Ok(now)
 }

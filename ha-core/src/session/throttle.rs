@@ -2,7 +2,7 @@
 //!
 //! A process may want tens of thousands of locks in one instant. If all of their requests were sent
 //! together, the renewal of the session would wait behind them: for the I/O thread, for the
-//! connection and in the store. So most of them wait here. Renewals do not pass here.
+//! connection and in the store. So most of them wait here. Renewals bypass the throttle.
 //!
 //! Each session has its own throttle. Requests that hang in a lost session therefore take no room
 //! in the next one, and those that still wait are never sent.
@@ -28,7 +28,8 @@ impl Throttle {
 
     /// Waits until one more request may be under way; `None` once the session is over.
     ///
-    /// Requests that [only ask](crate::spi::Txn::only_asks) have their own queue, so a release never waits behind them.
+    /// Requests that [only ask](crate::spi::Txn::only_asks) have their own queue, so a release
+    /// never waits behind them.
     pub(crate) async fn pass(&self, only_asks: bool) -> Option<SemaphorePermit<'_>> {
         let queue = if only_asks { &self.grants } else { &self.others };
         match queue.try_acquire() {
@@ -37,7 +38,7 @@ impl Throttle {
         }
     }
 
-    /// Turns away all requests that wait, and all later ones.
+    /// Fails all waiting requests, and all later ones.
     pub(super) fn close(&self) {
         self.grants.close();
         self.others.close();

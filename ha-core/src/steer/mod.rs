@@ -2,9 +2,9 @@
 //!
 //! Begin with [`Steering`]. The guide has the [tasks of operators](crate::guide::steering).
 
-// A wish is an entry in the store (`record`). The operator writes it and looks at what comes of it
-// (`asking`). Each process watches all wishes, and acts on those that concern it (`obeying`).
-mod asking;
+// A command is an entry in the store. `call` is the operator's side: it writes the command and
+// polls for its effect. The node's side is `session::commands`.
+mod call;
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,24 +12,23 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-pub use crate::session::commands::{Action, Wish};
+pub use crate::session::commands::{Action, Command, Wish};
 
-use crate::coordinator::{Coordinator, CoordinatorBuilder};
 use crate::error::{Effect, Error};
 use crate::names::Name;
 use crate::runtime::within;
-use crate::session::{Client, Kind, Shared, Work, closed};
+use crate::session::{Client, Connection, Kind, Options, Shared, Work, closed};
 use crate::spi::SessionId;
 use crate::token::Token;
-use asking::{Asking, Task};
+use call::{Call, Task};
 
-/// How long the store gets beyond the timeout, to withdraw a wish.
+/// The time beyond the timeout in which a command can still be withdrawn.
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Asks the nodes of a platform to hand over, let go, drain or pause, from any process.
 ///
-/// Cheap to clone. Get one from [`Coordinator::steer`]. An observer opens a session for each wish,
-/// as a node named `operator-…`.
+/// Cheap to clone. Get one from [`Coordinator::steer`](crate::Coordinator::steer). An observer
+/// opens a session for each command, as a node named `operator-…`.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -50,51 +49,53 @@ const GRACE: Duration = Duration::from_secs(5);
 /// ```
 ///
 /// # Guarantees
-/// * A wish takes nothing by force. The holder learns by [`lost`](crate::Grant::lost), and the next
-///   one begins only when the guard is dropped.
-/// * A wish to hand over or to let go concerns one grant, never a later one.
+/// * A command takes nothing by force. The holder sees [`lost`](crate::Grant::lost), and the next
+///   holder begins only when the guard is dropped.
+/// * A command to hand over or to let go concerns one grant, never a later one.
 /// * Drains and pauses stay until they are undone, also when nodes restart.
 ///
 /// # Errors
-/// After an error no wish was made. `InvalidInput` for a bad name; `Denied` without the right to
-/// write; `Unavailable` or `Recovering` while the store cannot take it; `Closed` after a shutdown.
+/// After an error no command was given. `InvalidInput` for a bad name; `Denied` without the right
+/// to write; `Unavailable` or `Recovering` while the store cannot take it; `Closed` after a
+/// shutdown.
 ///
 /// # Cancel safety
-/// Dropping the future withdraws a wish to hand over or to let go, unless the holder has accepted
-/// it. A drain or a pause that was stored stays. After a dropped future or an
-/// [`Answer::Unknown`], the write of a drain, a pause or their undoing can still be on its way. It may
-/// take effect after your next call.
+/// Dropping the future withdraws a command to hand over or to let go, unless the holder has
+/// accepted it. A drain or a pause that was stored stays. After a dropped future or an
+/// [`Answer::Unknown`], the write of a drain, a pause or their undoing can still be on its way. It
+/// may take effect after your next call.
 #[derive(Clone, Debug)]
-#[must_use = "it does nothing until a wish is made"]
+#[must_use = "it does nothing until a command is given"]
 pub struct Steering {
     shared: Arc<Shared>,
-    writer: Option<CoordinatorBuilder>,
+    writer: Option<Options>,
     timeout: Duration,
     allows_absent: bool,
 }
 
-/// What came of a wish.
+/// The result of a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 #[serde(tag = "answer", content = "reason", rename_all = "kebab-case")]
 pub enum Answer {
-    /// It is as was wished.
+    /// The command has had its effect.
     Done,
-    /// The wish has changed nothing, and never will. The text says why.
+    /// The command has changed nothing, and never will. The text says why.
     Refused(String),
-    /// The wish may have an effect, but was not seen to be fulfilled. The text says what is known.
+    /// The command may have an effect, but none was seen in time. The text says what is known.
     Unknown(String),
 }
 
 impl Steering {
-    pub(crate) fn new(shared: &Arc<Shared>, writer: Option<CoordinatorBuilder>) -> Self {
+    pub(crate) fn new(shared: &Arc<Shared>, writer: Option<Options>) -> Self {
         Self { shared: Arc::clone(shared), writer, timeout: Duration::from_secs(30), allows_absent: false }
     }
 
-    /// How long a wish waits for the nodes. Default: 30 s, in which a dead node's session ends too.
+    /// How long a command waits for the nodes. Default: 30 s, in which a dead node's session ends
+    /// too.
     ///
-    /// A store that does not answer can add five seconds. An observer also takes the time to open and
-    /// close its session.
+    /// A store that does not answer can add five seconds. An observer also takes the time to open
+    /// and close its session.
     pub fn timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
     }
@@ -112,19 +113,19 @@ impl Steering {
     /// [`outranking`](crate::inspect::ElectionInfo::outranking) tells that beforehand.
     ///
     /// # Errors
-    /// As [all wishes](Self#errors).
+    /// As [all commands](Self#errors).
     pub async fn hand_over(&self, election: &str, to: Option<&str>) -> Result<Answer, Error> {
         let to = to.map(|node| Name::parse_user("node", node)).transpose()?;
         self.ask(Name::parse_user("election", election)?, Task::HandOver { to }).await
     }
 
     /// Asks the holder with `token` to let go of a lock, a slot, a job or a leadership. Done once
-    /// others can have it. [`inspect`](Coordinator::inspect) shows the token.
+    /// others can have it. [`inspect`](crate::Coordinator::inspect) shows the token.
     ///
     /// The holder is free to ask for the same thing again.
     ///
     /// # Errors
-    /// As [all wishes](Self#errors).
+    /// As [all commands](Self#errors).
     pub async fn let_go(&self, kind: Kind, name: &str, token: Token) -> Result<Answer, Error> {
         self.ask(Name::parse_user("what is held", name)?, Task::LetGo { kind, token }).await
     }
@@ -137,7 +138,7 @@ impl Steering {
     /// Locks are not affected, because the work that is to end may need them.
     ///
     /// # Errors
-    /// As [all wishes](Self#errors).
+    /// As [all commands](Self#errors).
     pub async fn drain(&self, node: &str) -> Result<Answer, Error> {
         self.ask(Name::parse_user("node", node)?, Task::Drain).await
     }
@@ -145,7 +146,7 @@ impl Steering {
     /// Undoes a drain. Done once that is stored; the node takes part again when it sees it.
     ///
     /// # Errors
-    /// As [all wishes](Self#errors).
+    /// As [all commands](Self#errors).
     pub async fn undrain(&self, node: &str) -> Result<Answer, Error> {
         self.ask(Name::parse_user("node", node)?, Task::Undrain).await
     }
@@ -156,7 +157,7 @@ impl Steering {
     /// the claims that a stream has made ahead.
     ///
     /// # Errors
-    /// As [all wishes](Self#errors).
+    /// As [all commands](Self#errors).
     pub async fn pause(&self, work_set: &str) -> Result<Answer, Error> {
         self.ask(Name::parse_user("work-set", work_set)?, Task::Pause).await
     }
@@ -164,21 +165,23 @@ impl Steering {
     /// Undoes a pause. Done once that is stored.
     ///
     /// # Errors
-    /// As [all wishes](Self#errors).
+    /// As [all commands](Self#errors).
     pub async fn resume(&self, work_set: &str) -> Result<Answer, Error> {
         self.ask(Name::parse_user("work-set", work_set)?, Task::Resume).await
     }
 
-    /// Ends the session of a node that you know to be dead, so that others need not wait for its ttl.
+    /// Ends the session of a node that you know to be dead, so that others need not wait for its
+    /// ttl.
     ///
-    /// Name the [`session`](crate::inspect::ProcessInfo::session) that you have seen dead. If the node
-    /// has started again meanwhile, the wish is refused.
+    /// Name the [`session`](crate::inspect::ProcessInfo::session) that you have seen dead. If the
+    /// node has started again meanwhile, the command is refused.
     ///
-    /// **This is trusted, not checked.** A node that is only frozen or cut off believes in its grants
-    /// until its own deadline, while others are granted the same. Only tokens keep them apart then.
+    /// **This is trusted, not checked.** A node that is only frozen or cut off believes in its
+    /// grants until its own deadline, while others are granted the same. Only tokens keep them
+    /// apart then.
     ///
     /// # Errors
-    /// As [all wishes](Self#errors).
+    /// As [all commands](Self#errors).
     pub async fn end_dead_node(&self, node: &str, session: &str) -> Result<Answer, Error> {
         self.ask(Name::parse_user("node", node)?, Task::End { session: SessionId::parse(session.trim())? })
             .await
@@ -191,12 +194,11 @@ impl Steering {
         }
         let runtime = self.shared.runtime();
         let mut writer = None;
-        if let Some(builder) = self.writer.clone() {
-            writer =
-                Some(Box::pin(builder.node(format!("operator-{:016x}", runtime.random())).connect()).await?);
-        }
-        if let Some(writer) = &writer {
-            // It runs on our thread. If this future is dropped, our shutdown must let it close.
+        if let Some(options) = self.writer.clone() {
+            let node = Some(format!("operator-{:016x}", runtime.random()));
+            let writer = writer.insert(Box::pin(Options { node, ..options }.connect()).await?);
+            // The writer runs on this coordinator's thread. If this future is dropped, a shutdown
+            // must still wait for the writer to close.
             let (work, shared) = (Work::begin(&Client::of(&self.shared)), Arc::clone(writer.shared()));
             runtime.spawn(
                 "writer",
@@ -206,8 +208,8 @@ impl Steering {
                 }),
             );
         }
-        let asking = Asking::new(self, writer.as_ref().map_or(&self.shared, Coordinator::shared), name);
-        let answer = within(&**runtime, self.timeout.saturating_add(GRACE), Box::pin(asking.run(task))).await;
+        let call = Call::new(self, writer.as_ref().map_or(&self.shared, Connection::shared), name);
+        let answer = within(&**runtime, self.timeout.saturating_add(GRACE), Box::pin(call.run(task))).await;
         if let Some(writer) = writer {
             // A session that cannot be closed ends by its ttl.
             drop(writer.shutdown(Duration::ZERO).await);

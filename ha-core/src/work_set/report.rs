@@ -93,7 +93,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSe
     let keys = Keys::new(name);
     let tallies = reading.all(&keys.tallies).await?;
     let workers: Vec<Worker> = workers(reading, &keys).await?.into_values().collect();
-    let paused = reading.wishes().await?.iter().any(|wish| wish.pauses(name.as_str()));
+    let paused = reading.commands().await?.iter().any(|wish| wish.pauses(name.as_str()));
     let is_there = paused || !tallies.is_empty() || !workers.is_empty();
     Ok(is_there.then(|| WorkSetInfo { counts: count(tallies.iter()), paused, workers }))
 }

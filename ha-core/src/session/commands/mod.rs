@@ -1,4 +1,8 @@
-//! The commands of operators, as data, and how a node obeys them.
+//! The commands of operators, and how this node obeys them (R14).
+//!
+//! A command is an entry in the store (`record`), which `crate::steer` writes. Each process watches
+//! all commands (`watcher`). It passes drains and pauses to its engines as [`Commands`], and ends a
+//! grant itself when an operator asks for it. So no operator takes anything by force.
 
 pub(crate) mod record;
 mod watcher;
@@ -8,7 +12,7 @@ use std::sync::{Arc, Mutex};
 
 use tokio_util::sync::CancellationToken;
 
-pub use record::{Action, Wish};
+pub use record::{Action, Command, Wish};
 
 pub(crate) use record::{collection, covers};
 pub(crate) use watcher::obey;
@@ -21,7 +25,7 @@ use crate::sync::lock;
 /// The drains and pauses that concern this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Commands {
-    /// Whether the watch of the present session has shown them.
+    /// Whether the watch of the present session has delivered its first snapshot.
     pub(crate) are_current: bool,
     pub(crate) is_drained: bool,
     paused: BTreeSet<String>,
@@ -63,18 +67,19 @@ pub(crate) struct Successor {
     pub(crate) created: Revision,
 }
 
-/// The wishes for which a caller of this process waits. The watch deletes all others of our session.
+/// The commands that a caller of this process waits for. The watcher deletes the session's other
+/// ones.
 #[derive(Default)]
 pub(crate) struct OwnCommands(Mutex<BTreeMap<Key, CancellationToken>>);
 
 impl OwnCommands {
-    /// Fires when the caller has gone; `None` if it has already.
+    /// A token that fires when the caller stops waiting; `None` if it already has.
     fn withdrawal(&self, key: &Key) -> Option<CancellationToken> {
         lock(&self.0).get(key).cloned()
     }
 }
 
-/// Keeps a wish among the [`OwnCommands`].
+/// Keeps a command in [`OwnCommands`] until it is dropped.
 pub(crate) struct Wanted {
     shared: Arc<Shared>,
     key: Key,

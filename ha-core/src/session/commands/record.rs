@@ -1,7 +1,8 @@
-//! What wishes store. All of them are entries of `_ha/wishes`.
+//! The stored form of commands. All of them are entries of `_ha/wishes`.
 //!
-//! Drains and pauses are persistent, and named after their subject. Every other wish belongs to the
-//! session that asks, and names the session that is to answer. That one accepts it by deleting it.
+//! Drains and pauses are persistent, and named after their subject. Every other command belongs to
+//! the operator's session, and names the session that has to obey. That session accepts the command
+//! by deleting it.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +11,7 @@ use crate::session::Kind;
 use crate::spi::{Entry, Stamp};
 use crate::time::Timestamp;
 
-/// What an operator wants.
+/// The command of an operator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Wish {
@@ -20,15 +21,18 @@ pub struct Wish {
     pub kind: Kind,
     /// The name of that thing.
     pub name: String,
-    /// The node that is to answer, if the wish is for one.
+    /// The node that has to obey, if the command is for one node.
     pub of: Option<String>,
     /// The node that asks.
     pub by: String,
-    /// Since when.
+    /// When the command was given.
     pub since: Timestamp,
 }
 
-/// What a wish asks for.
+/// The command of an operator: the better name of [`Wish`].
+pub type Command = Wish;
+
+/// What a command asks for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -45,9 +49,9 @@ pub enum Action {
     Confirm,
 }
 
-impl Wish {
+impl Command {
     pub(crate) fn of(entry: &Entry) -> Option<Self> {
-        Record::of(entry).map(|record| record.wish)
+        Record::of(entry).map(|record| record.command)
     }
 
     pub(crate) fn drains(&self, node: &str) -> bool {
@@ -64,14 +68,15 @@ impl Wish {
     }
 }
 
-/// The value of a wish.
+/// The stored value of a command.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Record {
-    pub(crate) wish: Wish,
+    #[serde(rename = "wish")]
+    pub(crate) command: Command,
     pub(crate) address: Option<Address>,
 }
 
-/// Which session is to answer, and about what.
+/// The session that has to obey, and the entry that the command is about.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Address {
     pub(crate) session: String,
@@ -81,7 +86,7 @@ pub(crate) struct Address {
     pub(crate) successor: Option<Incarnation>,
 }
 
-/// One life of an entry.
+/// Identifies one incarnation of an entry.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Incarnation {
     collection: Vec<String>,
@@ -106,7 +111,7 @@ impl Incarnation {
 }
 
 impl Record {
-    /// `None` for what this release does not understand. Such a wish stays unanswered.
+    /// Returns `None` for a command that this release does not understand. It stays unanswered.
     pub(crate) fn of(entry: &Entry) -> Option<Self> {
         serde_json::from_slice(entry.value()).ok()
     }

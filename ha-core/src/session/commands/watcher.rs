@@ -1,8 +1,8 @@
-//! The side of a node: one watch of all wishes in each session.
+//! Watches all commands during one session, and obeys those that concern this node.
 //!
-//! Drains and pauses become [`Commands`] for the engines. A wish for one of our grants is accepted by
-//! deleting it under the fence of that grant. The operator withdraws a wish by deleting it too, so
-//! exactly one of the two succeeds, and both know which.
+//! Drains and pauses become [`Commands`] for the engines. A node accepts a command for one of its
+//! grants by deleting it under the fence of that grant. The operator withdraws a command by
+//! deleting it too. So exactly one of the two succeeds, and both know which.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use std::sync::Arc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::Instrument;
 
-use super::record::{Action, Address, Record, Wish, collection};
+use super::record::{Action, Address, Command, Record, collection};
 use super::{Commands, Successor};
 use crate::defects::{Bug, planted};
 use crate::names::Key;
@@ -19,10 +19,10 @@ use crate::session::{Client, Control, Lifetime, Shared};
 use crate::spi::{Entry, Revision, Stamp, Txn, WatchEvent, WatchStream, WatchTarget};
 use crate::view::View;
 
-/// Obeys wishes until the session is over.
+/// Obeys commands until the session is over.
 ///
-/// The session has the name of its node by now. So either an operator finds the node and waits for
-/// its confirmation, or the drain is older than the name, and the first snapshot shows it.
+/// The session is registered by now. So either an operator finds the node and waits for its
+/// confirmation, or the drain is older than the registration, and the first snapshot shows it.
 pub(crate) fn obey(shared: &Arc<Shared>, life: &Arc<Lifetime>) {
     let watch = life.session().watch(WatchTarget::Collection(collection()));
     let watcher = Watcher {
@@ -31,14 +31,15 @@ pub(crate) fn obey(shared: &Arc<Shared>, life: &Arc<Lifetime>) {
         view: View::default(),
         begun: BTreeMap::new(),
     };
-    shared.runtime().spawn("wishes", Box::pin(watcher.run(watch).instrument(shared.span())));
+    shared.runtime().spawn("commands", Box::pin(watcher.run(watch).instrument(shared.span())));
 }
 
 struct Watcher {
     shared: Arc<Shared>,
     life: Arc<Lifetime>,
     view: View,
-    /// The wishes that are dealt with. Dropping the guard tells their tasks that the wish is gone.
+    /// The commands whose tasks have been started. Dropping a guard tells the task that its command
+    /// is gone.
     begun: BTreeMap<(Key, Duty), DropGuard>,
 }
 
@@ -51,9 +52,11 @@ impl Watcher {
                 event = watch.next() => event,
             };
             let Some(event) = event else { break };
-            event.lineage().into_iter().for_each(|lineage| self.shared.observe(lineage));
+            if let Some(lineage) = event.lineage() {
+                self.shared.observe(lineage);
+            }
             if matches!(event, WatchEvent::Snapshot { .. }) {
-                // After a rollback, a wish can be back that was dealt with.
+                // A rollback can restore a command that was already obeyed.
                 self.begun.clear();
             }
             self.view.apply(event);
@@ -62,18 +65,19 @@ impl Watcher {
             }
         }
         // A watch ends only with its session.
-        if !planted(Bug::WatchEndIgnored) {
-            self.shared.control(Control::SessionLost { epoch: self.life.epoch() });
+        if planted(Bug::WatchEndIgnored) {
+            return;
         }
+        self.shared.control(Control::SessionLost { epoch: self.life.epoch() });
     }
 
     fn act(&mut self) {
         let mut commands = Commands { are_current: true, ..Commands::default() };
-        for wish in self.view.entries().filter(|entry| entry.owner().is_none()).filter_map(Wish::of) {
-            commands.is_drained |= wish.drains(self.shared.identity().node.as_str());
-            commands.paused.extend((wish.action == Action::Pause).then_some(wish.name));
+        for command in self.view.entries().filter(|entry| entry.owner().is_none()).filter_map(Command::of) {
+            commands.is_drained |= command.drains(self.shared.identity().node.as_str());
+            commands.paused.extend((command.action == Action::Pause).then_some(command.name));
         }
-        // First, so that each engine takes this before any answer that is younger than a confirmation.
+        // This comes first, so that each engine obeys before the node confirms that it does.
         self.shared.set_commands(self.life.epoch(), commands);
 
         self.begun.retain(|(key, _), _| self.view.get(key).is_some());
@@ -89,48 +93,52 @@ impl Watcher {
         }
     }
 
-    /// Starts a task if this process has that duty for the wish. `None` if it cannot tell yet.
+    /// Starts a task if this process has that duty for the command. Returns `None` if it cannot
+    /// tell yet.
     fn begin(&self, entry: &Entry, duty: Duty) -> Option<CancellationToken> {
         let (session, gone) = (self.life.session().id(), CancellationToken::new());
-        let pending =
-            || Pending { client: Client::of(&self.shared), stamp: entry.stamp().clone(), gone: gone.clone() };
+        let stored =
+            || Stored { client: Client::of(&self.shared), stamp: entry.stamp().clone(), gone: gone.clone() };
         if duty == Duty::Withdraw {
-            if entry.owner() == Some(session) && !planted(Bug::DroppedWishStays) {
-                self.shared.runtime().spawn("own wish", Box::pin(pending().withdraw_when_unwanted()));
+            if planted(Bug::DroppedWishStays) {
+                return Some(gone);
             }
-        } else if let Some(Record { wish, address: Some(address) }) = Record::of(entry)
+            if entry.owner() == Some(session) {
+                self.shared.runtime().spawn("own command", Box::pin(stored().withdraw_when_unwanted()));
+            }
+        } else if let Some(Record { command, address: Some(address) }) = Record::of(entry)
             && address.session == session.as_str()
         {
-            if wish.action == Action::Confirm {
+            if command.action == Action::Confirm {
                 // A watch need not show the entries of a collection in the order of their commits.
-                self.view.entries().find(|order| address.entry.is(order.stamp()))?;
-                self.shared.runtime().spawn("confirmation", Box::pin(pending().delete()));
+                self.view.entries().find(|standing| address.entry.is(standing.stamp()))?;
+                self.shared.runtime().spawn("confirmation", Box::pin(stored().delete()));
             } else {
-                self.shared.runtime().spawn("wish", Box::pin(pending().give_up(wish, address)));
+                self.shared.runtime().spawn("command", Box::pin(stored().give_up(command, address)));
             }
         }
         Some(gone)
     }
 }
 
-/// What a process can have to do about a wish. It has both duties if it asks itself.
+/// A duty of a process for one command. A process that commands itself has both.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Duty {
     Answer,
     Withdraw,
 }
 
-/// A wish in the store.
-struct Pending {
+/// A command in the store.
+struct Stored {
     client: Arc<Client>,
     stamp: Stamp,
-    /// Ends pauses only. The watch can show our own deletion before its commit is answered.
+    /// Ends only the back-offs. The watch can show the own deletion before its commit is answered.
     gone: CancellationToken,
 }
 
-impl Pending {
-    /// Accepts the wish and ends the grant.
-    async fn give_up(self, wish: Wish, address: Address) {
+impl Stored {
+    /// Accepts the command, then ends the grant.
+    async fn give_up(self, command: Command, address: Address) {
         let successor = address
             .successor
             .and_then(|it| Some(Successor { candidate: it.key()?, created: Revision::new(it.created) }));
@@ -150,11 +158,14 @@ impl Pending {
                     txn = txn.present(successor.candidate.clone());
                 }
                 match self.client.commit(txn).await {
-                    Ok(outcome) if outcome.is_committed() || planted(Bug::WithdrawnWishObeyed) => {
-                        tracing::info!(?wish, "obeying an operator");
+                    Ok(_) if planted(Bug::WithdrawnWishObeyed) => return engine.give_up(number, successor),
+                    Ok(outcome) if outcome.is_committed() => {
+                        tracing::info!(wish = ?command, "obeying an operator");
                         return engine.give_up(number, successor);
                     }
-                    refused => tracing::debug!(?refused, "cannot accept a wish"),
+                    refused => {
+                        tracing::debug!(?refused, "cannot accept the command of an operator; trying again")
+                    }
                 }
             }
             if !self.is_there_after(&mut backoff).await {
@@ -163,7 +174,7 @@ impl Pending {
         }
     }
 
-    /// Deletes a wish of our own session once its caller has gone (R5).
+    /// Deletes a command of the own session once its caller has stopped waiting (R5).
     async fn withdraw_when_unwanted(self) {
         if let Some(withdrawal) = self.client.shared().own_commands().withdrawal(self.stamp.key()) {
             tokio::select! {

@@ -1,4 +1,4 @@
-//! Nothing is counted.
+//! Stands in for the meters in a build without the feature `metrics`.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Counts and measures for feature `metrics`. Without it the same calls do nothing.
+//! Records the metrics that `crate::metrics` lists. Without the feature `metrics` the same calls do
+//! nothing, so their callers need no conditions.
 
 #[cfg(not(feature = "metrics"))]
 mod absent;

@@ -1,4 +1,4 @@
-//! Records what happens with whatever recorder the service has installed.
+//! Records metrics with the recorder that the service has installed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +29,8 @@ impl Meters {
         Arc::new(Measured::new(session, Arc::clone(runtime), self.clone()))
     }
 
-    /// Counts what an event tells; grants are counted where they are made, because nobody may listen to their events.
+    /// Counts an event. Grants are counted elsewhere, because their events are made only for
+    /// listeners.
     pub(crate) fn event(&self, event: &Event) {
         match event {
             Event::SessionOpened { .. } => {
@@ -82,7 +83,7 @@ impl Meters {
         gauge!("ha_partitions_unplaced", labels()).set(f64::from(unplaced));
     }
 
-    /// The view of a group has so many members.
+    /// Records the size of a group's view.
     pub(crate) fn members(&self, group: &str, count: usize) {
         let count = u32::try_from(count).unwrap_or(u32::MAX);
         gauge!("ha_members", self.with("group", group.to_owned())).set(f64::from(count));
@@ -92,21 +93,21 @@ impl Meters {
         histogram!("ha_wait_seconds", self.with("kind", kind)).record(time);
     }
 
-    /// This node leads after it saw nobody lead for so long.
+    /// Records how long an election was vacant before this node won it.
     pub(crate) fn took_over(&self, kind: &'static str, grant: &Grant, vacant: Duration) {
         if kind == "election" {
             histogram!("ha_takeover_seconds", self.with("election", grant.name().to_owned())).record(vacant);
         }
     }
 
-    /// Commits were in doubt, and what became of them is known now or never will be.
+    /// Counts commits whose answer was lost, by how the doubt ended.
     pub(super) fn doubted(&self, resolved: &'static str, commits: u64) {
         if commits > 0 {
             counter!("ha_commits_in_doubt_total", self.with("resolved", resolved)).increment(commits);
         }
     }
 
-    /// A watch delivered a state that is so many revisions older than the newest one known.
+    /// Records by how many revisions a watch lags behind the newest known state.
     pub(super) fn lagged(&self, revisions: u64) {
         self.set("ha_watch_lag_revisions", f64::from(u32::try_from(revisions).unwrap_or(u32::MAX)));
     }
@@ -153,7 +154,7 @@ impl Meters {
 }
 
 /// A gauge is a floating-point number, exact for tokens below 2^53.
-#[expect(clippy::cast_precision_loss, reason = "whoever needs the exact token takes it from the event")]
+#[expect(clippy::cast_precision_loss, reason = "the event has the exact token")]
 fn approximately(grant: &Grant) -> f64 {
     grant.token().as_u64() as f64
 }

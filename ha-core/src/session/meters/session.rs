@@ -19,12 +19,12 @@ use crate::spi::{
 };
 use crate::sync::lock;
 
-/// The newest state that a session was shown, by whatever answer: of which history, and its revision.
+/// The newest generation and revision that any answer of a session has shown.
 #[derive(Debug, Default)]
 struct Newest(Mutex<(u64, u64)>);
 
 impl Newest {
-    /// Takes note of a state. Returns by how many revisions it is older than the newest one; states of different histories are not compared.
+    /// Records a state, and returns by how many revisions it lags. Generations are not compared.
     fn shown(&self, lineage: Lineage, revision: Revision) -> u64 {
         let (generation, revision) = (lineage.generation(), revision.as_u64());
         let mut newest = lock(&self.0);
@@ -40,7 +40,7 @@ pub(super) struct Measured {
     session: Arc<dyn Session>,
     runtime: Arc<dyn Runtime>,
     meters: Meters,
-    /// The doubts of the session that are counted already.
+    /// How many commits in doubt the metrics already count.
     doubts: AtomicU64,
     newest: Arc<Newest>,
 }
@@ -191,7 +191,7 @@ mod tests {
         let newest = Newest::default();
         let shown = |generation, revision| newest.shown(Lineage::new(generation), Revision::new(revision));
         assert_eq!([shown(0, 5), shown(0, 9), shown(0, 7)], [0, 0, 2]);
-        // The store went back.
+        // The store has rolled back.
         assert_eq!([shown(1, 3), shown(1, 2), shown(1, 4)], [0, 1, 0]);
         assert_eq!([shown(0, 9), shown(1, 4)], [0, 0], "of the history that is over");
     }

@@ -1,4 +1,4 @@
-//! The side of an operator: check, write the wish, and look at the store until it is fulfilled.
+//! One call of an operator: check the command, store it, and poll the store for its effect.
 //!
 //! No node reports success. The answer comes from what the store shows, so it is also right when
 //! the node that was asked dies in the middle.
@@ -18,7 +18,7 @@ use crate::report::{Holder, ProcessInfo, Reading};
 use crate::runtime::{Backoff, Instant};
 use crate::session::commands::Wanted;
 use crate::session::commands::record::{
-    Action, Address, Incarnation, Record, Wish, collection, covers, standing_key,
+    Action, Address, Command, Incarnation, Record, collection, covers, standing_key,
 };
 use crate::session::{Client, Kind, Shared};
 use crate::spi::{Naming, SessionId, Stamp, Txn};
@@ -38,15 +38,15 @@ pub(super) enum Task {
 }
 
 /// One call of an operator.
-pub(super) struct Asking<'a> {
+pub(super) struct Call<'a> {
     steering: &'a Steering,
-    /// Of a coordinator that can write.
+    /// The client of a coordinator that can write.
     client: Arc<Client>,
     name: Name,
     deadline: Instant,
 }
 
-impl<'a> Asking<'a> {
+impl<'a> Call<'a> {
     pub(super) fn new(steering: &'a Steering, writer: &Arc<Shared>, name: Name) -> Self {
         Self {
             steering,
@@ -83,8 +83,8 @@ impl<'a> Asking<'a> {
                 None => format!("no other node stands in {name:?}"),
             }));
         };
-        let wish = self.wish(Action::HandOver(next.node.clone()), Kind::Election, Some(&leader.node));
-        let answer = self.ask_holder(wish, &leader, Some(&next.stamp)).await?;
+        let command = self.command(Action::HandOver(next.node.clone()), Kind::Election, Some(&leader.node));
+        let answer = self.ask_holder(command, &leader, Some(&next.stamp)).await?;
         if answer != Done {
             return Ok(answer);
         }
@@ -126,13 +126,13 @@ impl<'a> Asking<'a> {
         let Some(holder) = holders.iter().find(|holder| holder.token == token) else {
             return Ok(Refused(format!("no holder of {kind} {name:?} has the token {token}; look again")));
         };
-        self.ask_holder(self.wish(Action::LetGo, kind, Some(&holder.node)), holder, None).await
+        self.ask_holder(self.command(Action::LetGo, kind, Some(&holder.node)), holder, None).await
     }
 
     /// Asks `holder` to end its grant, and waits until the entry behind that is gone.
     async fn ask_holder(
         &self,
-        wish: Wish,
+        command: Command,
         holder: &Holder,
         successor: Option<&Stamp>,
     ) -> Result<Answer, Error> {
@@ -141,7 +141,8 @@ impl<'a> Asking<'a> {
             return Ok(Refused(too_old(node)));
         }
         let (entry, successor) = (Incarnation::of(&holder.stamp), successor.map(Incarnation::of));
-        let posted = self.post(wish, Address { session: holder.session.clone(), entry, successor }).await?;
+        let posted =
+            self.post(command, Address { session: holder.session.clone(), entry, successor }).await?;
         let mut backoff = pauses();
         while self.is_there(&holder.stamp).await.unwrap_or(true) {
             if self.has_time_after(&mut backoff).await {
@@ -149,7 +150,8 @@ impl<'a> Asking<'a> {
             }
             return Ok(match self.client.commit(Txn::new().delete(posted.stamp.clone())).await {
                 Ok(outcome) if outcome.is_committed() => Refused(format!(
-                    "node {node:?} did not accept the wish in time; it may be frozen, cut off, or letting go already"
+                    "node {node:?} did not accept the command in time; it may be frozen, cut off, or \
+                     letting go already"
                 )),
                 Ok(_accepted) => Unknown(format!("node {node:?} was asked, but has not let go yet")),
                 Err(error) => Unknown(format!("node {node:?} was asked; {error}")),
@@ -165,22 +167,22 @@ impl<'a> Asking<'a> {
         if let Some(old) = concerned.iter().flatten().find(|process| !process.obeys) {
             return Ok(Refused(too_old(&old.node)));
         }
-        let order = loop {
+        let standing = loop {
             if let Some(entry) = reading.one(&key).await? {
                 break entry.stamp().clone();
             }
             if concerned.is_none() && !self.steering.allows_absent {
                 return Ok(self.not_there(kind));
             }
-            let record = Record { wish: self.wish(action.clone(), kind, None), address: None };
+            let record = Record { command: self.command(action.clone(), kind, None), address: None };
             if let Some(stamp) = self.create(Txn::new().create(key.clone(), record.encode())).await? {
                 break stamp;
             }
         };
         let (mut confirmations, mut backoff) = (Confirmations::default(), pauses());
         loop {
-            let missing = self.missing(kind, &order, &mut confirmations).await;
-            let why = match self.is_there(&order).await.and_then(|stands| Ok((stands, missing?))) {
+            let missing = self.missing(kind, &standing, &mut confirmations).await;
+            let why = match self.is_there(&standing).await.and_then(|stands| Ok((stands, missing?))) {
                 Ok((false, _)) => return Ok(Unknown("it was stored, and undone meanwhile".into())),
                 Ok((true, None)) => return Ok(Done),
                 Ok((true, Some(missing))) => format!("it is stored, and waits for {missing}"),
@@ -195,21 +197,22 @@ impl<'a> Asking<'a> {
         }
     }
 
-    /// What keeps a drain or a pause from being done.
+    /// Names what a drain or a pause still waits for.
     async fn missing(
         &self,
         kind: Kind,
-        order: &Stamp,
+        standing: &Stamp,
         confirmations: &mut Confirmations,
     ) -> Result<Option<String>, Error> {
-        let silent = self.unconfirmed(kind, order, confirmations).await?;
-        if !silent.is_empty() && !planted(Bug::DrainUnconfirmed) {
+        let silent = self.unconfirmed(kind, standing, confirmations).await?;
+        let silent = if planted(Bug::DrainUnconfirmed) { Vec::new() } else { silent };
+        if !silent.is_empty() {
             return Ok(Some(format!("a confirmation by {}", first_few(&silent))));
         }
         if kind != Kind::Node {
             return Ok(None);
         }
-        // Only now: a process that has not confirmed could take more behind this look.
+        // List the holdings only now. A process that has not confirmed could take more afterwards.
         let kinds = [Kind::Election, Kind::Job, Kind::Slots, Kind::Group, Kind::Partitions, Kind::WorkSet];
         let mut left =
             node::holdings(&self.reading(), &kinds, &|node| covers(self.name.as_str(), node)).await?;
@@ -219,11 +222,12 @@ impl<'a> Asking<'a> {
         Ok((!left.is_empty()).then(|| first_few(&left)))
     }
 
-    /// Asks each process that `order` concerns to confirm it. Returns the nodes that have not yet.
+    /// Asks each process that `standing` concerns to confirm it. Returns the nodes that have not
+    /// yet.
     async fn unconfirmed(
         &self,
         kind: Kind,
-        order: &Stamp,
+        standing: &Stamp,
         confirmations: &mut Confirmations,
     ) -> Result<Vec<String>, Error> {
         let reading = self.reading();
@@ -234,7 +238,8 @@ impl<'a> Asking<'a> {
             .filter(|(_, posted)| pending.iter().all(|entry| entry.key() != posted.stamp.key()))
             .map(|(session, _)| session.clone())
             .collect();
-        // A wish also goes with our own session. If that still has its name, the other process deleted it.
+        // A command also vanishes with the own session. If that is still registered, the other
+        // process has deleted the command.
         let own = reading.process(&self.client.shared().identity().node).await?.map(|own| own.session);
         for session in gone {
             if asked.remove(&session).is_some_and(|posted| Some(posted.session.as_str()) == own.as_deref()) {
@@ -246,10 +251,10 @@ impl<'a> Asking<'a> {
         for Concerned { node, session, .. } in &silent {
             if !asked.contains_key(session) {
                 let address =
-                    Address { session: session.clone(), entry: Incarnation::of(order), successor: None };
+                    Address { session: session.clone(), entry: Incarnation::of(standing), successor: None };
                 asked.insert(
                     session.clone(),
-                    self.post(self.wish(Action::Confirm, kind, Some(node)), address).await?,
+                    self.post(self.command(Action::Confirm, kind, Some(node)), address).await?,
                 );
             }
         }
@@ -282,8 +287,9 @@ impl<'a> Asking<'a> {
 
     async fn undo(&self, kind: Kind) -> Result<Answer, Error> {
         let (reading, name) = (self.reading(), self.name.as_str());
-        let is_wider = |wish: &&Wish| kind == Kind::Node && wish.drains(name) && wish.name != name;
-        if let Some(wider) = reading.wishes().await?.iter().find(is_wider) {
+        let is_wider =
+            |command: &&Command| kind == Kind::Node && command.drains(name) && command.name != name;
+        if let Some(wider) = reading.commands().await?.iter().find(is_wider) {
             return Ok(Refused(format!(
                 "node {name:?} is drained as a part of {:?}; undrain that",
                 wider.name
@@ -319,7 +325,11 @@ impl<'a> Asking<'a> {
                 "the backend {backend} cannot end sessions; this one ends by its ttl of {ttl:?}"
             )));
         }
-        tracing::warn!(node = ?self.name, process.session, "ending the session of a node that is said to be dead");
+        tracing::warn!(
+            node = ?self.name,
+            process.session,
+            "ending the session of a node that an operator has declared dead"
+        );
         match self.client.end(session).await {
             Ok(()) => Ok(Done),
             Err(error) if error.kind() == ErrorKind::Unsupported => Ok(Refused(error.to_string())),
@@ -328,9 +338,9 @@ impl<'a> Asking<'a> {
         }
     }
 
-    fn wish(&self, action: Action, kind: Kind, of: Option<&str>) -> Wish {
+    fn command(&self, action: Action, kind: Kind, of: Option<&str>) -> Command {
         let shared = &self.steering.shared;
-        Wish {
+        Command {
             action,
             kind,
             name: self.name.to_string(),
@@ -340,16 +350,16 @@ impl<'a> Asking<'a> {
         }
     }
 
-    /// Writes a wish that ends with our session.
-    async fn post(&self, wish: Wish, address: Address) -> Result<Posted, Error> {
-        let life = self.client.life("make a wish")?;
+    /// Writes a command that ends with the own session.
+    async fn post(&self, command: Command, address: Address) -> Result<Posted, Error> {
+        let life = self.client.life("store the command")?;
         let (session, number) = (life.session().id().clone(), life.numbers().fetch_add(1, Ordering::Relaxed));
         let key = collection().key(Name::internal(format!("{session}-{number}")));
         let _wanted = Wanted::new(self.client.shared(), key.clone());
-        let record = Record { wish, address: Some(address) };
+        let record = Record { command, address: Some(address) };
         match self.create(Txn::new().create_owned(key.clone(), record.encode(), Naming::Unique)).await {
             Ok(Some(stamp)) => Ok(Posted { stamp, session, _wanted }),
-            Ok(None) => Err(Error::new(ErrorKind::Unavailable, "make a wish")
+            Ok(None) => Err(Error::new(ErrorKind::Unavailable, "store the command")
                 .on(key)
                 .because("its name is taken; try again")),
             // The entry is gone, but the holder may have accepted it before.
@@ -371,7 +381,7 @@ impl<'a> Asking<'a> {
             .is_some_and(|entry| entry.stamp().is_same_incarnation(stamp)))
     }
 
-    /// Pauses before the next look. False if the time is up.
+    /// Waits before the next poll. Returns false if the time is up.
     async fn has_time_after(&self, backoff: &mut Backoff) -> bool {
         let shared = self.client.shared();
         let has_time = shared.runtime().now() < self.deadline && !shared.is_closing();
@@ -395,7 +405,7 @@ fn pauses() -> Backoff {
 }
 
 fn too_old(node: &str) -> String {
-    format!("node {node:?} runs a release that knows no wishes; update it first")
+    format!("node {node:?} runs a release that knows no wishes (operator commands); update it first")
 }
 
 /// A process that has to confirm a drain or a pause.
@@ -411,14 +421,14 @@ impl Concerned {
     }
 }
 
-/// By session.
+/// The confirmations of a drain or a pause, by session.
 #[derive(Default)]
 struct Confirmations {
     asked: BTreeMap<String, Posted>,
     given: BTreeSet<String>,
 }
 
-/// A wish of our session in the store.
+/// A command of the own session in the store.
 struct Posted {
     stamp: Stamp,
     session: SessionId,

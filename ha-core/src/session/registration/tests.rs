@@ -1,9 +1,9 @@
 use std::sync::Arc;
 
-use super::{Claims, Death, Identified, Record};
+use super::{Assertions, Death, Identified, Record};
 use crate::runtime::{Process, Processes};
 
-/// A machine on which everything that `gone` names is gone.
+/// A machine on which the processes in `gone` have ended.
 #[derive(Debug)]
 struct Planted {
     me: Process,
@@ -20,18 +20,18 @@ impl Processes for Planted {
     }
 }
 
-const NONE: Claims = Claims { unique_machines: false, exclusive: false };
-const MACHINES: Claims = Claims { unique_machines: true, exclusive: false };
-const EXCLUSIVE: Claims = Claims { unique_machines: false, exclusive: true };
+const NONE: Assertions = Assertions { unique_machines: false, exclusive: false };
+const MACHINES: Assertions = Assertions { unique_machines: true, exclusive: false };
+const EXCLUSIVE: Assertions = Assertions { unique_machines: false, exclusive: true };
 
 fn process(machine: &str, boot: &str, namespace: &str, pid: u32) -> Process {
     Process::unknown().on_machine(machine).in_boot(boot, namespace).with_pid(pid, 7)
 }
 
 /// What process 2 on machine `m` in boot `b` and namespace `n` finds out about `other`.
-fn proof(claims: Claims, gone: bool, other: Process) -> Option<Death> {
+fn proof(assertions: Assertions, gone: bool, other: Process) -> Option<Death> {
     let me = process("m", "b", "n", 2);
-    let identified = Identified::new(Arc::new(Planted { me, gone }), claims);
+    let identified = Identified::new(Arc::new(Planted { me, gone }), assertions);
     identified.proof(Some(&Record::new(std::time::Duration::from_secs(1), other)))
 }
 

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
-use super::{Schedule, Step, Validity};
 use crate::runtime::Instant;
+use crate::session::keepalive::{Schedule, Step, Validity};
 
 fn at(millis: u64) -> Instant {
     Instant::from_start(Duration::from_millis(millis))

@@ -1,3 +1,5 @@
+mod schedule;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -5,8 +7,8 @@ use super::Keepalive;
 use crate::names::Name;
 use crate::runtime::{Instant, Runtime};
 use crate::session::format::Format;
+use crate::session::keepalive::{Schedule, Step, Validity};
 use crate::session::lifetime::LossReason;
-use crate::session::renewal::{Schedule, Step, Validity};
 use crate::session::shared::{Identity, Listener, Signal};
 use crate::session::{Lifetime, Shared};
 use crate::spi::{Backend, Lineage, Renewal, SessionRequest};
@@ -14,7 +16,7 @@ use crate::testing::model_test::{Connection, Manual, Unreliable};
 
 const TTL: Duration = Duration::from_secs(10);
 
-/// An engine that takes its time to look again.
+/// An engine that never finishes reconciling by itself.
 struct Slow;
 
 impl Listener for Slow {

@@ -1,0 +1,260 @@
+//! Starts the supervisor of a session, and stops it when the last handle is dropped.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+use tokio_util::sync::CancellationToken;
+use tracing::Instrument;
+
+use super::events::{ObservedBy, Reporter};
+use super::health::Heartbeat;
+use super::overrun::OverrunPolicy;
+use super::registration::{Assertions, Identified};
+use super::shared::{Control, Identity, Shared, closed};
+use super::supervisor::{Settings, Supervisor};
+use crate::error::{Error, ErrorKind};
+use crate::names::Name;
+use crate::runtime::{IoThread, LocalProcesses, Process, Processes, Runtime, within};
+use crate::spi::{Backend, Scope, SessionRequest};
+use crate::token::Ttl;
+
+/// Owns a running supervisor. Dropping it begins a shutdown that waits a ttl for held guards.
+pub(crate) struct Connection {
+    shared: Arc<Shared>,
+    /// Ends the monitor of the heartbeat.
+    dropped: CancellationToken,
+    /// For an observer: how to open a session that can write the command of an operator.
+    writer: Option<Options>,
+}
+
+impl Connection {
+    pub(crate) fn shared(&self) -> &Arc<Shared> {
+        &self.shared
+    }
+
+    pub(crate) fn writer(&self) -> Option<&Options> {
+        self.writer.as_ref()
+    }
+
+    /// See [`Coordinator::shutdown`](crate::Coordinator::shutdown).
+    pub(crate) async fn shutdown(&self, deadline: Duration) -> Result<(), Error> {
+        let (done, result) = oneshot::channel();
+        let deadline = self.shared.runtime().now() + deadline;
+        self.shared.control(Control::Shutdown { deadline, done: Some(done) });
+        // No answer means that an earlier shutdown has ended the supervisor.
+        result.await.unwrap_or(Ok(()))
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        if self.shared.is_forked() {
+            return;
+        }
+        self.dropped.cancel();
+        let ttl = self.shared.life().and_then(|life| life.session().ttl()).unwrap_or_default();
+        let deadline = self.shared.runtime().now() + ttl;
+        self.shared.control(Control::Shutdown { deadline, done: None });
+    }
+}
+
+/// The settings of a connection, not yet checked. [`CoordinatorBuilder`](crate::CoordinatorBuilder)
+/// explains each.
+#[derive(Clone, Debug)]
+pub(crate) struct Options {
+    pub(crate) backend: Arc<dyn Backend>,
+    pub(crate) namespace: String,
+    /// The namespace before it was trimmed, if that changed it.
+    pub(crate) namespace_as_written: Option<String>,
+    pub(crate) node: Option<String>,
+    pub(crate) ttl: Duration,
+    pub(crate) capabilities: Vec<String>,
+    pub(crate) observer: bool,
+    pub(crate) scope: Scope,
+    pub(crate) connect_timeout: Duration,
+    pub(crate) heartbeat: Option<Heartbeat>,
+    pub(crate) overrun: OverrunPolicy,
+    pub(crate) runtime: Option<Arc<dyn Runtime>>,
+    pub(crate) observed_by: Option<ObservedBy>,
+    pub(crate) processes: Arc<dyn Processes>,
+    pub(crate) assertions: Assertions,
+    pub(crate) on_behalf_of: Option<u32>,
+}
+
+impl Options {
+    pub(crate) fn new(backend: Arc<dyn Backend>) -> Self {
+        Self {
+            backend,
+            namespace: "default".into(),
+            namespace_as_written: None,
+            node: None,
+            ttl: Ttl::DEFAULT.as_duration(),
+            capabilities: Vec::new(),
+            observer: false,
+            scope: Scope::Threads,
+            connect_timeout: Duration::from_secs(10),
+            heartbeat: None,
+            overrun: OverrunPolicy::Report,
+            runtime: None,
+            observed_by: None,
+            processes: Arc::new(LocalProcesses::new()),
+            assertions: Assertions::default(),
+            on_behalf_of: None,
+        }
+    }
+
+    /// Starts the supervisor, and waits for its first session.
+    pub(crate) async fn connect(self) -> Result<Connection, Error> {
+        let identity = self.identity()?;
+        self.check_capabilities()?;
+        let served = self.served()?;
+        let (runtime, io_thread) = match self.runtime {
+            Some(runtime) => (runtime, None),
+            None => {
+                let thread = IoThread::start()?;
+                (Arc::new(thread.runtime()) as Arc<dyn Runtime>, Some(thread))
+            }
+        };
+        let mut request =
+            SessionRequest::observer(identity.namespace.clone(), identity.node.clone(), Arc::clone(&runtime));
+        if !self.observer {
+            request = request.with_ttl(self.ttl);
+        }
+        request.on_behalf_of.clone_from(&served);
+        let (shared, controls) =
+            Shared::new(identity, self.backend.capabilities().clone(), Arc::clone(&runtime));
+        if let Some(observer) = self.observed_by {
+            shared.report_to(Reporter::start(observer)?);
+        }
+        let identified = (!self.observer)
+            .then(|| Identified::new(Arc::clone(&self.processes), self.assertions).serving(served.clone()));
+        // Text that is not a valid name was never a namespace.
+        let written = self.namespace_as_written.and_then(|written| Name::parse(&written).ok());
+        let written = written
+            .map(|written| SessionRequest::observer(written, request.node.clone(), Arc::clone(&runtime)));
+        let settings =
+            Settings { connect_timeout: self.connect_timeout, overrun: self.overrun, identified, written };
+        let writer = self.observer.then(|| Self {
+            namespace: self.namespace,
+            ttl: self.ttl,
+            connect_timeout: self.connect_timeout,
+            runtime: Some(Arc::clone(&runtime)),
+            ..Self::new(Arc::clone(&self.backend))
+        });
+        let supervisor =
+            Supervisor::new(Arc::clone(&shared), self.backend, request, settings, controls, io_thread);
+        let connection = Connection { shared, dropped: CancellationToken::new(), writer };
+        let (connected, result) = oneshot::channel();
+        let span = connection.shared.span();
+        runtime.spawn("supervisor", Box::pin(supervisor.run(connected).instrument(span)));
+        result.await.map_err(|_gone| closed("connect", "coordinator"))??;
+        if let Some(heartbeat) = &self.heartbeat {
+            let shared = Arc::downgrade(&connection.shared);
+            heartbeat.monitor(&runtime, connection.dropped.clone(), move |healthy| {
+                shared.upgrade().map(|shared| shared.control(Control::Health(healthy))).is_some()
+            });
+        }
+        if let Some(served) = served {
+            runtime.spawn(
+                "served process",
+                Box::pin(end_with(Arc::clone(&connection.shared), self.processes, served)),
+            );
+        }
+        Ok(connection)
+    }
+
+    fn served(&self) -> Result<Option<Process>, Error> {
+        let find = |pid| {
+            self.processes.find(pid).ok_or_else(|| {
+                Error::new(ErrorKind::InvalidInput, "hold grants for process")
+                    .on(pid)
+                    .because("/proc shows no such process; start it first, in the same pid namespace")
+            })
+        };
+        self.on_behalf_of.map(find).transpose()
+    }
+
+    fn identity(&self) -> Result<Identity, Error> {
+        let node = self.node.clone().unwrap_or_else(default_node);
+        Ok(Identity {
+            namespace: Name::parse_user("namespace", &self.namespace)?,
+            node: Name::parse_user("node", &node)?,
+            capabilities: self
+                .capabilities
+                .iter()
+                .map(|capability| Name::parse_user("capability", capability))
+                .collect::<Result<BTreeSet<_>, _>>()?,
+            observer: self.observer,
+        })
+    }
+
+    fn check_capabilities(&self) -> Result<(), Error> {
+        let able = self.backend.capabilities();
+        if able.scope < self.scope {
+            return Err(Error::new(ErrorKind::Unsupported, "use the backend").on(able.backend).because(
+                format_args!(
+                    "its grants hold between {}, and {} are required; use etcd, ZooKeeper or Redis",
+                    scope_text(able.scope),
+                    scope_text(self.scope)
+                ),
+            ));
+        }
+        if self.observer {
+            return Ok(());
+        }
+        let ttl = Ttl::parse(self.ttl)?.as_duration();
+        if ttl < able.ttl_min || ttl > able.ttl_max {
+            return Err(Error::new(ErrorKind::Unsupported, "set ttl").on(format_args!("{ttl:?}")).because(
+                format_args!("the backend {} takes {:?} to {:?}", able.backend, able.ttl_min, able.ttl_max),
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Shuts the coordinator down when the process that it holds grants for is gone (R13).
+async fn end_with(shared: Arc<Shared>, processes: Arc<dyn Processes>, served: Process) {
+    // The kernel signals the end of a process, but not that its parent has reaped it.
+    const POLL_INTERVAL: Duration = Duration::from_millis(250);
+    // Time for the holders in this process to record how the work ended.
+    const GRACE: Duration = Duration::from_secs(1);
+    while !processes.is_gone(&served) {
+        if within(&**shared.runtime(), POLL_INTERVAL, shared.until_closed()).await.is_some() {
+            return;
+        }
+    }
+    tracing::info!(pid = served.pid, "the process that did the work is gone; shutting down");
+    shared.control(Control::Shutdown { deadline: shared.runtime().now() + GRACE, done: None });
+}
+
+fn scope_text(scope: Scope) -> &'static str {
+    match scope {
+        Scope::Threads => "the tasks of one process",
+        Scope::Processes => "the processes of one machine",
+        Scope::Hosts => "several machines",
+    }
+}
+
+#[cfg(target_os = "linux")]
+fn default_node() -> String {
+    let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
+    let host = if host.is_empty() { "node".into() } else { host };
+    format!("{host}-{}{}", std::process::id(), nth_default())
+}
+
+#[cfg(not(target_os = "linux"))]
+fn default_node() -> String {
+    format!("node-{}{}", std::process::id(), nth_default())
+}
+
+/// A suffix that tells apart the unnamed coordinators of one process.
+fn nth_default() -> String {
+    static NEXT: AtomicU64 = AtomicU64::new(1);
+    match NEXT.fetch_add(1, Ordering::Relaxed) {
+        1 => String::new(),
+        nth => format!("-{nth}"),
+    }
+}
