@@ -35,7 +35,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         let seeds = [&["--recipe", recipe, "--from", &from], fresh].concat();
         command::run(&mut simulation(workspace, tier, &seeds))?;
     }
-    command::run(&mut simulation(workspace, tier, &["zoo"]))?;
+    command::run(&mut simulation(workspace, tier, &["defects"]))?;
     let digest = || digests(&mut simulation(workspace, tier, &["--count", alike, "--digest"]));
     let (first, second) = (digest()?, digest()?);
     if first.is_empty() || first != second {

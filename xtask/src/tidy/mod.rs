@@ -10,6 +10,7 @@ use crate::stage::Verdict;
 use crate::tidy::source::Source;
 use crate::workspace::Workspace;
 
+mod floors;
 mod guarantees;
 mod lint_exceptions;
 mod machine_names;
@@ -23,6 +24,7 @@ type Check = fn(&Tree) -> Vec<Problem>;
 
 const CHECKS: &[(&str, Check)] = &[
     ("manifests", manifests::check),
+    ("floors", floors::check),
     ("select order", select_order::check),
     ("lint exceptions", lint_exceptions::check),
     ("unfinished work", unfinished::check),

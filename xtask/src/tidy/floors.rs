@@ -1,0 +1,154 @@
+//! In the core an import goes down, never up, so each module can be read without those above it.
+//!
+//! The rule reads the paths `crate::…`, and the paths `super::…` that reach the root. Tests and
+//! links in docs may go anywhere.
+
+use super::source::{Source, bracketed};
+use super::{Problem, Tree};
+
+const CORE: &str = "ha-core/src/";
+
+/// The floors from the bottom. A module may import only those that stand before it, also on its own
+/// floor. So there is no circle.
+const FLOORS: &[(&str, &str)] = &[
+    ("ground", "sync defects visible time lineage error setting token names note json codec"),
+    ("ground", "gate url tls runtime"),
+    ("contract", "spi fence view"),
+    ("backend", "backend memory"),
+    ("session", "metrics session"),
+    ("engine", "engine report"),
+    ("recipes", "store lock election group partition slots work_set job"),
+    ("operators", "inspect steer"),
+    ("coordinator", "coordinator probe guide"),
+    ("tests", "testing"),
+];
+
+/// The height of `module` among all modules, and its floor.
+fn find(module: &str) -> Option<(usize, &'static str)> {
+    let modules = FLOORS.iter().flat_map(|(floor, names)| names.split(' ').map(move |name| (name, *floor)));
+    modules.enumerate().find_map(|(height, (name, floor))| (name == module).then_some((height, floor)))
+}
+
+pub(super) fn check(tree: &Tree) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for (file, source) in tree.rust(CORE) {
+        let path = file.path[CORE.len()..].trim_end_matches(".rs").trim_end_matches("/mod");
+        let segments: Vec<&str> = path.split('/').collect();
+        if path == "lib" || segments.iter().any(|it| *it == "tests" || it.ends_with("_test")) {
+            continue;
+        }
+        let module = segments[0];
+        let Some((height, floor)) = find(module) else {
+            problems
+                .push(file.problem_as_a_whole(format!("`{module}` is on no floor; add it in {}", file!())));
+            continue;
+        };
+        for (line, target) in imports(source, segments.len()) {
+            let message = match find(target) {
+                Some((other, _)) if other <= height => continue,
+                Some((_, above)) => format!(
+                    "`{module}` ({floor}) imports `{target}` ({above}), which stands above it; \
+                     move what both need down"
+                ),
+                None => format!("import `{target}` from the module that defines it, not from the root"),
+            };
+            problems.push(file.problem(line, message));
+        }
+    }
+    problems
+}
+
+/// The line and the first segment of each path from the root, in a module `depth` levels below it.
+fn imports(source: &Source, depth: usize) -> Vec<(usize, &str)> {
+    let code = source.code();
+    let tests = inline_tests(code);
+    let mut found = Vec::new();
+    for (word, rest) in [("crate", "::".to_owned()), ("super", format!("::{}", "super::".repeat(depth - 1)))]
+    {
+        for behind in source.behind_word(word).into_iter().filter(|at| !tests.contains(at)) {
+            if let Some(path) = code[behind..].strip_prefix(&rest) {
+                found.extend(first_segments(path).into_iter().map(|name| (source.line(behind), name)));
+            }
+        }
+    }
+    found.retain(|(_, name)| !["", "super"].contains(name));
+    found
+}
+
+/// Where the module `tests` of the file stands, if its body is in the file.
+fn inline_tests(code: &str) -> std::ops::Range<usize> {
+    const OPENING: &str = "mod tests ";
+    let Some(start) = code.find(&format!("{OPENING}{{")).map(|at| at + OPENING.len()) else { return 0..0 };
+    start..start + 1 + bracketed(&code[start..]).len()
+}
+
+/// The first segment of `path`, or of each path in its braces.
+fn first_segments(path: &str) -> Vec<&str> {
+    fn first(path: &str) -> &str {
+        path.trim_start().split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default()
+    }
+    if !path.starts_with('{') {
+        return vec![first(path)];
+    }
+    let mut depth = 0;
+    let is_outer_comma = |c: char| {
+        depth += i32::from(c == '{') - i32::from(c == '}');
+        c == ',' && depth == 0
+    };
+    bracketed(path).split(is_outer_comma).map(first).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn problems(path: &str, text: &str) -> Vec<String> {
+        let path = format!("{CORE}{path}");
+        check(&Tree::of(&[(&path, text)])).iter().map(ToString::to_string).collect()
+    }
+
+    #[test]
+    fn imports_that_go_down_or_stay_in_the_module_pass() {
+        let text = "use crate::{engine::{Engine, Input}, spi};\nuse crate::lock::state;\nuse super::driver;";
+        assert_eq!(problems("lock/mutex.rs", text), [""; 0]);
+    }
+
+    #[test]
+    fn an_import_that_goes_up_is_reported_in_each_of_its_forms() {
+        for (path, text) in [
+            ("lock/mutex.rs", "\nuse crate::steer::Steering;"),
+            ("lock/mutex.rs", "\nuse crate::{spi::{Key, Txn}, steer};"),
+            ("lock/mutex.rs", "\nfn f() { crate::steer::f() }"),
+            ("lock/mutex.rs", "\nuse super::super::steer;"),
+            ("lock/mod.rs", "\nuse super::steer;"),
+            ("lock/mod.rs", "mod tests { use crate::job; }\nuse crate::steer;"),
+        ] {
+            let [problem] = &problems(path, text)[..] else { panic!("not one problem in {text}") };
+            assert!(problem.contains(":2: `lock` (recipes) imports `steer` (operators)"), "{problem}");
+        }
+    }
+
+    #[test]
+    fn two_modules_of_one_floor_cannot_import_each_other() {
+        assert!(problems("partition/mod.rs", "use crate::group::Group;").is_empty());
+        assert_eq!(problems("group/mod.rs", "use crate::partition::Partitions;").len(), 1);
+    }
+
+    #[test]
+    fn the_root_is_no_way_up() {
+        assert!(problems("lock/mod.rs", "use crate::Coordinator;")[0].contains("not from the root"));
+    }
+
+    #[test]
+    fn a_new_module_has_to_name_its_floor() {
+        assert!(problems("queue.rs", "")[0].contains("`queue` is on no floor"));
+    }
+
+    #[test]
+    fn tests_and_comments_may_go_anywhere() {
+        for path in ["lock/tests.rs", "lock/state/tests/rules.rs", "lock/fuzz_test.rs"] {
+            assert!(problems(path, "use crate::coordinator::Coordinator;").is_empty());
+        }
+        assert!(problems("lock/mod.rs", "/// [`crate::steer`]\npub(crate) fn f() {}").is_empty());
+    }
+}
