@@ -46,6 +46,12 @@
 //! * A file that is restored from a backup during one boot goes back to old revisions; see the
 //!   README.
 
+#[cfg(not(target_os = "linux"))]
+compile_error!(
+    "the backend `local:` needs Linux (pidfd, inotify). Turn the feature `local` off for this target, \
+     and use `memory:`, etcd, ZooKeeper or Redis"
+);
+
 // The layers, from the bottom. A module uses only modules of earlier lines:
 //
 //   clock, config, error
