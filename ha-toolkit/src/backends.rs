@@ -13,7 +13,7 @@ const DEFAULT_MEMORY: &str = "default";
 /// it. Connects to nothing.
 ///
 /// ```
-/// let backend = ha::open(&ha::StoreUrl::parse("memory:")?)?;
+/// let backend = ha::config::open(&ha::config::StoreUrl::parse("memory:")?)?;
 /// assert_eq!(backend.capabilities().backend, "memory");
 /// # Ok::<(), ha::Error>(())
 /// ```

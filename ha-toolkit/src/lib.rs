@@ -1,7 +1,8 @@
-//! High availability for services: elect a leader, lock, share work, and learn in time what was lost.
+//! High availability for services: elect a leader, lock, share work, and learn in time what was
+//! lost.
 //!
-//! A service says where its store is and which node it is. It gets a [`Coordinator`], which keeps one session with the store and
-//! hands out all recipes:
+//! A service says where its store is and which node it is. It gets a [`Coordinator`], which keeps
+//! one session with the store and hands out all recipes:
 //!
 //! ```
 //! use std::time::Duration;
@@ -20,51 +21,55 @@
 //!
 //! | you want | look at |
 //! |---|---|
-//! | to connect, with settings from code, a file or the environment | [`builder()`], [`Config`] |
+//! | to connect, with settings from code, a file or the environment | [`builder()`], [`Config`], [`config`] |
 //! | one node to do a job | [`election::Election`] |
 //! | locks | [`lock::Mutex`], [`lock::RwLock`], [`lock::Semaphore`] |
 //! | to know which nodes are here | [`group::Group`] |
 //! | to share work | [`partition::Partitions`], [`work_set::WorkSet`], [`work_set::Slots`] |
 //! | shared settings, and writes that depend on a lock | [`store::Store`], [`Grant::fence`] |
-//! | resources that refuse replaced holders | [`FencingGate`] |
+//! | resources that refuse replaced holders | [`FencingGate`], [`fencing`] |
 //! | something to run once per hour, or at cron times | [`job::Job`] |
 //! | to wait until all members have a version | [`group::Barrier`] |
 //! | to see who holds what; to hand over, drain or pause | [`inspect::Inspector`], [`steer::Steering`] |
+//! | to log or count what happens to the session | [`Event`], [`events`] |
 //! | `/health` and `/leader`; readiness for systemd | [`probe`]; [`systemd`] |
 //!
 //! # Features
 //!
-//! The scheme of the URL chooses the store when the service starts. `memory:` is always there, the others are features:
+//! The scheme of the URL chooses the store when the service starts. `memory:` is always there, the
+//! others are features:
 //!
-//! * `local`: `local:///var/lib/ha.db`, a file for the processes of one machine.
+//! * `local`: `local:///var/lib/ha.db`, a file for the processes of one Linux machine.
 //! * `etcd`: `etcd://h1,h2,h3` and `etcds://`, etcd 3.4 or later.
 //! * `etcd-client`: the same through the crate of that name. Its build needs `protoc`.
 //! * `zk`: `zk://h1,h2,h3/chroot` and `zks://`, ZooKeeper 3.6 or later.
 //! * `zookeeper-client`: the same through the crate of that name, for URLs with
-//!   `client=zookeeper-client`. `kerberos` adds that login to it, and needs the system's GSSAPI library.
-//! * `redis`: `redis://h`, `redis+unix:///socket`, `redis+sentinel://h1,h2/master`, `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or
-//!   later, or Valkey.
+//!   `client=zookeeper-client`. `kerberos` adds that login to it, and needs the system's GSSAPI
+//!   library.
+//! * `redis`: `redis://h`, `redis+unix:///socket`, `redis+sentinel://h1,h2/master`,
+//!   `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or later, or Valkey.
 //! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //!
-//! All items of `ha-core` are re-exported here, so a service depends on one crate. A backend of your
-//! own gets its URLs by [`backend::register`].
+//! All items of `ha-core` are re-exported here, so a service depends on one crate. A backend of
+//! your own gets its URLs by [`backend::register`].
 
 mod backends;
 mod builder;
-mod config;
+pub mod config;
+pub mod events;
+pub mod fencing;
 pub mod guide;
 #[cfg(unix)]
 pub mod systemd;
 
-pub use backends::open;
 pub use builder::{Builder, builder};
+#[doc(inline)]
 pub use config::Config;
 
 pub use ha_core::{
-    Coordinator, CoordinatorBuilder, Death, Effect, Entered, Error, ErrorKind, Event, Events, Fence,
-    FencingGate, Grant, Health, Heartbeat, Host, LossReason, Observer, OverrunPolicy, Scheme, Secret,
-    StaleToken, Standing, StoreUrl, Timestamp, Token, Ttl,
+    Coordinator, Effect, Error, ErrorKind, Event, Fence, FencingGate, Grant, Health, Heartbeat, LossReason,
+    Token,
 };
 pub use ha_core::{
     backend, election, group, inspect, job, lock, memory, partition, probe, runtime, setting, spi, steer,
@@ -73,6 +78,15 @@ pub use ha_core::{
 
 #[cfg(feature = "metrics")]
 pub use ha_core::metrics;
+
+// Released paths of items that the docs show in `config`, `events`, `fencing` and `inspect`.
+#[doc(hidden)]
+pub use backends::open;
+#[doc(hidden)]
+pub use ha_core::{
+    CoordinatorBuilder, Death, Entered, Events, Host, Observer, OverrunPolicy, Scheme, Secret, StaleToken,
+    Standing, StoreUrl, Timestamp, Ttl,
+};
 
 /// Runs the examples of the README.
 #[cfg(doctest)]

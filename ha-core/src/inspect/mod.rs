@@ -15,6 +15,7 @@ pub use crate::partition::report::{Assignment, PartitionsInfo};
 pub use crate::report::{AsOf, EntryInfo, Holder, Paged, ProcessInfo, Report};
 pub use crate::session::Kind;
 pub use crate::slots::record::SlotsInfo;
+pub use crate::time::Timestamp;
 pub use crate::work_set::report::{ItemInfo, ItemState, WorkSetInfo, Worker};
 pub use node::{Holding, NodeInfo, Role};
 

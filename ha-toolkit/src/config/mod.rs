@@ -1,4 +1,7 @@
-//! Settings from a file and from the environment.
+//! The settings of a node, and the types of their values.
+//!
+//! [`Config`] reads the settings from a file, the environment or flags. [`StoreUrl`] says where the
+//! store is, and [`open`] turns it into a backend for a [`CoordinatorBuilder`].
 
 mod file;
 mod flags;
@@ -8,8 +11,13 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use ha_core::spi::{Name, Scope};
-use ha_core::{Coordinator, Error, ErrorKind, Secret, StoreUrl, Ttl, setting};
+use ha_core::spi::Name;
+use ha_core::{Coordinator, Error, ErrorKind, setting};
+
+pub use ha_core::spi::Scope;
+pub use ha_core::{CoordinatorBuilder, Host, OverrunPolicy, Scheme, Secret, StoreUrl, Ttl};
+
+pub use crate::backends::open;
 
 use crate::builder::{Builder, builder};
 
@@ -27,7 +35,7 @@ use crate::builder::{Builder, builder};
 /// | `capabilities` | `HA_CAPABILITIES` | what this node can do, for elections that require it: a list, or a text with commas |
 /// | `require` | `HA_REQUIRE` | `threads`, `processes` or `hosts`: refuses a store whose grants hold between fewer parties |
 ///
-/// What is left out has the default of [`CoordinatorBuilder`](ha_core::CoordinatorBuilder). Unknown fields of a file are refused. It can be read, not written,
+/// What is left out has the default of [`CoordinatorBuilder`]. Unknown fields of a file are refused. It can be read, not written,
 /// and its `Debug` shows neither the password nor one in the url.
 ///
 /// Settings are read as people and tools leave them, by the rules of [`setting`]: a line break, blanks or
@@ -286,5 +294,4 @@ fn read_password(path: &std::path::Path) -> Result<Secret, Error> {
 }
 
 #[cfg(test)]
-#[path = "config_test.rs"]
 mod tests;

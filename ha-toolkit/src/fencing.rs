@@ -1,0 +1,7 @@
+//! What a [`FencingGate`](crate::FencingGate) answers to a holder that shows its
+//! [`Token`](crate::Token).
+//!
+//! A frozen holder can act after it has lost its grant. Only the resource can refuse that:
+//! [the guide](ha_core::guide::fencing) shows how.
+
+pub use ha_core::{Entered, StaleToken};
