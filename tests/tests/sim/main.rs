@@ -118,6 +118,13 @@ fn defects_of_each_part_are_caught() {
 }
 
 #[test]
+fn a_machine_that_breaks_its_own_invariant_fails_the_run() {
+    let defect = Defect::named("PendingOutlivesSession").unwrap();
+    let catch = batch::catch(&batch(0, 100), defect).unwrap();
+    assert!(catch.invariants.iter().any(|id| id == "A1"), "{catch:?}");
+}
+
+#[test]
 fn a_defect_is_planted_in_its_own_run_only() {
     let mut planted = Settings::default();
     planted.defect = Defect::named("VanishedMeansTurn");
