@@ -1,4 +1,5 @@
-//! What a case works with: a store of its own namespace, sessions on it, and bounded waiting.
+//! The [`Context`] of a case: its own namespace, sessions and coordinators in it, and bounded
+//! waits.
 
 use std::fmt;
 use std::future::Future;
@@ -17,13 +18,13 @@ use crate::harness::{Harness, Store};
 /// The first segment of the collections that contract cases write to.
 const COLLECTION: &str = "conformance";
 
-/// A long ttl, in short ones: for sessions whose expiry is not the subject of the case.
+/// A session that must not expire during a case has this many times the short ttl.
 const CALM: u32 = 100;
 
-/// What has not changed for so long is not about to change.
+/// A value counts as settled once it has not changed for this long.
 const SETTLED_AFTER: Duration = Duration::from_millis(50);
 
-/// What a case is given.
+/// The argument of every case: a store, a namespace in it, and helpers that connect and wait.
 #[derive(Debug)]
 pub struct Context {
     store: Arc<dyn Store>,
@@ -36,7 +37,7 @@ pub struct Context {
     opened: Opened,
 }
 
-/// The sessions that a case opened, so that they can be closed however it ends.
+/// The sessions that a case has opened. The runner closes them even if the case fails.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Opened(Arc<Mutex<Vec<Arc<dyn Session>>>>);
 
@@ -45,7 +46,7 @@ impl Opened {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(session);
     }
 
-    /// Closes them all; whether that works is not the subject of the case.
+    /// Closes all sessions. Errors are ignored, because the case does not test closing.
     pub(crate) async fn close(&self) {
         let sessions = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
         for session in sessions {
@@ -55,7 +56,10 @@ impl Opened {
 }
 
 impl Context {
-    /// A context on `store` with a namespace that nobody else uses, for a case that breaks the ways there or does not. Called on the tokio runtime of the case.
+    /// Creates a context with a random namespace on `store`. Call it on the tokio runtime of the
+    /// case.
+    ///
+    /// With `has_link_faults`, nodes connect through the fault injection of the store.
     pub(crate) fn new(
         harness: &dyn Harness,
         store: Arc<dyn Store>,
@@ -74,13 +78,13 @@ impl Context {
         }
     }
 
-    /// The ttl of sessions that may run out.
+    /// The short ttl, for sessions that a case lets expire.
     #[must_use]
     pub fn ttl(&self) -> Duration {
         self.ttl
     }
 
-    /// How much later than promised something may be seen.
+    /// The extra time that a case allows beyond a promised deadline.
     #[must_use]
     pub fn margin(&self) -> Duration {
         self.margin
@@ -92,7 +96,7 @@ impl Context {
         &self.namespace
     }
 
-    /// A backend as another process would build it, with the name of its node.
+    /// Builds the backend of a new process, and returns it with a fresh node name.
     #[must_use]
     pub fn connect(&self) -> (Name, Arc<dyn Backend>) {
         let node = name(&format!("node-{}", self.nodes.fetch_add(1, Ordering::Relaxed)));
@@ -100,58 +104,58 @@ impl Context {
         (node, backend)
     }
 
-    /// A backend for the process of `node`.
+    /// Builds a backend for the process of `node`.
     #[must_use]
     pub fn connect_as(&self, node: &str) -> Arc<dyn Backend> {
         let node = name(node);
         if self.breaks_ways { self.store.connect(&node) } else { self.store.connect_straight(&node) }
     }
 
-    /// What to open a session or an observer of `node` with.
+    /// The request that opens an observer of `node`. Add a ttl to open a session.
     #[must_use]
     pub fn request(&self, node: &str) -> SessionRequest {
         SessionRequest::observer(self.namespace.clone(), name(node), Arc::clone(&self.runtime))
     }
 
-    /// A session of another process that does not run out within the case.
+    /// Opens a session of a new process. It does not expire during the case.
     pub async fn session(&self) -> Arc<dyn Session> {
         let (node, _) = self.connect();
         self.session_of(node.as_str()).await
     }
 
-    /// Such a session of `node`, for faults that name it.
+    /// Opens such a session for `node`, so that a fault can name it.
     pub async fn session_of(&self, node: &str) -> Arc<dyn Session> {
         let backend = self.connect_as(node);
         self.open(&*backend, self.request(node).with_ttl(self.calm_ttl(&*backend))).await
     }
 
-    /// A ttl that does not run out within the case.
+    /// A ttl that outlasts the case, within the limits of `backend`.
     #[must_use]
     pub fn calm_ttl(&self, backend: &dyn Backend) -> Duration {
         let capabilities = backend.capabilities();
         (self.ttl * CALM).clamp(capabilities.ttl_min, capabilities.ttl_max)
     }
 
-    /// A session of another process with the short ttl, renewed only by the case.
+    /// Opens a session of a new process with the short ttl. Only the case renews it.
     pub async fn mortal_session(&self) -> Arc<dyn Session> {
         let (node, backend) = self.connect();
         self.open(&*backend, self.request(node.as_str()).with_ttl(self.ttl)).await
     }
 
-    /// An observer.
+    /// Opens an observer: a session that only reads.
     pub async fn observer(&self) -> Arc<dyn Session> {
         let (node, backend) = self.connect();
         self.open(&*backend, self.request(node.as_str())).await
     }
 
-    /// Opens a session that is closed at the end of the case.
+    /// Opens a session that the runner closes at the end of the case.
     pub async fn open(&self, backend: &dyn Backend, request: SessionRequest) -> Arc<dyn Session> {
         let session = backend.open_session(request).await.unwrap();
         self.opened.add(Arc::clone(&session));
         session
     }
 
-    /// A collection of the case.
+    /// The collection `segment` of the case.
     #[must_use]
     pub fn collection(&self, segment: &str) -> Collection {
         Collection::parse(&[COLLECTION, segment]).unwrap()
@@ -163,13 +167,13 @@ impl Context {
         self.collection(segment).key(name(entry))
     }
 
-    /// The faults of the store. Only for cases that need some.
+    /// The faults of the store. Only a case that lists a fault among its needs may call this.
     #[must_use]
     pub fn faults(&self) -> Arc<dyn Faults> {
         self.store.faults().unwrap()
     }
 
-    /// Injects a fault.
+    /// Injects a fault that the case lists among its needs.
     pub async fn inject(&self, fault: Fault) {
         let faults = self.faults();
         let reaches = |kind: FaultKind| self.breaks_ways || !kind.is_on_the_way();
@@ -178,7 +182,7 @@ impl Context {
         faults.inject(fault).await;
     }
 
-    /// Waits until `condition` is true, at most `ttls` ttl and the margin.
+    /// Waits until `condition` is true. Fails after `ttls` times the ttl plus the margin.
     pub async fn until(&self, what: &str, ttls: u32, mut condition: impl AsyncFnMut() -> bool) {
         let limit = self.ttl * ttls + self.margin;
         let pause = (self.ttl / 50).clamp(Duration::from_millis(1), Duration::from_millis(100));
@@ -189,7 +193,7 @@ impl Context {
         }
     }
 
-    /// The value of `look` once it no longer changes.
+    /// Returns the value of `read` once it has stopped changing.
     pub async fn settled<T: PartialEq>(&self, what: &str, mut look: impl FnMut() -> T) -> T {
         let mut last = look();
         self.until(what, 20, async || {
@@ -203,7 +207,7 @@ impl Context {
         last
     }
 
-    /// The result of `future`, which has to be there after at most `ttls` ttl and the margin.
+    /// Awaits `future`. Fails after `ttls` times the ttl plus the margin.
     pub async fn within<T>(&self, what: &str, ttls: u32, future: impl Future<Output = T>) -> T {
         let limit = self.ttl * ttls + self.margin;
         match tokio::time::timeout(limit, future).await {
@@ -212,7 +216,8 @@ impl Context {
         }
     }
 
-    /// Lets `future` try for `time`; it must not end. For "no waiter gets it while it is held".
+    /// Polls `future` for `time`, and fails if it completes. This shows that a waiter stays
+    /// blocked.
     pub async fn not_within<T: fmt::Debug>(
         &self,
         what: &str,
@@ -225,12 +230,12 @@ impl Context {
     }
 }
 
-/// A name that a case chose.
+/// Parses a name that is known to be valid.
 pub(crate) fn name(text: &str) -> Name {
     Name::parse(text).unwrap()
 }
 
-/// A number from the seed that the standard library draws for each `RandomState`.
+/// A random number, from the seed that the standard library draws for each `RandomState`.
 fn random() -> u64 {
     std::collections::hash_map::RandomState::new().build_hasher().finish()
 }

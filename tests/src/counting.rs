@@ -1,4 +1,4 @@
-//! A backend that counts what is asked of it.
+//! A backend that counts its requests.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,7 +11,7 @@ use ha_core::spi::{
     Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 
-/// Requests of all sessions of one [`Counting`] backend.
+/// The numbers of requests of all sessions of one [`Counting`] backend.
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
     renewals: AtomicU64,
@@ -21,33 +21,30 @@ pub(crate) struct Counts {
 }
 
 impl Counts {
-    /// How many renewals there were.
     pub(crate) fn renewals(&self) -> u64 {
         self.renewals.load(Ordering::SeqCst)
     }
 
-    /// How many commits there were.
     pub(crate) fn commits(&self) -> u64 {
         self.commits.load(Ordering::SeqCst)
     }
 
-    /// How many listings there were.
+    /// Pages of entries and pages of collection names.
     pub(crate) fn listings(&self) -> u64 {
         self.listings.load(Ordering::SeqCst)
     }
 
-    /// How many watches were opened.
     pub(crate) fn watches(&self) -> u64 {
         self.watches.load(Ordering::SeqCst)
     }
 
-    /// How many requests there were, apart from renewals.
+    /// All requests except renewals.
     pub(crate) fn others(&self) -> u64 {
         self.commits() + self.listings() + self.watches()
     }
 }
 
-/// Counts requests and passes them on.
+/// Counts requests and forwards them to another backend.
 #[derive(Debug)]
 pub(crate) struct Counting {
     backend: Arc<dyn Backend>,
@@ -56,12 +53,12 @@ pub(crate) struct Counting {
 }
 
 impl Counting {
-    /// Counts the requests to `backend`.
+    /// Wraps `backend`, and returns the wrapper with its counters.
     pub(crate) fn wrap(backend: Arc<dyn Backend>) -> (Arc<dyn Backend>, Arc<Counts>) {
         Self::with_less(backend, |_| {})
     }
 
-    /// The same for a backend that says that it can do less.
+    /// Like [`wrap`](Self::wrap), but the wrapper reports the capabilities that `reduce` leaves.
     pub(crate) fn with_less(
         backend: Arc<dyn Backend>,
         reduce: fn(&mut Capabilities),

@@ -1,4 +1,9 @@
-//! Faults that a harness may be able to inject, the same for every store.
+//! Fault injection: the faults that a case can ask for, and an injector that fits any backend.
+//!
+//! A case describes a [`Fault`] in terms that hold for every store, and the harness of a backend
+//! carries it out through [`Faults`]. Some faults happen in the store. The others happen on the
+//! *link* between one node and the store. `injector` simulates those at the calls of the contract:
+//! `link` holds the state of one link, and `session`, `commit` and `watch` obey it.
 
 use std::fmt;
 use std::time::Duration;
@@ -6,65 +11,68 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::spi::{Key, Name, SessionId};
 
-/// What a store, or the way to it, can be made to suffer.
+/// Injects faults into a store, or into the links between its nodes and it.
 ///
-/// The in-memory backend does it inside; a server is put behind a proxy, or spoken to by its administrator's tools. A harness offers
-/// what it can; the cases that need more show as ignored.
+/// The in-memory backend simulates faults itself. A real server needs a proxy or the tools of an
+/// administrator. A harness offers the faults that it can inject, and cases that need others show
+/// as ignored.
 #[async_trait]
 pub trait Faults: Send + Sync + fmt::Debug {
     /// Whether [`inject`](Self::inject) works for faults of this kind.
     fn offers(&self, kind: FaultKind) -> bool;
 
-    /// Makes it happen, from now on. Called with kinds that are offered only.
+    /// Injects `fault`, which takes effect at once. The suite only passes kinds that are offered.
     async fn inject(&self, fault: Fault);
 }
 
-/// One fault. A node is told by the name that a backend was [connected](crate::Store::connect) for.
+/// One fault. It identifies a node by the name that was passed to
+/// [`connect`](crate::Store::connect).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Fault {
-    /// The requests of the next commits of the node meet these, one each; a request that the backend repeats is the next one.
+    /// The next commit requests of the node meet these faults, one each. A retry by the backend
+    /// counts as the next request.
     Commits(Name, Vec<CommitFault>),
-    /// Nothing of the node reaches the store and nothing comes back, until [`Fault::Heal`].
+    /// No request of the node reaches the store and no reply comes back, until [`Fault::Heal`].
     Cut(Name),
     /// Requests of the node arrive, but no reply comes back, until [`Fault::Heal`].
     CutReplies(Name),
-    /// Ends what was cut, slowed or failing for the node.
+    /// Ends the cuts, the delay and the failing renewals of the node.
     Heal(Name),
-    /// Every request of the node arrives so much later, and every reply so much later again.
+    /// Delays every request of the node by this time, and every reply by the same time again.
     Slow(Name, Duration),
     /// Renewals of the node fail while everything else works, until [`Fault::Heal`].
     FailRenewals(Name),
-    /// Every commit of the node is pending several times before and after its effect.
+    /// Every commit of the node yields several times before it takes effect, and again afterwards.
     YieldAlways(Name),
-    /// The connections of the node's watches break; what is committed before they are there again is missed.
+    /// Breaks the connections of the node's watches. They miss all commits until they reconnect.
     InterruptWatches(Name),
     /// The store ends the session now, as if its ttl had passed.
     Expire(SessionId),
     /// An administrator deletes the entry at the key, in this namespace.
     Delete(Name, Key),
-    /// The store remembers its present state for [`Fault::Forget`].
+    /// The store saves its present state for [`Fault::Forget`].
     Record,
-    /// The store goes back to the recorded state and reports a discontinuity with this hold.
+    /// The store rolls back to the saved state, and reports a discontinuity with this hold.
     Forget(Duration),
 }
 
-/// What happens to the request of one commit.
+/// The fault that the request of one commit meets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommitFault {
-    /// Nothing.
+    /// No fault.
     Pass,
-    /// It never arrives.
+    /// The request never arrives.
     LoseRequest,
-    /// It is applied, and its reply is lost.
+    /// The request is applied, and its reply is lost.
     LoseReply,
-    /// It arrives so much later; meanwhile the backend may have taken it for lost.
+    /// The request arrives after this delay. The backend may consider it lost in the meantime.
     Delay(Duration),
 }
 
 impl Fault {
-    /// The kind of the fault; `None` for the end of others.
+    /// The kind of the fault, or `None` for [`Fault::Heal`].
     #[must_use]
     pub fn kind(&self) -> Option<FaultKind> {
         Some(match self {
@@ -83,7 +91,9 @@ impl Fault {
     }
 }
 
-/// The kinds of [`Fault`], for what a case needs and a harness offers. Displayed, it continues "make the store ...".
+/// The kinds of [`Fault`]. A case needs kinds, and a harness offers them.
+///
+/// The `Display` text completes the phrase "make the store ...".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum FaultKind {
@@ -110,7 +120,7 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    /// Whether it happens to a node on its way to the store, and not in the store.
+    /// Whether the fault happens on the link between a node and the store, not in the store itself.
     #[must_use]
     pub fn is_on_the_way(self) -> bool {
         !matches!(self, Self::Expire | Self::Delete | Self::Forget)

@@ -1,4 +1,4 @@
-//! Partitions at work, for cases: who runs what, and that nobody else does.
+//! Runs partitions for a case, and checks that each has one owner at a time.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -9,7 +9,10 @@ use tokio::task::JoinHandle;
 
 use crate::context::Context;
 
-/// Where partitions run. Fails as soon as two of them run at once, or a token is not larger than the one before.
+/// Records which node runs which partition.
+///
+/// The case fails if two valid grants run one partition at once, or if the tokens of a partition do
+/// not grow.
 #[derive(Debug, Default)]
 pub(crate) struct Floor(Mutex<State>);
 
@@ -31,7 +34,7 @@ impl Floor {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// `node` begins to run a partition.
+    /// Records that `node` starts to run `partition`.
     pub(crate) fn enter(self: &Arc<Self>, node: &str, partition: u32, grant: &Grant) -> Present {
         let mut state = self.state();
         let token = grant.token().as_u64();
@@ -47,7 +50,8 @@ impl Floor {
         Present { floor: Arc::clone(self), partition, token }
     }
 
-    /// Who runs what with a valid grant.
+    /// The owner of each partition that runs under a valid grant. Fails if a violation was
+    /// recorded.
     pub(crate) fn owners(&self) -> BTreeMap<u32, String> {
         let state = self.state();
         assert_eq!(state.wrong, None);
@@ -55,7 +59,7 @@ impl Floor {
         valid.map(|(partition, (node, _))| (*partition, node.clone())).collect()
     }
 
-    /// The token by which a partition runs.
+    /// The token of the latest start of `partition`, or 0.
     pub(crate) fn token(&self, partition: u32) -> u64 {
         self.state().tokens.get(&partition).copied().unwrap_or(0)
     }
@@ -66,19 +70,19 @@ impl Floor {
         nodes.map(|node| owners.values().filter(|owner| *owner == node).count())
     }
 
-    /// How often partitions were started, all together.
+    /// The total number of starts of all partitions.
     pub(crate) fn starts(&self) -> u64 {
         self.state().starts.values().sum()
     }
 
-    /// Waits until so many partitions run, spread like that over these nodes.
+    /// Waits until each of `nodes` runs the number of partitions that `counts` gives for it.
     pub(crate) async fn until<const N: usize>(&self, cx: &Context, nodes: [&str; N], counts: [usize; N]) {
         let what = format!("{nodes:?} run {counts:?} partitions");
         cx.until(&what, 30, async || self.counts(nodes) == counts).await;
     }
 }
 
-/// A partition runs as long as this is there.
+/// Marks a partition as running until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Present {
     floor: Arc<Floor>,
@@ -95,7 +99,7 @@ impl Drop for Present {
     }
 }
 
-/// A node that runs what it is assigned, until it is dropped.
+/// A task that runs the partitions of one node, until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Worker {
     task: JoinHandle<Error>,
@@ -135,14 +139,14 @@ impl Worker {
         Self { task }
     }
 
-    /// Ends it, and waits until nothing of it is left in this process: what it dropped, it has dropped.
+    /// Aborts the task, and waits until it has dropped its partitions.
     pub(crate) async fn stop(mut self) {
         self.task.abort();
-        // It was ended by this call, or by itself just before.
+        // The task may have ended by itself just before the abort, so the result does not matter.
         drop((&mut self.task).await);
     }
 
-    /// The error that ended it.
+    /// Waits for the error that ends the task.
     pub(crate) async fn ended(mut self) -> Error {
         (&mut self.task).await.unwrap()
     }

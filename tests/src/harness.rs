@@ -1,4 +1,8 @@
-//! What a backend brings to be judged: a store, and how to reach it as different processes do.
+//! The traits that a backend implements to run the suite.
+//!
+//! A [`Harness`] provides a [`Store`] for each case and sets the timing. A store builds one backend
+//! for each simulated process. `memory` has the harness of the in-memory backend, which also serves
+//! as an example.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,21 +12,23 @@ use ha_core::spi::{Backend, Name};
 
 use crate::faults::Faults;
 
-/// How to get a store to run a case on.
+/// Provides the stores that cases run on, and the timing that suits them.
 pub trait Harness: Send + Sync + fmt::Debug + 'static {
-    /// What is judged, such as `"memory"` or `"etcd, three members"`.
+    /// The name of the setup under test, such as `"memory"` or `"etcd, three members"`.
     fn name(&self) -> &str;
 
-    /// A store for one case: a fresh one, or a shared one, since each case uses a namespace of its own.
+    /// Returns a store for one case. Cases may share a store, because each uses its own namespace.
     ///
     /// # Errors
-    /// Says what is missing on this machine. The cases then show as ignored, and fail with `HA_TEST_REQUIRE=1`.
+    /// Names what this machine lacks. The cases then show as ignored, or fail with
+    /// `HA_TEST_REQUIRE=1`.
     fn store(&self) -> Result<Arc<dyn Store>, Missing>;
 
-    /// The ttl of sessions that a case lets run out: as short as the backend and a busy machine allow.
+    /// The ttl of sessions that a case lets expire. Make it as short as the backend and a busy
+    /// machine allow.
     fn ttl(&self) -> Duration;
 
-    /// How much later than promised something may be seen on a busy machine.
+    /// The extra time that a case allows beyond a promised deadline, for a busy machine.
     fn margin(&self) -> Duration {
         Duration::from_secs(2)
     }
@@ -35,25 +41,28 @@ pub trait Harness: Send + Sync + fmt::Debug + 'static {
 
 /// A store that several processes share.
 pub trait Store: Send + Sync + fmt::Debug + 'static {
-    /// A backend as the process of `node` would build it. Sessions of all the backends of one store see each other.
+    /// Builds a backend as the process of `node` would. All backends of one store share its data.
     fn connect(&self, node: &Name) -> Arc<dyn Backend>;
 
-    /// The same for a node that nothing will be [done to on its way](crate::FaultKind::is_on_the_way): where faults need a detour, one that goes straight to the store. Most cases need no more, and a
-    /// detour takes a good part of the machine.
+    /// Builds a backend for a node that meets no [fault on its
+    /// link](crate::FaultKind::is_on_the_way).
+    ///
+    /// Override this to bypass the proxies that inject such faults. Most cases need none, and
+    /// proxies cost much processor time.
     fn connect_straight(&self, node: &Name) -> Arc<dyn Backend> {
         self.connect(node)
     }
 
-    /// The faults that can be injected here; `None` for none at all.
+    /// The faults that this store can inject, or `None` if it can inject none.
     fn faults(&self) -> Option<Arc<dyn Faults>>;
 }
 
-/// What a harness did not find on this machine.
+/// A program or server that a harness needs and did not find on this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Missing(String);
 
 impl Missing {
-    /// Says what is missing and how to get it.
+    /// `what` names the missing thing and explains how to get it.
     pub fn new(what: impl fmt::Display) -> Self {
         Self(what.to_string())
     }
@@ -65,7 +74,8 @@ impl fmt::Display for Missing {
     }
 }
 
-/// Whether what is missing is a failure: with `HA_TEST_REQUIRE=1`, except where servers are left out on purpose.
+/// Whether a missing server fails a test: with `HA_TEST_REQUIRE=1`, unless `HA_TEST_SERVERS=0`
+/// leaves servers out on purpose.
 pub(crate) fn missing_is_a_failure() -> bool {
     let is = |name: &str, wanted: &str| std::env::var_os(name).is_some_and(|value| value == wanted);
     is("HA_TEST_REQUIRE", "1") && !is("HA_TEST_SERVERS", "0")

@@ -1,11 +1,15 @@
-//! The kinds of commits there are, for tests that break something around each of them.
+//! The kinds of commits, for tests that inject a fault around each kind.
 
 use ha_core::spi::{Collection, Committed, Key, Name, Naming, Outcome, Session, Txn};
 
 use crate::verbs::{Verbs, only_stamp};
 
-/// The kinds: each is guarded by what it finds, and can be undone so that its guard is true again where that is possible. A commit of one own
-/// unique entry leaves a trace of its own; several operations stand or fall together.
+/// The names of the kinds.
+///
+/// Each commit has a guard on the state that it finds. Where possible, a test can undo the commit
+/// so that the guard holds again. A commit of one unique, session-owned entry is a kind of its own,
+/// because that entry is evidence of the commit. Two kinds have two operations, which must be
+/// applied together.
 pub const KINDS: [&str; 8] = [
     "create owned",
     "create unique",
@@ -17,34 +21,35 @@ pub const KINDS: [&str; 8] = [
     "update and delete",
 ];
 
-/// The collection that all of this happens in.
+/// The collection that these commits write to.
 ///
 /// # Panics
-/// Never: it is a valid one.
+/// Never: the name is valid.
 #[must_use]
 pub fn collection() -> Collection {
     Collection::parse(&["c"]).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// An entry of it.
+/// The key `name` in that collection.
 ///
 /// # Panics
-/// If the name is none.
+/// If `name` is not a valid name.
 #[must_use]
 pub fn key(name: &str) -> Key {
     collection().key(Name::parse(name).unwrap_or_else(|error| panic!("{error}")))
 }
 
-/// The entries of a commit by this name, in the order of its operations; most have only the first.
+/// The names of the entries that the commit `name` writes, in the order of its operations. Most
+/// kinds use only the first.
 #[must_use]
 pub fn names(name: &str) -> [String; 2] {
     [name.to_owned(), format!("{name}-too")]
 }
 
-/// Lays out what a commit of this kind finds; the commit.
+/// Creates the entries that a commit of this kind expects, and returns its transaction.
 ///
 /// # Panics
-/// If that fails.
+/// If an entry cannot be created.
 pub async fn prepare(session: &dyn Session, kind: &str, name: &str) -> Txn {
     let [key, other] = names(name).map(|name| key(&name));
     match kind {
@@ -68,10 +73,10 @@ pub async fn prepare(session: &dyn Session, kind: &str, name: &str) -> Txn {
     }
 }
 
-/// Commits what has to be committed.
+/// Commits `txn`.
 ///
 /// # Panics
-/// If it is not.
+/// If the commit fails or meets a conflict.
 pub async fn commit(session: &dyn Session, kind: &str, txn: Txn) -> Committed {
     match session.commit(txn).await {
         Ok(Outcome::Committed(committed)) => committed,
@@ -79,10 +84,13 @@ pub async fn commit(session: &dyn Session, kind: &str, txn: Txn) -> Committed {
     }
 }
 
-/// Commits each kind several times. Each time `lose` has the reply of the next commit lost, and `is_lost` tells whether one was.
+/// Tests that each kind of commit survives a lost reply, three times.
+///
+/// `lose` makes the next commit lose its reply. `is_lost` reports whether a reply was lost.
 ///
 /// # Panics
-/// If a commit fails, is done otherwise than it says, or its doubt cannot be reported.
+/// If a commit fails, if the store differs from its answer, or if the session does not count the
+/// lost reply.
 pub async fn survive_lost_replies(session: &dyn Session, lose: impl Fn(), is_lost: impl Fn() -> bool) {
     for (number, kind) in KINDS.into_iter().cycle().take(3 * KINDS.len()).enumerate() {
         let name = format!("lost-{number}");
@@ -99,8 +107,10 @@ pub async fn survive_lost_replies(session: &dyn Session, lose: impl Fn(), is_los
     }
 }
 
-/// Commits each kind twice while `hold` has a copy of the next request wait on its way, and undoes each, so that its guard is true again. Then the copies
-/// `arrive`, and `judge`, another session, looks at what is there.
+/// Tests that a late copy of a request is never applied, twice for each kind of commit.
+///
+/// `hold` holds back a copy of the next request. The test undoes each commit, so that its guard
+/// holds again. Then `arrive` releases the copies, and `judge`, another session, reads the store.
 ///
 /// # Panics
 /// If a commit fails, or a copy is applied.
@@ -116,7 +126,8 @@ pub async fn survive_late_copies(
         let txn = prepare(session, kind, &name).await;
         hold();
         for (name, stamp) in names(&name).into_iter().zip(commit(session, kind, txn).await.stamps) {
-            // Where there is something, it goes; then the guard of a creation is true again.
+            // Deletes a created entry and restores a deleted one. An updated entry is updated
+            // again.
             let left = match (kind, stamp) {
                 ("update", Some(stamp)) => {
                     Some(only_stamp(session.apply(Txn::new().update(stamp, "later")).await))

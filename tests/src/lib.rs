@@ -1,13 +1,14 @@
-//! The suite that any backend of the toolkit must pass, for backends of this repository and of any other.
+//! The test suite that every backend of the toolkit must pass, in this repository or in another.
 //!
-//! A [`Case`] is a sentence that a backend can break, with the number of the guarantee in the guide of `ha-core`
-//! that it judges. Cases are data in one registry; a backend lists none of them and gets each new one with the next release. The
-//! cases of recipes run on every backend too, because a recipe is only as good as what stands below it.
+//! A [`Case`] tests one sentence that a backend can break, and names the guarantee in the guide of
+//! `ha-core` that it covers. All cases are in one registry, so a backend lists none and gets new
+//! ones with each release. The cases of the recipes run on every backend too, because a recipe is
+//! only as safe as the backend below it.
 //!
-//! # Judging a backend
+//! # Testing a backend
 //!
-//! Implement [`Harness`] for what you test and [`Store`] for how its nodes reach it, and make [`run`] the `main` of a test target
-//! without the standard harness:
+//! Implement [`Harness`] to provide a store, and [`Store`] to connect nodes to it. Then call
+//! [`run`] from the `main` of a test target without the standard harness:
 //!
 //! ```toml
 //! [dev-dependencies]
@@ -27,7 +28,8 @@
 //! use ha_conformance::{Faults, Harness, Missing, Store};
 //! use ha_core::spi::{Backend, Name};
 //! # mod my_backend {
-//! #     pub fn connect(url: &str) -> ha_core::memory::MemoryBackend { ha_core::memory::MemoryBackend::named(url).unwrap() }
+//! #     use ha_core::memory::MemoryBackend;
+//! #     pub fn connect(url: &str) -> MemoryBackend { MemoryBackend::named(url).unwrap() }
 //! # }
 //!
 //! #[derive(Debug)]
@@ -60,7 +62,7 @@
 //!     }
 //!
 //!     fn faults(&self) -> Option<Arc<dyn Faults>> {
-//!         None // or a proxy in front of the server, one way for each node
+//!         None // or a proxy in front of the server for each node
 //!     }
 //! }
 //!
@@ -71,21 +73,19 @@
 //! }
 //! ```
 //!
-//! A case that the backend or its harness cannot serve shows as ignored, with its reason, and the number of ignored cases is pinned by the caller: it cannot grow unseen.
-//! Without a store all cases show as ignored; with `HA_TEST_REQUIRE=1` in the environment they fail.
+//! A case whose needs the backend or its harness cannot meet shows as ignored, with the reason. The
+//! caller pins the number of ignored cases, so it cannot grow unnoticed. Without a store all cases
+//! show as ignored. With `HA_TEST_REQUIRE=1` in the environment they fail instead.
 //!
 //! [`run_short`] runs one case for each guarantee, for a quick check on a slow store.
 //!
-//! Faults on the way of a node to the store need nothing but the contract: [`Ways`] makes them for any backend.
+//! [`FaultInjector`] injects faults between a node and the store. It needs only the contract, so it
+//! works for any backend.
 //!
-//! Each case has a namespace, a runtime and a bound in time of its own, so that a server can be shared by all of them. The command line is that of
-//! libtest: filter by a part of a name, `--exact`, `--list`, `--test-threads`; fewer
-//! cases run at a time while the store takes long to answer. On a machine that stands still now and then `HA_TEST_PATIENCE=2` makes sessions live twice as long, and everything else
-//! that a case waits for.
-//!
-//! # Testing the suite
-//!
-//! [`mutants`] are backends with one defect each, and the name of the case that has to catch it.
+//! Each case has its own namespace, runtime and time bound, so all cases can share one server. The
+//! command line is that of libtest: a filter on names, `--exact`, `--list` and `--test-threads`.
+//! Fewer cases run at a time while the store answers slowly. On a machine that stalls, set
+//! `HA_TEST_PATIENCE=2` to double the ttl of sessions and all timeouts of the cases.
 
 #![expect(clippy::unwrap_used, clippy::missing_panics_doc, reason = "a case fails by panicking")]
 

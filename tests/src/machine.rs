@@ -1,11 +1,11 @@
-//! Machines whose processes a case starts and kills, for proofs of death.
+//! Simulated machines, on which a case starts and kills processes to test proofs of death.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use ha_core::runtime::{Process, Processes};
 
-/// A machine, in one boot, with one pid namespace.
+/// One boot of a machine, with one pid namespace.
 #[derive(Clone, Debug)]
 pub(crate) struct Machine {
     id: &'static str,
@@ -25,7 +25,8 @@ impl Machine {
         Self { id: "machine", boot: "boot-1", pids: Arc::default() }
     }
 
-    /// The same machine after another start: nothing of before runs, and nothing can be asked about it.
+    /// The same machine after a reboot. The earlier processes are gone, and their pids cannot be
+    /// queried.
     pub(crate) fn restarted(&self) -> Self {
         Self { id: self.id, boot: "boot-2", pids: Arc::default() }
     }
@@ -38,7 +39,7 @@ impl Machine {
     }
 }
 
-/// A process of a machine, as it sees itself and the others.
+/// A process on a [`Machine`]. It knows its own identity, and which other processes are gone.
 #[derive(Debug)]
 pub(crate) struct Running {
     machine: Machine,
@@ -46,7 +47,7 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    /// From now on the process is gone. What it did is stopped by the case.
+    /// Marks the process as gone. The case must stop the work of the process itself.
     pub(crate) fn kill(&self) {
         self.machine.pids.lock().unwrap_or_else(PoisonError::into_inner).gone.insert(self.pid);
     }

@@ -10,13 +10,13 @@ use ha_core::spi::{Backend, Name};
 use crate::faults::{CommitFault, Fault, FaultKind, Faults};
 use crate::harness::{Harness, Missing, Store};
 
-/// Judges the in-memory backend, on a store of its own for each case.
+/// The harness of the in-memory backend. Each case gets a fresh store.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct MemoryHarness {}
 
 impl MemoryHarness {
-    /// The harness.
+    /// Creates the harness.
     #[must_use]
     pub fn new() -> Self {
         Self {}
@@ -50,10 +50,10 @@ impl Store for MemoryStore {
     }
 }
 
-/// How often a commit is pending, before its effect and again after it.
+/// How often a commit yields before it takes effect, and again afterwards.
 const YIELDS: u32 = 4;
 
-/// How long it takes to find out what became of a request whose reply was lost.
+/// How long it takes to resolve a commit whose reply was lost.
 const RESOLVED_AFTER: Duration = Duration::from_millis(5);
 
 #[derive(Debug)]

@@ -1,10 +1,10 @@
-//! Follows a watch as a recipe does, and holds it to its laws on the way.
+//! Follows a watch as a recipe does, and asserts that its events keep the contract.
 
 use std::collections::BTreeMap;
 
 use ha_core::spi::{Change, Entry, Key, Lineage, Revision, Session, WatchEvent, WatchStream, WatchTarget};
 
-/// The state that a watch has told so far.
+/// A copy of the watched entries, built from the events of one watch.
 #[derive(Debug)]
 pub struct Mirror {
     stream: WatchStream,
@@ -33,7 +33,7 @@ impl Mirror {
         Self::follow(session.watch(target))
     }
 
-    /// Follows a watch that was opened in another way, and reads nothing yet.
+    /// Follows a watch that the caller has opened, and reads nothing yet.
     #[must_use]
     pub fn follow(stream: WatchStream) -> Self {
         Self {
@@ -48,7 +48,7 @@ impl Mirror {
         }
     }
 
-    /// Reads one item; `false` once the watch has ended.
+    /// Reads one event. Returns `false` once the watch has ended.
     pub async fn step(&mut self) -> bool {
         let Some(item) = self.stream.next().await else { return false };
         self.items += 1;
@@ -78,50 +78,50 @@ impl Mirror {
         true
     }
 
-    /// Reads until the state satisfies `wanted`.
+    /// Reads events until the copy is current and satisfies `wanted`.
     pub async fn until(&mut self, mut wanted: impl FnMut(&Self) -> bool) {
         while !(self.is_current && wanted(self)) {
             assert!(self.step().await, "the watch ended too early; it told {:?}", self.entries);
         }
     }
 
-    /// The entry at `key`, as far as told.
+    /// The entry at `key` in the copy.
     #[must_use]
     pub fn entry(&self, key: &Key) -> Option<&Entry> {
         self.entries.get(key)
     }
 
-    /// All entries, as far as told.
+    /// All entries in the copy.
     #[must_use]
     pub fn entries(&self) -> Vec<Entry> {
         self.entries.values().cloned().collect()
     }
 
-    /// The incarnations of `key` that were shown, in order.
+    /// The incarnations of `key` that the watch has shown, in order.
     #[must_use]
     pub fn incarnations(&self, key: &Key) -> &[Revision] {
         self.created.get(key).map_or(&[], Vec::as_slice)
     }
 
-    /// The incarnation of `key` that was the last one to be removed by a change.
+    /// The latest incarnation of `key` that a change has removed.
     #[must_use]
     pub fn removed(&self, key: &Key) -> Option<Revision> {
         self.removed.get(key).copied()
     }
 
-    /// The lineage of the last item that had one.
+    /// The lineage of the latest event that carried one.
     #[must_use]
     pub fn lineage(&self) -> Lineage {
         self.lineage
     }
 
-    /// How many items were read.
+    /// The number of events read so far.
     #[must_use]
     pub fn items(&self) -> usize {
         self.items
     }
 
-    /// Whether the last word was a state, and not an interruption.
+    /// Whether a snapshot has arrived since the latest interruption or rollback.
     #[must_use]
     pub fn is_current(&self) -> bool {
         self.is_current
@@ -157,13 +157,14 @@ impl Mirror {
                 self.take(entry);
             }
             Change::Removed(stamp) => {
-                // Another incarnation than the one told is possible, when several changes appear as the last one.
+                // A watch may coalesce changes, so it may remove a later incarnation than the one
+                // it showed.
                 let before = self.entries.remove(stamp.key());
                 let later = before.as_ref().is_none_or(|before| before.created() <= stamp.created());
                 assert!(later, "the watch removed {stamp:?}, but had told {before:?}");
                 self.removed.insert(stamp.key().clone(), stamp.created());
             }
-            // What was written follows.
+            // A later change brings the new value.
             Change::Touched(stamp) => {
                 let known = self.created.get(stamp.key()).and_then(|created| created.last());
                 assert!(known <= Some(&stamp.created()), "{stamp:?} was written after {known:?} had come");

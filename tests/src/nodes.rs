@@ -1,4 +1,4 @@
-//! Nodes of a platform, for the cases of recipes.
+//! Reads and arranges the stored state of locks, elections and nodes.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -18,41 +18,42 @@ use crate::faults::Fault;
 use crate::verbs::Verbs;
 
 impl Context {
-    /// A coordinator of `node` whose session does not run out within the case.
+    /// Connects a coordinator of `node`. Its session does not expire during the case.
     pub async fn node(&self, node: &str) -> Coordinator {
         self.builder(node).connect().await.unwrap()
     }
 
-    /// A coordinator of `node` with the short ttl.
+    /// Connects a coordinator of `node` with the short ttl.
     pub async fn mortal_node(&self, node: &str) -> Coordinator {
         self.builder(node).ttl(self.ttl()).connect().await.unwrap()
     }
 
-    /// A coordinator of `node` with the short ttl, on a thread that can be stopped: the process then is as good as dead.
+    /// Connects a coordinator of `node` with the short ttl, on a thread of its own. Stop the thread
+    /// to simulate the death of the process.
     pub async fn doomed_node(&self, node: &str) -> (Coordinator, IoThread) {
         let thread = IoThread::start().unwrap();
         let builder = self.builder(node).ttl(self.ttl()).runtime(Arc::new(thread.runtime()));
         (builder.connect().await.unwrap(), thread)
     }
 
-    /// An observer, as the tool of an operator connects it.
+    /// Connects an observer, as the tool of an operator does.
     pub(crate) async fn operator(&self) -> Coordinator {
         self.builder("operator").observer().connect().await.unwrap()
     }
 
-    /// What [`node`](Self::node) connects.
+    /// The builder that [`node`](Self::node) uses.
     pub fn builder(&self, node: &str) -> CoordinatorBuilder {
         self.builder_on(self.connect_as(node), node)
     }
 
-    /// The same on a backend that wraps that of the store.
+    /// The same builder on `backend`, which usually wraps a backend of the store.
     pub fn builder_on(&self, backend: Arc<dyn Backend>, node: &str) -> CoordinatorBuilder {
         let ttl = self.calm_ttl(&*backend);
         Coordinator::builder(backend).namespace(self.namespace().as_str()).node(node).ttl(ttl)
     }
 }
 
-/// The places in the queue of a lock, oldest first. One that says that it was released is none any more.
+/// The queue entries of a lock, oldest first. Release notices are left out.
 pub(crate) async fn places(session: &dyn Session, lock: &str) -> Vec<Entry> {
     const RELEASED: &str = r#""share":"nothing""#;
     let mut places = session.all(&Collection::parse(&["lock", lock]).unwrap()).await;
@@ -75,12 +76,13 @@ pub(crate) async fn candidates(session: &dyn Session, election: &str) -> Vec<Ent
     candidates
 }
 
-/// The session of the node that holds a lock.
+/// The session of the oldest queue entry, which holds the lock.
 pub(crate) async fn holder_session(session: &dyn Session, lock: &str) -> SessionId {
     places(session, lock).await.first().and_then(|place| place.owner().cloned()).unwrap()
 }
 
-/// Sees to it that what a lock protects is used by one holder at a time, with ever larger tokens.
+/// A resource behind an exclusive lock. It asserts that it has one holder at a time, and that
+/// tokens grow.
 #[derive(Debug, Default)]
 pub(crate) struct Protected {
     holder: Mutex<Option<Grant>>,
@@ -89,7 +91,7 @@ pub(crate) struct Protected {
 }
 
 impl Protected {
-    /// Begins to use it as the holder of `grant`.
+    /// Starts a use under `grant`.
     pub(crate) fn enter(&self, grant: &Grant) {
         let mut holder = self.holder.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(other) = holder.as_ref() {
@@ -102,24 +104,25 @@ impl Protected {
         *holder = Some(grant.clone());
     }
 
-    /// Ends the use, before the release.
+    /// Ends the use. Call it before the release.
     pub(crate) fn leave(&self, grant: &Grant) {
         let mut holder = self.holder.lock().unwrap_or_else(PoisonError::into_inner);
         holder.take_if(|other| other.token() == grant.token());
     }
 
-    /// How often it was used.
+    /// The number of uses so far.
     pub(crate) fn uses(&self) -> u64 {
         self.uses.load(Ordering::SeqCst)
     }
 }
 
-/// Sees to it that what a lock protects is used by no more holders at once than it has permits for. A writer takes all of them.
+/// A resource behind a shared lock. It asserts that its holders never use more than its permits. A
+/// writer takes all permits.
 #[derive(Debug)]
 pub(crate) struct Shares {
     permits: u64,
     holders: Mutex<Vec<(Grant, u64)>>,
-    /// The most that were held at once, and how often.
+    /// The largest number of permits in use at once.
     busiest: AtomicU64,
     uses: AtomicU64,
 }
@@ -129,7 +132,7 @@ impl Shares {
         Self { permits, holders: Mutex::default(), busiest: AtomicU64::new(0), uses: AtomicU64::new(0) }
     }
 
-    /// Begins to use so many permits as the holder of `grant`.
+    /// Starts a use of `weight` permits under `grant`.
     pub(crate) fn enter(&self, grant: &Grant, weight: u64) {
         let mut holders = self.holders.lock().unwrap_or_else(PoisonError::into_inner);
         holders.retain(|(holder, _)| holder.is_valid());
@@ -145,29 +148,29 @@ impl Shares {
         holders.push((grant.clone(), weight));
     }
 
-    /// Ends the use, before the release.
+    /// Ends the use. Call it before the release.
     pub(crate) fn leave(&self, grant: &Grant) {
         let mut holders = self.holders.lock().unwrap_or_else(PoisonError::into_inner);
         holders.retain(|(holder, _)| holder.token() != grant.token());
     }
 
-    /// The most that were used at once.
+    /// The largest number of permits in use at once.
     pub(crate) fn busiest(&self) -> u64 {
         self.busiest.load(Ordering::SeqCst)
     }
 
-    /// How often it was used.
+    /// The number of uses so far.
     pub(crate) fn uses(&self) -> u64 {
         self.uses.load(Ordering::SeqCst)
     }
 }
 
-/// Waits until the queue of a lock has so many places.
+/// Waits until the queue of a lock has `count` entries.
 pub(crate) async fn queued(cx: &Context, judge: &dyn Session, lock: &str, count: usize) {
     cx.until("the queue is as long", 20, async || places(judge, lock).await.len() == count).await;
 }
 
-/// Starts a campaign, and waits until its candidate stands.
+/// Starts a campaign, and waits until the store lists its candidate.
 pub(crate) async fn stand(cx: &Context, node: &Coordinator, election: Election) -> JoinHandle<Leadership> {
     let name = election.name().to_owned();
     let campaign = tokio::spawn(async move { election.campaign().await.unwrap() });
@@ -179,10 +182,10 @@ pub(crate) async fn stand(cx: &Context, node: &Coordinator, election: Election) 
     campaign
 }
 
-/// Runs `commits`, and makes the store forget them.
+/// Runs `commits`, then rolls the store back to the state before them.
 ///
-/// A node hears of that at once, and may delete what has come back before a look can show it. So an
-/// earlier commit is the witness.
+/// A node notices the rollback at once, and may delete restored entries before a read shows them.
+/// So an extra commit serves as the witness that the rollback happened.
 pub(crate) async fn roll_back(cx: &Context, judge: &dyn Session, commits: impl Future<Output = ()>) {
     let witness = cx.key("witness", "entry");
     cx.inject(Fault::Record).await;
@@ -192,32 +195,34 @@ pub(crate) async fn roll_back(cx: &Context, judge: &dyn Session, commits: impl F
     assert_eq!(judge.read(&witness).await, None, "the store has gone back");
 }
 
-/// The session that has the name of a node.
+/// The id of the session that has registered the name `node`.
 pub(crate) async fn session_of(cx: &Context, node: &str) -> String {
     let identity = cx.observer().await.all(&Collection::parse(&["_ha", "nodes", node]).unwrap()).await;
     identity[0].owner().unwrap().to_string()
 }
 
-/// How often to poll in a round of `rounds`, each of which polls once more than the one before: in the last one until the end, however slow the store is. So
-/// something is dropped at its end in any case.
+/// How often round number `round` of `rounds` polls a future before it drops it.
+///
+/// Each round polls once more than the one before. The last round polls to completion, so the final
+/// await is covered even on a slow store.
 pub(crate) fn polls_of(round: usize, rounds: usize) -> usize {
     if round + 1 == rounds { usize::MAX } else { round }
 }
 
-/// Polls `future` at most `polls` times, letting others run in between, and drops it unless it has ended.
+/// Polls `future` at most `polls` times, and drops it if it has not completed by then.
 pub(crate) async fn abandon_after<T>(polls: usize, future: impl Future<Output = T>) -> Option<T> {
     let mut future = std::pin::pin!(future);
     for _ in 0..polls {
         if let Some(value) = poll_once(future.as_mut()).await {
             return Some(value);
         }
-        // Long enough for the other side to take a step, so that each number of polls ends in another one.
+        // Lets the other side take a step, so that each number of polls stops at another await.
         tokio::time::sleep(Duration::from_micros(50)).await;
     }
     None
 }
 
-/// The result of `future`, if it is there at this poll.
+/// Polls `future` once, and returns its result if it is ready.
 pub(crate) async fn poll_once<T>(mut future: Pin<&mut impl Future<Output = T>>) -> Option<T> {
     std::future::poll_fn(|cx| match future.as_mut().poll(cx) {
         Poll::Ready(value) => Poll::Ready(Some(value)),

@@ -1,7 +1,8 @@
-//! Lets cases begin no faster than the machine and the store keep up.
+//! Limits how many cases run at once, so that the machine and the store keep up.
 //!
-//! A case waits most of the time, so there are many at a time; but a machine that others slow down, or that stands still for a while, then cannot serve them within the ttl of their
-//! sessions. So somebody reads from the store all the time, and while that takes long, fewer cases begin.
+//! A case mostly waits, so the runner starts many at a time. A busy or stalled machine then cannot
+//! serve them within the ttl of their sessions. So a probe thread keeps reading from the store. A
+//! late read halves the limit, and a timely read raises it by one.
 
 use std::fmt;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
@@ -13,19 +14,19 @@ use ha_core::spi::{Collection, Name, Page, Session, SessionRequest};
 use crate::clock::Stopwatch;
 use crate::harness::Store;
 
-/// How long there is between two reads.
+/// The pause between two reads of the probe.
 const PAUSE: Duration = Duration::from_millis(25);
 
-/// A read that takes longer, with the pause before it, says that there is enough to do.
+/// A read is late if it takes longer than this, including the pause before it.
 const LATE: Duration = Duration::from_millis(150);
 
-/// Nobody waits longer for an answer.
+/// The timeout of a read.
 const READ_WITHIN: Duration = Duration::from_secs(2);
 
-/// How many cases run at first: more when it turns out that the store keeps up.
+/// The initial limit. It grows while the store keeps up.
 const AT_FIRST: usize = 2;
 
-/// Who runs, and how many may.
+/// Counts the running cases, and blocks new ones at the limit.
 pub(crate) struct Pace {
     store: Arc<dyn Store>,
     counts: Mutex<Counts>,
@@ -42,7 +43,7 @@ impl fmt::Debug for Pace {
 struct Counts {
     is_begun: bool,
     running: usize,
-    /// How many may run.
+    /// How many cases may run at once.
     limit: usize,
     limit_max: usize,
     limit_min: usize,
@@ -50,7 +51,7 @@ struct Counts {
     late: usize,
 }
 
-/// One case that runs, until this is dropped.
+/// The permit of one running case.
 #[derive(Debug)]
 pub(crate) struct Turn(Arc<Pace>);
 
@@ -62,7 +63,7 @@ impl Drop for Turn {
 }
 
 impl Pace {
-    /// At most so many cases at a time on a store, and at least one.
+    /// Creates a limiter that allows between 1 and `limit_max` cases at a time on `store`.
     pub(crate) fn of(store: Arc<dyn Store>, limit_max: usize) -> Arc<Self> {
         let limit = AT_FIRST.min(limit_max).max(1);
         let counts =
@@ -84,7 +85,7 @@ impl Pace {
         Turn(Arc::clone(self))
     }
 
-    /// What to tell of it, if it was of any consequence.
+    /// A line for the report of a failed case, if any read was late.
     pub(crate) fn summary(&self) -> Option<String> {
         let Counts { late, reads, limit_min, limit_max, .. } = *self.lock();
         let text = || {
@@ -98,7 +99,7 @@ impl Pace {
     fn look_all_the_time(self: &Arc<Self>) {
         let pace = Arc::downgrade(self);
         let store = Arc::clone(&self.store);
-        // Without a thread nobody says that the store is late, and no more than the first ones run at a time.
+        // If the thread does not start, the limit keeps its initial value.
         drop(std::thread::Builder::new().name("pace".into()).spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             if let Ok(runtime) = runtime {
@@ -130,7 +131,7 @@ async fn look_all_the_time(store: &dyn Store, pace: &Weak<Pace>) {
     loop {
         let since = Stopwatch::start();
         tokio::time::sleep(PAUSE).await;
-        // One that does not answer is late.
+        // A read that fails or times out counts as late.
         let is_read = tokio::time::timeout(READ_WITHIN, read(store, &mut session)).await;
         let took = if matches!(is_read, Ok(Some(()))) { since.elapsed() } else { READ_WITHIN };
         let Some(pace) = pace.upgrade() else { return };
@@ -138,7 +139,7 @@ async fn look_all_the_time(store: &dyn Store, pace: &Weak<Pace>) {
     }
 }
 
-/// Reads something that nobody writes.
+/// Lists an empty collection. Opens the session first if there is none.
 async fn read(store: &dyn Store, session: &mut Option<Arc<dyn Session>>) -> Option<()> {
     if session.is_none() {
         let (namespace, node) = (Name::parse("pace").ok()?, Name::parse("pace").ok()?);
@@ -149,7 +150,7 @@ async fn read(store: &dyn Store, session: &mut Option<Arc<dyn Session>>) -> Opti
     let nothing = Collection::parse(&["nothing"]).ok()?;
     let listed = session.as_ref()?.list(&nothing, Page::by_name(1)).await;
     if listed.is_err() {
-        // Another one may do better.
+        // The next read tries a new session.
         *session = None;
     }
     listed.ok().map(drop)

@@ -1,24 +1,26 @@
-//! More time for everything, on a machine that is slow or stands still now and then.
+//! Stretches all times of a harness, for a machine that is slow or stalls.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::harness::{Harness, Missing, Store};
 
-/// In the environment: how many times as long everything may take, from 1 to [`TIMES_MAX`]. With more than two some cases wait for an answer longer than a backend that gives up after a second.
+/// The environment variable with the factor, from 1 to [`TIMES_MAX`].
+///
+/// Above 2, some cases wait longer for an answer than a backend that gives up after a second.
 const PATIENCE: &str = "HA_TEST_PATIENCE";
 
-/// A case of hours helps nobody.
+/// A larger factor would let a case run for hours.
 const TIMES_MAX: u32 = 10;
 
-/// What `harness` brings, with sessions that live longer and cases that may take longer.
+/// `harness` with its ttl, margin and bound multiplied by `times`.
 #[derive(Debug)]
 struct Patient {
     harness: Arc<dyn Harness>,
     times: u32,
 }
 
-/// The harness, as patient as the environment wants it.
+/// Applies the factor from the environment to `harness`.
 pub(crate) fn patient(harness: Arc<dyn Harness>) -> Arc<dyn Harness> {
     let Some(wanted) = std::env::var_os(PATIENCE) else { return harness };
     match times(&wanted.to_string_lossy()) {

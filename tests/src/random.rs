@@ -1,11 +1,11 @@
 //! Seeded random numbers, the same on every machine and in every build.
 
-/// SplitMix64: small, fast, and good enough to draw faults.
+/// SplitMix64: a small and fast generator that is good enough to draw faults.
 #[derive(Clone, Debug)]
 pub struct Random(u64);
 
 impl Random {
-    /// The sequence of `seed`.
+    /// Starts the sequence of `seed`.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) ^ 0xD1B5_4A32_D192_ED03)
@@ -20,22 +20,23 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// A number below `bound`; 0 if that is 0.
+    /// A number below `bound`, or 0 if `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         if bound == 0 { 0 } else { self.draw() % bound }
     }
 
-    /// A number of `low ..= high`.
+    /// A number in `low..=high`.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True in `per_mille` of 1,000 cases.
+    /// Returns `true` in `per_mille` of 1,000 calls.
     pub fn chance(&mut self, per_mille: u64) -> bool {
         self.below(1_000) < per_mille
     }
 
-    /// A sequence of its own, so that what one part draws does not shift what another draws.
+    /// Splits off an independent sequence, so that the draws of one part do not shift those of
+    /// another.
     #[must_use]
     pub fn fork(&mut self) -> Self {
         Self::new(self.draw())

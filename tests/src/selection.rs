@@ -1,4 +1,4 @@
-//! How much of a test program runs: all of it, or the short selection.
+//! Chooses the cases of a run: all of them, or one for each guarantee.
 
 use std::collections::BTreeMap;
 
@@ -6,19 +6,19 @@ use libtest_mimic::Arguments;
 
 use crate::case::Case;
 
-/// With the value `1`, a program that has a short selection runs all its tests.
+/// With this variable set to `1`, a program that has a short selection runs all its tests.
 pub(crate) const ALL: &str = "HA_TEST_ALL";
 
-/// Whether this test program is to run only its short selection.
+/// Whether this test program should run only its short selection.
 ///
-/// It is, unless the environment has `HA_TEST_ALL=1` or the command line names tests.
+/// This is true unless the environment has `HA_TEST_ALL=1` or the command line names tests.
 #[must_use]
 pub fn is_short_run() -> bool {
     std::env::var_os(ALL).is_none_or(|value| value != "1") && Arguments::from_args().filter.is_none()
 }
 
-/// For each guarantee, the first of `cases` that `can_run`. Where none can, the first one stays, so
-/// that the guarantee shows as ignored.
+/// Chooses the first case of each guarantee that `can_run`. If none can, it chooses the first one,
+/// so that the guarantee shows as ignored.
 pub(crate) fn one_per_guarantee(
     cases: impl Iterator<Item = &'static Case>,
     can_run: impl Fn(&Case) -> bool,

@@ -1,4 +1,9 @@
-//! The suite as a test binary.
+//! Runs the suite as a test program.
+//!
+//! [`run`] turns the cases into trials of libtest. `selection` chooses the cases, `patience`
+//! stretches their times on a slow machine, and `pace` limits how many run at once. `verdict` runs
+//! one case on its own thread. `without_takes` lets the cases of work-sets run a second time, with
+//! a capability switched off.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -15,10 +20,10 @@ use crate::selection::{self, is_short_run, one_per_guarantee};
 use crate::untaking::Untaking;
 use crate::verdict::{Verdict, judge};
 
-/// More threads than cores: a case mostly waits.
+/// The default number of cases at a time. It exceeds the cores, because a case mostly waits.
 const THREADS: usize = 8;
 
-/// On a file or a server a case waits even more, for ttls of seconds.
+/// On a file or a server the ttl is seconds, so a case waits even more.
 const THREADS_ON_A_SLOW_STORE: usize = 16;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,18 +42,19 @@ impl Selection {
     }
 }
 
-/// Judges a backend by all cases: the `main` of a test target with `harness = false`.
+/// Runs all cases on a backend. Call it from the `main` of a test target with `harness = false`.
 ///
-/// `ignored` is the number of cases that this backend cannot be judged by. A different number fails, so that a capability
-/// that gets lost, or a case that begins to need one, does not go unseen.
+/// `ignored` is the expected number of cases that cannot run on this backend. Any other number
+/// fails the run. That reveals a lost capability, or a case that has begun to need one.
 ///
-/// When the harness has no store, all cases show as ignored with the reason; with `HA_TEST_REQUIRE=1` that is a failure.
+/// If the harness has no store, all cases show as ignored with the reason. With `HA_TEST_REQUIRE=1`
+/// they fail.
 #[must_use]
 pub fn run(harness: impl Harness, ignored: usize) -> ExitCode {
     run_selection(Arc::new(harness), Selection::All, THREADS, ignored)
 }
 
-/// Judges a backend as [`run`] does, but by one case for each guarantee.
+/// Like [`run`], but runs only one case for each guarantee.
 ///
 /// With `HA_TEST_ALL=1` in the environment it runs all cases. A filter on the command line also
 /// chooses among all cases.
@@ -75,7 +81,7 @@ fn run_selection(
     libtest_mimic::run(&arguments, trials(&patient(harness), selection, threads, ignored)).exit_code()
 }
 
-// What lists the cases is inlined for the reason that stands at `cases::all`.
+// The functions that list cases are inlined, for the reason given at `cases::all`.
 #[cfg_attr(not(debug_assertions), inline)]
 fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, ignored: usize) -> Vec<Trial> {
     let store = match harness.store() {
@@ -97,7 +103,7 @@ fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, igno
         Err(Failed::from(format!("{} instead of {ignored}:\n{}", reasons.len(), reasons.join("\n"))))
     });
     let mut chosen = selection.cases(|case| unmet(case).is_none());
-    // A case that loses requests waits longest, so it begins first.
+    // Cases with faults on links wait longest, so they start first.
     chosen.sort_by_key(|case| !case.breaks_ways());
     let pace = Pace::of(store, threads);
     let takes = selection == Selection::All && backend.capabilities().takes;
@@ -128,7 +134,8 @@ fn judge_in_turn(
     }
 }
 
-/// Where the store can choose what is taken of a work-set, it is judged by the way that does without as well: the one that other stores go.
+/// Repeats the cases of work-sets without `takes`, if the backend has that capability. This covers
+/// the claim protocol that the other stores use.
 #[cfg_attr(not(debug_assertions), inline)]
 fn trials_without_takes(harness: &Arc<dyn Harness>, pace: &Arc<Pace>, takes: bool) -> Vec<Trial> {
     let without: Arc<dyn Harness> = Arc::new(Untaking(Arc::clone(harness)));

@@ -14,7 +14,7 @@ use crate::memory::MemoryHarness;
 use crate::mutants;
 use crate::verdict::{Verdict, judge};
 
-/// Memory without its faults, and with a short bound.
+/// The in-memory backend without faults, and with a short bound.
 #[derive(Debug)]
 struct Plain;
 
@@ -49,11 +49,11 @@ impl Store for PlainStore {
     }
 }
 
-/// Runs the trials whose name contains `filter`, without a word.
+/// Runs the trials whose name contains `filter`, without output.
 fn run(filter: &str, trials: Vec<libtest_mimic::Trial>) -> Conclusion {
     let mut arguments = Arguments::from_iter(["suite"]);
     arguments.filter = Some(filter.to_owned());
-    // Failures are what some tests want to see; nobody else is to be alarmed by them.
+    // Some tests expect failures. Printing those would mislead the reader of the log.
     arguments.logfile = Some("/dev/null".into());
     libtest_mimic::run(&arguments, trials)
 }

@@ -1,4 +1,4 @@
-//! A backend that could choose what is taken, judged as one that cannot.
+//! Switches off the capability `takes`, by which the store itself chooses the items of a claim.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
 use crate::faults::Faults;
 use crate::harness::{Harness, Missing, Store};
 
-/// The same harness, whose backends do not say that they take.
+/// Wraps a harness so that its backends do not report `takes`.
 #[derive(Debug)]
 pub(crate) struct Untaking(pub(crate) Arc<dyn Harness>);
 

@@ -1,4 +1,4 @@
-//! What cases do with sessions, failing where the answer is not the one that the sentence of the case needs.
+//! Short forms of the calls of a session. Each panics unless it gets the expected kind of answer.
 
 use std::fmt;
 use std::panic::Location;
@@ -9,25 +9,25 @@ use ha_core::{Error, ErrorKind};
 
 /// Short forms of the calls of a [`Session`], for cases.
 pub trait Verbs {
-    /// Commits a transaction that has to be committed.
+    /// Commits a transaction that must be applied.
     fn apply(&self, txn: Txn) -> BoxFuture<'_, Committed>;
 
-    /// Commits a transaction that has to be refused by a guard.
+    /// Commits a transaction that a guard must refuse.
     fn refuse(&self, txn: Txn) -> BoxFuture<'_, Conflict>;
 
-    /// Commits a transaction that has to fail.
+    /// Commits a transaction that must fail with an error.
     fn fail(&self, txn: Txn) -> BoxFuture<'_, Error>;
 
-    /// Creates a persistent entry of a reusable name.
+    /// Creates a persistent entry with a reusable name.
     fn put(&self, key: &Key, value: &'static str) -> BoxFuture<'_, Stamp>;
 
-    /// Creates a session-owned entry of a reusable name.
+    /// Creates a session-owned entry with a reusable name.
     fn own(&self, key: &Key, value: &'static str) -> BoxFuture<'_, Stamp>;
 
     /// Reads one entry.
     fn read(&self, key: &Key) -> BoxFuture<'_, Option<Entry>>;
 
-    /// Reads all entries of a collection, by name, page by page.
+    /// Reads all pages of a collection, ordered by name.
     fn all(&self, collection: &Collection) -> BoxFuture<'_, Vec<Entry>>;
 }
 
@@ -104,7 +104,7 @@ impl Verbs for dyn Session {
     }
 }
 
-/// The stamp that a transaction of one creation or update returned.
+/// The stamp of a transaction with a single creation or update.
 #[track_caller]
 #[must_use]
 pub fn only_stamp(committed: Committed) -> Stamp {
@@ -115,7 +115,7 @@ pub fn only_stamp(committed: Committed) -> Stamp {
     stamp
 }
 
-/// The error of a call that has to fail with `kind`.
+/// Returns the error of a call that must fail with `kind`.
 #[track_caller]
 pub fn refused<T: fmt::Debug>(result: Result<T, Error>, kind: ErrorKind) -> Error {
     match result {
@@ -124,7 +124,7 @@ pub fn refused<T: fmt::Debug>(result: Result<T, Error>, kind: ErrorKind) -> Erro
     }
 }
 
-/// The names of entries, in their order.
+/// The names of `entries`, in the same order.
 #[must_use]
 pub fn names(entries: &[Entry]) -> Vec<&str> {
     entries.iter().map(|entry| entry.key().name().as_str()).collect()

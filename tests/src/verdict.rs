@@ -1,4 +1,4 @@
-//! Runs one case, on a thread and a runtime of its own, and within its bound.
+//! Runs one case on its own thread and runtime, within the time bound of the harness.
 
 use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe};
@@ -10,35 +10,37 @@ use crate::case::Case;
 use crate::context::{Context, Opened, name};
 use crate::harness::Harness;
 
-/// How long a case may spend on closing what it opened.
+/// How long the runner waits for the sessions of a case to close, and again for its runtime to
+/// stop.
 const TIDY_UP: Duration = Duration::from_secs(2);
 
-/// What became of a case.
+/// The result of a case.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Verdict {
     /// The backend kept the guarantee.
     Passed,
-    /// The backend cannot be judged by this case: why.
+    /// The case cannot run on this backend, for this reason.
     Ignored(String),
-    /// It did not: how.
+    /// The case failed with this message.
     Failed(String),
 }
 
-/// Judges a backend by one case.
+/// Runs one case on a store of `harness`.
 #[must_use]
 pub fn judge(case: &'static Case, harness: &Arc<dyn Harness>) -> Verdict {
     let bound = harness.bound();
     let (sender, receiver) = mpsc::channel();
     let harness = Arc::clone(harness);
     let thread = std::thread::Builder::new().name(case.name.into()).spawn(move || {
-        // Nobody receives any more when the bound has passed.
+        // The receiver is gone if the bound has passed.
         drop(sender.send(judge_here(case, &*harness)));
     });
     if let Err(error) = thread {
         return Verdict::Failed(format!("no thread for the case: {error}"));
     }
-    // A case that waits for ever is ended by its own runtime at the bound; one that blocks its thread is left behind.
+    // The runtime of the case cancels it at the bound. A case that blocks its thread cannot be
+    // cancelled, so the thread is left behind.
     match receiver.recv_timeout(bound + 2 * TIDY_UP) {
         Ok(verdict) => verdict,
         Err(RecvTimeoutError::Timeout) => Verdict::Failed(format!("it blocked its thread beyond {bound:?}")),
@@ -77,13 +79,13 @@ fn judge_here(case: &'static Case, harness: &dyn Harness) -> Verdict {
         Ok(Err(_)) => Verdict::Failed(format!("it did not end within {bound:?}")),
         Err(_) => Verdict::Failed(messages.text()),
     };
-    // A store that was cut off answers nothing, and nobody needs to know.
+    // A store that is still cut off does not answer. That does not change the verdict.
     drop(runtime.block_on(async { tokio::time::timeout(TIDY_UP, opened.close()).await }));
     runtime.shutdown_timeout(TIDY_UP);
     verdict
 }
 
-/// The messages of the panics on the threads of one case, kept instead of printed.
+/// Collects the panic messages of the threads of one case, instead of printing them.
 #[derive(Clone, Default)]
 struct Messages(Arc<Mutex<Vec<String>>>);
 
@@ -111,7 +113,7 @@ impl Messages {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// All of them, in order: the one of the case comes last, behind those of its tasks.
+    /// All messages in order. The panic of the case comes last, after those of its tasks.
     fn text(&self) -> String {
         self.lock().join("\n")
     }

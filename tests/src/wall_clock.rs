@@ -1,4 +1,4 @@
-//! A wall clock that a case sets, for nodes whose other clocks are real.
+//! Clocks: a stopwatch for real time, and a wall clock that a case moves by hand.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,7 +12,8 @@ use crate::context::Context;
 pub(crate) const HOUR: Duration = Duration::from_secs(60 * 60);
 pub(crate) const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Stands still until it is moved. It begins at a midnight in UTC.
+/// A runtime whose wall clock stands still until the case advances it. It starts at a midnight in
+/// UTC. The monotonic clock and the timers are real.
 #[derive(Debug)]
 pub(crate) struct WallClock {
     millis: AtomicU64,
@@ -27,7 +28,7 @@ impl WallClock {
         Arc::new(Self { millis: AtomicU64::new(20_000 * 86_400_000), real: owner.runtime(), _owner: owner })
     }
 
-    /// A coordinator that goes by this clock.
+    /// Connects a coordinator that reads this clock.
     pub(crate) async fn node(self: &Arc<Self>, cx: &Context, node: &str) -> Coordinator {
         cx.builder(node)
             .runtime(Arc::clone(self) as Arc<dyn Runtime>)

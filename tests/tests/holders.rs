@@ -1,5 +1,7 @@
-//! Holders in processes of their own. Each has an in-memory store of its own as well, so that two of them hold the same lock at the
-//! same time: what the checkers are there to find.
+//! Tests the holder processes and the checks of their histories.
+//!
+//! Each holder has its own in-memory store, so two of them can hold the same lock at once. The
+//! checkers must find that.
 
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
@@ -16,7 +18,7 @@ use libtest_mimic::{Arguments, Trial};
 
 const TTL: Duration = Duration::from_millis(500);
 
-/// How long anything may take that happens at all.
+/// The timeout for an event that must happen.
 const LONG: Duration = Duration::from_secs(20);
 
 fn main() -> ExitCode {

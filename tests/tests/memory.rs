@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use ha_conformance::MemoryHarness;
 
-/// Cases that need what a store in the memory of one process cannot have or suffer.
+/// The in-memory backend meets the needs of every case.
 const IGNORED: usize = 0;
 
 fn main() -> ExitCode {

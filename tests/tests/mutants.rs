@@ -1,4 +1,4 @@
-//! The suite is tested: on each mutant the named case fails, and without the defect it passes.
+//! Tests the suite: the named case must fail on each mutant, and pass without the defect.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ fn is_caught(mutant: &'static Mutant) -> Result<(), Failed> {
     }
 }
 
-/// Memory with short waits: a mutant often makes a case wait for what never comes.
+/// The in-memory backend with short timeouts. A mutant often makes a case wait until one of them.
 #[derive(Debug)]
 struct Impatient;
 

@@ -1,6 +1,6 @@
-//! How fast the engine is without a server: `cargo xtask bench engine [PART ..]`.
+//! Measures the engine without a server: `cargo xtask bench engine [PART ..]`.
 //!
-//! The parts are one program, because each program is optimised as a whole when it is linked.
+//! All parts share one program, because link-time optimisation runs once for each program.
 
 #![expect(clippy::print_stdout, reason = "figures are printed")]
 
@@ -12,7 +12,7 @@ mod work_set;
 
 use std::process::ExitCode;
 
-/// The name of a part, and what measures it.
+/// The name of a part, and the function that measures it.
 type Part = (&'static str, fn() -> ExitCode);
 
 const PARTS: &[Part] = &[

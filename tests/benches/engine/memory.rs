@@ -1,6 +1,7 @@
-//! How fast the recipes are when the store costs nothing: on the in-memory backend.
+//! Measures locks and elections on the in-memory backend, where the store costs nothing.
 //!
-//! Each line `figure <name> <value> <unit> target <op> <target>` is one measurement of about a second, the best of three.
+//! Each line `figure <name> <value> <unit> target <op> <target>` is the best of three measurements
+//! of about a second.
 
 use std::future::Future;
 use std::process::ExitCode;
@@ -36,7 +37,7 @@ fn measure() -> Result<(), Error> {
     figure("election_terms", 5_000.0, terms)
 }
 
-/// Measures three times; the best one is the least disturbed.
+/// Prints the best of three measurements, because other load disturbed it least.
 fn figure(name: &str, target: f64, mut per_second: impl FnMut() -> Result<f64, Error>) -> Result<(), Error> {
     let mut best: f64 = 0.0;
     for _ in 0..ROUNDS {
@@ -46,7 +47,7 @@ fn figure(name: &str, target: f64, mut per_second: impl FnMut() -> Result<f64, E
     Ok(())
 }
 
-/// Times `step` for about a second; how many there were in one.
+/// Runs `step` for about a second, and returns the steps per second.
 fn per_second(mut step: impl FnMut() -> Result<(), Error>) -> Result<f64, Error> {
     for _ in 0..1_000 {
         step()?;
@@ -72,7 +73,7 @@ fn node(backend: &MemoryBackend, name: &str) -> Result<Coordinator, Error> {
     block_on(Coordinator::builder(backend).node(name).connect())
 }
 
-/// Acquires and releases mutexes that nobody else wants, on one thread.
+/// Acquires and releases uncontended mutexes, on one thread.
 fn uncontended(names: usize) -> Result<f64, Error> {
     let node = node(&MemoryBackend::new(), "node")?;
     let names = (0..names).map(|name| node.mutex(&format!("lock-{name}")));
@@ -102,7 +103,8 @@ fn hand_overs_among_nodes(nodes: usize) -> Result<f64, Error> {
     hand_overs(&nodes.collect::<Result<Vec<_>, _>>()?)
 }
 
-/// One task for each of `nodes`, all of which want the same mutex all the time; counts how often it changes hands.
+/// Starts a task for each of `nodes` that keeps acquiring one mutex. Returns the hand-overs per
+/// second.
 fn hand_overs(nodes: &[Coordinator]) -> Result<f64, Error> {
     let runtime = tokio::runtime::Builder::new_current_thread().build();
     let runtime = runtime
@@ -118,7 +120,7 @@ fn hand_overs(nodes: &[Coordinator]) -> Result<f64, Error> {
                 while started.elapsed() < MEASURED {
                     let guard = mutex.acquire().await?;
                     count += u32::from(holder.swap(at, Ordering::Relaxed) != at);
-                    // Lets the others ask for it while it is held.
+                    // Lets the other tasks queue up while the mutex is held.
                     tokio::task::yield_now().await;
                     guard.release().await?;
                 }

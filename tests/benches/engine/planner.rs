@@ -1,6 +1,6 @@
-//! How long it takes to plan who runs which partition, and to move one.
+//! Measures how long it takes to plan the owners of partitions, and to move one partition.
 //!
-//! Each line `figure <name> <value> <unit> target <op> <target>` is the best of five.
+//! Each line `figure <name> <value> <unit> target <op> <target>` of a plan is the best of five.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub(super) fn run() -> ExitCode {
     }
 }
 
-/// Drains one of two members after the other; prints for how long the partition had no owner after the one before let go.
+/// Drains two members in turn. Prints how long the partition has no owner after each release.
 async fn planned_moves() -> Result<(), Error> {
     let store = Arc::new(MemoryBackend::new());
     let mut members = Vec::new();
@@ -58,7 +58,8 @@ async fn planned_moves() -> Result<(), Error> {
     Ok(())
 }
 
-/// Plans after one member joined a settled group; prints how long that took, how much moved, and how full the fullest member is against the mean.
+/// Plans after one member has joined a settled group. Prints the time, the number of moves, and the
+/// load of the fullest member relative to the mean.
 fn one_joins(name: &str, planner: &impl Planner, partitions: usize, members: usize, target: f64) {
     let before = Problem::new(seats(members), vec![None; partitions]);
     let settled = planner.plan(&before);

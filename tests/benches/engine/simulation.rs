@@ -1,4 +1,4 @@
-//! How many seeds of the simulation two cores run in a minute, all checkers included.
+//! Measures how many seeds the simulator runs in a minute on two cores, with all checkers.
 
 use std::process::ExitCode;
 
@@ -10,7 +10,7 @@ const SEEDS: u64 = 4_000;
 pub(super) fn run() -> ExitCode {
     for subject in Subject::ALL {
         let mut batch = Batch::default();
-        // Seeds that no test runs, so that nothing of them is tuned to this.
+        // No test runs these seeds, so nothing is tuned to them.
         (batch.from, batch.count, batch.threads) = (7_000_000, SEEDS, 2);
         let outcome = batch::run_plain(&batch, *subject);
         let per_minute = outcome.seeds as f64 * 60.0 / outcome.took.as_secs_f64();

@@ -1,6 +1,7 @@
-//! How fast work-sets are when the store costs nothing: on the in-memory backend.
+//! Measures work-sets on the in-memory backend, where the store costs nothing.
 //!
-//! Each line `figure <name> <value> <unit> target <op> <target>` is one measurement, the best of three.
+//! Each line `figure <name> <value> <unit> target <op> <target>` is one figure. Throughput and the
+//! latency of a claim are the best of three.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -39,7 +40,7 @@ async fn measure() -> Result<(), Error> {
         (few, many) = (few.min(claim_latency(1_000).await?), many.min(claim_latency(1_000_000).await?));
     }
     println!("figure work_set_claim_100_of_1000000 {:.1} us target <= {:.1}", many * 1e6, few * 1.2e6);
-    // The same figure the other way round: neither number of items is to cost a fifth more.
+    // The same comparison in reverse: neither size may cost a fifth more than the other.
     println!("figure work_set_claim_100_of_1000 {:.1} us target <= {:.1}", few * 1e6, many * 1.2e6);
     let rescued = rescue(10_000).await?;
     println!("figure work_set_10000_dead_claims {:.0} ms target <= 1000", rescued.as_secs_f64() * 1e3);
@@ -72,7 +73,7 @@ async fn filled(node: &Coordinator, items: usize) -> Result<WorkSet<u64>, Error>
     Ok(work)
 }
 
-/// Eight workers, each a node of its own, claim and complete a hundred items at a time.
+/// Eight workers, each on its own node, claim and complete a hundred items at a time.
 async fn claim_and_complete(items: usize) -> Result<f64, Error> {
     let backend = MemoryBackend::new();
     let adder = node(&backend, "adder").await?;
@@ -101,7 +102,8 @@ async fn claim_and_complete(items: usize) -> Result<f64, Error> {
     Ok(items as f64 / elapsed.as_secs_f64())
 }
 
-/// The median time of a claim of a hundred items, of so many: what is claimed is completed, and as many others are added, so that there are always as many.
+/// The median time to claim a hundred of `items` items. Each round completes the claimed items and
+/// adds as many, so the size stays constant.
 async fn claim_latency(items: usize) -> Result<f64, Error> {
     let backend = MemoryBackend::new();
     let (adder, worker) = (node(&backend, "adder").await?, node(&backend, "worker").await?);
@@ -122,7 +124,8 @@ async fn claim_latency(items: usize) -> Result<f64, Error> {
     Ok(times[times.len() / 2].as_secs_f64())
 }
 
-/// So many trackers begin at once on the same items, which others have added. How long it takes; each is completed once.
+/// The time that `trackers` workers need when they start at once on the same items. Asserts that
+/// each item is completed once.
 async fn trackers_at_once(trackers: usize, items: usize) -> Result<Duration, Error> {
     let backend = MemoryBackend::new();
     let adder = node(&backend, "adder").await?;
@@ -159,7 +162,7 @@ async fn trackers_at_once(trackers: usize, items: usize) -> Result<Duration, Err
     Ok(elapsed)
 }
 
-/// Requests a second, renewals apart, of workers that wait while there is nothing.
+/// The requests per second of idle workers, not counting renewals.
 async fn idle(workers: usize) -> Result<f64, Error> {
     let backend = MemoryBackend::new();
     let mut waiting = tokio::task::JoinSet::new();
@@ -174,7 +177,7 @@ async fn idle(workers: usize) -> Result<f64, Error> {
         stats.requests() - stats.renewals
     };
     let mut last = u64::MAX;
-    // They have looked once nothing has been asked for a while.
+    // The workers have finished their first scan once the requests stop.
     while last != others(&backend) {
         last = others(&backend);
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -183,7 +186,8 @@ async fn idle(workers: usize) -> Result<f64, Error> {
     Ok((others(&backend) - last) as f64 / 3.0)
 }
 
-/// From the end of a session with so many claims until another worker has claimed them all.
+/// The time from the end of a session with `items` claims until another worker has claimed them
+/// all.
 async fn rescue(items: usize) -> Result<Duration, Error> {
     let backend = MemoryBackend::new();
     let (dying, heir) = (node(&backend, "dying").await?, node(&backend, "heir").await?);

@@ -1,4 +1,4 @@
-//! How soon clients that do nothing notice that a session is over.
+//! Measures how soon an idle client notices that a session has expired.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,10 +12,12 @@ use super::{Failure, Subject, failed, figure, now};
 const ROUNDS: usize = 5;
 const TTL: Duration = Duration::from_secs(3);
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Whoever watches outlives a round, and a new server holds grants back for no longer.
+/// The ttl of the watching session. It must outlast a round, and a new server holds grants back for
+/// no longer.
 const IDLE_TTL: Duration = Duration::from_secs(40);
 
-/// How long after its ttl, at the worst, a watch tells that what a session owned is gone. The session is never renewed, and whoever watches does nothing else.
+/// Prints the worst delay between the end of a ttl and the watch event that removes the session's
+/// entry. The session is never renewed, and the watcher is otherwise idle.
 pub(super) async fn noticed<S: Subject>(address: &str) -> Result<(), Failure> {
     let (backend, thread) = (S::backend(address)?, IoThread::start()?);
     let open = async |node: &str, ttl| {
@@ -34,7 +36,7 @@ pub(super) async fn noticed<S: Subject>(address: &str) -> Result<(), Failure> {
             let doomed = open("doomed", TTL).await?;
             match doomed.commit(entry.clone()).await {
                 Ok(_) => break (opening, doomed),
-                // A server that was just started holds grants back.
+                // A server that has just started holds grants back.
                 Err(error) if error.kind() == ErrorKind::Recovering => tokio::time::sleep(TTL / 3).await,
                 Err(error) => return Err(error.into()),
             }

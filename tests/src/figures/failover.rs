@@ -1,4 +1,4 @@
-//! How long it takes until the next one leads when the leader's process dies.
+//! Measures how long it takes to elect a successor when the leader's process dies.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::{Failure, Subject, failed, figure, leave, node, now};
 const ROUNDS: usize = 5;
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What remains of the time from the kill to the next leadership once the ttl is taken off, at the worst.
+/// Prints the worst time from the kill to the next leadership, minus the ttl.
 pub(super) async fn crash<S: Subject>(address: &str) -> Result<(), Failure> {
     let node = node::<S>(address, "survivor").await?;
     let mut worst: f64 = f64::NEG_INFINITY;

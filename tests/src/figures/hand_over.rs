@@ -1,4 +1,4 @@
-//! How long it takes until the next one leads when the leader resigns, and from one holder of a mutex to the next.
+//! Measures planned hand-overs: from a leader that resigns, and between the holders of a mutex.
 
 use std::time::Duration;
 
@@ -9,27 +9,30 @@ use crate::servers::Proxy;
 
 const ROUNDS: usize = 60;
 const ROUNDS_AFAR: usize = 20;
-/// So many that each is in the queue long before its turn.
+/// With this many contenders, each is in the queue long before its turn.
 const CONTENDERS: usize = 6;
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Long enough for the next one to stand, also at a distance.
+/// The time that the successor gets to become a candidate. It also suffices with the added delay.
 const STANDING: Duration = Duration::from_millis(100);
-/// One way. A round trip of ten milliseconds is much longer than what threads and processes take to wake each other, so that what is left is their number.
+/// The added delay in each direction. A round trip of 10 ms dwarfs the time to wake threads and
+/// processes, so the figure counts round trips.
 const AFAR: Duration = Duration::from_millis(5);
 
-/// What was measured, in seconds.
+/// Median times, in seconds.
 struct Took {
-    /// From the call of `resign` to the campaign that ends.
+    /// From the call of `resign` until the successor's campaign returns.
     ours: f64,
-    /// The same from the client library.
+    /// The equivalent steps with the client library alone.
     theirs: f64,
     round_trip: f64,
 }
 
-/// From the call of `resign` to the campaign that ends, in round trips of the client library.
+/// Prints the time from `resign` until the successor's campaign returns, in round trips of the
+/// client library.
 ///
-/// On one machine a round trip is mostly the time that threads need to wake each other, and the figure would be their number. So that is printed for people, and the figure
-/// comes from servers at a distance.
+/// On one machine a round trip consists mostly of thread wake-ups, and the ratio would count those.
+/// So the local times are printed only for information. The figure is measured through a proxy that
+/// adds a delay.
 pub(super) async fn planned<S: Subject>(address: &str) -> Result<(), Failure> {
     let near = hand_over::<S>(address, "near", ROUNDS).await?;
     println!(
@@ -41,7 +44,7 @@ pub(super) async fn planned<S: Subject>(address: &str) -> Result<(), Failure> {
     let network = Proxy::start(address.parse()?);
     network.delay(AFAR, Duration::ZERO);
     let far = hand_over::<S>(&network.address().to_string(), "far", ROUNDS_AFAR).await?;
-    // Two requests, one after the other, with an event between them.
+    // The client library needs two requests in sequence, with an event between them.
     println!(
         "at a distance of {AFAR:?} in each direction: from the client library {:.1} round trips",
         far.theirs / far.round_trip
@@ -52,7 +55,7 @@ pub(super) async fn planned<S: Subject>(address: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// How long it takes from one holder of a mutex to the next, in seconds, where several want it again and again.
+/// The mean time from one holder of a contended mutex to the next, in seconds.
 async fn pass_on<S: Subject>(address: &str) -> Result<f64, Failure> {
     let mut tasks = JoinSet::new();
     for at in 0..CONTENDERS {
@@ -71,7 +74,7 @@ async fn pass_on<S: Subject>(address: &str) -> Result<f64, Failure> {
     Ok(started.elapsed().as_secs_f64() / (CONTENDERS * ROUNDS_AFAR) as f64)
 }
 
-/// Hands over `rounds` times between two nodes, and as often between two clients.
+/// Hands over `rounds` times between two nodes, and as often between two bare clients.
 async fn hand_over<S: Subject>(
     address: &str,
     election: &'static str,

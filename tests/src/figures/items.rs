@@ -1,4 +1,4 @@
-//! Work-sets: eight workers claim a hundred items at a time and complete them.
+//! Measures work-sets: eight workers claim a hundred items at a time and complete them.
 
 use std::time::Duration;
 
@@ -12,12 +12,13 @@ const ROUNDS: usize = 3;
 const WORKERS: usize = 8;
 const BATCH: usize = 100;
 const ITEMS: usize = 40_000;
-/// How long is measured, unless all of them are done before.
+/// The length of a measurement. It ends earlier if the items run out.
 const MEASURED: Duration = Duration::from_secs(2);
-/// As long as the record of an item.
+/// A value of the same size as the record of an item.
 const VALUE: &[u8] = &[b'v'; 64];
 
-/// Items a second, claimed and completed, beside two transactions of the client library for each hundred.
+/// Prints the items claimed and completed per second. The baseline is two transactions of the
+/// client library for each hundred items.
 pub(super) async fn claimed_and_completed<S: Subject>(address: &str) -> Result<(), Failure> {
     let adder = node::<S>(address, "adder").await?;
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
@@ -33,7 +34,10 @@ pub(super) async fn claimed_and_completed<S: Subject>(address: &str) -> Result<(
     Ok(())
 }
 
-/// Adds items to the work-set `name`, and has eight workers claim a hundred at a time and complete them. `connect` makes a node of each.
+/// Fills the work-set `name`, and returns how many items eight workers complete per second.
+///
+/// Each worker claims a hundred items at a time. `connect` builds the coordinator of a worker from
+/// its node name.
 ///
 /// # Errors
 /// If the store cannot be reached, or an item is not completed exactly once.
@@ -81,7 +85,7 @@ pub async fn items_per_second(
     Ok(per_second)
 }
 
-/// The same without coordination: each worker has items of its own.
+/// The baseline without coordination: each worker has its own items.
 async fn raw_round<R: Raw>(address: &str, set: &str) -> Result<f64, Failure> {
     let mut workers = Vec::new();
     for at in 0..WORKERS {

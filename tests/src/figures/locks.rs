@@ -1,4 +1,4 @@
-//! Locks that nobody else wants: one at a time, and 64 at once on one session.
+//! Measures uncontended locks: one at a time, and 64 at once on one session.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,14 +14,15 @@ const PAIRS: usize = 100;
 const LOCKS: usize = 64;
 const MEASURED: Duration = Duration::from_millis(700);
 
-/// Acquire and release against the same of the client library.
+/// Compares an acquire and a release with the equivalent requests of the client library.
 pub(super) async fn uncontended<S: Subject>(address: &str) -> Result<(), Failure> {
     let queue = "raw-uncontended";
     let (raw, node) = (S::Raw::connect(address).await?, node::<S>(address, "uncontended").await?);
     raw.prepare(queue).await?;
     let mutex = node.mutex("uncontended")?;
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-    // Some servers run the faster the longer they do the same: the first rounds count for neither side.
+    // Some servers speed up as they warm up, so the first half of the rounds counts for neither
+    // side.
     for round in 0..2 * ROUNDS {
         let started = now();
         for _ in 0..PAIRS {
@@ -45,7 +46,8 @@ pub(super) async fn uncontended<S: Subject>(address: &str) -> Result<(), Failure
     Ok(())
 }
 
-/// 64 locks, each taken and released again and again, against the same from the client library on one connection.
+/// Acquires and releases 64 locks concurrently, and compares that with the client library on one
+/// connection.
 pub(super) async fn many_at_once<S: Subject>(address: &str) -> Result<(), Failure> {
     let (raw, node) = (Arc::new(S::Raw::connect(address).await?), node::<S>(address, "many").await?);
     for lock in 0..LOCKS {

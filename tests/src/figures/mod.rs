@@ -1,18 +1,21 @@
-//! How fast the recipes are on a backend, beside its client library alone on the same server in the same run.
+//! Benchmarks of the recipes on a backend, compared with its bare client library on the same server
+//! in the same run.
 //!
-//! A benchmark of a backend says how it is reached and what the client library does ([`Subject`], [`Raw`]), and makes [`main`] its own. Each line
-//! `figure <name> <value> <unit> target <op> <target>` is one figure. Ratios are of medians of rounds in turn, so that what else the machine does meets both sides.
+//! The benchmark of a backend implements [`Subject`] to connect, implements [`Raw`] for the
+//! baseline, and calls [`main`]. Each line `figure <name> <value> <unit> target <op> <target>` is
+//! one figure. The two sides run in alternating rounds, so that other load affects both. A ratio
+//! compares their medians.
 //!
 //! | part | what it measures |
 //! |---|---|
-//! | `uncontended` | a mutex that no other process wants |
+//! | `uncontended` | an uncontended mutex |
 //! | `many` | 64 mutexes at once, on one session |
-//! | `hand_over` | a leader resigns and the next one leads; a mutex goes from holder to holder |
+//! | `hand_over` | a leader resigns and its successor leads; a mutex goes from holder to holder |
 //! | `contended` | 16 processes want the same mutex |
 //! | `work_set` | eight workers claim a hundred items at a time and complete them |
-//! | `failover` | the process of a leader is killed and the next one leads |
-//! | `expiry` | a session is never renewed, and an idle client is told that it is over |
-//! | `rescue` | a worker is killed that had claimed ten thousand items, and another one claims them |
+//! | `failover` | the process of a leader is killed, and its successor leads |
+//! | `expiry` | a session is never renewed, and an idle client notices its end |
+//! | `rescue` | a worker with ten thousand claims is killed, and another one claims the items |
 
 #![expect(clippy::print_stdout, reason = "figures are printed")]
 
@@ -35,51 +38,53 @@ use ha_core::{Coordinator, Error, ErrorKind};
 
 use crate::harness::Missing;
 
-/// What any part of a benchmark can fail with.
+/// The error of any part of a benchmark.
 pub type Failure = Box<dyn std::error::Error + Send + Sync>;
 
-/// What is measured.
+/// The backend under measurement.
 pub trait Subject: 'static {
-    /// What the names of its figures begin with.
+    /// The prefix of the names of its figures.
     const NAME: &'static str;
-    /// What is to be reached.
+    /// The targets of its figures.
     const TARGETS: Targets;
-    /// The client library beside it.
+    /// The baseline: the bare client library.
     type Raw: Raw;
 
-    /// The backend, on a server at this address.
+    /// Builds the backend for the server at `address`.
     ///
     /// # Errors
-    /// If the address is none.
+    /// If the address is invalid.
     fn backend(address: &str) -> Result<Arc<dyn Backend>, Error>;
 }
 
-/// What is to be reached: an operator and a number each. A figure without one is printed for people.
+/// The targets of the figures, each an operator and a number. A figure without a target is printed
+/// only for information.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Targets {
-    /// A mutex that no other process wants: the time in relation to the client library.
+    /// An uncontended mutex: its time relative to the client library.
     pub uncontended: Option<&'static str>,
-    /// 64 mutexes at once: the rate in relation to the client library.
+    /// 64 mutexes at once: their rate relative to the client library.
     pub many: Option<&'static str>,
     /// A planned hand-over of leadership, in round trips.
     pub hand_over: Option<&'static str>,
-    /// Hand-overs of a mutex a second, among 16 processes.
+    /// Hand-overs of a mutex per second, among 16 processes.
     pub contended: Option<&'static str>,
     /// From one holder of a contended mutex to the next, in round trips.
     pub passed_on: Option<&'static str>,
-    /// Items a second, claimed and completed.
+    /// Items claimed and completed per second.
     pub work_set: Option<&'static str>,
-    /// How long after the ttl the next one leads, or what a dead worker had can be claimed, in seconds.
+    /// Seconds beyond the ttl until a successor leads, or until the items of a dead worker can be
+    /// claimed.
     pub failover: Option<&'static str>,
-    /// How long after its ttl an idle client is told that a session is over, in seconds.
+    /// Seconds beyond the ttl until an idle client notices that a session has expired.
     pub expiry: Option<&'static str>,
-    /// How long it takes to claim ten thousand items of a dead worker, in seconds.
+    /// Seconds to claim ten thousand items of a dead worker.
     pub rescue: Option<&'static str>,
 }
 
 impl Targets {
-    /// None.
+    /// No targets.
     pub const NONE: Self = Self {
         uncontended: None,
         many: None,
@@ -93,36 +98,37 @@ impl Targets {
     };
 }
 
-/// The client library alone, doing what a recipe at least has to do.
+/// The baseline: the fewest requests of the bare client library that do the job of a recipe.
 pub trait Raw: Sized + Send + Sync + 'static {
-    /// What hears that it is another process's turn.
+    /// The handle on which a client waits for its turn, such as a watch.
     type Turn: Send;
 
-    /// A client as a process would have it that uses no library above it.
+    /// Connects a client as a process without the toolkit would.
     fn connect(address: &str) -> impl Future<Output = Result<Self, Failure>> + Send;
 
-    /// Makes what a queue needs before it is used.
+    /// Creates what the store needs before `queue` can be used.
     fn prepare(&self, queue: &str) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Takes a place in a queue that no other process is in, sees that it is the first, and leaves.
+    /// Joins an empty queue, checks that the own entry is the first, and leaves.
     fn pair(&self, queue: &str) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Waits for its turn in a queue, and leaves.
+    /// Joins a queue, waits for its turn, and leaves.
     fn contended_pair(&self, queue: &str) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// One guarded write.
+    /// Makes one guarded write.
     fn round_trip(&self) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Begins to wait for its turn.
+    /// Starts to wait for a hand-over.
     fn await_turn(&self) -> impl Future<Output = Result<Self::Turn, Failure>> + Send;
 
-    /// What a hand-over at least has to do, one after the other: a deletion, its event at the other client, and a creation by that one.
+    /// Makes the minimal steps of a hand-over in sequence: a deletion, its event at `next`, and a
+    /// creation by `next`.
     fn hand_over(&self, next: &Self, turn: Self::Turn) -> impl Future<Output = Result<(), Failure>> + Send;
 
     /// Creates items in one step.
     fn add(&self, names: &[String], value: &[u8]) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Claims items that no worker has claimed, in one step, and completes them in another one.
+    /// Claims unclaimed items in one step, and completes them in a second one.
     fn claim_and_complete(
         &self,
         names: &[String],
@@ -130,7 +136,10 @@ pub trait Raw: Sized + Send + Sync + 'static {
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 }
 
-/// Measures all parts, or those that are named in the arguments, on the server that `start` starts and whose address it says. Without a server there are no figures.
+/// Measures the parts that the command line names, or all of them.
+///
+/// `start` starts the server and returns it with its address. If the server is missing, the program
+/// prints no figures and succeeds.
 pub fn main<S: Subject, T>(start: impl FnOnce() -> Result<(T, String), Missing>) -> ExitCode {
     if let Some(ended) = processes::run_child::<S>() {
         return ended;
@@ -154,7 +163,7 @@ pub fn main<S: Subject, T>(start: impl FnOnce() -> Result<(T, String), Missing>)
 fn measure<S: Subject>(address: &str) -> Result<(), Failure> {
     let named: Vec<String> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
     let is_wanted = |part: &str| named.is_empty() || named.iter().any(|name| name == part);
-    // The runtime of a service; the coordinator's own work runs on a thread of its own beside it.
+    // This is the runtime of the service. The coordinator does its own work on a separate thread.
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
         if is_wanted("uncontended") {
@@ -197,7 +206,7 @@ async fn node<S: Subject>(address: &str, name: &str) -> Result<Coordinator, Erro
 }
 
 async fn leave(node: Coordinator) {
-    // What has been measured has been: a session that is not closed ends by itself.
+    // The measurement is over, and a session that fails to close expires anyway.
     drop(node.shutdown(Duration::from_secs(5)).await);
 }
 
@@ -206,13 +215,12 @@ fn now() -> Instant {
     Instant::now()
 }
 
-/// The one in the middle.
 fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
-/// Something that had to work and did not.
+/// The failure of the step `what`, which had to succeed.
 #[must_use]
 pub fn failed(what: &'static str) -> Failure {
     Error::new(ErrorKind::Unavailable, what).into()

@@ -1,4 +1,5 @@
-//! Processes of their own that want the same lock: this program, started again.
+//! Child processes of a benchmark, and the measurement of a lock that they contend for. A child is
+//! this program, started again with a role.
 
 use std::io::Write as _;
 use std::process::{ExitCode, Stdio};
@@ -11,27 +12,28 @@ use tokio::process::{Child, ChildStdout, Command};
 
 use super::{Failure, Raw, Subject, failed, figure, leave, median, node, now, rescue};
 
-/// In the environment of a child: what it is to do, and where.
+/// The environment variables that give a child its role and the address of the server.
 const ROLE: &str = "HA_BENCH_ROLE";
 const ADDRESS: &str = "HA_BENCH_ADDRESS";
 const CONTENDER: &str = "contender";
-/// The same with nothing but the client library.
+/// A contender that uses only the client library.
 const RAW_CONTENDER: &str = "raw-contender";
 pub(super) const LEADER: &str = "leader";
 pub(super) const WORKER: &str = "worker";
 
 const PROCESSES: usize = 16;
 const ROUNDS: usize = 3;
-/// Rounds that do not count: a server in Java is compiled while it works, and makes half as many at first.
+/// Rounds that do not count. A Java server compiles its code while it runs, and starts at half its
+/// speed.
 const COLD_ROUNDS: usize = 4;
 const WARM_UP: Duration = Duration::from_secs(2);
 const MEASURED: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(60);
 const QUEUE: &str = "raw-contended";
-/// Of a process that is killed. Nothing is renewed meanwhile, so that it is short.
+/// The ttl of a process that gets killed. It is short, because the benchmark waits for it to pass.
 const DOOMED_TTL: Duration = Duration::from_secs(2);
 
-/// Does the part of a child, if this process is one.
+/// Plays the role of a child if this process is one. Returns `None` otherwise.
 pub(super) fn run_child<S: Subject>() -> Option<ExitCode> {
     let role = std::env::var(ROLE).ok()?;
     let address = std::env::var(ADDRESS).ok()?;
@@ -50,7 +52,7 @@ pub(super) fn run_child<S: Subject>() -> Option<ExitCode> {
     Some(if ended.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// A child of this program. It is killed when this is dropped.
+/// A running child. Dropping it kills the process.
 pub(super) struct Part {
     pub(super) child: Child,
     lines: Lines<BufReader<ChildStdout>>,
@@ -69,14 +71,14 @@ impl Part {
         Ok(Self { child, lines: BufReader::new(lines).lines() })
     }
 
-    /// The next line that it says.
+    /// Reads the next line that the child prints.
     pub(super) async fn line(&mut self) -> Result<String, Failure> {
         let line = tokio::time::timeout(PATIENCE, self.lines.next_line()).await;
         line.map_err(|_late| failed("hear from a child"))??
             .ok_or_else(|| failed("hear from a child that ended"))
     }
 
-    /// The number that it says next. Whatever else it says is why it failed.
+    /// Reads the next line as a number. Any other line is the child's error message.
     pub(super) async fn number<N: FromStr>(&mut self) -> Result<N, Failure> {
         let line = self.line().await?;
         line.trim().parse().map_err(|_no_number| format!("a child failed: {line}").into())
@@ -88,7 +90,7 @@ fn say(line: &str) -> Result<(), Failure> {
     Ok(std::io::stdout().flush()?)
 }
 
-/// Acquires and releases for a while; says how often that was in the time that counts.
+/// Acquires and releases the mutex in a loop, and prints the count of the measured period.
 async fn contend<S: Subject>(address: &str) -> Result<(), Failure> {
     let node = node::<S>(address, &format!("contender-{}", std::process::id())).await?;
     let mutex = node.mutex("contended")?;
@@ -105,7 +107,8 @@ async fn contend_raw<R: Raw>(address: &str) -> Result<(), Failure> {
 
 async fn again_and_again(pair: impl AsyncFn() -> Result<(), Failure>) -> Result<(), Failure> {
     say("ready")?;
-    // Everybody begins at once. What the work needs does not run on this thread.
+    // All children start on a line from the parent. Blocking is safe, because no background work
+    // runs on this thread.
     std::io::stdin().read_line(&mut String::new())?;
     let started = now();
     let mut count = 0_u32;
@@ -116,7 +119,7 @@ async fn again_and_again(pair: impl AsyncFn() -> Result<(), Failure>) -> Result<
     say(&count.to_string())
 }
 
-/// Leads until it is killed.
+/// Leads until the process is killed.
 async fn lead<S: Subject>(address: &str) -> Result<(), Failure> {
     let builder = Coordinator::builder(S::backend(address)?).namespace("bench").node("doomed");
     let node = builder.ttl(DOOMED_TTL).connect().await?;
@@ -126,7 +129,7 @@ async fn lead<S: Subject>(address: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Claims all items that there are, and keeps them until it is killed.
+/// Claims all items, and keeps them until the process is killed.
 async fn hoard<S: Subject>(address: &str) -> Result<(), Failure> {
     let builder = Coordinator::builder(S::backend(address)?).namespace("bench").node("doomed");
     let node = builder.ttl(DOOMED_TTL).connect().await?;
@@ -139,7 +142,10 @@ async fn hoard<S: Subject>(address: &str) -> Result<(), Failure> {
     std::future::pending().await
 }
 
-/// How often a lock changes hands among 16 processes. Beside it stands what one process does with a lock that nobody else wants, by the client library alone: that is how fast the machine is.
+/// Prints how often a lock changes hands among 16 processes.
+///
+/// It also prints the rate of one uncontended process with the bare client library, which shows how
+/// fast the machine is.
 pub(super) async fn contended<S: Subject>(address: &str) -> Result<(), Failure> {
     let (mut ours, mut theirs, mut alone) = (Vec::new(), Vec::new(), Vec::new());
     for round in 0..COLD_ROUNDS + ROUNDS {
@@ -162,7 +168,7 @@ pub(super) async fn contended<S: Subject>(address: &str) -> Result<(), Failure> 
     Ok(())
 }
 
-/// How often so many processes acquire and release the same lock.
+/// The total rate at which `processes` children acquire and release one lock.
 async fn pairs_per_second(role: &str, processes: usize, address: &str) -> Result<f64, Failure> {
     let mut parts: Vec<Part> =
         (0..processes).map(|_| Part::start(role, address)).collect::<Result<_, _>>()?;

@@ -1,4 +1,4 @@
-//! How long it takes until what a dead worker had claimed can be claimed again, all ten thousand items of it.
+//! Measures how long it takes to claim the ten thousand items of a dead worker again.
 
 use std::time::Duration;
 
@@ -7,13 +7,14 @@ use ha_core::work_set::Item;
 use super::processes::{Part, WORKER};
 use super::{Failure, Subject, failed, figure, leave, node, now};
 
-/// The work-set, of which the worker that is killed has claimed everything.
+/// The work-set. The worker that gets killed has claimed all its items.
 pub(super) const SET: &str = "rescued";
 pub(super) const ITEMS: usize = 10_000;
 pub(super) const BATCH: usize = 100;
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The first of them counts from the end of the ttl on, the others from the first one.
+/// Prints two times: from the end of the ttl to the first claim, and from the first claim to the
+/// last.
 pub(super) async fn claims_of_the_dead<S: Subject>(address: &str) -> Result<(), Failure> {
     let node = node::<S>(address, "heir").await?;
     let work = node.work_set::<u64>(SET)?;

@@ -1,4 +1,4 @@
-//! Collections that are found twice, not at all, or in the wrong place.
+//! Mutants that list a collection twice, not at all, or under the wrong prefix.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     ),
 ];
 
-/// Never says that there are more.
+/// Never reports that another page follows.
 #[derive(Debug)]
 struct Cut;
 
@@ -41,7 +41,7 @@ impl Defect for Cut {
     }
 }
 
-/// Shows one name more than it remembers to have shown.
+/// Ends a page with the first name of the next page.
 #[derive(Debug)]
 struct Overlapping;
 
@@ -63,7 +63,7 @@ impl Defect for Overlapping {
     }
 }
 
-/// Looks at the first segment of a prefix only.
+/// Uses only the first segment of a prefix.
 #[derive(Debug)]
 struct Shallow;
 

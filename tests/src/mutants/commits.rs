@@ -1,4 +1,4 @@
-//! Transactions that are not atomic, not exactly once, or numbered wrongly.
+//! Mutants whose transactions are not atomic, not applied exactly once, or numbered wrongly.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -45,7 +45,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     ),
 ];
 
-/// Applies the operations that it can, whether the guards hold or not.
+/// After a conflict, still applies each operation that can be applied alone.
 #[derive(Debug)]
 struct NotAtomic;
 
@@ -90,7 +90,7 @@ impl Defect for TwoSteps {
     }
 }
 
-/// Takes the reply of every third commit for lost, and commits again.
+/// Sends every third commit again, as if its reply had been lost.
 #[derive(Debug)]
 struct Repeating(AtomicU32);
 
@@ -105,7 +105,7 @@ impl Defect for Repeating {
     }
 }
 
-/// Numbers the commits in pairs, the second one first.
+/// Swaps the revisions of each pair of commits.
 #[derive(Debug)]
 struct Backwards;
 
@@ -127,7 +127,7 @@ impl Defect for Backwards {
     }
 }
 
-/// Reads before it commits.
+/// Does the read-backs before the commit.
 #[derive(Debug)]
 struct ReadsFirst;
 
@@ -146,7 +146,8 @@ impl Defect for ReadsFirst {
     }
 }
 
-/// Reads some time after the commit, and shows what was created meanwhile also where it was told not to.
+/// Does the read-backs some time after the commit, so they also show entries that were created
+/// later.
 #[derive(Debug)]
 struct ReadsLater;
 

@@ -1,4 +1,4 @@
-//! Answers that say less or other than what happened: after lost replies, dropped futures, forgotten commits.
+//! Mutants that give wrong or incomplete answers after lost replies, dropped futures and rollbacks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -85,7 +85,7 @@ impl Defect for Distrustful {
     }
 }
 
-/// Sends commits from a task of its own, which nobody tells that its caller is gone.
+/// Sends commits from a detached task, which does not notice when the caller is dropped.
 #[derive(Debug)]
 struct Detached;
 
@@ -100,7 +100,7 @@ impl Defect for Detached {
     }
 }
 
-/// Grants during a hold, by entries that do not look like grants.
+/// Grants during a hold, by creating persistent entries instead of session-owned ones.
 #[derive(Debug)]
 struct Generous;
 
@@ -122,7 +122,7 @@ impl Defect for Generous {
     }
 }
 
-/// Takes every change for a grant.
+/// Treats every transaction as a grant.
 #[derive(Debug)]
 struct Strict;
 
@@ -134,7 +134,7 @@ impl Defect for Strict {
     }
 }
 
-/// Applies what was asked for in whatever history.
+/// Applies a transaction even if it was decided in an earlier generation.
 #[derive(Debug)]
 struct Timeless;
 
@@ -145,7 +145,7 @@ impl Defect for Timeless {
     }
 }
 
-/// Tells of a new generation only in the answers to commits, and in those to either renewals or listings.
+/// Hides a new generation in the answers to renewals, or else in those to listings.
 #[derive(Debug)]
 struct Hiding {
     renewals: bool,

@@ -1,4 +1,4 @@
-//! Guards that are checked too loosely, and conflicts that say too little.
+//! Mutants that check guards too loosely, or report a conflict without its keys.
 
 use std::sync::Arc;
 
@@ -64,7 +64,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     }),
 ];
 
-/// Checks other guards than it was asked to.
+/// Replaces or drops guards before it commits.
 #[derive(Debug)]
 struct Loose(fn(Guard) -> Option<Guard>);
 
@@ -87,7 +87,7 @@ impl Defect for FirstGuardOnly {
     }
 }
 
-/// Changes whatever is at the key, instead of what the stamp says.
+/// Changes the current entry at the key, even if the stamp names another state.
 #[derive(Debug)]
 struct Overwriting {
     updates: bool,

@@ -1,4 +1,8 @@
-//! Backends with one defect each: what the cases have to catch, so that their silence means something.
+//! Backends with one planted defect each. They show that the cases can fail.
+//!
+//! A [`Mutant`] wraps the backends of a harness and overrides one or two calls of the contract. It
+//! names the case that must catch the defect. Each file of this folder holds the mutants for one
+//! subject. The program `tests/mutants.rs` runs each named case with and without the defect.
 
 mod collections;
 mod commits;
@@ -27,13 +31,13 @@ use ha_core::spi::{
 use crate::faults::Faults;
 use crate::harness::{Harness, Missing, Store};
 
-/// A defect, and the case that has to catch it.
+/// A defect, and the case that must catch it.
 #[derive(Clone, Copy)]
 #[non_exhaustive]
 pub struct Mutant {
-    /// What the backend does wrong.
+    /// A sentence that describes the defect.
     pub name: &'static str,
-    /// The case that fails on it.
+    /// The name of the case that fails on this mutant.
     pub caught_by: &'static str,
     defect: fn() -> Arc<dyn Defect>,
 }
@@ -69,15 +73,15 @@ impl Mutant {
         Self { name, caught_by, defect }
     }
 
-    /// The harness whose backends have the defect; apart from it they are those of `harness`.
+    /// Wraps `harness` so that its backends have the defect.
     pub fn of(&self, harness: impl Harness) -> impl Harness {
         MutantHarness { harness, defect: self.defect }
     }
 }
 
-/// What one mutant does wrong. Everything that it does not override is done right.
+/// The calls that a mutant overrides. The default of each method forwards to the sound backend.
 ///
-/// One value serves a whole store, all its sessions included.
+/// All sessions of a store share one value.
 #[async_trait]
 trait Defect: fmt::Debug + Send + Sync + 'static {
     async fn open(&self, backend: &dyn Backend, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
@@ -167,7 +171,7 @@ struct MutantStore {
 impl Store for MutantStore {
     fn connect(&self, node: &Name) -> Arc<dyn Backend> {
         let backend = self.store.connect(node);
-        // The wrapper may wait where the original does not.
+        // A defect may await where the original backend does not.
         let mut capabilities = backend.capabilities().clone();
         capabilities.commits_inline = false;
         Arc::new(MutantBackend { backend, capabilities, defect: Arc::clone(&self.defect) })
@@ -242,7 +246,7 @@ impl Session for MutantSession {
     }
 }
 
-/// The transaction with other guards and operations.
+/// Copies `txn` with other guards and operations.
 fn rebuild(txn: &Txn, guards: Vec<ha_core::spi::Guard>, operations: Vec<ha_core::spi::Operation>) -> Txn {
     let rebuilt = rebuild_without_take(txn, guards, operations);
     match txn.choice() {
@@ -251,7 +255,7 @@ fn rebuild(txn: &Txn, guards: Vec<ha_core::spi::Guard>, operations: Vec<ha_core:
     }
 }
 
-/// The same, with nothing left to the store.
+/// Like [`rebuild`], but drops the take, by which the store chooses items itself.
 fn rebuild_without_take(
     txn: &Txn,
     guards: Vec<ha_core::spi::Guard>,
@@ -265,7 +269,7 @@ fn rebuild_without_take(
     txn.reads().iter().fold(operating, |txn, read| txn.read_back(read.collection.clone(), read.page.clone()))
 }
 
-/// The entry at `key` as it is now.
+/// Reads the current entry at `key`.
 async fn now_at(session: &dyn Session, key: &ha_core::spi::Key) -> Option<ha_core::spi::Entry> {
     let listing = session.list(key.collection(), Page::by_name(Page::MAX_LIMIT)).await.ok()?;
     listing.into_entries().into_iter().find(|entry| entry.key() == key)

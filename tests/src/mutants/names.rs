@@ -1,4 +1,4 @@
-//! Names and values that do not come back as they were.
+//! Mutants that alter names and values.
 
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     }),
 ];
 
-/// Keeps entries under other names.
+/// Stores entries under altered names.
 #[derive(Debug)]
 struct Renaming(fn(&str) -> String);
 
@@ -52,7 +52,8 @@ impl Defect for Renaming {
     }
 }
 
-/// Lists a collection of one segment together with those whose names begin with it.
+/// Lists a collection of one segment together with a longer collection that starts with that
+/// segment.
 #[derive(Debug)]
 struct Nested;
 
@@ -77,7 +78,7 @@ impl Defect for Nested {
     }
 }
 
-/// Keeps the beginning of each value.
+/// Truncates each value.
 #[derive(Debug)]
 struct Shortening(fn(&[u8]) -> usize);
 

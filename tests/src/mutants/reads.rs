@@ -1,4 +1,4 @@
-//! Pages that show the wrong entries, or old ones.
+//! Mutants whose pages show wrong or stale entries.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -59,7 +59,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     ),
 ];
 
-/// A name below this one, with nothing between that the case has.
+/// A name that sorts just before `name`. The case has no entry between the two.
 fn before(name: &Name) -> Name {
     let mut text = name.as_str().to_owned();
     let last = text.pop().and_then(|last| char::from_u32(u32::from(last) - 1));
@@ -67,7 +67,7 @@ fn before(name: &Name) -> Name {
     Name::parse(&text).unwrap_or_else(|_empty| name.clone())
 }
 
-/// Reads another page than it was asked for.
+/// Reads another page than the requested one.
 #[derive(Debug)]
 struct OtherPage(fn(Page) -> Page);
 
@@ -83,7 +83,7 @@ impl Defect for OtherPage {
     }
 }
 
-/// Never says that there is more.
+/// Never reports that another page follows.
 #[derive(Debug)]
 struct SilentCut;
 
@@ -101,7 +101,8 @@ impl Defect for SilentCut {
     }
 }
 
-/// Answers every second listing of a collection with the one before, of certain pages.
+/// Answers every second listing of a collection with the previous one, for the pages that `which`
+/// selects.
 #[derive(Debug)]
 struct Cached {
     which: fn(&Page) -> bool,

@@ -1,10 +1,10 @@
-//! Shows the entries of a store under other names or with other revisions, for defects that mix them up.
+//! Translates names and revisions, for mutants that mix them up.
 
 use ha_core::spi::{
     Committed, Conflict, Entry, Guard, Key, Listing, Name, Operation, Outcome, Revision, Stamp, Txn,
 };
 
-/// A translation of names and revisions, the same one towards the store and back.
+/// A translation of names and revisions. The same one applies to requests and to answers.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Relabel {
     name: fn(&str) -> String,
@@ -17,12 +17,12 @@ impl Relabel {
         Self { name, revision: |revision| revision }
     }
 
-    /// Translates revisions only. Twice must be the same as not at all.
+    /// Translates revisions only. The function must be its own inverse.
     pub(super) fn revisions(revision: fn(u64) -> u64) -> Self {
         Self { name: str::to_owned, revision }
     }
 
-    /// The transaction as the store is to see it.
+    /// Translates a transaction for the store.
     pub(super) fn txn(self, txn: &Txn) -> Txn {
         let guards = txn.guards().iter().map(|guard| match guard {
             Guard::Absent(key) => Guard::Absent(self.key(key)),
@@ -42,7 +42,7 @@ impl Relabel {
         super::rebuild(txn, guards.collect(), operations.collect())
     }
 
-    /// The outcome as the client is to see it.
+    /// Translates an outcome for the client.
     pub(super) fn outcome(self, outcome: Outcome) -> Outcome {
         match outcome {
             Outcome::Committed(committed) => {
@@ -61,7 +61,7 @@ impl Relabel {
         }
     }
 
-    /// The listing as the client is to see it.
+    /// Translates a listing for the client.
     pub(super) fn listing(self, listing: Listing) -> Listing {
         let (more, revision, lineage) = (listing.has_more(), listing.revision(), listing.lineage());
         let entries = listing.into_entries().iter().map(|entry| self.entry(entry)).collect();

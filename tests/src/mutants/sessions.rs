@@ -1,4 +1,4 @@
-//! Sessions that live too long, too short, or leave something behind.
+//! Mutants whose sessions end too late or too early, or leave entries behind.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -76,7 +76,7 @@ impl Defect for Outliving {
     }
 }
 
-/// The entries that `session` has created and that are still there.
+/// The entries of `owner` in the collections `created`.
 async fn owned(session: &dyn Session, created: &[ha_core::spi::Collection], owner: &SessionId) -> Vec<Entry> {
     let mut owned = Vec::new();
     for collection in created {
@@ -87,7 +87,7 @@ async fn owned(session: &dyn Session, created: &[ha_core::spi::Collection], owne
     owned
 }
 
-/// Deletes what a session owns before it closes it.
+/// Deletes the entries of a session one by one before it closes the session.
 #[derive(Debug, Default)]
 struct OneByOne(Mutex<Vec<ha_core::spi::Collection>>);
 
@@ -109,7 +109,7 @@ impl Defect for OneByOne {
     }
 }
 
-/// Closes nothing, but says so.
+/// Reports success without closing the session.
 #[derive(Debug, Default)]
 struct Unclosed(Mutex<Vec<Arc<dyn Session>>>);
 
@@ -121,7 +121,7 @@ impl Defect for Unclosed {
     }
 }
 
-/// Deletes the entries of a session that it is to end, in the collections that it knows.
+/// Instead of ending a session, deletes its entries in two known collections.
 #[derive(Debug)]
 struct EntriesOnly;
 
@@ -138,7 +138,7 @@ impl Defect for EntriesOnly {
     }
 }
 
-/// Says that it has ended a session, and lets it live.
+/// Reports success without ending the session.
 #[derive(Debug)]
 struct Unended;
 
@@ -149,7 +149,7 @@ impl Defect for Unended {
     }
 }
 
-/// Deletes the name of a node that it is to end, and nothing else of its session.
+/// Instead of ending a session, deletes only the registration of its node.
 #[derive(Debug)]
 struct MembersLeft;
 
@@ -164,7 +164,7 @@ impl Defect for MembersLeft {
     }
 }
 
-/// Calls every session by the id of the first one.
+/// Gives every session the id of the first one.
 #[derive(Debug, Default)]
 struct OneId(OnceLock<SessionId>);
 
@@ -197,7 +197,7 @@ impl Defect for OtherTtl {
     }
 }
 
-/// Asks the store once, and then answers by itself.
+/// Renews once at the store, and answers later renewals from a cache.
 #[derive(Debug, Default)]
 struct CachedRenewal(Mutex<BTreeMap<SessionId, Renewal>>);
 
@@ -221,7 +221,7 @@ impl Defect for CachedRenewal {
     }
 }
 
-/// Renews the session with everything that it does.
+/// Renews the session with every commit.
 #[derive(Debug)]
 struct EagerRenewal;
 

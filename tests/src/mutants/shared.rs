@@ -1,4 +1,4 @@
-//! Defects that hardly matter to a mutex, and break locks that several hold.
+//! Mutants that hardly affect a mutex, but break read-write locks and semaphores.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     ),
 ];
 
-/// Reads back a few entries at most, and says that these are all.
+/// Cuts each read-back to eight entries, and reports it as complete.
 #[derive(Debug)]
 struct CutReads;
 
@@ -48,7 +48,7 @@ impl Defect for CutReads {
     }
 }
 
-/// Tells of removals to those who watch a single entry only.
+/// Delivers removals only to watches of a single entry.
 #[derive(Debug)]
 struct Oblivious;
 

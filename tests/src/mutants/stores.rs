@@ -1,4 +1,4 @@
-//! Backends on which the store of the service itself, or a fence, would not hold what it promises.
+//! Mutants that break the promises of a service's own store, or of a fence.
 
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     }),
 ];
 
-/// Checks other guards than it was asked to, in transactions that write.
+/// Replaces or drops the guards of transactions that write persistent entries.
 #[derive(Debug)]
 struct Unfenced(fn(Guard) -> Option<Guard>);
 
@@ -76,7 +76,7 @@ impl Defect for LastGuardOnly {
     }
 }
 
-/// Says of every write of a lost session that it was not applied.
+/// Reports every write of a lost session as not applied.
 #[derive(Debug)]
 struct Sure;
 
@@ -91,7 +91,7 @@ impl Defect for Sure {
     }
 }
 
-/// Takes the first letter of the name that is asked for, or behind which a page begins, for the whole.
+/// Uses only the first character of the name that a page asks for or starts after.
 #[derive(Debug)]
 struct Cutting;
 

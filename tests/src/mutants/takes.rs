@@ -1,4 +1,4 @@
-//! Stores that choose wrongly what a worker takes.
+//! Mutants in which the store chooses the wrong items for a claim.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,18 +39,19 @@ pub(super) const MUTANTS: &[Mutant] = &[
     }),
 ];
 
-/// Chooses from what it has read before, and then writes that.
+/// Carries out a take on the client: it reads, chooses and then writes. Each flag plants one
+/// defect.
 #[derive(Debug)]
 struct Choosing {
-    /// Takes what was put off first, whenever it is due.
+    /// Takes deferred items first, even if they are not due.
     hurries: bool,
-    /// Changes no list of what is ready.
+    /// Does not update the lists of ready and deferred items.
     leaves_lists: bool,
-    /// Writes over what others have written meanwhile.
+    /// Overwrites what other workers have written since the read.
     overwrites: bool,
-    /// Does not write what says what was taken.
+    /// Does not write the record of the claim.
     unrecorded: bool,
-    /// Says that there is nothing.
+    /// Reports that no item is ready.
     idle: bool,
 }
 
@@ -105,7 +106,7 @@ impl Choosing {
                 Outcome::Conflict(conflict) if is_of_guards(&conflict.keys, txn.guards()) => {
                     return Ok(Outcome::Conflict(conflict));
                 }
-                // Somebody else was faster.
+                // Another worker was faster, so choose again.
                 _ => {}
             }
         }
@@ -127,7 +128,7 @@ fn is_of_guards(keys: &[Key], guards: &[Guard]) -> bool {
     guards.iter().any(of)
 }
 
-/// The operations on what is there now, whatever was there when they were chosen.
+/// Points the operations at the current stamps, so that changes since the read cause no conflict.
 async fn as_it_is_now(session: &dyn Session, operations: Vec<Operation>) -> Vec<Operation> {
     let mut changed = Vec::new();
     for operation in operations {
@@ -149,11 +150,12 @@ fn value(operation: &Operation) -> Option<&[u8]> {
     }
 }
 
-/// Takes the first list of what was put off, as `spi::Wanted` says how that is written. Its numbers are all small.
+/// Takes the first list of deferred items, in the encoding that `spi::Wanted` documents. All its
+/// numbers fit into one byte.
 fn put_off(seen: &Seen, take: &Take) -> Option<Vec<Operation>> {
     let page = seen.page(&take.wanted().later, &Page::by_name(1));
     let list = page.entries().first()?;
-    // Of the list how many items there are and which, behind its name.
+    // The record holds the name of the list, then its count and its items.
     let name = list.key().name().as_str().as_bytes();
     let value = [&[1, u8::try_from(name.len()).ok()?], name, &list.value()[2..]].concat();
     let (key, naming) = (take.record().clone(), Naming::Unique);
@@ -161,7 +163,7 @@ fn put_off(seen: &Seen, take: &Take) -> Option<Vec<Operation>> {
     Some(vec![Operation::Delete { stamp: list.stamp().clone() }, record])
 }
 
-/// What was there when it was looked.
+/// The entries that a take reads from, as they were listed.
 struct Seen {
     entries: BTreeMap<Collection, BTreeMap<Name, Entry>>,
     lineage: Lineage,

@@ -1,4 +1,4 @@
-//! Watches that lose, hide or invent something.
+//! Mutants whose watches lose, hide or invent events.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -86,10 +86,10 @@ pub(super) const MUTANTS: &[Mutant] = &[
     }),
 ];
 
-/// Decides about each item of one watch.
+/// Passes, changes or drops each event of one watch.
 pub(super) type Filter = Box<dyn FnMut(WatchEvent) -> Option<WatchEvent> + Send>;
 
-/// Passes on what its filter lets through.
+/// Runs each watch through a fresh filter.
 #[derive(Debug)]
 pub(super) struct Filtering(pub(super) fn() -> Filter);
 
@@ -132,7 +132,7 @@ pub(super) fn without_changes(item: WatchEvent, is_lost: impl Fn(&Change) -> boo
     }
 }
 
-/// Leaves out an entry that says the same as before, though it may be another incarnation.
+/// Drops a put whose value equals the one in the snapshot, although it may be a new incarnation.
 fn hide_re_creations(known: &mut BTreeMap<Key, Entry>, item: WatchEvent) -> Option<WatchEvent> {
     if let WatchEvent::Snapshot { entries, .. } = &item {
         known.extend(entries.iter().map(|entry| (entry.key().clone(), entry.clone())));
@@ -144,7 +144,7 @@ fn hide_re_creations(known: &mut BTreeMap<Key, Entry>, item: WatchEvent) -> Opti
     })
 }
 
-/// Adds to each later snapshot what the one before showed.
+/// Adds the entries that were shown earlier to each later snapshot.
 fn keep_the_vanished(last: &mut Vec<Entry>, item: WatchEvent) -> WatchEvent {
     match item {
         WatchEvent::Snapshot { mut entries, revision, lineage } => {
@@ -166,15 +166,15 @@ fn keep_the_vanished(last: &mut Vec<Entry>, item: WatchEvent) -> WatchEvent {
     }
 }
 
-/// Begins one watch of many with the snapshot that the one before it began with, as if a look at the store that was under way when it was opened
-/// could count for it.
+/// Starts some watches with the first snapshot of the previous watch. This imitates a backend that
+/// reuses a read which began before the watch was opened.
 #[derive(Debug, Default)]
 struct Hasty {
     opened: AtomicUsize,
     last: Arc<Mutex<Option<(WatchTarget, WatchEvent)>>>,
 }
 
-/// One of so many.
+/// One in this many watches gets the stale snapshot.
 const HASTY: usize = 32;
 
 #[async_trait]
@@ -198,7 +198,7 @@ impl Defect for Hasty {
     }
 }
 
-/// Keeps a watch open after its session is over.
+/// Keeps a watch open after its session has ended.
 #[derive(Debug)]
 struct Endless;
 

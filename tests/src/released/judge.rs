@@ -1,4 +1,4 @@
-//! Opens a dump with today's code, looks whether all of it is there, and goes on with it.
+//! Opens a dump with the current code, checks that it is complete, and goes on using it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,14 +13,15 @@ use serde_json::{Value, json};
 use super::scene::jobs;
 use super::{LONG, Stored, administrator, connect, operations, until};
 
-/// What the scene had added to all tokens.
+/// The scene adds this base to all tokens.
 const TOKEN_BASE: u64 = 1_000;
 
-/// Judges a store into which a dump was loaded, with all of its sessions standing: `entries` is
-/// what the earlier release showed of it.
+/// Checks a store into which a dump was loaded, with all sessions of the dump still alive.
+///
+/// `entries` is the content of the store as the earlier release listed it.
 ///
 /// # Panics
-/// If something is not there, is not as it was, or does not go on as it should.
+/// If an entry is missing or has changed, or if a recipe cannot go on from the stored state.
 pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
     let stored = Stored::parse(entries);
     let administrator = administrator(&*backend()).await;
@@ -43,7 +44,7 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
     if has_operations {
         operations::judge(&opened.today, backend()).await;
     }
-    // Its name is free again, and a node that was started anew gets it.
+    // The name is free again, so a restarted node can register it.
     let again = connect(backend(), "box-1").await;
     opened.is_newer(&again.mutex("deploy").unwrap().acquire().await.unwrap());
     for node in [again, opened.today] {
@@ -52,7 +53,7 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
     opened.administrator.close().await.unwrap();
 }
 
-/// Judges the same store after all of its sessions have ended at once, as by a boot of the machine.
+/// Checks the same store after all its sessions have ended at once, as after a reboot.
 ///
 /// # Panics
 /// As [`judge`].
@@ -75,8 +76,7 @@ pub async fn judge_without_sessions(backend: impl Fn() -> Arc<dyn Backend>, entr
     opened.today.shutdown(LONG).await.unwrap();
 }
 
-/// Each entry has the value and the owner that it had, and its place among the others of its
-/// collection.
+/// Asserts that each entry has kept its value, its owner and its order within its collection.
 fn all_is_there(stored: &[Stored], found: &[Stored]) {
     let (mut stored, mut found) = (stored.to_vec(), found.to_vec());
     let place = |entry: &Stored| (entry.collection.clone(), entry.created, entry.name.clone());
@@ -98,7 +98,7 @@ fn largest_token(stored: &[Stored]) -> u64 {
 
 struct Opened {
     administrator: Arc<dyn Session>,
-    /// A node that was not there before.
+    /// A node that runs the current code and does not occur in the dump.
     today: Coordinator,
     largest: u64,
 }
@@ -109,7 +109,8 @@ impl Opened {
         assert!(token > largest, "token {token} of {grant:?}, although there was {largest} before");
     }
 
-    /// Only a release with operations stores notes, and since when a place is queued.
+    /// `has_details` is true for a release with operator features. Only such a release stores notes
+    /// and the time of queueing.
     async fn operators_see_it(&self, has_details: bool) {
         let inspector = self.today.inspect();
         let lock = inspector.lock("deploy").await.unwrap().found.unwrap();
@@ -207,8 +208,8 @@ impl Opened {
         slot.release().await.unwrap();
     }
 
-    /// Ends the processes of the dump one after the other. The lock is free once all are gone that
-    /// came before, and the leader is followed by a candidate that lives.
+    /// Ends the sessions of the dump one by one. A new waiter must get the lock only after all
+    /// earlier ones are gone, and a live candidate must succeed the leader.
     async fn queues_go_on_in_their_order(&self, found: &[Stored]) {
         let today = self.today.clone();
         let queue = tokio::spawn(async move { today.mutex("deploy").unwrap().acquire().await.unwrap() });
@@ -237,7 +238,7 @@ impl Opened {
         both.grants().for_each(|grant| self.is_newer(grant));
     }
 
-    /// Ends the session of a node of the dump, and waits until nothing of it is left.
+    /// Ends the session of a node of the dump, and waits until its entries are gone.
     async fn end(&self, node: &str, found: &[Stored]) {
         let identity = format!("_ha/nodes/{node}");
         let identity = found.iter().find(|entry| entry.collection == identity).unwrap();
@@ -278,7 +279,7 @@ impl Opened {
     }
 }
 
-/// Node, address and term of the leader that is seen next; `None` if there is none.
+/// The next leader that `timers` observes, or `None` if the election is vacant.
 async fn next_leader(timers: &mut Observer) -> Option<(String, Option<String>, u64)> {
     let known = async {
         loop {

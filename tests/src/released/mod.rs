@@ -1,25 +1,26 @@
-//! What processes of an earlier release left in a store, opened and used by today's code.
+//! Checks that the current code can open and use what an earlier release stored.
 //!
-//! Services are replaced one by one, and a store outlives all of them. So each backend keeps a dump
-//! of a namespace in which every recipe is in use, as the earlier release wrote it, below
-//! `tests/released/<commit>`. Its tests load that into a real file or server and call [`judge`]. A
-//! change of a layout that loses something fails there.
+//! Services are upgraded one by one, and the store outlives them all. So each backend keeps a dump
+//! below `tests/released/<commit>`: a namespace with every recipe in use, as that release wrote it.
+//! The tests of the backend load the dump into a real file or server and call [`judge`]. They fail
+//! if a change of the layout loses data.
 //!
-//! | file | what it is |
+//! | file | content |
 //! |---|---|
-//! | `<backend>.…` | what was in the store, as text: SQL, or lines of [words](text) |
-//! | `<backend>.entries` | the same as the earlier release showed it through the contract, [entry by entry](Stored) |
+//! | `<backend>.…` | the raw content of the store, as text: SQL, or lines of [words](text) |
+//! | `<backend>.entries` | the same as the earlier release listed it, [entry by entry](Stored) |
 //!
 //! # Making a dump
 //!
-//! [`Scene`] uses each recipe and keeps everything as it is. A test of each backend dumps what it has
-//! made, and writes that down where `HA_DUMP_TO` names a folder:
+//! [`Scene`] uses each recipe and keeps what it holds. A test of each backend dumps the result, and
+//! writes it into the folder that `HA_DUMP_TO` names:
 //!
 //! ```text
-//! HA_DUMP_TO=/tmp/dumps cargo test --workspace --all-features --test '*_faults' -- released::a_namespace
+//! HA_DUMP_TO=/tmp/dumps cargo test --workspace --all-features --test '*_faults' -- \
+//!     released::a_namespace
 //! ```
 //!
-//! It has to run on the code of the release, as `tests/released/README.md` says.
+//! Run it on the code of the release, as `tests/released/README.md` explains.
 
 mod judge;
 mod operations;
@@ -42,34 +43,36 @@ pub use stored::Stored;
 /// The namespace of all dumps.
 pub const NAMESPACE: &str = "platform";
 
-/// Of every session in a dump: none ends before the test ends it, on a machine however busy.
+/// The ttl of every session in a dump. Even on a busy machine, none expires before the test ends
+/// it.
 pub const TTL: Duration = Duration::from_secs(60);
 
-/// How long anything may take that happens at all.
+/// The timeout for an event that must happen.
 const LONG: Duration = Duration::from_secs(30);
 
 /// The two files of a dump.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Dump {
-    /// What was in the store.
+    /// The raw content of the store.
     pub store: &'static str,
-    /// What the release showed of it through the contract.
+    /// The same content as the release listed it through the contract.
     pub entries: &'static str,
 }
 
 impl Dump {
-    /// The dump with these texts.
+    /// Pairs the texts of the two files.
     #[must_use]
     pub const fn new(store: &'static str, entries: &'static str) -> Self {
         Self { store, entries }
     }
 }
 
-/// Writes one file of a dump to the folder that `HA_DUMP_TO` names, if there is one.
+/// Writes one file of a dump into the folder `HA_DUMP_TO`. Does nothing if that variable is not
+/// set.
 ///
 /// # Panics
-/// If it cannot be written.
+/// If the file cannot be written.
 pub fn write(file: &str, text: &str) {
     let Some(folder) = std::env::var_os("HA_DUMP_TO") else { return };
     let path = Path::new(&folder).join(file);
@@ -78,14 +81,14 @@ pub fn write(file: &str, text: &str) {
     }
 }
 
-/// What a dump says in place of the boot of the machine that it was made on.
+/// The boot id that a dump shows instead of the real one.
 pub const BOOT: &str = "00000000-0000-0000-0000-000000000000";
 
-/// `text` without what only this machine has: its ids, and the namespace that process ids belong
-/// to.
+/// Replaces the machine id, the boot id and the pid and time namespaces in `text` with fixed
+/// values.
 ///
 /// # Panics
-/// Where `/proc` does not show them.
+/// If `/proc` does not show them.
 #[must_use]
 pub fn anonymous(text: &str) -> String {
     let process = LocalProcesses::new().process();
@@ -100,7 +103,7 @@ async fn connect(backend: Arc<dyn Backend>, node: &str) -> Coordinator {
     Coordinator::builder(backend).namespace(NAMESPACE).node(node).ttl(TTL).connect().await.unwrap()
 }
 
-/// A session that reads what is stored, and ends others.
+/// Opens a session that reads the store and ends other sessions.
 async fn administrator(backend: &dyn Backend) -> Arc<dyn Session> {
     let name = |text| Name::parse(text).unwrap();
     let runtime = Arc::new(TokioRuntime::current().unwrap());
@@ -108,7 +111,7 @@ async fn administrator(backend: &dyn Backend) -> Arc<dyn Session> {
     backend.open_session(request.with_ttl(TTL)).await.unwrap()
 }
 
-/// Waits until `is_so`.
+/// Waits until `condition` is true, at most for [`LONG`].
 async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     let wait = async {
         while !is_so().await {

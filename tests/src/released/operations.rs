@@ -1,4 +1,5 @@
-//! Jobs, a drain, a pause and a virtual address: how a scene makes them, and how they are judged.
+//! Creates and checks the operator features of a dump: jobs, a drain, a pause and a virtual
+//! address.
 //!
 //! A dump of 7cf2303 has none of them.
 
@@ -13,14 +14,14 @@ use ha_core::work_set::WorkSet;
 
 use super::{LONG, Stored, connect, until};
 
-/// An interval that has not ended when a dump is read.
+/// An interval so long that it has not ended when a dump is read.
 const AGES: Duration = Duration::from_secs(1 << 40);
 
-/// The collection, the name and the value by which `hactl run --vip` records its address.
+/// The collection, name and value of the entry in which `hactl run --vip` records its address.
 const ADDRESS: (&str, &str, &str) =
     ("hactl-addresses", "192.0.2.100", r#"{"node":"box-1/front","token":1007,"lifetime_ms":7000}"#);
 
-/// Makes all of them. The job `report` runs for as long as the result is kept.
+/// Creates all of them. The job `report` runs until the result is dropped.
 pub(super) async fn play(one: &Coordinator, two: &Coordinator) -> Run {
     let backup = job(two, "backup", AGES).begin_if_due().await.unwrap().unwrap();
     backup.finish().await.unwrap();
@@ -32,12 +33,12 @@ pub(super) async fn play(one: &Coordinator, two: &Coordinator) -> Run {
     job(one, "report", AGES).begin_if_due().await.unwrap().unwrap()
 }
 
-/// Whether a dump has them.
+/// Whether a dump has the operator features.
 pub(super) fn are_in(stored: &[Stored]) -> bool {
     stored.iter().any(|entry| entry.collection == "_ha/wishes")
 }
 
-/// Judges them through `today`, once the processes of the dump are gone.
+/// Checks them through `today`. Call it after the sessions of the dump have ended.
 pub(super) async fn judge(today: &Coordinator, backend: Arc<dyn Backend>) {
     let wishes = today.inspect().wishes().await.unwrap().found;
     let mut wishes: Vec<_> = wishes.iter().map(|wish| (&*wish.name, &wish.action, &*wish.by)).collect();

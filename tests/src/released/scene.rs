@@ -1,4 +1,4 @@
-//! Processes that use every recipe, and keep all of it as it is.
+//! Fills a namespace for a dump: nodes use every recipe and keep what they hold.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -14,11 +14,11 @@ use tokio::task::JoinHandle;
 
 use super::{LONG, Stored, administrator, connect, operations, until};
 
-/// So long is remembered what was done, and does what failed wait: dumps are read years later.
+/// The retention of done items and the back-off of failed ones. Dumps are read years later.
 const CENTURY: Duration = Duration::from_secs(100 * 365 * 86_400);
 
-/// Four nodes of a platform, one of which is gone: `box-1` holds and leads, `box-2` and `box-3`
-/// wait behind it, in this order.
+/// Four nodes that use every recipe. `box-0` is gone, `box-1` holds and leads, and `box-2` and
+/// `box-3` wait behind it in this order.
 #[derive(Debug)]
 pub struct Scene {
     judge: Arc<dyn Session>,
@@ -28,7 +28,7 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// Plays it in an empty store.
+    /// Sets the scene up in an empty store.
     pub async fn play(backend: impl Fn() -> Arc<dyn Backend>) -> Self {
         leave_traces(&connect(backend(), "box-0").await).await;
         let mut nodes = Vec::new();
@@ -47,13 +47,14 @@ impl Scene {
         scene
     }
 
-    /// What is stored now, as `<backend>.entries` has it.
+    /// The current content of the store, in the format of `<backend>.entries`.
     pub async fn entries(&self) -> String {
         let entries = Stored::read(&*self.judge).await;
         entries.iter().map(|entry| entry.line() + "\n").collect()
     }
 
-    /// Ends the session that reads the entries: a dump shows only what services leave.
+    /// Closes the session that reads the entries, so that a dump holds only the sessions of
+    /// services.
     pub async fn leave_alone(&self) {
         self.judge.close().await.unwrap();
     }
@@ -62,7 +63,8 @@ impl Scene {
         self.held.push(Box::new(held));
     }
 
-    /// Lets `waiter` wait for ever, and returns once it is the last of `count` in its queue.
+    /// Spawns `waiter`, and returns once `queue` has `count` entries. The task never releases what
+    /// it gets.
     async fn queue<T: Send + 'static>(
         &mut self,
         queue: &[&str],
@@ -127,7 +129,7 @@ impl Scene {
         self.hold(two.group("crew").unwrap().join(starting).await.unwrap());
         crew.set_status("box-2", Status::Drained).await.unwrap();
 
-        // Nobody has any before both are there, so that none has moved.
+        // Partitions are assigned only once both members have joined, so none of them moves.
         let sensors = |node: &Coordinator| node.partitions("sensors", 4).unwrap().min_members(2);
         let (of_one, of_two) = tokio::join!(own_two(sensors(&one)), own_two(sensors(&two)));
         self.hold(of_one);
@@ -136,7 +138,7 @@ impl Scene {
 
     async fn work(&mut self) {
         let [one, two] = [0, 1].map(|node| jobs(&self.nodes[node]));
-        // One at a time, the most urgent first: so it is known which one is claimed.
+        // Each item is added as the most urgent one and claimed at once, so the order is fixed.
         let done = claim(&one, "done").await;
         assert!(done.complete(&json!({ "files": 3 })).await.unwrap().is_applied());
         let dead = claim(&one, "dead").await;
@@ -177,20 +179,20 @@ impl Drop for Scene {
     }
 }
 
-/// What a node leaves that is gone for good: a larger base of tokens, a term that it led, and an
-/// item that it claimed.
+/// Leaves the traces of a node that is gone: a raised token base, a finished term and an abandoned
+/// claim.
 async fn leave_traces(gone: &Coordinator) {
     gone.raise_token_base(1_000).await.unwrap();
     let leadership = gone.election("timers").unwrap().campaign().await.unwrap();
     leadership.resign().await.unwrap();
-    // The least urgent of all: the others do not claim it when they look for their own.
+    // The item has the lowest priority, so the other nodes do not claim it instead of their own.
     let abandoned = claim_with(&jobs(gone), "abandoned", -100).await;
-    // Nobody gives it back in time, as when the process is killed.
+    // The claim is not released in time, as if the process were killed.
     gone.shutdown(Duration::ZERO).await.unwrap_err();
     drop(abandoned);
 }
 
-/// The work-set, as each process uses it.
+/// The work-set, with the options that every node uses.
 pub(super) fn jobs(node: &Coordinator) -> WorkSet<Value> {
     let retry = Retry::default().backoff(CENTURY).backoff_max(CENTURY);
     node.work_set("jobs").unwrap().retry(retry).retention(Retention::default().time(CENTURY))
@@ -209,7 +211,7 @@ async fn claim_with(jobs: &WorkSet<Value>, id: &str, priority: i8) -> Claim<Valu
         if claim.id() == id {
             return claim;
         }
-        // What the dead have left may be taken up first.
+        // The abandoned item may be claimed first.
         assert!(claim.release().await.unwrap().is_applied());
     }
 }

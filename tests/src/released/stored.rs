@@ -1,4 +1,4 @@
-//! A namespace entry by entry, as the contract of backends shows it.
+//! The entries of a namespace, as the contract of backends lists them.
 
 use ha_core::spi::{Collection, Entry, Page, Session};
 
@@ -65,14 +65,14 @@ pub struct Stored {
     pub name: String,
     /// The session that owns it.
     pub owner: Option<String>,
-    /// When it was created.
+    /// The revision of its creation.
     pub created: u64,
     /// Its value.
     pub value: Vec<u8>,
 }
 
 impl Stored {
-    /// All entries that `session` finds, in each collection the oldest first.
+    /// Reads all entries, oldest first within each collection.
     pub(super) async fn read(session: &dyn Session) -> Vec<Self> {
         let mut all = Vec::new();
         for path in COLLECTIONS {
@@ -93,7 +93,7 @@ impl Stored {
         }
     }
 
-    /// The line of the entry.
+    /// Formats the entry as a line.
     pub(super) fn line(&self) -> String {
         let created = self.created.to_string();
         let owner = self.owner.as_deref().unwrap_or("-");
@@ -101,7 +101,7 @@ impl Stored {
         text::line(texts.into_iter().chain([&self.value[..]]))
     }
 
-    /// The entries of these lines.
+    /// Parses one entry from each line.
     pub(super) fn parse(lines: &str) -> Vec<Self> {
         let entry = |words: Vec<Vec<u8>>| {
             let [collection, name, owner, created, value] = <[Vec<u8>; 5]>::try_from(words).unwrap();

@@ -1,19 +1,19 @@
-//! Lines of words, which people can read and any bytes fit into.
+//! A readable text format for lines of arbitrary byte strings, called words.
 //!
-//! A word of printable ASCII without spaces, quotes and backslashes stands as it is. Any other one
-//! is quoted, and what is not printable is written as `\xHH`, as `redis-cli` does. A line that
-//! begins with `#` is a comment.
+//! A word of printable ASCII without spaces, quotes and backslashes is written as it is. Any other
+//! word is quoted, with unprintable bytes as `\xHH`, as `redis-cli` does. A line that starts with
+//! `#` is a comment.
 
-/// One line with these words.
+/// Formats `words` as one line.
 pub fn line<W: AsRef<[u8]>>(words: impl IntoIterator<Item = W>) -> String {
     let words: Vec<String> = words.into_iter().map(|word| quote(word.as_ref())).collect();
     words.join(" ")
 }
 
-/// The words of each line.
+/// Parses the words of each line.
 ///
 /// # Panics
-/// If a quote does not end, or what follows a backslash makes no sense.
+/// If a quote is not closed, or an escape is invalid.
 pub fn lines(text: &str) -> impl Iterator<Item = Vec<Vec<u8>>> {
     let lines = text.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     lines.map(|line| words(line).unwrap_or_else(|| panic!("no line of words: {line}")))
@@ -52,7 +52,7 @@ fn words(line: &str) -> Option<Vec<Vec<u8>>> {
     Some(words)
 }
 
-/// The word up to the next quote, and what is behind that.
+/// Parses a word up to its closing quote, and returns it with the rest of the line.
 fn unquote(text: &str) -> Option<(Vec<u8>, &str)> {
     let (mut word, mut at) = (Vec::new(), 0);
     loop {

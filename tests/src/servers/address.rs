@@ -1,4 +1,4 @@
-//! A place in the network for each server.
+//! A loopback address of its own for each server.
 
 use std::hash::{BuildHasher, Hasher};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -7,22 +7,23 @@ use std::{fmt, io};
 
 use crate::clock::Stopwatch;
 
-/// How long it may take until an address is free that nobody listens at any more, and how often that is tried.
+/// How long `listen` waits for an address to become free, and how often it retries.
 const FREE_WITHIN: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// An address of this machine's loopback network that no other test uses.
+/// An address in this machine's loopback network that no other test uses.
 ///
-/// The network is 127.0.0.0/8, so that each server has an address of its own and its usual ports on it. A port that is picked on 127.0.0.1
-/// does not stay free while its server is down: it can become the near end of any connection on the machine.
+/// The network is 127.0.0.0/8, so each server gets its own address and keeps its usual ports. A
+/// port on 127.0.0.1 would not stay free while its server is down. Any connection on the machine
+/// could take it as its source port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Address(Ipv4Addr);
 
 impl Address {
-    /// An address on which all of `ports` are free.
+    /// Picks an address on which all `ports` are free.
     ///
     /// # Panics
-    /// If there is none, because the machine has no such network.
+    /// If it finds none, because the machine lacks this network.
     #[must_use]
     pub fn free(ports: &[u16]) -> Self {
         const ATTEMPTS: usize = 100;
@@ -30,7 +31,8 @@ impl Address {
         found.expect("an address of 127.0.0.0/8 with free ports")
     }
 
-    /// One that is as long as `other` when it is written, so that it can stand in for that in what is passed on.
+    /// Picks a free address whose text is as long as that of `other`. A proxy can then replace one
+    /// with the other inside a message.
     ///
     /// # Panics
     /// As [`free`](Self::free).
@@ -45,13 +47,13 @@ impl Address {
         }
     }
 
-    /// It, without a port.
+    /// The address without a port.
     #[must_use]
     pub fn ip(self) -> Ipv4Addr {
         self.0
     }
 
-    /// `port` on it.
+    /// The address with `port`.
     #[must_use]
     pub fn port(self, port: u16) -> SocketAddr {
         SocketAddr::from((self.0, port))
@@ -60,7 +62,8 @@ impl Address {
     fn random() -> Self {
         let [a, b, c, ..] =
             std::collections::hash_map::RandomState::new().build_hasher().finish().to_be_bytes();
-        // Not in 127.0.0.0/16, where everybody else is, and not the first or last of its network.
+        // Avoids 127.0.0.0/16, which other programs use, and the first and last address of a
+        // subnet.
         Self(Ipv4Addr::new(127, a.max(1), b, c.clamp(1, 254)))
     }
 
@@ -75,7 +78,10 @@ impl fmt::Display for Address {
     }
 }
 
-/// Listens where nobody does any more. A process that is being started just then has a copy of the last listener until it runs its program, so that may take a moment.
+/// Binds an address whose previous listener has just closed.
+///
+/// This may take a moment: a child that is being spawned holds a copy of that listener until it
+/// calls `exec`.
 pub(super) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let watch = Stopwatch::start();
     loop {

@@ -1,4 +1,4 @@
-//! What an administrator does to a store behind the back of its users, through the contract.
+//! Changes a store from outside as an administrator would, using only the contract.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +19,7 @@ pub async fn session(backend: &dyn Backend, namespace: &Name) -> Arc<dyn Session
 /// Deletes the entry at `key`.
 ///
 /// # Panics
-/// If it is not there, or changes at that moment.
+/// If the entry does not exist, or changes at the same moment.
 pub async fn delete(backend: &dyn Backend, namespace: &Name, key: &Key) {
     let administrator = session(backend, namespace).await;
     let listing = administrator.list(key.collection(), Page::by_name(Page::MAX_LIMIT)).await.unwrap();
@@ -29,10 +29,10 @@ pub async fn delete(backend: &dyn Backend, namespace: &Name, key: &Key) {
     administrator.close().await.unwrap();
 }
 
-/// Ends `other`, on a store whose sessions belong to no namespace.
+/// Ends the session `other`. The sessions of the store must not depend on a namespace.
 ///
 /// # Panics
-/// If the store refuses that.
+/// If the store refuses.
 pub async fn end(backend: &dyn Backend, other: &SessionId) {
     let administrator = session(backend, &Name::parse("any").unwrap()).await;
     administrator.end(other).await.unwrap();

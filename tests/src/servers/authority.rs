@@ -1,4 +1,4 @@
-//! Certificates for tests.
+//! TLS certificates for tests.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -6,7 +6,7 @@ use std::process::Command;
 use super::{Folder, Program};
 use crate::harness::Missing;
 
-/// An authority that signs certificates, in a folder of its own. They are good for two days.
+/// A certificate authority in its own folder. Its certificates are valid for two days.
 #[derive(Debug)]
 pub struct Authority {
     openssl: Program,
@@ -24,13 +24,13 @@ pub struct Certificate {
 }
 
 impl Authority {
-    /// A new one.
+    /// Creates an authority.
     ///
     /// # Errors
-    /// [`Missing`], if there is no openssl on this machine.
+    /// [`Missing`], if this machine has no openssl.
     ///
     /// # Panics
-    /// If it fails.
+    /// If openssl fails.
     pub fn new() -> Result<Self, Missing> {
         let authority = Self { openssl: Program::find("openssl")?, folder: Folder::new("tls") };
         authority
@@ -38,16 +38,17 @@ impl Authority {
         Ok(authority)
     }
 
-    /// The file with its own certificate.
+    /// The file with the certificate of the authority.
     #[must_use]
     pub fn certificate(&self) -> PathBuf {
         self.folder.path().join("ca.pem")
     }
 
-    /// A certificate of `name`, for clients and servers, with these alternative names: `IP:127.0.0.1,DNS:localhost`.
+    /// Issues a client and server certificate for `name`. `names` lists its alternative names, such
+    /// as `IP:127.0.0.1,DNS:localhost`.
     ///
     /// # Panics
-    /// If it fails.
+    /// If openssl fails.
     #[must_use]
     pub fn certify(&self, name: &str, names: &str) -> Certificate {
         let extensions = format!("subjectAltName={names}\nextendedKeyUsage=serverAuth,clientAuth\n");
@@ -60,10 +61,10 @@ impl Authority {
         Certificate { certificate: file("pem"), key: file("key") }
     }
 
-    /// Puts a file beside the certificates; its path.
+    /// Writes a file beside the certificates, and returns its path.
     ///
     /// # Panics
-    /// If it cannot be written.
+    /// If the file cannot be written.
     pub fn write(&self, name: &str, content: &str) -> PathBuf {
         let path = self.folder.path().join(name);
         write(&path, content);
@@ -79,10 +80,11 @@ impl Authority {
 }
 
 impl Certificate {
-    /// The certificate and behind it the key, as programs want them that read one file.
+    /// Writes the certificate and then the key into one file, for programs that need this. Returns
+    /// its path.
     ///
     /// # Panics
-    /// If they cannot be read.
+    /// If a file cannot be read or written.
     #[must_use]
     pub fn in_one_file(&self) -> PathBuf {
         let read = |path: &Path| match std::fs::read_to_string(path) {

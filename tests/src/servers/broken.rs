@@ -1,4 +1,4 @@
-//! Backends with one defect each, to see that tests of real servers catch it.
+//! Backends with one planted defect each. They show that the tests on real servers can fail.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -15,31 +15,32 @@ use ha_core::spi::{
     Renewal, Session, SessionId, SessionRequest, Txn, WatchEvent, WatchStream, WatchTarget,
 };
 
-/// The node that [renews blindly](Defect::RenewsBlindly), while others of its site do not.
+/// The node that [renews blindly](Defect::RenewsBlindly). All other nodes renew correctly.
 pub const BLIND: &str = "blind";
 
-/// What a backend does wrong.
+/// A defect of a backend.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Defect {
     /// Each commit is sent once more, a second later.
     Repeats,
-    /// What is missed while a watch is interrupted is never told.
+    /// A watch never reports the changes that it missed during an interruption.
     PassesOverGaps,
-    /// The node [`BLIND`] takes renewals for answered, and hears nothing of its end.
+    /// The node [`BLIND`] reports renewals as successful without sending them, and never notices
+    /// the end of its session.
     RenewsBlindly,
 }
 
-/// `backend` with a defect.
+/// Wraps `backend` so that it has `defect`.
 #[must_use]
 pub fn with(defect: Defect, backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
     Arc::new(Broken { backend, defect })
 }
 
-/// Runs what has to fail, and returns its message.
+/// Runs a test that must fail, and returns its panic message.
 ///
 /// # Panics
-/// If it passes.
+/// If the test passes.
 #[track_caller]
 pub fn failure_of(what: impl FnOnce()) -> String {
     let failure: Box<dyn Any + Send> = match catch_unwind(AssertUnwindSafe(what)) {

@@ -1,4 +1,4 @@
-//! Futures that are dropped wherever they are, at random, on a real server.
+//! Drops futures at random points on a real server, and checks that they block no other node.
 
 use std::future::Future;
 use std::ops::RangeInclusive;
@@ -11,30 +11,30 @@ use ha_core::Coordinator;
 use ha_core::runtime::{Runtime as _, TokioRuntime};
 use ha_core::spi::Backend;
 
-/// How long anybody may be in the way of the next one.
+/// How long a dropped future may block the other node.
 const FREE_WITHIN: Duration = Duration::from_secs(15);
 
-/// When a future is dropped, if it has not ended by then.
+/// The point at which an unfinished future is dropped.
 #[derive(Clone, Copy, Debug)]
 struct DropPoint {
-    /// After so many polls.
+    /// The number of polls before the drop.
     polls: u64,
-    /// How long it is left alone after each of them: a part of what a commit takes, or several times that.
+    /// The pause after each poll. It ranges from a fraction of a commit to several commits.
     pause: Duration,
 }
 
 impl DropPoint {
-    /// After at most so many polls.
+    /// Draws a point with at most `polls_max` polls.
     fn draw(runtime: &TokioRuntime, polls_max: u64) -> Self {
         let draw =
             |range: RangeInclusive<u64>| range.start() + runtime.random() % (range.end() - range.start() + 1);
-        // Most pauses are short: then the requests are still on their way.
+        // Most pauses are short, so that the requests are still in flight.
         let pause_max = 1 << draw(0..=12);
         Self { polls: draw(1..=polls_max), pause: Duration::from_micros(draw(1..=pause_max)) }
     }
 }
 
-/// Whether it was dropped; false if it had ended before.
+/// Returns `true` if the future was dropped, and `false` if it completed first.
 async fn drop_after<T>(DropPoint { polls, pause }: DropPoint, future: impl Future<Output = T>) -> bool {
     let mut future = pin!(future);
     for _ in 0..polls {
@@ -42,13 +42,14 @@ async fn drop_after<T>(DropPoint { polls, pause }: DropPoint, future: impl Futur
         if ended {
             return false;
         }
-        // Coordinators have threads of their own, and a timer of the runtime would be too slow.
+        // A timer of the runtime would be too coarse. Blocking is safe, because coordinators have
+        // their own threads.
         std::thread::sleep(pause);
     }
     true
 }
 
-/// Two processes: one that drops futures, and one that may not be hindered by that.
+/// Connects two nodes: one that drops futures, and one that must not be blocked by that.
 async fn nodes(connect: impl Fn() -> Arc<dyn Backend>) -> [Coordinator; 2] {
     let node = async |name: &str| {
         let builder = Coordinator::builder(connect()).namespace("dropped").node(name);
@@ -63,10 +64,10 @@ async fn end(nodes: [Coordinator; 2]) {
     }
 }
 
-/// Drops the acquiring of a lock so many times before it ends, each time at another poll.
+/// Drops `times` unfinished calls of `acquire`, each at a random poll.
 ///
 /// # Panics
-/// If another node does not get the lock after that.
+/// If another node cannot get the lock afterwards.
 pub async fn acquires(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
     let nodes = nodes(connect).await;
     let [mutex, others] = nodes.each_ref().map(|node| node.mutex("m").unwrap());
@@ -75,7 +76,7 @@ pub async fn acquires(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
     while dropped < times {
         round += 1;
         let point = DropPoint::draw(&runtime, 7);
-        // Every fourth time it waits in the queue; otherwise the lock is free.
+        // In every fourth round the call waits in the queue. Otherwise the lock is free.
         let held = if round % 4 == 0 { Some(others.acquire().await.unwrap()) } else { None };
         dropped += usize::from(drop_after(point, mutex.acquire()).await);
         drop(held);
@@ -87,10 +88,10 @@ pub async fn acquires(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
     end(nodes).await;
 }
 
-/// Drops a campaign so many times before it ends, each time at another poll.
+/// Drops `times` unfinished campaigns, each at a random poll.
 ///
 /// # Panics
-/// If no other node can lead after that.
+/// If another node cannot lead afterwards.
 pub async fn campaigns(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
     let nodes = nodes(connect).await;
     let [election, others] = nodes.each_ref().map(|node| node.election("e").unwrap());

@@ -1,4 +1,4 @@
-//! A place on the disk for what a test starts.
+//! A temporary folder for the files of a test.
 
 use std::fs;
 use std::hash::{BuildHasher, Hasher};
@@ -7,10 +7,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::watchdog::Watchdog;
 
-/// In memory: a server that waits for a disk tells nothing about the toolkit, and takes ten times as long.
+/// A file system in memory. Waiting for a disk makes a server ten times slower, and tests nothing
+/// of the toolkit.
 const IN_MEMORY: &str = "/dev/shm";
 
-/// A folder that is removed with what is in it, when this is dropped or the process dies, unless the test failed.
+/// A temporary folder. It is removed with its content when it is dropped or the process dies,
+/// unless the test has failed.
 #[derive(Debug)]
 pub struct Folder {
     path: PathBuf,
@@ -18,7 +20,7 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// A new and empty folder with `name` in its name.
+    /// Creates an empty folder whose name contains `name`.
     ///
     /// # Panics
     /// If it cannot be created.
@@ -35,13 +37,13 @@ impl Folder {
         Self { path, is_kept: AtomicBool::new(false) }
     }
 
-    /// Where it is.
+    /// The path of the folder.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Lets it stay when everything else goes.
+    /// Keeps the folder after the test has ended.
     pub fn keep(&self) {
         if !self.is_kept.swap(true, Ordering::SeqCst) {
             Watchdog::get().keep_folder(&self.path);
@@ -56,7 +58,7 @@ impl Drop for Folder {
             eprintln!("kept for a look: {}", self.path.display());
         }
         if !self.is_kept.load(Ordering::SeqCst) {
-            // The watchdog tries again what fails here.
+            // If this fails, the watchdog tries again.
             drop(fs::remove_dir_all(&self.path));
         }
     }

@@ -1,4 +1,5 @@
-//! Places and records that are left of somebody who does not want them any more: a lock that they block is free and nobody gets it.
+//! Finds ghosts: queue entries and leader records that no caller wants any more. A ghost blocks a
+//! lock that should be free.
 
 use std::time::Duration;
 
@@ -9,10 +10,10 @@ use ha_core::spi::{Backend, Collection, Entry, Name, Page, SessionRequest};
 use crate::clock::Stopwatch;
 use crate::history::{Event, Key, Recipe};
 
-/// How often it is looked whether something is left.
+/// The pause between two listings.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Where a lock or an election has what belongs to a session.
+/// The collections in which a lock or an election keeps session-owned entries.
 pub(super) fn collections(recipe: Recipe, name: &str) -> Vec<Collection> {
     let parts = match recipe {
         Recipe::Election => {
@@ -23,7 +24,8 @@ pub(super) fn collections(recipe: Recipe, name: &str) -> Vec<Collection> {
     parts.iter().map(|parts| Collection::parse(parts).unwrap()).collect()
 }
 
-/// What is left in `collections` after `patience`, as it is recorded: of the session `owner`, or of any.
+/// Waits up to `patience` for the session-owned entries in `collections` to vanish, and returns an
+/// event for each that stays. With `owner`, only the entries of that session count.
 ///
 /// # Errors
 /// If the store cannot be read.

@@ -1,6 +1,7 @@
-//! One server of several of a kind: the program that runs it, and what can be done to that.
+//! The process of one server, and the operations that all kinds of servers share.
 //!
-//! What each kind adds is how to ask it something. A kind's own `Member` leads here for all the rest, so that a test says `member.kill()` whatever it talks to.
+//! The `Member` of each kind adds the queries of its protocol, and dereferences to a [`Host`]. So a
+//! test calls `member.kill()` on any kind of server.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -10,16 +11,16 @@ use std::time::Duration;
 use super::{Folder, Process, Program};
 use crate::clock::Stopwatch;
 
-/// How long servers that run may take to be ready, or to agree, on a busy machine.
+/// How long running servers may take to become ready or to agree, on a busy machine.
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
-/// How often a server is asked how it is.
+/// The pause between two health checks.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// How long one that was asked to end may take: a leader hands over first.
+/// How long a server may take to shut down. A leader hands over first.
 const ENDED_WITHIN: Duration = Duration::from_secs(10);
 
-/// The program of one server. It keeps its arguments and its data when it is restarted.
+/// The process of one server. A restart keeps its arguments and its data.
 #[derive(Debug)]
 pub struct Host {
     name: String,
@@ -31,19 +32,19 @@ pub struct Host {
 }
 
 impl Host {
-    /// The server `name`, with its data and its log in `folder`.
+    /// Describes the server `name`, with its data and its log in `folder`, without starting it.
     pub(super) fn new(folder: &Folder, name: String, program: &Program, arguments: Vec<String>) -> Self {
         let log = folder.path().join(format!("{name}.log"));
         let data = Self::data_of(folder, &name);
         Self { program: program.path().to_path_buf(), arguments, data, log, process: Mutex::new(None), name }
     }
 
-    /// Where the server `name` keeps its data.
+    /// The data directory of the server `name`.
     pub(super) fn data_of(folder: &Folder, name: &str) -> PathBuf {
         folder.path().join(name)
     }
 
-    /// Its name in messages, and in a cluster that has names.
+    /// Its name in messages, and in the cluster if the members have names.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
@@ -55,28 +56,28 @@ impl Host {
         &self.data
     }
 
-    /// The id of its process, while there is one.
+    /// The id of its process, or `None` while it is not running.
     #[must_use]
     pub fn process_id(&self) -> Option<u32> {
         self.process().as_ref().map(Process::id)
     }
 
-    /// Starts it without waiting: where there is no majority it will not be ready.
+    /// Starts the server without waiting for it. Without a majority it would not become ready.
     ///
     /// # Panics
-    /// If it runs.
+    /// If it is already running.
     pub fn launch(&self) {
         let mut process = self.process();
         assert!(process.is_none(), "{} runs already", self.name);
         *process = Some(Process::start(&self.name, &self.program, &self.arguments, &self.log));
     }
 
-    /// Ends it without a warning (`SIGKILL`). When this returns, it is gone.
+    /// Kills the server (`SIGKILL`), and waits until it is gone.
     pub fn kill(&self) {
         drop(self.process().take());
     }
 
-    /// Asks it to end, as an operator does, and waits for that.
+    /// Asks the server to shut down as an operator would, and waits until it has.
     ///
     /// # Panics
     /// If it has not ended after 10 s.
@@ -88,29 +89,29 @@ impl Host {
         }
     }
 
-    /// Freezes it (`SIGSTOP`). When this returns, nothing of it runs.
+    /// Freezes the server (`SIGSTOP`), and waits until all its threads have stopped.
     ///
     /// # Panics
-    /// If it does not run.
+    /// If it is not running.
     pub fn stop(&self) {
         self.process().as_mut().unwrap_or_else(|| panic!("{} does not run", self.name)).stop();
     }
 
-    /// Lets a frozen one go on (`SIGCONT`).
+    /// Resumes a frozen server (`SIGCONT`).
     ///
     /// # Panics
-    /// If it does not run.
+    /// If it is not running.
     pub fn resume(&self) {
         self.process().as_mut().unwrap_or_else(|| panic!("{} does not run", self.name)).resume();
     }
 
-    /// Whether it was started and neither killed nor ended since.
+    /// Whether the server was started, and neither killed nor shut down since.
     #[must_use]
     pub fn is_running(&self) -> bool {
         self.process().is_some()
     }
 
-    /// Whether it was stopped, and goes on later.
+    /// Whether the server is frozen.
     #[must_use]
     pub fn is_frozen(&self) -> bool {
         self.process().as_ref().is_some_and(Process::is_frozen)
@@ -131,28 +132,29 @@ impl Host {
     }
 }
 
-/// A server of some kind.
+/// A server of any kind, as the functions below see it.
 pub(super) trait Hosted: fmt::Debug + Sized {
     fn host(&self) -> &Host;
 
-    /// Whether it serves.
+    /// Whether the server answers clients.
     fn serves(&self) -> bool;
 
-    /// Starts it, again or for the first time, and waits until it serves.
+    /// Starts or restarts the server, and waits until it answers clients.
     fn start_and_wait(&self) {
         self.host().launch();
         wait_until_ready(std::slice::from_ref(self));
     }
 }
 
-/// Waits until each of `members` that runs serves.
+/// Waits until each running member answers clients.
 pub(super) fn wait_until_ready<M: Hosted>(members: &[M]) {
     for member in members.iter().filter(|member| member.host().is_running()) {
         wait_for(&format!("{member:?} to be ready"), members, || member.serves());
     }
 }
 
-/// Waits until `is_so`, while none of `members` ends by itself.
+/// Waits until `condition` is true. Panics with the logs on a timeout, or if one of `members`
+/// exits.
 pub(super) fn wait_for<'a, M: Hosted + 'a>(
     what: &str,
     members: impl IntoIterator<Item = &'a M> + Clone,
@@ -168,7 +170,8 @@ pub(super) fn wait_for<'a, M: Hosted + 'a>(
     }
 }
 
-/// Waits for the one of `members` that runs and of which `leads` is true. A leader that is stopped answers nobody, so this is one that the others have elected.
+/// Waits until `leads` is true for a running member, and returns its index. A frozen leader does
+/// not answer, so the result is its successor.
 pub(super) fn leader<M: Hosted>(members: &[M], leads: impl Fn(&M) -> bool) -> usize {
     let mut found = None;
     wait_for("a leader", members, || {
@@ -178,13 +181,14 @@ pub(super) fn leader<M: Hosted>(members: &[M], leads: impl Fn(&M) -> bool) -> us
     found.unwrap_or_default()
 }
 
-/// The last lines of the logs of all of them, for messages.
+/// The last lines of each member's log, for messages.
 pub(super) fn logs<'a, M: Hosted + 'a>(members: impl IntoIterator<Item = &'a M>) -> String {
     let tail = |member: &M| format!("--- {member:?}\n{}\n", member.host().log_tail());
     members.into_iter().map(tail).collect()
 }
 
-/// Ends all of them. The logs of a test that fails stay; the data is large, and in memory.
+/// Kills all members. A failed test keeps their logs but not their data, which is large and takes
+/// memory.
 pub(super) fn end<'a, M: Hosted + 'a>(members: impl IntoIterator<Item = &'a M>) {
     for member in members {
         member.host().kill();

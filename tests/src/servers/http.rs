@@ -1,4 +1,4 @@
-//! Just enough HTTP to ask a server how it is.
+//! One member of a cluster.
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -7,7 +7,7 @@ use std::time::Duration;
 /// How long a server on this machine may take to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The body of the answer to `GET path`, if it was success.
+/// Sends `GET path` over HTTP/1.0, and returns the body if the status is 200.
 pub(super) fn get(address: SocketAddr, path: &str) -> io::Result<String> {
     let mut connection = TcpStream::connect_timeout(&address, PATIENCE)?;
     connection.set_read_timeout(Some(PATIENCE))?;

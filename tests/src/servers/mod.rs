@@ -1,26 +1,28 @@
-//! Real servers for tests: started, broken and ended by the test that needs them.
+//! Real servers for tests. The test that needs a server starts it, breaks it and stops it.
 //!
-//! Nothing is installed and no service of the machine is touched. A server is a child process with a folder and an address of its own, so that
-//! tests run side by side. However the test ends, also by `kill -9`, its servers die and their folders go; the folder of a test that failed
-//! stays, and the message says where.
+//! A test installs nothing and touches no service of the machine. Each server is a child process
+//! with its own folder and address, so tests can run side by side. When a test ends, even by
+//! `kill -9`, its servers are killed and their folders are removed. A failed test keeps its folder,
+//! and prints the path.
 //!
-//! | file | what it offers |
+//! | item | what it offers |
 //! |---|---|
-//! | [`Program`] | where the binary of a server comes from, or what to do about one that is missing |
-//! | [`Process`] | one child process: killed, stopped, continued, ended |
-//! | [`Host`] | the program of one server, which is restarted with its data |
-//! | [`Folder`], [`Address`] | a place of its own on the disk and in the network |
-//! | [`Authority`] | certificates |
-//! | [`Proxy`] | a way to a server that can be cut, reset, held, delayed, made deaf or mute |
-//! | [`Gateway`] | a way to a gRPC server on which single requests are lost, held, answered late or never |
-//! | [`holder`], [`Scene`], [`Recorder`] | processes that hold things, what is done to them, and one history of it all |
-//! | [`trial`](trial()), [`need`] | a test that needs some of this, and shows as ignored without it |
+//! | **Starting servers** | |
+//! | [`etcd`], [`redis`], [`zookeeper`] | one server or a cluster |
+//! | [`Program`] | finds the binary of a server, or explains how to get it |
+//! | [`Process`], [`Host`] | a child process to kill or freeze; a server that restarts with its data |
+//! | [`Folder`], [`Address`], [`Authority`] | a temporary folder, a loopback address, certificates |
+//! | **Injecting faults** | |
+//! | [`Proxy`] | a TCP proxy that cuts, resets, holds and delays connections |
+//! | [`Gateway`] | a gRPC proxy that loses, holds and delays single requests and replies |
+//! | [`administrator`] | deletes entries and ends sessions from outside |
+//! | [`holder`], [`Scene`], [`Recorder`] | processes that hold grants, and their common history |
+//! | [`dropping`] | drops futures at random points |
+//! | [`broken`] | backends with a defect, to show that the tests catch it |
+//! | **Running tests** | |
+//! | [`trial`](trial()), [`need`] | a test that shows as ignored if a server is missing |
 //! | [`setup`] | the suite on servers, with faults on the route of each node |
-//! | [`testbed`] | tests that kill and freeze servers and holders, and judge the history |
-//! | [`administrator`] | entries that are deleted and sessions that are ended from outside |
-//! | [`dropping`] | futures that are dropped wherever they are |
-//! | [`broken`] | backends with a defect, to see that tests catch it |
-//! | [`etcd`], [`redis`], [`zookeeper`] | one server or several |
+//! | [`testbed`] | tests that kill and freeze servers and holders, and check the history |
 
 mod address;
 pub mod administrator;
@@ -60,7 +62,8 @@ pub use trial::{Test, need, run_trials, trial, trials};
 
 use crate::harness::{Missing, missing_is_a_failure};
 
-/// What was found, for a test that ends when it is `None`; the reason is on the standard error then.
+/// Returns what was found. If it is missing, prints the reason and returns `None`, so that the test
+/// can end.
 ///
 /// # Panics
 /// With `HA_TEST_REQUIRE=1`, if something is missing.

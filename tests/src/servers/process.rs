@@ -1,4 +1,4 @@
-//! One child process of a test.
+//! A child process of a test, which the test can kill, freeze and resume.
 
 use std::ffi::OsStr;
 use std::fmt;
@@ -13,19 +13,20 @@ use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 use super::watchdog::Watchdog;
 use crate::clock::Stopwatch;
 
-/// Waits for a line before it becomes the program: the watchdog knows it by then. Without the line, because we have died, it ends.
+/// A shell script that waits for a line before it executes the program. The line is sent once the
+/// watchdog knows the process. If the test dies first, the script exits.
 const LAUNCH: &str = r#"read -r go && exec "$@" </dev/null"#;
 
-/// How often a state is looked at that nobody reports.
+/// The pause between two checks of the state of a process.
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// How long a signal may take to be obeyed.
+/// How long a signal may take to have its effect.
 const OBEYED_WITHIN: Duration = Duration::from_secs(10);
 
 /// How many bytes of a log a message shows.
 const TAIL: usize = 4000;
 
-/// A running program. It is killed when this is dropped or the test dies.
+/// A running program. It is killed when this value is dropped or the test dies.
 pub struct Process {
     name: String,
     child: Child,
@@ -34,7 +35,7 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts `program`; what it prints goes to the end of `log`.
+    /// Starts `program`, and appends its output to `log`.
     ///
     /// # Panics
     /// If it cannot be started.
@@ -52,27 +53,27 @@ impl Process {
         }
     }
 
-    /// Its id.
+    /// The process id.
     #[must_use]
     pub fn id(&self) -> u32 {
         self.child.id()
     }
 
-    /// Whether it has not ended; a stopped one has not.
+    /// Whether the process has not exited. A frozen process counts as running.
     pub fn is_running(&mut self) -> bool {
         matches!(self.child.try_wait(), Ok(None))
     }
 
-    /// Ends it without a warning (`SIGKILL`) and waits for that.
+    /// Kills the process (`SIGKILL`), and waits until it is gone.
     pub fn kill(&mut self) -> Option<ExitStatus> {
-        // Fails only for one that has ended already.
+        // This fails only if the process has exited already.
         drop(self.child.kill());
         self.reap()
     }
 
-    /// Asks it to end (`SIGTERM`), at most for `bound`; kills it then.
+    /// Asks the process to exit (`SIGTERM`), and kills it if that takes longer than `bound`.
     ///
-    /// Returns how it ended, or `None` if it had to be killed.
+    /// Returns its exit status, or `None` if it had to be killed.
     pub fn terminate(&mut self, bound: Duration) -> Option<ExitStatus> {
         self.signal(Signal::TERM);
         let watch = Stopwatch::start();
@@ -87,15 +88,15 @@ impl Process {
         None
     }
 
-    /// Freezes it (`SIGSTOP`): when this returns, no thread of it runs.
+    /// Freezes the process (`SIGSTOP`), and waits until all its threads have stopped.
     ///
     /// # Panics
-    /// If it ended instead.
+    /// If the process exits instead.
     pub fn stop(&mut self) {
         self.signal(Signal::STOP);
         let pid = Pid::from_child(&self.child);
         let watch = Stopwatch::start();
-        // Only stops are asked for, so that the end of it is still there for who waits for that.
+        // Waits only for a stop, so that a later `wait` still gets the exit status.
         while !matches!(waitid(WaitId::Pid(pid), WaitIdOptions::STOPPED | WaitIdOptions::NOHANG), Ok(Some(_)))
         {
             assert!(self.is_running(), "{} has ended instead of stopping:\n{}", self.name, self.log_tail());
@@ -105,19 +106,19 @@ impl Process {
         self.is_frozen = true;
     }
 
-    /// Lets a frozen one go on (`SIGCONT`).
+    /// Resumes a frozen process (`SIGCONT`).
     pub fn resume(&mut self) {
         self.signal(Signal::CONT);
         self.is_frozen = false;
     }
 
-    /// Whether it was stopped, and has not gone on since.
+    /// Whether the process is frozen.
     #[must_use]
     pub fn is_frozen(&self) -> bool {
         self.is_frozen
     }
 
-    /// The last lines that it printed.
+    /// The last lines of its output.
     #[must_use]
     pub fn log_tail(&self) -> String {
         let text = fs::read(&self.log).unwrap_or_default();
@@ -126,7 +127,7 @@ impl Process {
     }
 
     fn signal(&mut self, signal: Signal) {
-        // A child that was not waited for yet keeps its id, so this cannot reach a stranger.
+        // A child keeps its id until it is reaped, so the signal cannot reach another process.
         if self.is_running() {
             let sent = kill_process(Pid::from_child(&self.child), signal);
             assert!(sent.is_ok(), "send {signal:?} to {}: {sent:?}", self.name);
@@ -165,7 +166,8 @@ impl fmt::Debug for Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // Also one that has ended already: the watchdog would kill who has its id by then.
+        // This also unregisters a process that has exited. Otherwise the watchdog could kill a
+        // later process with the same id.
         self.kill();
     }
 }

@@ -3,7 +3,7 @@ use std::io::{BufRead, BufReader};
 use super::*;
 use crate::servers::Folder;
 
-/// Set in the process that plays a test that gets killed.
+/// Set in the child process that plays the killed test.
 const VICTIM: &str = "HA_TEST_VICTIM";
 
 fn shell(folder: &Folder, script: &str) -> Process {
@@ -61,7 +61,7 @@ fn nothing_outlives_a_test_that_is_killed() {
     if std::env::var_os(VICTIM).is_some() {
         let folder = Folder::new("victim");
         let mut process = shell(&folder, "exec sleep 60");
-        // A frozen process dies as well.
+        // The watchdog must kill a frozen process too.
         process.stop();
         eprintln!("{} {}", process.id(), folder.path().display());
         process.child.wait().unwrap();
@@ -82,7 +82,7 @@ fn nothing_outlives_a_test_that_is_killed() {
 
     victim.kill().unwrap();
     victim.wait().unwrap();
-    // A zombie, where the first process of the machine waits for nobody.
+    // The child stays a zombie if the init process of the machine does not reap orphans.
     until("its child is dead", || state_of(pid).is_none_or(|state| state == 'Z'));
     until("its folder is gone", || !Path::new(folder).exists());
 }

@@ -1,4 +1,4 @@
-//! Where the binaries of servers come from.
+//! Finds the binaries of servers.
 
 use std::env;
 use std::fmt;
@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 
 use crate::harness::Missing;
 
-/// A directory that is searched before all others.
+/// The variable that names a directory to search first.
 const DIRECTORY: &str = "HA_TEST_TOOLS";
 
-/// With the value `0`, nothing is found: the tests of real servers show as ignored.
+/// With this variable set to `0`, no program is found, and the tests of real servers show as
+/// ignored.
 const SWITCH: &str = "HA_TEST_SERVERS";
 
 /// A program that a test starts.
@@ -17,11 +18,15 @@ const SWITCH: &str = "HA_TEST_SERVERS";
 pub struct Program(PathBuf);
 
 impl Program {
-    /// Finds `name`: in the directory that `HA_TEST_TOOLS` names, in `tools/bin` of the target directory, where `cargo xtask ci setup` puts
-    /// it, and on the `PATH`, in this order. The machine's own comes last, so that everybody tests the same release.
+    /// Finds the program `name`.
+    ///
+    /// It searches the directory `HA_TEST_TOOLS`, then `tools/bin` in the target directory, then
+    /// the `PATH`. `cargo xtask ci setup` fills `tools/bin`. The `PATH` comes last, so that all
+    /// machines test the same release.
     ///
     /// # Errors
-    /// [`Missing`], with how to get it; always when `HA_TEST_SERVERS` is `0`.
+    /// [`Missing`], with advice on how to get the program. This is always the result with
+    /// `HA_TEST_SERVERS=0`.
     pub fn find(name: &str) -> Result<Self, Missing> {
         if servers_are_left_out() {
             return Err(Missing::new(format!("{name} is not looked for, since {SWITCH} is 0")));
@@ -41,12 +46,13 @@ impl Program {
         })
     }
 
-    /// What starts another program with variables of its own: `NAME=value`, then the program and its arguments.
+    /// The program `env`. Its arguments are `NAME=value` pairs, then another program and its
+    /// arguments.
     pub(super) fn env() -> Self {
         Self(PathBuf::from("/usr/bin/env"))
     }
 
-    /// Where it is.
+    /// The path of the program.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.0
@@ -59,12 +65,12 @@ impl fmt::Display for Program {
     }
 }
 
-/// Whether somebody asked for the tests that need no servers.
+/// Whether the environment asks to leave out the tests of real servers.
 pub(crate) fn servers_are_left_out() -> bool {
     env::var_os(SWITCH).is_some_and(|value| value == "0")
 }
 
-/// `tools/bin` of the target directory that `program` was built in.
+/// Finds `tools/bin` in the target directory that contains `program`.
 fn tools_above(program: &Path) -> Option<PathBuf> {
     program.ancestors().map(|directory| directory.join("tools/bin")).find(|directory| directory.is_dir())
 }

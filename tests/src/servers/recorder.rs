@@ -1,4 +1,4 @@
-//! Writes down what happens to one process, so that it survives the process.
+//! Records the events of one process in a file, which outlives the process.
 
 use std::fs::File;
 use std::io::{self, BufReader, Write};
@@ -9,9 +9,10 @@ use rustix::time::{ClockId, clock_gettime};
 
 use crate::history::{Event, History, Record};
 
-/// Appends records to a file, stamped by the clock that all processes of the machine share and that runs on while one of them is frozen.
+/// Appends records to a file. Their times come from a clock that all processes of the machine
+/// share, and that runs while a process is frozen.
 ///
-/// A record is in the file when the call returns, and whole: a process that is killed in the next instant takes none with it.
+/// The whole record is in the file when a call returns. So killing the process loses no record.
 #[derive(Debug)]
 pub struct Recorder {
     node: String,
@@ -21,17 +22,17 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Records for a process into `path`, behind what is there already.
+    /// Opens `path` to append the records of one process.
     ///
     /// # Errors
-    /// Those of opening the file.
+    /// If the file cannot be opened.
     pub fn new(path: impl Into<PathBuf>, node: impl Into<String>, incarnation: u64) -> io::Result<Self> {
         let path = path.into();
         let file = Mutex::new(File::options().create(true).append(true).open(&path)?);
         Ok(Self { node: node.into(), incarnation, file, path })
     }
 
-    /// This instant, on the clock of the records.
+    /// The current time on the clock of the records, in nanoseconds.
     #[must_use]
     pub fn now() -> u64 {
         let time = clock_gettime(ClockId::Boottime);
@@ -39,31 +40,31 @@ impl Recorder {
         seconds * 1_000_000_000 + u64::try_from(time.tv_nsec).unwrap_or(0)
     }
 
-    /// `event` happens now.
+    /// Records that `event` happens now.
     ///
     /// # Panics
-    /// If it cannot be written: a history with gaps proves nothing.
+    /// If the record cannot be written. A history with gaps proves nothing.
     pub fn record(&self, event: Event) {
         self.record_at(Self::now(), event);
     }
 
-    /// `event` happened at `at`.
+    /// Records that `event` happened at `at`.
     ///
     /// # Panics
-    /// If it cannot be written.
+    /// If the record cannot be written.
     pub fn record_at(&self, at: u64, event: Event) {
         self.record_of(&self.node, self.incarnation, at, event);
     }
 
-    /// `event` happened at `at`, to a process that cannot say so itself.
+    /// Records that `event` happened at `at` to another process, which cannot record it itself.
     ///
     /// # Panics
-    /// If it cannot be written.
+    /// If the record cannot be written.
     pub fn record_of(&self, node: &str, incarnation: u64, at: u64, event: Event) {
         let record = Record::new(at, node, incarnation, event);
         let written = serde_json::to_vec(&record).map_err(io::Error::other).and_then(|mut line| {
             line.push(b'\n');
-            // One call: it is done as a whole or not at all.
+            // A single write keeps the line whole.
             self.file.lock().unwrap_or_else(PoisonError::into_inner).write_all(&line)
         });
         if let Err(error) = written {
@@ -72,10 +73,10 @@ impl Recorder {
     }
 }
 
-/// What was recorded into `path` so far.
+/// Reads the history in `path`.
 ///
 /// # Panics
-/// If it cannot be read, or is no history.
+/// If the file cannot be read or parsed.
 #[must_use]
 pub fn recorded(path: &Path) -> History {
     let file = match File::open(path) {

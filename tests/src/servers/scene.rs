@@ -1,4 +1,4 @@
-//! Holders, what is done to them, and the judgement of what came of it.
+//! One run with holders: starts them, records the faults, and checks the merged history.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -18,10 +18,11 @@ use crate::invariants::{Bounds, check_all};
 /// The name under which faults are recorded.
 const NEMESIS: &str = "nemesis";
 
-/// The invariants that no machine is slow enough to violate: who holds what, and with which token. `cargo xtask ci` does not try a test once more that says so.
+/// The safety invariants on holders and tokens, which a slow machine cannot violate. A failure of
+/// one is marked `unsafe`, and `cargo xtask ci` does not retry such a test.
 const UNSAFE: &[&str] = &["L1", "L2", "L3", "L9", "L10", "E1", "E2"];
 
-/// One run: several processes, one history.
+/// One run of several holder processes, with one history.
 #[derive(Debug)]
 pub struct Scene {
     folder: Folder,
@@ -31,10 +32,10 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// Processes that find their store at `site`.
+    /// Creates a scene whose holders use the store at `site`.
     ///
     /// # Panics
-    /// If there is no place to record.
+    /// If its folder or history file cannot be created.
     #[must_use]
     pub fn new(site: Site) -> Self {
         let folder = Folder::new("scene");
@@ -45,13 +46,13 @@ impl Scene {
         Self { folder, site, recorder, faults: AtomicU64::new(0) }
     }
 
-    /// Where holders find their store.
+    /// The URL of the store.
     #[must_use]
     pub fn url(&self) -> &str {
         &self.site.url
     }
 
-    /// Starts the `incarnation`th life of `node`.
+    /// Starts incarnation number `incarnation` of `node`.
     ///
     /// # Panics
     /// If it cannot be started.
@@ -60,7 +61,8 @@ impl Scene {
         Holder::start(&self.folder, &self.site, node, incarnation, work)
     }
 
-    /// Starts the first life of `node`, which finds the same store at a `url` of its own: past fewer servers, or past a proxy.
+    /// Starts the first incarnation of `node` with its own `url` for the same store. That URL may
+    /// name fewer servers, or a proxy.
     ///
     /// # Panics
     /// If it cannot be started.
@@ -70,7 +72,8 @@ impl Scene {
         Holder::start(&self.folder, &site, node, 1, work)
     }
 
-    /// Something is being broken from now on: the store, or the way of one node to it.
+    /// Records the start of a fault on the link of `node`, or in the store if `node` is `None`.
+    /// Returns the number of the fault.
     pub fn fault(&self, kind: &str, node: Option<&str>) -> u64 {
         let fault = self.faults.fetch_add(1, Ordering::SeqCst);
         let target = node.map_or(Target::Store, |node| Target::Node(node.to_owned()));
@@ -78,18 +81,21 @@ impl Scene {
         fault
     }
 
-    /// It works again.
+    /// Records the end of a fault.
     pub fn healed(&self, fault: u64) {
         self.recorder.record(Event::Healed { fault });
     }
 
-    /// From now on nothing is broken any more, and what must happen is judged as well.
+    /// Records that no more faults follow. From here on, the checkers also demand progress.
     pub fn calm(&self) {
         self.recorder.record(Event::Phase { phase: Phase::Liveness });
     }
 
-    /// Looks through `backend` for places and records that a session still has in the locks and elections of this run, once all holders have ended. What is there after
-    /// `patience` is recorded, and judged as a ghost. What is left while its session lives each holder looks for itself.
+    /// Records the session-owned entries that remain in the locks and elections of this run after
+    /// `patience`. The checkers report them as ghosts.
+    ///
+    /// Call it after all holders have ended. Each holder checks for leftovers of its live session
+    /// itself.
     ///
     /// # Panics
     /// If the store cannot be read.
@@ -102,10 +108,10 @@ impl Scene {
         }
     }
 
-    /// All that happened so far, also to holders that are gone.
+    /// The merged history so far, including holders that are gone.
     ///
     /// # Panics
-    /// If a process recorded nonsense.
+    /// If the records of a process cannot be read.
     #[must_use]
     pub fn history(&self) -> History {
         let mut files: Vec<PathBuf> = match std::fs::read_dir(self.folder.path()) {
@@ -117,10 +123,11 @@ impl Scene {
         History::merge(files.iter().map(|file| recorded(file)))
     }
 
-    /// Judges all that happened.
+    /// Checks all invariants on the history, and returns it.
     ///
     /// # Panics
-    /// If something is violated: with what, and where the whole history is.
+    /// If an invariant is violated. The message lists the violations, and names the file with the
+    /// whole history.
     pub fn judge(&self, bounds: &Bounds) -> History {
         let history = self.history();
         let Err(violations) = check_all(&history, bounds) else { return history };
@@ -137,7 +144,7 @@ impl Scene {
     }
 }
 
-/// Where the locks and elections of a history have what belongs to a session.
+/// The collections in which the locks and elections of `history` keep session-owned entries.
 fn collections_of(history: &History) -> BTreeSet<Collection> {
     let parts = |event: &Event| match event {
         Event::Asked { recipe, name, .. } => ghosts::collections(*recipe, name),

@@ -15,7 +15,8 @@ use super::Program;
 use super::watchdog::Watchdog;
 use crate::harness::{Missing, missing_is_a_failure};
 
-/// What takes longer on any machine will not end at all, and would keep back what the other tests have found.
+/// A test that takes longer is stuck. Waiting for it would hold back the results of the other
+/// tests.
 const OVER_WITHIN: Duration = Duration::from_secs(300);
 
 /// The name of a test, and its body.
@@ -51,10 +52,10 @@ pub fn need<T>(found: Result<T, Missing>) -> T {
     found.unwrap_or_else(|missing| resume_unwind(Box::new(missing)))
 }
 
-/// A test that needs `programs`, and all that it asks for by [`need`].
+/// Creates a test that needs `programs`, and all that it asks for with [`need`].
 ///
-/// Where something is missing, the test is ignored with the reason; with `HA_TEST_REQUIRE=1` it
-/// fails. It also fails when it is not over after five minutes.
+/// If something is missing, the test is ignored with the reason, or fails with `HA_TEST_REQUIRE=1`.
+/// It also fails if it runs for more than five minutes.
 pub fn trial(
     name: impl Into<String>,
     programs: &'static [&'static str],
@@ -66,7 +67,8 @@ pub fn trial(
             test();
         };
         complete(missing_is_a_failure(), || {
-            // Its folders are never dropped. Among them is what its servers have written.
+            // A stuck test never drops its folders. The watchdog must keep them, because they hold
+            // the logs of its servers.
             within(OVER_WITHIN, with_programs).inspect_err(|_| Watchdog::get().keep_all())
         })
     })
@@ -85,7 +87,7 @@ pub fn run_trials(threads: usize, trials: Vec<Trial>) -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// Runs `test`, and tells a test that misses something from one that fails.
+/// Runs `test`, and distinguishes a missing server from a failure.
 fn complete(is_required: bool, test: impl FnOnce() -> Result<(), Failed>) -> Result<Completion, Failed> {
     let panic = match catch_unwind(AssertUnwindSafe(test)) {
         Ok(ended) => return ended.map(|()| Completion::Completed),
@@ -98,7 +100,8 @@ fn complete(is_required: bool, test: impl FnOnce() -> Result<(), Failed>) -> Res
     }
 }
 
-/// Runs `test` to its end, or leaves it where it is when `bound` has passed: its servers end with the process.
+/// Runs `test` on a thread, and abandons the thread after `bound`. The servers of an abandoned test
+/// end with the process.
 fn within(bound: Duration, test: impl FnOnce() + Send + 'static) -> Result<(), Failed> {
     let (runs, is_over) = mpsc::channel::<()>();
     let running = thread::spawn(move || {

@@ -1,14 +1,15 @@
-//! Sees to it that nothing outlives the test, also when the test is killed.
+//! Removes the processes and folders of a test, even if the test is killed.
 
 use std::io::Write;
 use std::path::Path;
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
-/// Reads what to do until its input ends, which it does when the test process is gone, however it went; then does it.
+/// Reads commands until its input closes, which happens when the test process ends in any way. Then
+/// it kills the listed processes and removes the listed folders.
 ///
-/// Signals of the terminal go to every process of the group, and this one has to survive them. A killed process may stay as a zombie when
-/// nobody waits for it, so it is not waited for without end.
+/// It ignores the signals that a terminal sends to the whole process group. It waits only a limited
+/// time for a killed process, which may stay a zombie.
 const SCRIPT: &str = r#"
 trap '' HUP INT TERM
 pids=
@@ -46,11 +47,11 @@ $folder
 done
 "#;
 
-/// A process of its own, one for each test process, that ends what that one leaves behind.
+/// A shell that cleans up after the test process. Each test process has one.
 #[derive(Debug)]
 pub(crate) struct Watchdog {
     orders: Mutex<ChildStdin>,
-    /// Never waited for: it ends after us.
+    /// Never waited for, because it outlives this process.
     _shell: Child,
 }
 
@@ -76,27 +77,27 @@ impl Watchdog {
         Self { orders: Mutex::new(orders), _shell: shell }
     }
 
-    /// `pid` is to be killed.
+    /// Registers `pid` to be killed.
     pub(crate) fn watch_process(&self, pid: u32) {
         self.order(&format!("process {pid}\n"));
     }
 
-    /// `pid` is no more, and may soon be that of another process.
+    /// Unregisters `pid`, which another process may soon reuse.
     pub(crate) fn forget_process(&self, pid: u32) {
         self.order(&format!("gone {pid}\n"));
     }
 
-    /// The folder is to be removed.
+    /// Registers `folder` to be removed.
     pub(crate) fn watch_folder(&self, folder: &Path) {
         self.order(&format!("folder {}\n", folder.display()));
     }
 
-    /// The folder is to stay.
+    /// Exempts `folder` from removal.
     pub(crate) fn keep_folder(&self, folder: &Path) {
         self.order(&format!("keep {}\n", folder.display()));
     }
 
-    /// All folders that there are now are to stay, unless whoever has one removes it.
+    /// Exempts all folders registered so far. Their owners may still remove them.
     pub(crate) fn keep_all(&self) {
         self.order("all folders\n");
     }
@@ -104,7 +105,7 @@ impl Watchdog {
     fn order(&self, line: &str) {
         let mut orders = self.orders.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = orders.write_all(line.as_bytes()) {
-            // To go on would leave processes behind.
+            // Going on without the watchdog could leave processes behind.
             panic!("tell the watchdog: {error}");
         }
     }

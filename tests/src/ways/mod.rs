@@ -1,11 +1,14 @@
-//! The ways of the nodes to a store: requests and answers are lost on them, late, or do not get through.
+//! Injects faults on the links between nodes and any store.
 //!
-//! It happens between the recipes and the backend, at the calls of the contract, so that it needs nothing but the contract and is the same for every store. What is
-//! behind the way is real: a request that arrives late arrives at the real store, and whatever became of the session meanwhile is what that says; a commit
-//! whose caller is gone is finished and undone by the backend itself.
+//! The injector sits between the recipes and the backend, at the calls of the contract. So it needs
+//! only the contract, and works for every store. Everything behind it is real. A delayed request
+//! reaches the real store, which decides whether the session is still alive. The backend itself
+//! finishes and undoes a commit whose caller is gone.
 //!
-//! What it cannot show is how a backend finds out about a request that was sent and not answered: to the backend, an answer that is lost here is one that nobody
-//! asked for yet. A backend with a server behind a network needs faults on that network as well; for one without, no answer can be lost in another way than this.
+//! The injector cannot test how a backend resolves a request that was sent and never answered. To
+//! the backend, a reply that is lost here is only one that its caller has not polled yet. A backend
+//! that talks to a server therefore also needs faults on its network. A backend without a network
+//! cannot lose a reply in any other way.
 
 mod session;
 mod untold;
@@ -26,7 +29,9 @@ use way::Way;
 
 const OPEN: &str = "open a session";
 
-/// The ways of all nodes to one store.
+/// Loses, delays and blocks the requests and replies of single nodes, in front of any backend.
+///
+/// [`FaultInjector`] is the preferred name of this type.
 ///
 /// ```
 /// use std::sync::Arc;
@@ -48,7 +53,7 @@ const OPEN: &str = "open a session";
 ///     }
 ///
 ///     fn faults(&self) -> Option<Arc<dyn Faults>> {
-///         Some(Arc::new(self.ways.clone())) // or faults of its own, which pass these on
+///         Some(Arc::new(self.ways.clone())) // or own faults that delegate to it
 ///     }
 /// }
 ///
@@ -57,7 +62,7 @@ const OPEN: &str = "open a session";
 /// assert_eq!(store.connect(&node).capabilities().backend, "memory");
 /// ```
 ///
-/// Clones lead to the same store.
+/// Clones share their faults.
 #[derive(Clone, Debug)]
 pub struct Ways {
     patience: Duration,
@@ -65,14 +70,16 @@ pub struct Ways {
 }
 
 impl Ways {
-    /// Ways on which nothing happens yet. A request that does not get through is given up as `Unavailable` after `patience`: as long as the backend waits for its
-    /// store.
+    /// Creates an injector without faults.
+    ///
+    /// A blocked request fails as `Unavailable` after `timeout`. Pass the time for which the
+    /// backend waits for its store.
     #[must_use]
     pub fn new(patience: Duration) -> Self {
         Self { patience, nodes: Arc::default() }
     }
 
-    /// The way of `node` to `backend`.
+    /// Wraps `backend` so that its calls meet the faults of `node`.
     #[must_use]
     pub fn lead(&self, node: &Name, backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
         Arc::new(WayBackend { backend, way: self.of(node) })
@@ -87,7 +94,7 @@ impl Ways {
 
 #[async_trait]
 impl Faults for Ways {
-    /// All that concerns one node, and nothing that the store does.
+    /// Offers all faults on the link of one node, and none inside the store.
     fn offers(&self, kind: FaultKind) -> bool {
         use FaultKind::{Commits, Cut, CutReplies, FailRenewals, InterruptWatches, Slow, YieldAlways};
         matches!(kind, Commits | Cut | CutReplies | FailRenewals | InterruptWatches | Slow | YieldAlways)
@@ -108,7 +115,7 @@ impl Faults for Ways {
     }
 }
 
-/// A backend at the end of a way.
+/// A backend behind a link.
 #[derive(Debug)]
 struct WayBackend {
     backend: Arc<dyn Backend>,
@@ -121,7 +128,7 @@ impl Backend for WayBackend {
         self.backend.capabilities()
     }
 
-    /// A session whose opening is not answered owns nothing and ends by its ttl.
+    /// If the reply is lost, the new session owns nothing and expires after its ttl.
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         let runtime = Arc::clone(&request.runtime);
         let session = self.way.ask(&*runtime, OPEN, self.backend.open_session(request)).await?;

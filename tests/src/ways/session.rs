@@ -1,4 +1,4 @@
-//! A session at the end of a way.
+//! A session whose calls meet the faults of a link.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,10 +24,9 @@ const LIST: &str = "list";
 const END: &str = "end another session";
 const CLOSE: &str = "close session";
 
-/// How long it takes to find out what became of a request whose reply was lost.
+/// How long it takes to resolve a commit whose reply was lost.
 const RESOLVED_AFTER: Duration = Duration::from_millis(5);
 
-/// A session at the end of a way.
 #[derive(Debug)]
 pub(super) struct WaySession {
     session: Arc<dyn Session>,
@@ -59,7 +58,8 @@ impl Session for WaySession {
         self.way.ask(&*self.runtime, RENEW, self.session.renew()).await
     }
 
-    /// Once it was sent, it waits for its answer however long that takes: nobody else can say what became of it.
+    /// After sending, this waits for the reply without a timeout, because only the reply tells the
+    /// outcome.
     async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
         let fault = self.way.next_commit();
         let txn = match fault {
@@ -106,7 +106,8 @@ impl Session for WaySession {
         self.way.ask(&*self.runtime, END, self.session.end(other)).await
     }
 
-    /// Goes on in the background until the store was told, or needs no telling because the ttl has passed.
+    /// Keeps trying in the background until the request gets through, or until the ttl has passed
+    /// and the session has expired anyway.
     async fn close(&self) -> Result<(), Error> {
         let (session, way, runtime) =
             (Arc::clone(&self.session), Arc::clone(&self.way), Arc::clone(&self.runtime));
@@ -116,7 +117,7 @@ impl Session for WaySession {
             let is_told = within(&*runtime, session.ttl().unwrap_or_default(), open).await.is_some();
             let answer = if is_told { session.close().await } else { Ok(()) };
             way.hear(&*runtime).await;
-            // Whoever asked may have stopped waiting.
+            // The caller may have stopped waiting.
             closed.send(answer).ok();
         };
         self.runtime.spawn("close a session", Box::pin(closing));

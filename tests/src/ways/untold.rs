@@ -1,4 +1,4 @@
-//! Commits whose caller is gone before it was told anything.
+//! Commits in flight on a link. Each keeps the contract when its caller drops it.
 
 use std::sync::Arc;
 use std::task::Poll;
@@ -8,10 +8,11 @@ use ha_core::Error;
 use ha_core::runtime::{BoxFuture, Instant, Runtime};
 use ha_core::spi::{Operation, Outcome, Session, Stamp, Txn};
 
-/// A commit that was sent, and whose caller has not been told yet.
+/// A commit that was sent, and whose caller has not received the answer yet.
 ///
-/// Its first poll sends it. Before its answer is asked for it is dropped like any other: by the future of the backend, which undoes it. An answer that is here at once, because the
-/// backend commits inline or the machine was busy, is undone by this.
+/// If it is dropped while the future of the backend is pending, that future undoes the commit. The
+/// answer may already be here, because the backend commits inline or the machine was busy. Then
+/// this type deletes the session-owned entries that the commit created.
 pub(super) struct Sent {
     session: Arc<dyn Session>,
     runtime: Arc<dyn Runtime>,
@@ -26,7 +27,7 @@ enum State {
 }
 
 impl Sent {
-    /// Sends a commit.
+    /// Polls the commit once, which sends it.
     pub(super) async fn send(session: &Arc<dyn Session>, runtime: &Arc<dyn Runtime>, txn: Txn) -> Self {
         let is_owned = |operation: &Operation| matches!(operation, Operation::Create { owned: true, .. });
         let owned = txn.operations().iter().map(is_owned).collect();
@@ -40,7 +41,7 @@ impl Sent {
         Self { session: Arc::clone(session), runtime: Arc::clone(runtime), owned, state }
     }
 
-    /// Lets the commit go on while its caller waits: a backend may need several polls to send it.
+    /// Keeps polling the commit during `wait`, because a backend may need several polls to send it.
     pub(super) async fn go_on_during(&mut self, wait: impl Future<Output = ()>) {
         let mut wait = std::pin::pin!(wait);
         let State::UnderWay(commit) = &mut self.state else { return wait.await };
@@ -52,7 +53,7 @@ impl Sent {
         wait.await;
     }
 
-    /// What became of it.
+    /// Waits for the answer and hands it to the caller.
     pub(super) async fn answer(mut self) -> Result<Outcome, Error> {
         if let State::UnderWay(commit) = &mut self.state {
             return commit.await;
@@ -76,7 +77,7 @@ impl Drop for Sent {
         let session = Arc::clone(&self.session);
         let undo = async move {
             for stamp in created {
-                // What is gone needs no undoing, and a session that is over has nothing.
+                // A failure means that the entry is gone already, or that its session has ended.
                 drop(session.commit(Txn::new().delete(stamp)).await);
             }
         };
@@ -84,7 +85,7 @@ impl Drop for Sent {
     }
 }
 
-/// A request that arrives late: also when nobody waits for it any more.
+/// A commit request that arrives late, even if its caller has stopped waiting.
 pub(super) struct Late {
     session: Arc<dyn Session>,
     runtime: Arc<dyn Runtime>,
@@ -93,7 +94,7 @@ pub(super) struct Late {
 }
 
 impl Late {
-    /// Lets `txn` arrive so much later.
+    /// Schedules `txn` to arrive after `delay`.
     pub(super) fn new(
         session: &Arc<dyn Session>,
         runtime: &Arc<dyn Runtime>,
@@ -105,7 +106,7 @@ impl Late {
         Self { session, runtime, txn: Some(txn), arrival }
     }
 
-    /// Waits until it arrives.
+    /// Waits for the time of arrival, and returns the transaction to send.
     pub(super) async fn arrive(mut self) -> Option<Txn> {
         self.runtime.sleep_until(self.arrival).await;
         self.txn.take()

@@ -1,4 +1,4 @@
-//! A watch at the end of a way.
+//! A watch that meets the faults of a link.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -10,18 +10,19 @@ use ha_core::spi::{Session, WatchEvent, WatchStream, WatchTarget};
 
 use super::way::Way;
 
-/// A watch as its node sees it: what happens while nothing gets through is missed, and shown by the snapshot of a new watch.
+/// A watch as its node sees it. It misses events while the link is down, then reopens and delivers
+/// a new snapshot.
 pub(super) struct Watch(Option<BoxFuture<'static, Option<(WatchEvent, Follower)>>>);
 
-/// What follows the watch of the backend.
+/// The state between two events of a [`Watch`].
 struct Follower {
     session: Arc<dyn Session>,
     way: Arc<Way>,
     runtime: Arc<dyn Runtime>,
     target: WatchTarget,
-    /// The watch of the backend; `None` after its connection was broken.
+    /// The watch of the backend, or `None` after an interruption.
     stream: Option<WatchStream>,
-    /// The breaks that it has been told of.
+    /// The count of interruptions on the link when `stream` was opened.
     breaks: u64,
 }
 
@@ -50,7 +51,7 @@ impl Stream for Watch {
 }
 
 impl Follower {
-    /// The next item; `None` once the session is over, as far as the node can know.
+    /// Waits for the next event. Returns `None` once the node can know that its session has ended.
     async fn next(mut self) -> Option<(WatchEvent, Self)> {
         let breaks = self.breaks;
         if let Some(stream) = &mut self.stream {

@@ -1,4 +1,4 @@
-//! One way, and what happens on it.
+//! The link between one node and the store, and the faults on it.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
@@ -10,10 +10,11 @@ use tokio::sync::watch;
 
 use crate::faults::CommitFault;
 
-/// How often a commit of a node that takes turns is pending before it is sent, and again before its answer is asked for.
+/// With `YieldAlways`, a commit yields this often before it is sent, and again before its answer is
+/// read.
 const TURNS: usize = 4;
 
-/// What happens on the way of a node, until that changes.
+/// The lasting faults of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Conduct {
     pub(super) requests_stop: bool,
@@ -21,7 +22,7 @@ pub(super) struct Conduct {
     pub(super) renewals_fail: bool,
     pub(super) takes_turns: bool,
     pub(super) delay: Duration,
-    /// How often the connections of watches were broken.
+    /// How often the watches of the node were interrupted.
     pub(super) breaks: u64,
 }
 
@@ -36,7 +37,7 @@ impl Conduct {
     }
 }
 
-/// The way of one node.
+/// The link of one node.
 #[derive(Debug)]
 pub(super) struct Way {
     patience: Duration,
@@ -49,39 +50,40 @@ impl Way {
         Self { patience, conduct: watch::Sender::default(), commits: Mutex::default() }
     }
 
-    /// Changes what happens on it, also to what is under way.
+    /// Changes the faults. The change also affects requests in flight.
     pub(super) fn change(&self, change: impl FnOnce(&mut Conduct)) {
         self.conduct.send_modify(change);
     }
 
-    /// What happens to the next commits, one each.
+    /// Sets the faults of the next commits, one for each.
     pub(super) fn script(&self, commits: Vec<CommitFault>) {
         *self.commits.lock().unwrap_or_else(PoisonError::into_inner) = commits.into();
     }
 
-    /// What happens to this commit.
+    /// Takes the fault of the commit that is being sent.
     pub(super) fn next_commit(&self) -> CommitFault {
         let mut commits = self.commits.lock().unwrap_or_else(PoisonError::into_inner);
         commits.pop_front().unwrap_or(CommitFault::Pass)
     }
 
-    /// What happens on it now.
+    /// The current faults.
     pub(super) fn now(&self) -> Conduct {
         *self.conduct.borrow()
     }
 
-    /// How long something that does not get through is waited for.
+    /// How long a blocked request or reply is waited for.
     pub(super) fn patience(&self) -> Duration {
         self.patience
     }
 
-    /// Waits, however long it takes, until what happens on it is `wanted`.
+    /// Waits without a timeout until the state satisfies `wanted`.
     pub(super) async fn until(&self, mut wanted: impl FnMut(&Conduct) -> bool) {
-        // It cannot be gone: we have it.
+        // This cannot fail, because `self` owns the sender.
         self.conduct.subscribe().wait_for(|conduct| wanted(conduct)).await.map(drop).ok();
     }
 
-    /// Sends a request that only asks, and waits for its answer. Without one, nobody knows whether it has arrived.
+    /// Sends a request other than a commit, and waits for its reply. If the reply times out, the
+    /// request has still taken effect.
     pub(super) async fn ask<T>(
         &self,
         runtime: &dyn Runtime,
@@ -96,7 +98,7 @@ impl Way {
         answer
     }
 
-    /// Waits until a request gets through: the error says that it was never sent.
+    /// Waits until a request gets through. An error means that it was never sent.
     pub(super) async fn depart(&self, runtime: &dyn Runtime, operation: &'static str) -> Result<(), Error> {
         let open = self.until(|conduct| !conduct.requests_stop);
         within(runtime, self.patience, open).await.ok_or_else(|| silence(operation))?;
@@ -104,13 +106,13 @@ impl Way {
         Ok(())
     }
 
-    /// Waits for an answer to get through.
+    /// Waits without a timeout until a reply gets through.
     pub(super) async fn hear(&self, runtime: &dyn Runtime) {
         self.until(|conduct| !conduct.replies_stop).await;
         self.take_time(runtime).await;
     }
 
-    /// Waits as long as everything takes on this way.
+    /// Sleeps for the delay of the link.
     pub(super) async fn take_time(&self, runtime: &dyn Runtime) {
         let delay = self.now().delay;
         if delay > Duration::ZERO {
@@ -118,7 +120,7 @@ impl Way {
         }
     }
 
-    /// Lets others run, if the node takes turns with them.
+    /// Yields to other tasks if the node has the fault `YieldAlways`.
     pub(super) async fn take_turns(&self) {
         if self.now().takes_turns {
             for _ in 0..TURNS {
@@ -128,12 +130,12 @@ impl Way {
     }
 }
 
-/// The error of a request on which nothing was heard.
+/// The error of a request that timed out on the link.
 pub(super) fn silence(operation: &'static str) -> Error {
     Error::new(ErrorKind::Unavailable, operation).because("the node is cut off from the store")
 }
 
-/// The result of `future`, if it is there after at most `patience`.
+/// Awaits `future`, and returns `None` if that takes longer than `timeout`.
 pub(super) async fn within<T>(
     runtime: &dyn Runtime,
     patience: Duration,

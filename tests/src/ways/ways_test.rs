@@ -12,19 +12,19 @@ use super::Ways;
 use crate::faults::{CommitFault, Fault, Faults};
 use crate::nodes::abandon_after;
 
-/// Of every session here: nobody waits for it.
+/// The ttl of all sessions. No test waits for it.
 const TTL: Duration = Duration::from_secs(60);
 
-/// What is given up is given up after this time.
+/// The timeout of a blocked request.
 const PATIENCE: Duration = Duration::from_millis(200);
 
-/// How late a request arrives.
+/// The delay of a late request.
 const LATE: Duration = Duration::from_millis(300);
 
-/// How long anything may take that happens at all.
+/// The timeout for an event that must happen.
 const LONG: Duration = Duration::from_secs(30);
 
-/// A session at the end of a way, and one that meets nothing on its own.
+/// A session behind the injector, and a `judge` that reaches the store directly.
 struct Bed {
     ways: Ways,
     session: Arc<dyn Session>,
@@ -68,7 +68,7 @@ impl Bed {
         self.inject(Fault::Commits(node(), vec![fault])).await;
     }
 
-    /// What the store has.
+    /// The names of the entries in the store.
     async fn names(&self) -> Vec<String> {
         let listing = self.judge.list(&collection(), Page::by_name(9)).await.unwrap();
         listing.entries().iter().map(|entry| entry.key().name().to_string()).collect()

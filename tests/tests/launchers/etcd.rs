@@ -1,4 +1,4 @@
-//! The launcher of etcd.
+//! Tests the launcher of etcd.
 
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::{Test, need};

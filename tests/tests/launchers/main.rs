@@ -1,4 +1,4 @@
-//! The launchers of real servers: they start, break and end them as their docs say.
+//! Tests that the launchers start, break and stop real servers as their docs promise.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod etcd;
@@ -9,7 +9,7 @@ use std::process::ExitCode;
 
 use ha_conformance::servers::{run_trials, trials};
 
-/// A test brings up to six servers.
+/// The number of tests at a time. Each starts up to six servers.
 const THREADS: usize = 6;
 
 fn main() -> ExitCode {

@@ -1,4 +1,4 @@
-//! The launcher of Redis.
+//! Tests the launcher of Redis.
 
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::{Test, need};

@@ -1,4 +1,4 @@
-//! The launcher of ZooKeeper.
+//! Tests the launcher of ZooKeeper.
 
 use ha_conformance::servers::zookeeper::ZooKeeper;
 use ha_conformance::servers::{Test, need};

@@ -1,4 +1,4 @@
-//! What a cluster is to be like.
+//! Configures and starts an etcd cluster.
 
 use std::path::Path;
 use std::time::Duration;
@@ -6,16 +6,17 @@ use std::time::Duration;
 use super::{Etcd, Folder, Member, Missing, Program};
 use crate::servers::{Address, Host};
 
-/// The ports of each member, on an address of its own.
+/// The ports of a member. Each member has its own address.
 pub(super) const CLIENTS: u16 = 2379;
 pub(super) const PEERS: u16 = 2380;
 pub(super) const METRICS: u16 = 2381;
 
-/// How much more memory than it needs a server may take before it looks for what it needs no more. With the usual 100 an almost empty one does that all the time, which takes a good part of its processor time;
-/// one that serves somebody has more in memory and does it seldom.
+/// Makes Go collect garbage less often. With the default of 100, an almost empty server spends much
+/// of its processor time on that. A server in real use has a larger heap and collects seldom
+/// anyway.
 const GARBAGE: &str = "GOGC=800";
 
-/// What a cluster is to be like.
+/// The settings of a cluster.
 #[derive(Clone, Debug)]
 #[must_use = "call `start`"]
 pub struct EtcdBuilder {
@@ -32,8 +33,8 @@ impl EtcdBuilder {
         Self {
             program: "etcd".into(),
             members: 1,
-            // An election timeout of more than 2/3 s raises the shortest ttl from one second to two; a much shorter one makes a busy machine
-            // elect again and again.
+            // An election timeout above 2/3 s raises the shortest ttl from one second to two. A
+            // much shorter one causes repeated elections on a busy machine.
             heartbeat: Duration::from_millis(50),
             election: Duration::from_millis(500),
             scheme: "http",
@@ -41,32 +42,33 @@ impl EtcdBuilder {
         }
     }
 
-    /// The name of the program: `etcd`, Debian 12's 3.4, unless another release is to be tested, such as `etcd-3.5`.
+    /// Sets the program, such as `etcd-3.5`. The default is `etcd`, which is Debian 12's release
+    /// 3.4.
     pub fn program(mut self, program: impl Into<String>) -> Self {
         self.program = program.into();
         self
     }
 
-    /// How many members.
+    /// Sets the number of members.
     pub fn members(mut self, members: usize) -> Self {
         self.members = members;
         self
     }
 
-    /// How often the leader shows that it is there, and after which silence the others elect another one. The shortest ttl is one and a half
-    /// times `election`, in full seconds.
+    /// Sets the heartbeat interval and the election timeout. The shortest ttl is 1.5 times
+    /// `election`, in whole seconds.
     pub fn timing(mut self, heartbeat: Duration, election: Duration) -> Self {
         (self.heartbeat, self.election) = (heartbeat, election);
         self
     }
 
-    /// Clients speak TLS. The certificates are [arguments](Self::argument).
+    /// Serves clients over TLS. Pass the certificates as [arguments](Self::argument).
     pub fn tls(mut self) -> Self {
         self.scheme = "https";
         self
     }
 
-    /// One more argument for every member, such as `--quota-backend-bytes=16777216`.
+    /// Adds an argument for every member, such as `--quota-backend-bytes=16777216`.
     pub fn argument(mut self, argument: impl Into<String>) -> Self {
         self.arguments.push(argument.into());
         self
@@ -78,7 +80,7 @@ impl EtcdBuilder {
     /// [`Missing`], if etcd is not on this machine.
     ///
     /// # Panics
-    /// If a member does not start, or is not ready within 30 s; the message ends with its log.
+    /// If a member does not start, or is not ready within 60 s. The message ends with its log.
     pub fn start(self) -> Result<Etcd, Missing> {
         let etcd = self.prepare()?;
         for member in etcd.members() {
@@ -88,7 +90,7 @@ impl EtcdBuilder {
         Ok(etcd)
     }
 
-    /// The cluster, with no member running yet: for data that has to be put into its folders first.
+    /// Creates the cluster without starting it, so that a test can fill the data directories first.
     ///
     /// # Errors
     /// [`Missing`], if etcd is not on this machine.
@@ -135,10 +137,10 @@ impl EtcdBuilder {
     }
 }
 
-/// What every member is told about all of them.
+/// The settings that all members share.
 struct Cluster {
     members: String,
-    /// Keeps clusters that were started with the same members apart.
+    /// Distinguishes clusters whose members have the same names.
     token: String,
 }
 

@@ -23,27 +23,28 @@ impl Member {
         self.url.clone()
     }
 
-    /// Where clients connect to, for a proxy.
+    /// The address for clients, such as a proxy.
     #[must_use]
     pub fn client_address(&self) -> SocketAddr {
         self.address.port(CLIENTS)
     }
 
-    /// What `--initial-cluster` says, the same for all members: a restored snapshot is told it too.
+    /// The value of `--initial-cluster`, the same for all members. Restoring a snapshot needs it
+    /// too.
     #[must_use]
     pub fn initial_cluster(&self) -> &str {
         &self.cluster
     }
 
-    /// Starts it, again or for the first time, and waits until it answers a linearizable read.
+    /// Starts or restarts the member, and waits until it answers a linearizable read.
     ///
     /// # Panics
-    /// If it runs, or is not ready within 60 s.
+    /// If it is already running, or is not ready within 60 s.
     pub fn start(&self) {
         self.start_and_wait();
     }
 
-    /// Whether it says that it leads the cluster. A frozen one says nothing.
+    /// Whether the member reports that it leads the cluster. A frozen member reports nothing.
     #[must_use]
     pub fn leads(&self) -> bool {
         self.metrics().is_some_and(|metrics| metrics.lines().any(|line| line == "etcd_server_is_leader 1"))
@@ -55,7 +56,7 @@ impl Member {
         http::get(self.address.port(METRICS), "/health").is_ok_and(|health| health.contains("\"true\""))
     }
 
-    /// All that it counts, in the text format of Prometheus; `None` if it does not answer.
+    /// Its metrics in the text format of Prometheus, or `None` if it does not answer.
     #[must_use]
     pub fn metrics(&self) -> Option<String> {
         http::get(self.address.port(METRICS), "/metrics").ok()

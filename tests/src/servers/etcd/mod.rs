@@ -1,4 +1,4 @@
-//! etcd: one member, or a cluster of several.
+//! Starts etcd for a test: one member, or a cluster of several.
 //!
 //! ```no_run
 //! use ha_conformance::servers::etcd::Etcd;
@@ -8,7 +8,7 @@
 //! println!("ask {:?}", etcd.urls());
 //! let leader = etcd.leader();
 //! etcd.member(leader).kill();
-//! assert_ne!(etcd.leader(), leader); // waits for the next one
+//! assert_ne!(etcd.leader(), leader); // waits for the successor
 //! etcd.member(leader).start();
 //! # Ok(())
 //! # }
@@ -24,7 +24,8 @@ use super::host;
 use super::{Folder, Program};
 use crate::harness::Missing;
 
-/// A cluster. It ends, and its folder goes, when this is dropped or the test dies; the folder of a test that failed stays.
+/// A running cluster. When it is dropped or the test dies, its members are killed and its folder is
+/// removed. A failed test keeps the folder.
 #[derive(Debug)]
 pub struct Etcd {
     members: Vec<Member>,
@@ -32,7 +33,7 @@ pub struct Etcd {
 }
 
 impl Etcd {
-    /// One member with timing for tests, until told otherwise.
+    /// Returns a builder. The default is one member with short timeouts.
     pub fn builder() -> EtcdBuilder {
         EtcdBuilder::new()
     }
@@ -43,10 +44,10 @@ impl Etcd {
         self.members.iter().map(Member::url).collect()
     }
 
-    /// A member, from 0.
+    /// The member at `index`, counted from 0.
     ///
     /// # Panics
-    /// If the cluster is smaller.
+    /// If the cluster has fewer members.
     #[must_use]
     pub fn member(&self, index: usize) -> &Member {
         &self.members[index]
@@ -58,21 +59,21 @@ impl Etcd {
         &self.members
     }
 
-    /// The index of the member that says it leads, once one does.
+    /// Waits until a member reports that it leads, and returns its index.
     ///
-    /// A leader that is stopped answers no request, so this is the one that the others have elected.
+    /// A frozen leader does not answer, so the result is the successor that the others elect.
     ///
     /// # Panics
-    /// If there is none for 60 s.
+    /// If no member leads within 60 s.
     #[must_use]
     pub fn leader(&self) -> usize {
         host::leader(&self.members, Member::leads)
     }
 
-    /// Waits until each member that runs answers a linearizable read.
+    /// Waits until each running member answers a linearizable read.
     ///
     /// # Panics
-    /// If one does not within 60 s, or ends.
+    /// If a member exits, or does not answer within 60 s.
     pub fn wait_until_ready(&self) {
         host::wait_until_ready(&self.members);
     }

@@ -1,4 +1,4 @@
-//! Carries one call, a request or a stream of them, and what is said about it.
+//! Forwards one gRPC call, unary or streaming, and its reply.
 
 use std::future;
 use std::task::{Context, Poll};
@@ -15,33 +15,33 @@ use tokio::sync::{mpsc, watch};
 use super::Rule;
 use super::fate::{Call, Fate};
 
-/// In front of each message: whether it is compressed, and how long it is.
+/// The length of the prefix of each message: a compression flag and the size.
 const PREFIX: usize = 5;
 
-/// What the client says.
+/// One input from the client.
 enum Said {
     /// A message with its prefix.
     Message(Bytes),
-    /// There is no more.
+    /// The client has finished sending.
     All,
-    /// The client gave up.
+    /// The client has cancelled the call.
     GaveUp,
 }
 
-/// What the client is to hear.
+/// How the gateway treats the reply.
 #[derive(Clone, Debug, PartialEq)]
 enum Hearing {
     Everything,
-    /// So much later.
+    /// Delays each part of the reply.
     Late(Duration),
     Nothing,
-    /// This message, if there is one, then this status, and no more.
+    /// Sends a made-up reply: the message if there is one, then the status.
     Instead(Option<Bytes>, u16, &'static str),
 }
 
-/// Carries the messages of a call to the server as the rule says, and the answer back.
+/// Forwards the messages of a call to the server as `rule` decides, and the reply back.
 ///
-/// The messages are read at once, so that a client that gives up afterwards takes none of them back.
+/// It reads the client's messages at once, so a client that cancels later cannot take them back.
 pub(super) async fn carry(
     request: Request<RecvStream>,
     respond: SendResponse<Bytes>,
@@ -54,7 +54,7 @@ pub(super) async fn carry(
     let (hearing, to_hear) = watch::channel(Hearing::Everything);
     let Ok(mut server) = server.ready().await else { return };
     let again = Again { head: head.clone(), server: server.clone() };
-    // Its head goes ahead: nothing happens to it before its first message.
+    // The headers can go ahead, because the server does nothing before the first message.
     let Ok((answer, to_server)) = server.send_request(Request::from_parts(head, ()), false) else { return };
     drop(server);
     let listen = read(body, said);
@@ -62,14 +62,14 @@ pub(super) async fn carry(
     tokio::join!(listen, speak, reply(answer, respond, to_hear));
 }
 
-/// Says a message once more than the client did.
+/// Sends an extra copy of a message, as a call of its own.
 struct Again {
     head: Parts,
     server: SendRequest<Bytes>,
 }
 
 impl Again {
-    /// Says it, and waits until the server has answered.
+    /// Sends the copy, and waits until the server has answered it.
     async fn say(&self, message: Bytes) -> Result<(), h2::Error> {
         let mut server = self.server.clone().ready().await?;
         let (answer, mut body) = server.send_request(Request::from_parts(self.head.clone(), ()), false)?;
@@ -79,7 +79,7 @@ impl Again {
     }
 }
 
-/// Reads what the client says, message by message.
+/// Splits the client's data into messages.
 async fn read(mut body: RecvStream, said: mpsc::UnboundedSender<Said>) {
     let mut buffer = BytesMut::new();
     let end = loop {
@@ -87,7 +87,7 @@ async fn read(mut body: RecvStream, said: mpsc::UnboundedSender<Said>) {
             None => break Said::All,
             Some(Err(_)) => break Said::GaveUp,
             Some(Ok(data)) => {
-                // It only says that more may be sent.
+                // This only lets the client send more, so a failure does not matter.
                 body.flow_control().release_capacity(data.len()).ok();
                 buffer.extend_from_slice(&data);
                 while let Some(length) = first_message(&buffer) {
@@ -106,7 +106,7 @@ fn first_message(buffer: &[u8]) -> Option<usize> {
     (buffer.len() >= whole).then_some(whole)
 }
 
-/// Says to the server what the rule lets through.
+/// Asks `rule` about each message, and sends those that pass to the server.
 async fn speak(
     path: String,
     mut to_say: mpsc::UnboundedReceiver<Said>,
@@ -117,7 +117,7 @@ async fn speak(
 ) {
     let mut is_lost = false;
     while let Some(said) = to_say.recv().await {
-        // A server that is gone hears nothing, and the client is told by the other direction.
+        // If the server is gone, this ends silently. The reply direction informs the client.
         let sent = match said {
             Said::All if is_lost => Ok(()),
             Said::All => server.send_data(Bytes::new(), true),
@@ -148,7 +148,7 @@ async fn speak(
                         server.send_reset(Reason::CANCEL);
                         return;
                     }
-                    // A server that is gone has no second answer either.
+                    // If the server is gone, sending the original fails too.
                     Fate::Twice => again.say(message.clone()).await.unwrap_or_default(),
                 }
                 server.send_data(message, false)
@@ -160,7 +160,7 @@ async fn speak(
     }
 }
 
-/// Lets the client hear what it is to hear of the answer.
+/// Delivers, delays, drops or replaces the reply, as `mode` demands.
 async fn reply(
     answer: ResponseFuture,
     mut respond: SendResponse<Bytes>,
@@ -204,19 +204,20 @@ async fn reply(
     }
 }
 
-/// Waits until the client has given up: until then it hears neither an answer nor an error.
+/// Waits until the client cancels. Until then it gets neither a reply nor an error.
 async fn wait_for_end(mut poll_reset: impl FnMut(&mut Context<'_>) -> Poll<Result<Reason, h2::Error>>) {
     future::poll_fn(|cx| poll_reset(cx)).await.map(drop).ok();
 }
 
-/// Lets the server say all, to nobody: to drop it would tell the server that nobody wants the answer, and could overtake the request.
+/// Reads and discards the rest of a reply. Dropping the stream would send a reset, which could
+/// overtake the request.
 async fn drain(mut body: RecvStream) {
     while let Some(Ok(data)) = body.data().await {
         body.flow_control().release_capacity(data.len()).ok();
     }
 }
 
-/// A message as it is sent.
+/// Adds the gRPC prefix to a message.
 fn framed(message: &[u8]) -> Bytes {
     let mut framed = BytesMut::with_capacity(PREFIX + message.len());
     framed.put_u8(0);
@@ -225,7 +226,7 @@ fn framed(message: &[u8]) -> Bytes {
     framed.freeze()
 }
 
-/// How a call ends with a status of ours.
+/// The trailers that end a call with a made-up status.
 fn trailers(status: u16, why: &'static str) -> HeaderMap {
     let why = HeaderValue::from_static(why);
     HeaderMap::from_iter([
@@ -234,7 +235,8 @@ fn trailers(status: u16, why: &'static str) -> HeaderMap {
     ])
 }
 
-/// What the client is told in place of the answer, and how that ends; waits for ever if there is nothing.
+/// Waits until the reply is to be replaced, and returns the made-up message and trailers. Never
+/// returns otherwise.
 async fn instead(hearing: &mut watch::Receiver<Hearing>) -> (Option<Bytes>, HeaderMap) {
     loop {
         if let Hearing::Instead(message, status, why) = hearing.borrow_and_update().clone() {
@@ -246,7 +248,7 @@ async fn instead(hearing: &mut watch::Receiver<Hearing>) -> (Option<Bytes>, Head
     }
 }
 
-/// Passes on data and trailers.
+/// Forwards the data and the trailers of a reply.
 async fn pass_on(mut body: RecvStream, mut client: SendStream<Bytes>, mut hearing: watch::Receiver<Hearing>) {
     loop {
         let data = tokio::select! {
@@ -289,7 +291,7 @@ async fn pass_on(mut body: RecvStream, mut client: SendStream<Bytes>, mut hearin
     }
 }
 
-/// Whether the client is to hear what comes next, once it is time for that.
+/// Whether the client gets the next part of the reply. Waits for the delay first, if there is one.
 async fn is_to_hear(hearing: &mut watch::Receiver<Hearing>) -> bool {
     let now = hearing.borrow_and_update().clone();
     match now {

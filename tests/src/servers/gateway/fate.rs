@@ -1,4 +1,4 @@
-//! What may become of a request.
+//! The decisions that a rule can make about a request.
 
 use std::fmt;
 use std::time::Duration;
@@ -6,57 +6,59 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::watch;
 
-/// A message that a client sends: all there is to a unary request, one of many on a stream.
+/// A message from a client: a whole unary request, or one message of a stream.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Call<'a> {
-    /// What is called, such as `/etcdserverpb.KV/Txn`.
+    /// The method, such as `/etcdserverpb.KV/Txn`.
     pub path: &'a str,
     /// The encoded message.
     pub message: &'a [u8],
 }
 
-/// What becomes of a message, and of the answer to it.
+/// What the gateway does with a message and its reply.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Fate {
-    /// Nothing happens to it.
+    /// Forwards both unchanged.
     Pass,
-    /// It never arrives, and its client hears nothing.
+    /// The message never arrives, and the client gets no reply.
     LoseRequest,
-    /// It arrives; from now on its client hears nothing more on this stream.
+    /// The message arrives, but the client gets no more replies on this stream.
     LoseReply,
-    /// It arrives so much later, also if its client has given up by then.
+    /// The message arrives after this delay, even if the client has cancelled by then.
     Delay(Duration),
-    /// Each part of its answer is so much late, behind the one before: the head, each message, the end.
+    /// Each part of the reply is delayed by this time after the previous one: the headers, each
+    /// message and the end.
     DelayReply(Duration),
-    /// It arrives once the gate is open, also if its client has given up by then.
+    /// The message arrives once the gate is open, even if the client has cancelled by then.
     Hold(Gate),
-    /// It does not arrive; the client is told this gRPC status.
+    /// The message does not arrive. The client gets this gRPC status.
     Refuse(u16, &'static str),
-    /// It does not arrive; the client is told this message, as if the server had said it.
+    /// The message does not arrive. The client gets this reply, as if from the server.
     Answer(Bytes),
-    /// It arrives twice, one after the other, and the client hears the answer to the second one: what a proxy does that repeats requests.
+    /// The message arrives twice in sequence, and the client gets the second reply. A proxy that
+    /// retries does this.
     Twice,
 }
 
-/// Holds requests back until it is opened, for good.
+/// Holds requests back until it is opened. It then stays open.
 #[derive(Clone)]
 pub struct Gate(watch::Sender<bool>);
 
 impl Gate {
-    /// A closed one.
+    /// Creates a closed gate.
     #[must_use]
     pub fn new() -> Self {
         Self(watch::Sender::new(false))
     }
 
-    /// Lets everything through that waits, and all that comes.
+    /// Lets all waiting and future requests through.
     pub fn open(&self) {
         self.0.send_replace(true);
     }
 
-    /// How many requests wait in front of it.
+    /// The number of requests that wait at the gate.
     #[must_use]
     pub fn waiting(&self) -> usize {
         if *self.0.borrow() { 0 } else { self.0.receiver_count() }
@@ -64,7 +66,7 @@ impl Gate {
 
     pub(super) async fn pass(&self) {
         let mut is_open = self.0.subscribe();
-        // It cannot be gone: we have a part in it.
+        // This cannot fail, because `self` owns a sender.
         is_open.wait_for(|is_open| *is_open).await.map(drop).ok();
     }
 }

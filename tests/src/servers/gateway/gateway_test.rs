@@ -8,10 +8,10 @@ use tokio::time::timeout;
 use super::*;
 use crate::clock::Stopwatch;
 
-/// Longer than anything here takes that is not held back.
+/// The timeout for an event that must happen.
 const LONG: Duration = Duration::from_secs(10);
 
-/// Shows that nothing comes.
+/// How long a test waits to show that nothing arrives.
 const SHORT: Duration = Duration::from_millis(100);
 
 /// A server that answers each call with the bytes that it was sent.
@@ -49,7 +49,7 @@ impl Echo {
         let mut body = request.into_body();
         while let Some(data) = body.data().await {
             let data = data?;
-            // The end of the call may come with no data.
+            // The last frame of a call may be empty.
             self.calls.fetch_add(usize::from(!data.is_empty()), Ordering::SeqCst);
             client.send_data(data, false)?;
         }
@@ -64,7 +64,7 @@ impl Echo {
     }
 }
 
-/// What the client of a call hears: the message, and the status at the end.
+/// Makes a call, and returns the reply and the final status.
 async fn call(gateway: &Gateway, message: &str) -> (String, Option<u16>) {
     let stream = TcpStream::connect(gateway.address()).await.unwrap();
     let (requests, connection) = h2::client::handshake(stream).await.unwrap();
@@ -76,7 +76,7 @@ async fn call(gateway: &Gateway, message: &str) -> (String, Option<u16>) {
     framed.put_u8(0);
     framed.put_u32(message.len() as u32);
     framed.put_slice(message.as_bytes());
-    // In two pieces, so that the gateway has to put them together.
+    // Sends two pieces, so that the gateway has to join them.
     let end = framed.split_off(3);
     body.send_data(framed.freeze(), false).unwrap();
     body.send_data(end.freeze(), true).unwrap();
@@ -100,7 +100,7 @@ async fn assert_unanswered(gateway: &Gateway, message: &str) {
     assert!(timeout(SHORT, call(gateway, message)).await.is_err(), "{message} was answered");
 }
 
-/// A gateway on which a message that begins with `bad` meets `fate`.
+/// Starts a gateway that applies `fate` to each message that starts with `bad`.
 async fn gateway(echo: &Echo, fate: Fate) -> Gateway {
     Gateway::start(echo.start().await, move |call| {
         assert_eq!(call.path, "/echo.Echo/Say");
@@ -197,7 +197,7 @@ async fn a_gateway_leads_to_another_server_and_its_connections_end() {
     let mut open = TcpStream::connect(gateway.address()).await.unwrap();
     call(&gateway, "first").await;
     gateway.lead_to(other.start().await);
-    // Whatever it is told first, in the end it is told that there is no more.
+    // The gateway may send some bytes first, but it must close the connection.
     timeout(LONG, tokio::io::copy(&mut open, &mut tokio::io::sink())).await.unwrap().ok();
     call(&gateway, "second").await;
     assert_eq!((one.calls(), other.calls()), (1, 1));

@@ -1,7 +1,9 @@
-//! A way to a server that speaks gRPC, on which a test decides the fate of single requests.
+//! A gRPC proxy on which a test decides the fate of single requests.
 //!
-//! A [`Proxy`](super::Proxy) sees bytes. To lose the reply of the second commit, and of nothing else, somebody has to know where requests
-//! begin and end; in HTTP/2 they are interleaved on one connection and their names are compressed against what was said before.
+//! A [`Proxy`](super::Proxy) sees only bytes. To lose the reply of just the second commit, a test
+//! must know where requests begin and end. HTTP/2 interleaves them on one connection, and
+//! compresses their headers against earlier ones. So the gateway speaks HTTP/2 to both sides. This
+//! file accepts connections, and `call` forwards each call.
 
 mod call;
 mod fate;
@@ -21,19 +23,20 @@ pub use fate::{Call, Fate, Gate};
 use super::proxy::Listening;
 use super::{Address, address};
 
-/// The port of every gateway, each on an address of its own.
+/// The port of every gateway. Each gateway has its own address.
 const PORT: u16 = 4001;
 
-/// How much a stream or a connection may have in flight: more than any test sends, so that nobody waits for anybody.
+/// The flow-control window of streams and connections. No test sends this much, so no sender waits.
 const WINDOW: u32 = 16 * 1024 * 1024;
 
-/// Decides what becomes of each message that a client sends.
+/// Decides the fate of each message that a client sends.
 type Rule = Arc<dyn Fn(&Call<'_>) -> Fate + Send + Sync>;
 
-/// A way to a gRPC server without TLS, for one client or several.
+/// A proxy in front of a gRPC server without TLS, for any number of clients.
 ///
-/// A request that was let through once is carried out also if its client is gone: a packet cannot be taken back. When the connection to
-/// the server breaks, so does the client's. To break the client's connections, put a [`Proxy`](super::Proxy) in front.
+/// A request that has passed is carried out even if its client is gone, as a sent packet would be.
+/// When the connection to the server breaks, the client's connection breaks too. To break only the
+/// client's connections, put a [`Proxy`](super::Proxy) in front.
 pub struct Gateway {
     address: SocketAddr,
     server: watch::Sender<SocketAddr>,
@@ -41,7 +44,7 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    /// A way to `server`, on which `rule` decides the fate of each message.
+    /// Starts a gateway to `server`. `rule` decides the fate of each message.
     ///
     /// # Panics
     /// If there is no address to listen on.
@@ -55,13 +58,13 @@ impl Gateway {
         }
     }
 
-    /// Where clients connect to.
+    /// The address for clients.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Ends all connections; new ones lead to another server.
+    /// Closes all connections, and forwards new ones to `server`.
     pub fn lead_to(&self, server: SocketAddr) {
         self.server.send_replace(server);
     }
@@ -87,13 +90,13 @@ fn listen(address: SocketAddr, server: watch::Receiver<SocketAddr>, rule: Rule) 
     Listening::start(listener, move |client| {
         let (server, rule) = (server.clone(), Arc::clone(&rule));
         async move {
-            // However it ends, the client sees that its connection is gone.
+            // The client sees any error as a closed connection.
             drop(serve(client, server, rule).await);
         }
     })
 }
 
-/// Serves one connection until one side of it ends or it is to lead elsewhere.
+/// Serves one connection until either side closes it or the gateway gets another server.
 async fn serve(
     client: TcpStream,
     mut server: watch::Receiver<SocketAddr>,
@@ -113,7 +116,7 @@ async fn serve(
     }
 }
 
-/// Carries what the client asks until it has asked all.
+/// Spawns a task for each call of the client, until the client closes the connection.
 async fn accept(client: TcpStream, upstream: SendRequest<Bytes>, rule: Rule) -> Result<(), h2::Error> {
     let mut settings = h2::server::Builder::new();
     settings.initial_window_size(WINDOW).initial_connection_window_size(WINDOW);
@@ -125,7 +128,8 @@ async fn accept(client: TcpStream, upstream: SendRequest<Bytes>, rule: Rule) -> 
     Ok(())
 }
 
-/// A connection to the server, and a future that ends when it breaks. It lasts for as long as a request is on it.
+/// Connects to the server. The returned task ends when the connection breaks. The connection stays
+/// open while it has a request in flight.
 async fn connect(server: SocketAddr) -> io::Result<(SendRequest<Bytes>, tokio::task::JoinHandle<()>)> {
     let stream = TcpStream::connect(server).await?;
     stream.set_nodelay(true)?;
@@ -133,7 +137,7 @@ async fn connect(server: SocketAddr) -> io::Result<(SendRequest<Bytes>, tokio::t
     settings.initial_window_size(WINDOW).initial_connection_window_size(WINDOW);
     let (requests, connection) = settings.handshake(stream).await.map_err(io::Error::other)?;
     let driver = tokio::spawn(async move {
-        // Its requests see the error as well.
+        // The requests on the connection get the error too.
         drop(connection.await);
     });
     Ok((requests, driver))

@@ -1,7 +1,11 @@
-//! Processes that hold things, to be killed and frozen.
+//! Processes that hold locks and leaderships, so that a test can kill and freeze them.
 //!
-//! A task can be cancelled; only a process can be killed with `kill -9`, or be frozen so that it goes on believing what it believed. A holder is
-//! the test binary itself, started once more: its `main` asks [`holder::main`](main) first.
+//! A task can be cancelled, but only a process can be killed with `kill -9`, or frozen while it
+//! believes that it holds a grant. Each holder records its events in a file. A
+//! [`Scene`](super::Scene) merges the files into one history and checks the invariants on it.
+//!
+//! A holder is the test program itself, started again. So the `main` of the test must call
+//! [`holder::main`](main) first.
 //!
 //! ```no_run
 //! use std::process::ExitCode;
@@ -36,36 +40,37 @@ use crate::history::{Event, History, Recipe};
 
 pub use program::main;
 
-/// How long a holder that was asked to end may take to let go.
+/// How long a holder may take to shut down.
 const ENDED_WITHIN: Duration = Duration::from_secs(20);
 
-/// How often a history is looked at.
+/// The pause between two reads of a history.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// What a holder does, from its start until it is asked to end.
+/// The workload of a holder, from its start until it is asked to end.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Work {
-    /// What it wants.
+    /// The recipe that it uses.
     pub recipe: Recipe,
     /// The name of the lock or election.
     pub name: String,
-    /// How many callers of it want that, one after the other or at once.
+    /// The number of concurrent callers in the process.
     pub callers: usize,
-    /// How long a caller holds it, at most, unless it is lost before; `None`: until the end.
+    /// The longest time that a caller keeps a grant. With `None`, it keeps the grant until the end
+    /// or a loss.
     pub hold: Option<Duration>,
-    /// How long a caller waits, at most, before it asks again.
+    /// The longest pause before a caller asks again.
     pub pause: Duration,
 }
 
 impl Work {
-    /// One caller that holds what it gets until the end.
+    /// One caller that keeps its grant until the end.
     #[must_use]
     pub fn hold(recipe: Recipe, name: impl Into<String>) -> Self {
         Self { recipe, name: name.into(), callers: 1, hold: None, pause: Duration::ZERO }
     }
 
-    /// So many callers take turns, each holding for at most `hold` and pausing for at most `pause`.
+    /// `callers` callers take turns. Each holds for at most `hold`, and pauses for at most `pause`.
     #[must_use]
     pub fn take_turns(
         recipe: Recipe,
@@ -78,7 +83,7 @@ impl Work {
     }
 }
 
-/// All that a holder is told.
+/// The settings that a holder gets on its command line.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Orders {
     url: String,
@@ -90,11 +95,11 @@ struct Orders {
     history: PathBuf,
 }
 
-/// Where holders find the store, and how they live.
+/// The store of the holders, and the settings of their sessions.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Site {
-    /// What the function given to [`main`] makes a backend of.
+    /// The URL that is passed to the function given to [`main`].
     pub url: String,
     /// The namespace.
     pub namespace: String,
@@ -103,14 +108,14 @@ pub struct Site {
 }
 
 impl Site {
-    /// The store at `url`, with sessions of this ttl.
+    /// Describes the store at `url`, with sessions of this `ttl` in `namespace`.
     #[must_use]
     pub fn new(url: impl Into<String>, namespace: impl Into<String>, ttl: Duration) -> Self {
         Self { url: url.into(), namespace: namespace.into(), ttl }
     }
 }
 
-/// A process that works as ordered and records what happens to it. It is killed when this is dropped.
+/// A process that runs a [`Work`] and records its events. Dropping it kills the process.
 #[derive(Debug)]
 pub struct Holder {
     process: Process,
@@ -122,7 +127,7 @@ pub struct Holder {
 }
 
 impl Holder {
-    /// Starts the `incarnation`th life of `node`, which has its files in `folder`.
+    /// Starts incarnation number `incarnation` of `node`, with its files in `folder`.
     ///
     /// # Panics
     /// If it cannot be started.
@@ -134,7 +139,7 @@ impl Holder {
             Ok(recorder) => recorder,
             Err(error) => panic!("create {}: {error}", witness.display()),
         };
-        // It exists before the holder does, so that it can be read at any time.
+        // Both files exist before the process starts, so a test can read them at any time.
         recorder.record(Event::Started);
         drop(Recorder::new(&history, node, incarnation));
         let Site { url, namespace, ttl } = site.clone();
@@ -160,9 +165,10 @@ impl Holder {
         self.process.id()
     }
 
-    /// Ends it without a warning (`SIGKILL`).
+    /// Kills the process (`SIGKILL`).
     pub fn kill(&mut self) {
-        // Where others hear of a death at once they can be granted what it had before we hear of it, so nothing of it may run after this moment.
+        // Some stores notice a death at once, and could grant to a successor before the crash is
+        // recorded. So the process is frozen first, and cannot act after the recorded time.
         if !self.is_frozen && self.process.is_running() {
             self.process.stop();
         }
@@ -171,7 +177,7 @@ impl Holder {
         self.recorder.record_at(at, Event::Crashed);
     }
 
-    /// Freezes it (`SIGSTOP`): it knows nothing of it.
+    /// Freezes the process (`SIGSTOP`), without its knowledge.
     ///
     /// # Panics
     /// If it has ended.
@@ -182,19 +188,19 @@ impl Holder {
         self.recorder.record_at(at, Event::Frozen);
     }
 
-    /// Lets it go on (`SIGCONT`).
+    /// Resumes the process (`SIGCONT`).
     pub fn thaw(&mut self) {
         self.process.resume();
         self.is_frozen = false;
         self.recorder.record(Event::Thawed);
     }
 
-    /// Asks it to end in good order (`SIGTERM`), and waits for that.
+    /// Asks the process to shut down (`SIGTERM`), and waits until it has.
     ///
     /// # Panics
-    /// If it does not end, or not with success; the message ends with its log.
+    /// If it fails or does not exit in time. The message ends with its log.
     pub fn end(&mut self) {
-        // Until it has connected, the signal would kill it.
+        // The signal would kill a holder that has not connected yet.
         self.wait_for("connected", 1, ENDED_WITHIN, |event| matches!(event, Event::SessionOpened { .. }));
         let ended = self.process.terminate(ENDED_WITHIN);
         assert!(
@@ -206,22 +212,22 @@ impl Holder {
         self.recorder.record(Event::Stopped);
     }
 
-    /// What happened to it so far, as it and those who broke it recorded.
+    /// Its history so far: its own records, and those of the test that kills or freezes it.
     #[must_use]
     pub fn history(&self) -> History {
         let witness = self.history.with_extension("witness");
         History::merge([witness.as_path(), self.history.as_path()].map(recorded))
     }
 
-    /// How often `counts` is true of what happened to it so far.
+    /// The number of events so far that satisfy `counts`.
     pub fn count(&self, counts: impl Fn(&Event) -> bool) -> usize {
         self.history().records().iter().filter(|record| counts(&record.event)).count()
     }
 
-    /// Waits until `counts` is true of at least `times` events, at most for `bound`.
+    /// Waits until at least `times` events satisfy `counts`.
     ///
     /// # Panics
-    /// If that does not happen, or the holder ends before; the message ends with its log.
+    /// If `bound` passes or the holder exits first. The message ends with its log.
     pub fn wait_for(&mut self, what: &str, times: usize, bound: Duration, counts: impl Fn(&Event) -> bool) {
         let watch = Stopwatch::start();
         while self.count(&counts) < times {
@@ -237,7 +243,7 @@ impl Holder {
         }
     }
 
-    /// Waits until it has been granted what it wants for the `times`th time.
+    /// Waits until the holder has had `times` grants in total.
     ///
     /// # Panics
     /// As [`wait_for`](Self::wait_for).
@@ -245,7 +251,7 @@ impl Holder {
         self.wait_for("granted", times, bound, |event| matches!(event, Event::Granted { .. }));
     }
 
-    /// Which life of its node it is.
+    /// The number of this incarnation of its node.
     #[must_use]
     pub fn incarnation(&self) -> u64 {
         self.incarnation

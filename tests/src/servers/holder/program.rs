@@ -1,4 +1,4 @@
-//! What runs in the process of a holder.
+//! The `main` of a holder process.
 
 use std::pin::pin;
 use std::process::ExitCode;
@@ -15,18 +15,19 @@ use super::turns::Turns;
 use crate::history::Event;
 use crate::servers::{Recorder, ghosts};
 
-/// The first argument of a process that is to be a holder.
+/// The first argument that makes the test program a holder.
 pub(super) const ARGUMENT: &str = "--holder-of-a-test";
 
-/// How long a coordinator may take to let everything go.
+/// How long the coordinator may take to shut down.
 const SHUTDOWN: Duration = Duration::from_secs(10);
 
-/// How long something that nobody wants any more may be left.
+/// How long a released entry may stay in the store before it counts as a ghost.
 const LET_GO: Duration = Duration::from_secs(5);
 
-/// Does the work of a holder, if this process was started to be one, and says how it ended; `None` if it was not.
+/// Runs a holder and returns its exit code, if this process was started as one. Returns `None`
+/// otherwise.
 ///
-/// `connect` makes a backend of the [URL](super::Site::url) that the test gave.
+/// `connect` builds a backend from the [URL](super::Site::url) that the test gave.
 pub fn main(connect: impl Fn(&str) -> Arc<dyn Backend>) -> Option<ExitCode> {
     let mut arguments = std::env::args().skip(1);
     if arguments.next().as_deref() != Some(ARGUMENT) {
@@ -51,7 +52,7 @@ fn serve(orders: &str, connect: impl Fn(&str) -> Arc<dyn Backend>) -> Result<(),
     Ok(())
 }
 
-/// Passes events on to a task.
+/// Forwards the events of the coordinator to a task.
 struct Forward(mpsc::UnboundedSender<ha_core::Event>);
 
 impl Observer for Forward {
@@ -63,7 +64,7 @@ impl Observer for Forward {
 
 /// Takes turns until the process is asked to end.
 async fn work(orders: &Orders, backend: Arc<dyn Backend>, recorder: Arc<Recorder>) -> Result<(), Error> {
-    // `Coordinator::events` would miss the first session, and so would the search for its leftovers.
+    // `Coordinator::events` would miss the first session, whose leftovers must be found too.
     let (forward, mut events) = mpsc::unbounded_channel();
     let coordinator = Coordinator::builder(Arc::clone(&backend))
         .report_to(Forward(forward))
@@ -98,13 +99,15 @@ async fn work(orders: &Orders, backend: Arc<dyn Backend>, recorder: Arc<Recorder
         })
         .collect();
     coordinator.terminated().await?;
-    // Whoever holds something lets go by itself, so that its release is recorded; whoever waits gives up.
+    // Each holder releases its grant itself, so that the release is recorded. Each waiter gives up.
     turns.end();
     for caller in callers {
-        // One that has panicked has said so on the standard error, and what it recorded is judged.
+        // A caller that panicked has written to the standard error, and its records are still
+        // checked.
         drop(caller.await);
     }
-    // Its session lives: whatever it still has now would keep others out until the end of the process.
+    // The session is still alive. Any entry that it has now would block others until the process
+    // ends.
     let (collections, owner) =
         (ghosts::collections(orders.work.recipe, &orders.work.name), latest.borrow().clone());
     for ghost in ghosts::left(&*backend, &orders.namespace, collections, Some(&owner), LET_GO).await? {

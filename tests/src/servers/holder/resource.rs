@@ -1,4 +1,4 @@
-//! What a lock is for: a resource that takes nothing from whoever has an older token than the last one it has seen.
+//! A fenced resource: it refuses a write whose token is older than the newest one it has accepted.
 
 use std::fs::File;
 use std::io;
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::history::{Answer, Event};
 use crate::servers::Recorder;
 
-/// A file that all holders of one name write to, with the largest token that it has accepted.
+/// A file that all holders of one name write to. It stores the largest accepted token.
 pub(super) struct Resource {
     name: String,
     path: PathBuf,
@@ -17,12 +17,13 @@ pub(super) struct Resource {
 }
 
 impl Resource {
-    /// The one of `name`, among the files of a run.
+    /// The resource of `name`, in the folder of a run.
     pub(super) fn new(folder: &Path, name: &str, recorder: Arc<Recorder>) -> Self {
         Self { path: folder.join(format!("{name}.resource")), name: name.to_owned(), recorder }
     }
 
-    /// Writes with `token` and records what the resource decided; nothing if somebody else is writing, who may be frozen.
+    /// Writes with `token`, and records whether the resource accepted it. Does nothing while
+    /// another holder has the file locked, because that holder may be frozen.
     ///
     /// # Panics
     /// If the file cannot be used.
@@ -46,7 +47,7 @@ impl Resource {
         } else {
             Answer::Refused
         };
-        // While it is locked: records are in the order of its decisions.
+        // Records while the file is locked, so that the records have the order of the decisions.
         self.recorder.record(Event::Wrote { resource: self.name.clone(), token, answer });
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Callers that want something, again and again.
+//! The callers of a holder. Each acquires, holds and releases in a loop, and records every step.
 
 use std::collections::hash_map::RandomState;
 use std::future::{Future as _, poll_fn};
@@ -19,26 +19,26 @@ use super::{Orders, Work};
 use crate::history::{EndReason, Event, Recipe};
 use crate::servers::Recorder;
 
-/// How often a holder looks until when its grant is valid.
+/// How often a holder checks the deadline of its grant.
 const LOOK: Duration = Duration::from_millis(2);
 
-/// So often a holder looks before it writes to the resource again.
+/// A holder writes to the resource once in this many checks.
 const LOOKS: u32 = 20;
 
-/// Deadlines that differ by less are the same, read twice.
+/// Two deadlines that differ by fewer nanoseconds are the same deadline, read twice.
 const SAME_DEADLINE: u64 = 500_000;
 
-/// How many hold a share at once.
+/// The permits of the semaphore.
 const PERMITS: u32 = 2;
 
 /// The callers of one process.
 pub(super) struct Turns {
     wanted: Wanted,
-    /// What they write to while they hold it; `None` where several hold it at once.
+    /// The resource that a holder writes to, or `None` for a shared lock.
     resource: Option<Resource>,
     work: Work,
     recorder: Arc<Recorder>,
-    /// Whose call is being recorded and made.
+    /// Held while a call is recorded and first polled.
     asking: StdMutex<()>,
     numbers: AtomicU64,
     is_over: watch::Sender<bool>,
@@ -50,7 +50,7 @@ enum Wanted {
     Shared(Semaphore),
 }
 
-/// What a caller got.
+/// The grant that a caller holds.
 enum Held {
     Mutex(MutexGuard),
     Election(Leadership),
@@ -109,12 +109,12 @@ impl Turns {
         })
     }
 
-    /// Lets every caller finish.
+    /// Tells every caller to finish.
     pub(super) fn end(&self) {
         self.is_over.send_replace(true);
     }
 
-    /// Takes turns until the end.
+    /// Runs one caller until [`end`](Self::end).
     pub(super) async fn take(&self) {
         while !*self.is_over.borrow() {
             let call = self.number();
@@ -135,7 +135,11 @@ impl Turns {
         }
     }
 
-    /// Asks in the order of the records: on a busy machine another thread could otherwise overtake this one between the record and the call, which begins when it is polled first.
+    /// Records the call and starts it under one lock, so that calls start in the order of their
+    /// records.
+    ///
+    /// A call starts at its first poll. On a busy machine, another thread could overtake this one
+    /// between the record and that poll.
     async fn ask_in_order(&self, call: u64) -> Result<Held, Error> {
         let mut asked = std::pin::pin!(self.ask());
         let at_once = poll_fn(|cx| {
@@ -158,7 +162,7 @@ impl Turns {
         })
     }
 
-    /// Holds what was granted, and records for how long it is believed in.
+    /// Holds a grant, and records for how long the holder considers it valid.
     async fn hold(&self, call: u64, held: Held) {
         let (recipe, name) = (self.work.recipe, self.work.name.clone());
         let (grant, token) = (self.number(), held.token().as_u64());
@@ -198,7 +202,8 @@ impl Turns {
         };
         match lost {
             Some(reason) => {
-                // A deadline that has passed, perhaps while the process was frozen, ended the belief before it was noticed.
+                // The grant ended at its deadline, even if the process was frozen then and noticed
+                // later.
                 let at = Recorder::now().min(until);
                 self.recorder.record_at(at, Event::Ended { grant, reason: ended_by(reason) });
                 self.recorder.record(Event::LossNoticed { grant });
@@ -218,7 +223,7 @@ impl Turns {
     }
 
     async fn over(&self) {
-        // The sender is ours.
+        // This cannot fail, because `self` owns the sender.
         self.is_over.subscribe().wait_for(|is_over| *is_over).await.map(drop).ok();
     }
 
@@ -227,7 +232,8 @@ impl Turns {
     }
 }
 
-/// Until when the holder may believe, if no further renewal succeeds. Not too early: a belief must not be recorded as shorter than it is.
+/// The time until which the grant is valid without another renewal. The clock is read last, so that
+/// the result is never too early.
 fn deadline(grant: &Grant) -> u64 {
     let remaining = u64::try_from(grant.remaining().as_nanos()).unwrap_or(u64::MAX);
     Recorder::now().saturating_add(remaining)
@@ -242,7 +248,7 @@ fn ended_by(reason: LossReason) -> EndReason {
     }
 }
 
-/// A random part of `whole`.
+/// A random fraction of `whole`.
 fn part_of(whole: Duration) -> Duration {
     let random = RandomState::new().build_hasher().finish() >> 32;
     whole.mul_f64(random as f64 / f64::from(u32::MAX))

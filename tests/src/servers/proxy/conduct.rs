@@ -1,11 +1,11 @@
-//! How a way behaves.
+//! The faults that a proxy applies to its connections.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use bytes::Bytes;
 
-/// Which way bytes go.
+/// The direction of bytes on a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[expect(clippy::exhaustive_enums, reason = "a connection has two directions")]
 pub enum Direction {
@@ -15,20 +15,20 @@ pub enum Direction {
     ToClient,
 }
 
-/// What the connections of a proxy obey.
+/// The current settings of a proxy. Each connection watches them.
 #[derive(Clone, Debug)]
 pub(super) struct Conduct {
     pub(super) server: SocketAddr,
     pub(super) delay: Duration,
     pub(super) jitter: Duration,
-    /// Whose connections are refused.
+    /// The client whose connections are refused.
     pub(super) refused: Option<IpAddr>,
-    /// What a new connection is told instead of being connected.
+    /// The bytes that a new connection gets instead of being forwarded.
     pub(super) greeting: Option<Bytes>,
-    /// How often all connections were ended, and how the last time.
+    /// How often the proxy has ended all connections, and how it ended them last.
     pub(super) endings: u64,
     pub(super) ending: Ending,
-    /// How many more bytes of one direction pass, and how often this was decided.
+    /// How many more bytes may pass in one direction, and how often such a limit was set.
     pub(super) allowance: Option<(Direction, u64)>,
     pub(super) allowances: u64,
     flows: [Flow; 2],
@@ -38,9 +38,9 @@ pub(super) struct Conduct {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Flow {
     Open,
-    /// They wait.
+    /// The bytes wait in the proxy.
     Held,
-    /// They are dropped.
+    /// The bytes are dropped.
     Swallowed,
 }
 
@@ -75,7 +75,8 @@ impl Conduct {
         &mut self.flows[direction as usize]
     }
 
-    /// Lets everything pass; returns whether the connections that are open are of no use any more.
+    /// Removes all faults. Returns `true` if open connections have lost bytes or got garbage, and
+    /// must be reset.
     pub(super) fn heal(&mut self) -> bool {
         let is_spoiled = self.greeting.is_some() || self.flows.contains(&Flow::Swallowed);
         let ended = (self.endings, self.ending, self.allowances);

@@ -17,20 +17,20 @@ use tokio::time::Instant;
 use super::Shared;
 use super::conduct::{Conduct, Direction, Ending, Flow};
 
-/// How much is read at once.
+/// The size of one read.
 const CHUNK: usize = 16 * 1024;
 
-/// How many chunks may be on their way: enough for a long delay, little enough to slow a sender down.
+/// The most chunks in flight: enough for a long delay, and few enough to slow a sender down.
 const CHUNKS: usize = 1024;
 
-/// Why a connection ended before both sides had said all.
+/// Why a connection ended before both sides had finished.
 enum End {
     Told(Ending),
     Broken,
 }
 
 impl End {
-    /// The proxy is gone: nobody can change its conduct any more.
+    /// The proxy was dropped, which closes its connections.
     fn unwatched(_gone: watch::error::RecvError) -> Self {
         Self::Told(Ending::Closed)
     }
@@ -42,9 +42,10 @@ impl From<io::Error> for End {
     }
 }
 
-/// Passes on what `client` and the server say, as told, until both have finished or the connection is ended.
+/// Forwards between `client` and the server, until both have finished or the proxy ends the
+/// connection.
 ///
-/// `endings` is how often connections had been ended when this one was accepted.
+/// `endings` is the value of [`Settings::endings`] when the connection was accepted.
 pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>, endings: u64) {
     shared.connections.fetch_add(1, Ordering::SeqCst);
     let conduct = shared.conduct.subscribe();
@@ -57,7 +58,7 @@ pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>, endings: u
         return;
     }
     if let Some(greeting) = greeting {
-        // However it ends, it was garbage.
+        // The client got only garbage, so an error does not matter.
         drop(greet(client, &greeting, conduct, endings).await);
         return;
     }
@@ -65,7 +66,7 @@ pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>, endings: u
         drop(client.set_zero_linger());
         return;
     };
-    // A proxy that waits for more to send would add delays that nobody asked for.
+    // Nagle's algorithm would add delays that the test did not ask for.
     drop((client.set_nodelay(true), server.set_nodelay(true)));
     let end = {
         let ((from_client, to_client), (from_server, to_server)) = (client.split(), server.split());
@@ -74,7 +75,7 @@ pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>, endings: u
         tokio::try_join!(requests, replies).err()
     };
     if let Some(End::Told(Ending::Reset) | End::Broken) = end {
-        // What is under way is lost as well.
+        // A reset also discards the bytes in flight.
         drop((client.set_zero_linger(), server.set_zero_linger()));
     }
 }
@@ -109,9 +110,9 @@ struct Pump<'a> {
     direction: Direction,
     shared: &'a Shared,
     conduct: watch::Receiver<Conduct>,
-    /// How often connections had been ended when this one began.
+    /// The value of [`Settings::endings`] when the connection was accepted.
     endings: u64,
-    /// Which allowance is counted, and what is left of it.
+    /// The number of the byte limit that applies, and how many bytes it still allows.
     allowances: u64,
     left: Option<u64>,
 }
@@ -128,7 +129,7 @@ impl<'a> Pump<'a> {
         tokio::try_join!(receive(from, sender, conduct), self.send(receiver, to)).map(drop)
     }
 
-    /// Sends each chunk when it is due and the way is open.
+    /// Sends each chunk once it is due and its direction is not held.
     async fn send(
         mut self,
         mut chunks: mpsc::Receiver<(Instant, Bytes)>,
@@ -136,7 +137,7 @@ impl<'a> Pump<'a> {
     ) -> Result<(), End> {
         loop {
             let Some((due, chunk)) = self.unless_ended(chunks.recv()).await? else {
-                // The other side still has to be told that there is no more, but not past a way that is held.
+                // The end of the stream is forwarded too, but it waits while the direction is held.
                 self.open().await?;
                 return Ok(to.shutdown().await?);
             };
@@ -148,7 +149,8 @@ impl<'a> Pump<'a> {
             to.write_all(&chunk[..allowed]).await?;
             self.shared.passed[self.direction as usize].fetch_add(allowed as u64, Ordering::SeqCst);
             if self.left == Some(0) {
-                // What was allowed has to arrive: a reset overtakes what the other side has not read yet.
+                // The allowed bytes must arrive first. A reset would discard what the peer has not
+                // read yet.
                 to.flush().await?;
                 tokio::time::sleep(Duration::from_millis(5)).await;
                 return Err(End::Told(Ending::Reset));
@@ -156,7 +158,7 @@ impl<'a> Pump<'a> {
         }
     }
 
-    /// Waits until the way is not held.
+    /// Waits until the direction is not held.
     async fn open(&mut self) -> Result<Flow, End> {
         loop {
             self.not_ended()?;
@@ -187,7 +189,7 @@ impl<'a> Pump<'a> {
         allowed
     }
 
-    /// The result of `future`, unless the connection is to end before.
+    /// Awaits `future`, unless the proxy ends the connection first.
     async fn unless_ended<T>(&mut self, future: impl Future<Output = T>) -> Result<T, End> {
         let mut future = std::pin::pin!(future);
         loop {
@@ -210,7 +212,7 @@ impl<'a> Pump<'a> {
     }
 }
 
-/// Reads chunks and says when each is due.
+/// Reads chunks, and queues each with the time at which it is due.
 async fn receive(
     mut from: ReadHalf<'_>,
     chunks: mpsc::Sender<(Instant, Bytes)>,
@@ -226,7 +228,7 @@ async fn receive(
             let conduct = conduct.borrow();
             (conduct.delay, conduct.jitter)
         };
-        // Bytes do not overtake each other.
+        // Jitter must not reorder the bytes.
         last = last.max(Instant::now() + delay + part_of(jitter));
         if chunks.send((last, chunk.freeze())).await.is_err() {
             return Ok(());
@@ -234,7 +236,7 @@ async fn receive(
     }
 }
 
-/// A random part of `whole`.
+/// A random fraction of `whole`.
 fn part_of(whole: Duration) -> Duration {
     if whole.is_zero() {
         return whole;

@@ -1,4 +1,4 @@
-//! Accepts connections until told to end.
+//! The accept loop of proxies and gateways.
 
 use std::io;
 use std::net::TcpListener;
@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 
 use super::runtime;
 
-/// A listener that is open.
+/// An open listener.
 #[derive(Debug)]
 pub(in crate::servers) struct Listening {
     end: oneshot::Sender<()>,
@@ -17,7 +17,7 @@ pub(in crate::servers) struct Listening {
 }
 
 impl Listening {
-    /// Runs `serve` for each connection to `listener`, which does not block.
+    /// Spawns `serve` for each connection. `listener` must be non-blocking.
     pub(in crate::servers) fn start<F>(
         listener: TcpListener,
         serve: impl Fn(TcpStream) -> F + Send + 'static,
@@ -42,13 +42,13 @@ impl Listening {
                 }
             }
             drop(listener);
-            // Nobody waits when the process is about to end.
+            // The receiver is gone if the process is about to exit.
             has_ended.send(()).ok();
         });
         Ok(Self { end, ended })
     }
 
-    /// Closes the listener: when this returns, nobody gets connected any more.
+    /// Closes the listener, and waits until it accepts no more connections.
     pub(in crate::servers) fn end(self) {
         drop(self.end);
         self.ended.recv().ok();

@@ -1,4 +1,7 @@
-//! A way to a server that a test can break, byte by byte and for any protocol.
+//! A TCP proxy that a test can cut, delay and reset, for any protocol.
+//!
+//! The methods of [`Proxy`] change its `settings`. Each `connection` watches the settings and
+//! applies them to the bytes that it forwards.
 //!
 //! ```
 //! use std::io::{Read, Write};
@@ -41,13 +44,18 @@ use super::{Address, address};
 use conduct::{Conduct, Ending, Flow};
 pub(super) use listening::Listening;
 
-/// The port of a proxy, each on an address of its own: it is still theirs after they refused connections for a while.
+/// The port of every proxy. Each has its own address, so the port stays free while the proxy
+/// refuses connections.
 const PORT: u16 = 4000;
 
-/// A way to a server, for one client or several. Until told otherwise it passes everything.
+/// A TCP proxy in front of a server, for any number of clients. It forwards everything until a
+/// fault is set.
 ///
-/// What it is told holds for all that is said after the call returned, on connections that are open as well as on new ones;
-/// [`heal`](Self::heal) ends it. One difference to the server itself: a connection while the server is down is accepted and then reset, not refused.
+/// A fault applies to all bytes that are sent after the call returns, on open and on new
+/// connections. [`heal`](Self::heal) removes all faults.
+///
+/// The proxy differs from its server in one way. While the server is down, the proxy accepts a
+/// connection and then resets it, instead of refusing it.
 #[derive(Debug)]
 pub struct Proxy {
     address: SocketAddr,
@@ -55,7 +63,7 @@ pub struct Proxy {
     listening: Mutex<Option<Listening>>,
 }
 
-/// What the proxy and its connections share.
+/// The state that a proxy shares with its connections.
 #[derive(Debug)]
 struct Shared {
     conduct: watch::Sender<Conduct>,
@@ -64,7 +72,7 @@ struct Shared {
 }
 
 impl Proxy {
-    /// A way to `server`.
+    /// Starts a proxy to `server` on a free address.
     ///
     /// # Panics
     /// If there is no address to listen on.
@@ -73,7 +81,8 @@ impl Proxy {
         Self::start_at(Address::free(&[PORT]).port(PORT), server)
     }
 
-    /// A way to `server` that begins at `address`, where several ways share an address and each has the port of its server.
+    /// Starts a proxy to `server` on `address`. Use it when several proxies must share an address
+    /// and keep the ports of their servers.
     ///
     /// # Panics
     /// If another program listens there already.
@@ -89,19 +98,19 @@ impl Proxy {
         proxy
     }
 
-    /// Where clients connect to.
+    /// The address for clients.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Ends all connections in good order and refuses new ones.
+    /// Closes all connections gracefully, and refuses new ones.
     pub fn cut(&self) {
         self.refuse();
         self.end_all(Ending::Closed);
     }
 
-    /// Refuses new connections; those that are open stay.
+    /// Refuses new connections. Open ones keep working.
     pub fn refuse(&self) {
         let listening = self.listening.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(listening) = listening {
@@ -109,35 +118,38 @@ impl Proxy {
         }
     }
 
-    /// Resets the connections of one client, and of no other for longer than it takes to connect again.
+    /// Refuses the connections of `client`. This resets all open connections, but other clients can
+    /// reconnect at once.
     pub fn refuse_from(&self, client: IpAddr) {
         self.tell(|conduct| conduct.refused = Some(client));
         self.reset();
     }
 
-    /// Resets all connections (`RST`), with what is under way on them; new ones are welcome.
+    /// Resets all connections (`RST`), and discards their bytes in flight. New connections are
+    /// accepted.
     pub fn reset(&self) {
         self.end_all(Ending::Reset);
     }
 
-    /// Nothing gets through in this direction, as when packets are dropped: both sides believe that they are connected, and what they
-    /// send arrives late, once the way is healed.
+    /// Holds back all bytes in this direction, as if packets were dropped. Both sides stay
+    /// connected, and the bytes arrive after [`heal`](Self::heal).
     pub fn hold(&self, direction: Direction) {
         self.tell(|conduct| *conduct.flow_mut(direction) = Flow::Held);
     }
 
-    /// Requests get through, and what the server says is dropped. The connections on which something was dropped are reset by
-    /// [`heal`](Self::heal): a client could not make sense of the rest.
+    /// Forwards requests and drops replies. [`heal`](Self::heal) then resets the connections,
+    /// because a client could not parse the rest of the stream.
     pub fn swallow_replies(&self) {
         self.tell(|conduct| *conduct.flow_mut(Direction::ToClient) = Flow::Swallowed);
     }
 
-    /// Everything arrives so much later in each direction, and up to `jitter` more; the order stays.
+    /// Delays each direction by `delay` plus up to `jitter`. The bytes keep their order.
     pub fn delay(&self, delay: Duration, jitter: Duration) {
         self.tell(|conduct| (conduct.delay, conduct.jitter) = (delay, jitter));
     }
 
-    /// Lets `bytes` more through in this direction, on each connection, and then resets it: inside a frame, if the number is chosen so.
+    /// Resets each connection after `bytes` more bytes in this direction. This can cut a frame in
+    /// two.
     pub fn reset_after(&self, direction: Direction, bytes: u64) {
         self.tell(|conduct| {
             conduct.allowances += 1;
@@ -145,20 +157,20 @@ impl Proxy {
         });
     }
 
-    /// Ends all connections; new ones are told `garbage`, and nothing else for as long as they last.
+    /// Closes all connections. Each new one gets `garbage` and nothing else.
     pub fn answer(&self, garbage: impl Into<Bytes>) {
         let garbage = garbage.into();
         self.tell(|conduct| conduct.greeting = Some(garbage));
         self.end_all(Ending::Closed);
     }
 
-    /// New connections lead to another server; those that are open are reset.
+    /// Resets all connections, and forwards new ones to `server`.
     pub fn lead_to(&self, server: SocketAddr) {
         self.tell(|conduct| conduct.server = server);
         self.reset();
     }
 
-    /// Everything gets through again.
+    /// Removes all faults.
     ///
     /// # Panics
     /// If another program listens on the address by now.
@@ -171,13 +183,13 @@ impl Proxy {
         self.listen();
     }
 
-    /// How many connections there were.
+    /// The number of connections accepted so far.
     #[must_use]
     pub fn connections(&self) -> u64 {
         self.shared.connections.load(Ordering::SeqCst)
     }
 
-    /// How many bytes got through in this direction.
+    /// The number of bytes forwarded in this direction.
     #[must_use]
     pub fn passed(&self, direction: Direction) -> u64 {
         self.shared.passed[direction as usize].load(Ordering::SeqCst)
@@ -221,7 +233,8 @@ impl Drop for Proxy {
     }
 }
 
-/// All proxies of the process run on threads of their own: a test that blocks its runtime slows no connection.
+/// The runtime of all proxies in the process. It has its own threads, so a test that blocks its
+/// runtime delays no connection.
 pub(in crate::servers) fn runtime() -> &'static Runtime {
     static RUNTIME: OnceLock<Runtime> = OnceLock::new();
     RUNTIME.get_or_init(|| {

@@ -7,13 +7,13 @@ use tokio::time::timeout;
 use super::*;
 use crate::clock::Stopwatch;
 
-/// Longer than anything here takes that is not held back.
+/// The timeout for an event that must happen.
 const LONG: Duration = Duration::from_secs(10);
 
-/// Shows that nothing comes.
+/// How long a test waits to show that nothing arrives.
 const SHORT: Duration = Duration::from_millis(100);
 
-/// A server that says everything twice, and a way to it.
+/// Starts an echo server, and returns a proxy to it.
 async fn echo() -> Proxy {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -39,7 +39,7 @@ async fn say(client: &mut TcpStream, what: &str) {
     client.write_all(what.as_bytes()).await.unwrap();
 }
 
-/// What comes back, of this length.
+/// Reads `length` bytes.
 async fn hear(client: &mut TcpStream, length: usize) -> io::Result<String> {
     let mut heard = vec![0; length];
     timeout(LONG, client.read_exact(&mut heard)).await.expect("nothing came back")?;
@@ -195,7 +195,7 @@ async fn a_way_can_lead_to_another_server() {
 async fn a_connection_to_a_server_that_is_down_is_reset() {
     let proxy = Proxy::start(Address::free(&[PORT]).port(PORT));
     let ended = async {
-        // The reset may come before the connection is known to be there.
+        // The reset may arrive before `connect` returns.
         let mut client = TcpStream::connect(proxy.address()).await?;
         client.read(&mut [0; 1]).await
     };

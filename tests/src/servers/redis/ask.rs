@@ -1,4 +1,4 @@
-//! Questions to a server, without a client library.
+//! Sends commands to a Redis server, without a client library.
 
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -7,7 +7,8 @@ use std::time::Duration;
 /// How long a server on this machine may take to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// What the server at `address` answers to one command: the texts and numbers of its answer, one after the other. Its errors are errors here.
+/// Sends one command, and returns the strings and numbers of the reply as a flat list. An error
+/// reply becomes an error.
 pub(super) fn ask(address: SocketAddr, command: &[&str]) -> io::Result<Vec<String>> {
     let connection = TcpStream::connect_timeout(&address, PATIENCE)?;
     connection.set_read_timeout(Some(PATIENCE))?;
@@ -20,7 +21,7 @@ pub(super) fn ask(address: SocketAddr, command: &[&str]) -> io::Result<Vec<Strin
     answer(&mut BufReader::new(&connection))
 }
 
-/// Reads one answer, with what is in it.
+/// Reads one reply, and flattens its nested arrays.
 fn answer(from: &mut impl BufRead) -> io::Result<Vec<String>> {
     let (mut texts, mut missing) = (Vec::new(), 1_usize);
     while missing > 0 {
@@ -36,7 +37,7 @@ fn answer(from: &mut impl BufRead) -> io::Result<Vec<String>> {
             "-" => return Err(io::Error::other(rest.to_owned())),
             "*" => missing += rest.parse::<usize>().unwrap_or(0),
             "$" => {
-                // Nothing, where there is nothing.
+                // A null reply has the length -1, and adds nothing.
                 let Ok(length) = rest.parse::<usize>() else { continue };
                 let mut text = vec![0; length + 2];
                 from.read_exact(&mut text)?;

@@ -1,4 +1,4 @@
-//! What servers are to be like.
+//! Configures and starts Redis servers.
 
 use std::fs;
 use std::time::Duration;
@@ -7,14 +7,15 @@ use super::clock::Clocks;
 use super::{Folder, Member, Missing, Program, Redis, RedisCluster};
 use crate::servers::{Address, Host, Proxy};
 
-/// The ports, each on an address of its own.
+/// The ports. Each server and sentinel has its own address.
 const SERVER: u16 = 6379;
 const SENTINEL: u16 = 26379;
-/// Where the servers of a cluster listen to each other, and where each says that it does.
+/// The port of the cluster bus, and the port that a server announces for it. A proxy listens on the
+/// second.
 const BUS: u16 = SERVER + 10_000;
 const ANNOUNCED_BUS: u16 = BUS + 1;
 
-/// What servers are to be like.
+/// The settings of the servers.
 #[derive(Clone, Debug)]
 #[must_use = "call `start` or `start_cluster`"]
 pub struct RedisBuilder {
@@ -33,7 +34,7 @@ impl RedisBuilder {
             program: "redis-server".to_owned(),
             replicas: 0,
             sentinels: 0,
-            // A shorter time makes a busy machine replace primaries that are well.
+            // With a shorter time, healthy primaries get replaced on a busy machine.
             down_after: Duration::from_secs(1),
             persists: true,
             has_own_clocks: false,
@@ -41,55 +42,59 @@ impl RedisBuilder {
         }
     }
 
-    /// The program of the servers and sentinels, such as `valkey-server`.
+    /// Sets the program of the servers and sentinels, such as `valkey-server`.
     pub fn program(mut self, name: impl Into<String>) -> Self {
         self.program = name.into();
         self
     }
 
-    /// How many replicas each primary has.
+    /// Sets the number of replicas of each primary.
     pub fn replicas(mut self, replicas: usize) -> Self {
         self.replicas = replicas;
         self
     }
 
-    /// How many sentinels watch over them; more than half of them have to agree.
+    /// Sets the number of sentinels. Their quorum is a majority.
     pub fn sentinels(mut self, sentinels: usize) -> Self {
         self.sentinels = sentinels;
         self
     }
 
-    /// After how long a silent primary is replaced.
+    /// Sets the time after which a silent primary is replaced.
     pub fn down_after(mut self, down_after: Duration) -> Self {
         self.down_after = down_after;
         self
     }
 
-    /// The servers keep nothing: who is restarted is empty.
+    /// Turns persistence off, so that a restarted server is empty.
     pub fn without_persistence(mut self) -> Self {
         self.persists = false;
         self
     }
 
-    /// Each server has a wall clock of its own, which can be [stepped](Member::set_clock_ahead). Needs a C compiler.
+    /// Gives each server its own wall clock, which a test can [step](Member::set_clock_ahead). This
+    /// needs a C compiler.
     pub fn own_clocks(mut self) -> Self {
         self.has_own_clocks = true;
         self
     }
 
-    /// One more line in the settings of every server, such as `maxmemory 10mb`; it comes behind ours, and the last one counts.
+    /// Adds a line to the settings of every server, such as `maxmemory 10mb`. It overrides the
+    /// defaults of this builder.
     pub fn setting(mut self, line: impl Into<String>) -> Self {
         self.settings.push(line.into());
         self
     }
 
-    /// Starts one primary with its replicas and sentinels, and waits until all serve and know each other.
+    /// Starts one primary with its replicas and sentinels, and waits until all serve and know each
+    /// other.
     ///
     /// # Errors
     /// [`Missing`], if the program is not on this machine.
     ///
     /// # Panics
-    /// If one does not start, or they are not ready within 60 s; the message ends with their logs.
+    /// If a server does not start, or they are not ready within 60 s. The message ends with their
+    /// logs.
     pub fn start(self) -> Result<Redis, Missing> {
         let place = Place::new(&self)?;
         let addresses: Vec<Address> = (0..=self.replicas).map(|_| Address::free(&[SERVER])).collect();
@@ -109,13 +114,15 @@ impl RedisBuilder {
         Ok(redis)
     }
 
-    /// Starts a cluster of so many primaries, each with its replicas, and waits until all serve and know each other. The cluster has no sentinels.
+    /// Starts a cluster of `primaries` primaries with their replicas, and waits until all serve and
+    /// know each other. A cluster has no sentinels.
     ///
     /// # Errors
     /// [`Missing`], if the program is not on this machine.
     ///
     /// # Panics
-    /// If one does not start, or they are not ready within 60 s; the message ends with their logs.
+    /// If a server does not start, or they are not ready within 60 s. The message ends with their
+    /// logs.
     pub fn start_cluster(self, primaries: usize) -> Result<RedisCluster, Missing> {
         let place = Place::new(&self)?;
         let server = |index| {
@@ -124,9 +131,9 @@ impl RedisBuilder {
             let mut settings = self.server_settings();
             settings.extend([
                 "cluster-enabled yes".to_owned(),
-                // Otherwise the others take the address from which its proxy connects to them.
+                // Otherwise the other servers would use the source address of the proxy.
                 format!("cluster-announce-ip {}", address.ip()),
-                // Also where the bus uses TLS, for which another port would be usual.
+                // Fixes the port even for a bus with TLS, whose default port differs.
                 format!("cluster-port {BUS}"),
                 format!("cluster-announce-bus-port {ANNOUNCED_BUS}"),
                 format!("cluster-node-timeout {}", self.down_after.as_millis()),
@@ -158,14 +165,14 @@ impl RedisBuilder {
             format!("sentinel failover-timeout {name} {}", self.down_after.as_millis() * 3),
             format!("sentinel parallel-syncs {name} {}", self.replicas.max(1)),
         ];
-        // It would find them out within ten seconds.
+        // Without this, a sentinel takes up to ten seconds to discover the replicas.
         let known = |replica: &Address| format!("sentinel known-replica {name} {} {SERVER}", replica.ip());
         lines.extend(servers[1..].iter().map(known));
         lines
     }
 }
 
-/// Where the files of all of them are, and what runs them.
+/// The folder, the program and the clocks that the members of one deployment share.
 struct Place {
     folder: Folder,
     program: Program,
@@ -192,7 +199,7 @@ impl Place {
         let mut lines = vec![
             format!("bind {} {}", address.ip(), back.ip()),
             format!("port {SERVER}"),
-            // Its neighbours see it at its own address, from which it also connects to them.
+            // The server connects from its own address, so that its peers recognise it.
             format!("bind-source-addr {}", address.ip()),
             format!("replica-announce-ip {}", address.ip()),
         ];
@@ -221,7 +228,8 @@ impl Place {
         Member { host, address, back: address, bus: None, clock: None }
     }
 
-    /// Writes down what one of them reads when it starts, and returns the name of the file. A sentinel, and a server that sentinels command, write there as well.
+    /// Writes the configuration file of a member, and returns its path. Sentinels rewrite their own
+    /// file, and so do the servers that they command.
     fn write(&self, name: &str, mut settings: Vec<String>) -> String {
         let data = Host::data_of(&self.folder, name);
         let file = self.folder.path().join(format!("{name}.conf"));

@@ -1,4 +1,5 @@
-/* Lets the wall clock of a process be stepped while it runs: a file says how many microseconds it is ahead. Loaded in front of the C library. */
+/* Lets a test step the wall clock of a running process. LD_PRELOAD loads it before the C library.
+ * The file that HA_TEST_CLOCK names holds the offset in microseconds. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdint.h>

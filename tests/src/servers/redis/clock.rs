@@ -1,4 +1,4 @@
-//! A wall clock that is stepped while a server runs.
+//! A wall clock that a test can step while the server runs.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,17 +9,17 @@ use crate::servers::Program;
 
 const SOURCE: &str = include_str!("clock.c");
 
-/// What gives the servers in a folder clocks of their own.
+/// The compiled `clock.c`. Preloading it gives a server its own wall clock.
 #[derive(Clone, Debug)]
 pub(super) struct Clocks {
     library: PathBuf,
 }
 
 impl Clocks {
-    /// Builds it in `folder`.
+    /// Compiles the library in `folder`.
     ///
     /// # Errors
-    /// [`Missing`], without a C compiler.
+    /// [`Missing`], if there is no C compiler.
     pub(super) fn new(folder: &Path) -> Result<Self, Missing> {
         let compiler = Program::find("cc")?;
         let (source, library) = (folder.join("clock.c"), folder.join("clock.so"));
@@ -33,7 +33,7 @@ impl Clocks {
         }
     }
 
-    /// The clock of one server, which is right at first.
+    /// Creates the clock of one server, with no offset.
     pub(super) fn clock(&self, file: PathBuf) -> Clock {
         let clock = Clock { library: self.library.clone(), file };
         clock.set_ahead(0);
@@ -49,15 +49,15 @@ pub(super) struct Clock {
 }
 
 impl Clock {
-    /// The variables that give a program this clock.
+    /// The environment variables that give a program this clock.
     pub(super) fn variables(&self) -> [String; 2] {
         [format!("LD_PRELOAD={}", self.library.display()), format!("HA_TEST_CLOCK={}", self.file.display())]
     }
 
-    /// Sets it so many microseconds ahead of the right time.
+    /// Sets the clock `micros` microseconds ahead of the real time.
     pub(super) fn set_ahead(&self, micros: i64) {
         use std::os::unix::fs::FileExt;
-        // In place: the server has the file in its memory.
+        // Writes in place, because the server has mapped the file into its memory.
         let file = fs::File::options().create(true).truncate(false).write(true).open(&self.file);
         let written = file.and_then(|file| file.write_all_at(&micros.to_ne_bytes(), 0));
         if let Err(error) = written {

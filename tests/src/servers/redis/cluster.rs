@@ -1,17 +1,18 @@
-//! Several primaries that share the keys, each with replicas that take its place.
+//! A Redis Cluster: several primaries that share the keys, each with its replicas.
 
 use super::ask::ask;
 use super::view::{Seen, View};
 use super::{Folder, Member, host};
 use crate::servers::Proxy;
 
-/// How many slots the keys of a cluster are divided into.
+/// The number of hash slots of a cluster.
 const SLOTS: usize = 16_384;
 
-/// How long a server may take to hand its keys over to another one, in milliseconds.
+/// The timeout of `MIGRATE`, in milliseconds.
 const MOVED_WITHIN: &str = "10000";
 
-/// Servers that share the keys. They end, and their folder goes, when this is dropped or the test dies; the folder of a test that failed stays.
+/// A running cluster. When it is dropped or the test dies, its servers are killed and its folder is
+/// removed. A failed test keeps the folder.
 #[derive(Debug)]
 pub struct RedisCluster {
     pub(super) servers: Vec<Member>,
@@ -19,10 +20,10 @@ pub struct RedisCluster {
 }
 
 impl RedisCluster {
-    /// A server, from 0: first the primaries of the beginning, then the replicas.
+    /// The server at `index`, counted from 0. The initial primaries come first, then the replicas.
     ///
     /// # Panics
-    /// If there are fewer.
+    /// If the cluster has fewer servers.
     #[must_use]
     pub fn server(&self, index: usize) -> &Member {
         &self.servers[index]
@@ -34,16 +35,19 @@ impl RedisCluster {
         &self.servers
     }
 
-    /// Where the servers listen, one `host:port` each.
+    /// The `host:port` of each server.
     #[must_use]
     pub fn addresses(&self) -> Vec<String> {
         self.servers.iter().map(|server| server.address().to_string()).collect()
     }
 
-    /// The index of the server that serves `key`, as it and most of those that answer say, once they do and clients reach it.
+    /// Waits until `key` has a primary, and returns its index.
+    ///
+    /// Clients must reach that server, it must report itself as a primary, and a majority of the
+    /// answering servers must agree.
     ///
     /// # Panics
-    /// If they do not for 60 s.
+    /// If there is no such server within 60 s.
     #[must_use]
     pub fn primary_of(&self, key: &str) -> usize {
         let mut found = None;
@@ -60,7 +64,7 @@ impl RedisCluster {
         found.unwrap_or_default()
     }
 
-    /// The indices of the replicas of a primary that answer.
+    /// The indices of the healthy replicas of `primary`.
     #[must_use]
     pub fn replicas_of(&self, primary: usize) -> Vec<usize> {
         let Some(view) = self.servers[primary].view() else { return Vec::new() };
@@ -70,7 +74,7 @@ impl RedisCluster {
         (0..self.servers.len()).filter(|index| follows(&self.servers[*index])).collect()
     }
 
-    /// Lets another primary serve `key`, and with it all keys of its slot.
+    /// Moves the slot of `key`, with all its keys, to the primary `to`.
     ///
     /// # Panics
     /// If a server refuses.
@@ -91,12 +95,14 @@ impl RedisCluster {
             command.extend(keys.iter().map(String::as_str));
             from.tell(&command);
         }
-        // The new one first: while both say that it is the other's, nobody serves it.
+        // The new owner comes first. Otherwise each server would redirect to the other for a
+        // moment.
         to.tell(&["CLUSTER", "SETSLOT", &slot, "NODE", &to_id]);
         from.tell(&["CLUSTER", "SETSLOT", &slot, "NODE", &to_id]);
     }
 
-    /// Cuts a server off from the others, and from clients that do not come to its [back address](Member::back_address).
+    /// Cuts a server off from the other servers, and from clients that do not use its [back
+    /// address](Member::back_address).
     ///
     /// # Panics
     /// If it does not answer.
@@ -109,7 +115,7 @@ impl RedisCluster {
         alone.cut_off();
     }
 
-    /// Lets everybody reach everybody again.
+    /// Undoes [`cut_off`](Self::cut_off).
     ///
     /// # Panics
     /// If the server does not answer.
@@ -118,10 +124,11 @@ impl RedisCluster {
         self.servers[index].rejoin();
     }
 
-    /// Waits until every server that runs serves, knows all others, and every replica follows its primary.
+    /// Waits until every running server serves and knows all others, and every replica follows its
+    /// primary.
     ///
     /// # Panics
-    /// If that takes longer than 60 s, or one of them ends.
+    /// If that takes longer than 60 s, or a server exits.
     pub fn wait_until_ready(&self) {
         self.wait_for("all of them to be ready", || {
             let running: Vec<_> = self.servers.iter().filter(|server| server.is_running()).collect();
@@ -134,7 +141,7 @@ impl RedisCluster {
             let sees_all =
                 |view: &View| running.iter().all(|server| view.sees(server.address()) == Seen::Well);
             views.len() == running.len()
-                // One that was replaced while it was away has to hear of that.
+                // A primary that was replaced while it was away must have learnt its new role.
                 && views.iter().all(|view| sees_all(view) && view.roles() == views[0].roles())
                 && running.iter().all(serves)
         });
@@ -152,12 +159,12 @@ impl RedisCluster {
         &self.folder
     }
 
-    /// Starts the servers and makes a cluster of them.
+    /// Starts the servers and joins them into a cluster.
     pub(super) fn form(&self, primaries: usize) {
         self.servers.iter().for_each(|server| server.launch());
         host::wait_until_ready(&self.servers);
         for (index, server) in self.servers.iter().enumerate() {
-            // Two that claim the same epoch would have to agree first.
+            // Distinct epochs save the servers from resolving collisions first.
             server.tell(&["CLUSTER", "SET-CONFIG-EPOCH", &(index + 1).to_string()]);
             if index < primaries {
                 let begin = |index: usize| index * SLOTS / primaries;
@@ -172,7 +179,7 @@ impl RedisCluster {
         }
         for (index, replica) in self.servers.iter().enumerate().skip(primaries) {
             let id = self.servers[index % primaries].id();
-            // Refused until it has met its primary.
+            // The replica refuses the command until it has met its primary.
             let follow = ["CLUSTER", "REPLICATE", &id];
             self.wait_for("a replica to know its primary", || ask(replica.back_address(), &follow).is_ok());
         }

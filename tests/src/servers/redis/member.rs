@@ -16,36 +16,40 @@ pub struct Member {
     pub(super) host: Host,
     pub(super) address: SocketAddr,
     pub(super) back: SocketAddr,
-    /// The way of the others of its cluster to it.
+    /// The proxy through which the other servers of a cluster reach its bus.
     pub(super) bus: Option<Proxy>,
     pub(super) clock: Option<Clock>,
 }
 
 impl Member {
-    /// Where it listens.
+    /// The address for clients.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Where it listens as well, also while it is [cut off](Self::cut_off). Written it is as long as [`address`](Self::address).
+    /// A second address, which still works while the server is [cut off](Self::cut_off). Its text
+    /// is as long as that of [`address`](Self::address).
     #[must_use]
     pub fn back_address(&self) -> SocketAddr {
         self.back
     }
 
-    /// Cuts it off from replicas, sentinels and clients: from all who do not come to its [back address](Self::back_address). In a cluster the others still hear of it: see
-    /// [`RedisCluster::cut_off`](super::RedisCluster::cut_off).
+    /// Cuts the server off from all replicas, sentinels and clients that do not use its [back
+    /// address](Self::back_address).
+    ///
+    /// The bus of a cluster stays connected. Use
+    /// [`RedisCluster::cut_off`](super::RedisCluster::cut_off) to cut that too.
     ///
     /// # Panics
     /// If it does not answer.
     pub fn cut_off(&self) {
         self.tell(&["CONFIG", "SET", "bind", &self.back.ip().to_string()]);
-        // Whoever is connected would stay so.
+        // Changing `bind` does not close the open connections.
         self.tell(&["CLIENT", "KILL", "LADDR", &self.address.to_string()]);
     }
 
-    /// Lets everybody reach it again.
+    /// Undoes [`cut_off`](Self::cut_off).
     ///
     /// # Panics
     /// If it does not answer.
@@ -53,64 +57,69 @@ impl Member {
         self.tell(&["CONFIG", "SET", "bind", &format!("{} {}", self.address.ip(), self.back.ip())]);
     }
 
-    /// Sets its wall clock so many milliseconds ahead of the right time; with a negative number behind it.
+    /// Sets its wall clock `millis` milliseconds ahead of the real time. A negative number sets it
+    /// back.
     ///
     /// # Panics
-    /// If it has none [of its own](super::RedisBuilder::own_clocks).
+    /// If the server has no [clock of its own](super::RedisBuilder::own_clocks).
     pub fn set_clock_ahead(&self, millis: i64) {
         let Some(clock) = &self.clock else { panic!("{self:?} has no clock of its own") };
         clock.set_ahead(millis * 1_000);
     }
 
-    /// Starts it, again or for the first time, and waits until it answers.
+    /// Starts or restarts the server, and waits until it answers.
     ///
     /// # Panics
-    /// If it runs, or does not answer within 60 s.
+    /// If it is already running, or does not answer within 60 s.
     pub fn start(&self) {
         self.start_and_wait();
     }
 
-    /// Whether it answers.
+    /// Whether it answers a `PING`.
     #[must_use]
     pub fn is_healthy(&self) -> bool {
         self.ask(&["PING"]).is_some_and(|answer| answer == ["PONG"])
     }
 
-    /// Whether it answers where clients ask it: one that is [cut off](Self::cut_off) does not.
+    /// Whether it answers at the address for clients. A server that is [cut off](Self::cut_off)
+    /// does not.
     #[must_use]
     pub fn is_reachable(&self) -> bool {
         !self.is_frozen() && ask(self.address, &["PING"]).is_ok()
     }
 
-    /// Whether it says that it is a primary; so does one that was replaced and has not heard of it.
+    /// Whether it reports itself as a primary. A replaced primary does so until it learns of its
+    /// successor.
     #[must_use]
     pub fn is_primary(&self) -> bool {
         self.replication().is_some_and(|info| value(&info, "role") == Some("master"))
     }
 
-    /// What it answers to a command: the texts and numbers of the answer, one after the other; `None` if it does not answer, or with an error.
+    /// Sends a command, and returns the strings and numbers of the reply as a flat list. Returns
+    /// `None` for an error or no reply.
     #[must_use]
     pub fn ask(&self, command: &[&str]) -> Option<Vec<String>> {
-        // Connections to one that is frozen are accepted, and then take their time.
+        // The kernel accepts connections to a frozen server, so the call would wait for its
+        // timeout.
         if self.is_frozen() { None } else { ask(self.back, command).ok() }
     }
 
-    /// The same, of a server that has to answer.
+    /// Like [`ask`](Self::ask), for a command that must succeed.
     ///
     /// # Panics
-    /// If it does not, or with an error.
+    /// If the server replies with an error, or not at all.
     pub fn tell(&self, command: &[&str]) -> Vec<String> {
         ask(self.back, command).unwrap_or_else(|error| panic!("{self:?} was told {command:?}: {error}"))
     }
 
-    /// How many replicas a primary has that follow it; `None` of any other.
+    /// The number of online replicas of a primary, or `None` for any other member.
     pub(super) fn replicas_online(&self) -> Option<usize> {
         let info = self.replication()?;
         let is_online = |line: &&str| line.starts_with("slave") && line.contains("state=online");
         (value(&info, "role") == Some("master")).then(|| info.lines().filter(is_online).count())
     }
 
-    /// Whether it is a replica that follows its primary.
+    /// Whether it is a replica with a working link to its primary.
     pub(super) fn follows(&self) -> bool {
         self.replication().is_some_and(|info| value(&info, "master_link_status") == Some("up"))
     }
@@ -132,12 +141,12 @@ impl Member {
         format!("{ip}:{port}").parse().ok()
     }
 
-    /// What it knows about its cluster.
+    /// Its view of the cluster.
     pub(super) fn view(&self) -> Option<View> {
         self.ask(&["CLUSTER", "NODES"])?.first().map(|text| View::read(text))
     }
 
-    /// Its name in its cluster.
+    /// Its node id in the cluster.
     pub(super) fn id(&self) -> String {
         self.tell(&["CLUSTER", "MYID"]).remove(0)
     }

@@ -1,4 +1,5 @@
-//! Redis or Valkey: one server, a primary with replicas and the sentinels that watch over them, or a cluster.
+//! Starts Redis or Valkey for a test: one server, a primary with replicas and sentinels, or a
+//! cluster.
 //!
 //! ```no_run
 //! use ha_conformance::servers::redis::Redis;
@@ -8,7 +9,7 @@
 //! println!("ask {} for {}", redis.sentinel_addresses().join(","), Redis::MASTER);
 //! let primary = redis.primary();
 //! redis.server(primary).kill();
-//! assert_ne!(redis.primary(), primary); // waits for the next one
+//! assert_ne!(redis.primary(), primary); // waits for the successor
 //! redis.server(primary).start(); // comes back as a replica
 //!
 //! let cluster = Redis::builder().replicas(1).start_cluster(3)?;
@@ -33,7 +34,8 @@ use super::host;
 use super::{Folder, Program};
 use crate::harness::Missing;
 
-/// Servers, and sentinels if there are any. They end, and their folder goes, when this is dropped or the test dies; the folder of a test that failed stays.
+/// A running primary with its replicas and sentinels. When it is dropped or the test dies, they are
+/// killed and their folder is removed. A failed test keeps the folder.
 #[derive(Debug)]
 pub struct Redis {
     servers: Vec<Member>,
@@ -42,18 +44,18 @@ pub struct Redis {
 }
 
 impl Redis {
-    /// What the sentinels call the primary.
+    /// The name under which the sentinels monitor the primary.
     pub const MASTER: &str = "main";
 
-    /// One server, until told otherwise.
+    /// Returns a builder. The default is one server.
     pub fn builder() -> RedisBuilder {
         RedisBuilder::new()
     }
 
-    /// A server, from 0: the first primary.
+    /// The server at `index`, counted from 0. Server 0 is the initial primary.
     ///
     /// # Panics
-    /// If there are fewer.
+    /// If there are fewer servers.
     #[must_use]
     pub fn server(&self, index: usize) -> &Member {
         &self.servers[index]
@@ -71,16 +73,19 @@ impl Redis {
         &self.sentinels
     }
 
-    /// Where the sentinels listen, one `host:port` each.
+    /// The `host:port` of each sentinel.
     #[must_use]
     pub fn sentinel_addresses(&self) -> Vec<String> {
         self.sentinels.iter().map(|sentinel| sentinel.address().to_string()).collect()
     }
 
-    /// The index of the server that says that it is the primary, that clients reach, and that the sentinels, if there are any, send them to, once there is one.
+    /// Waits until there is a primary, and returns its index.
+    ///
+    /// Clients must reach that server, it must report itself as a primary, and all answering
+    /// sentinels must name it.
     ///
     /// # Panics
-    /// If there is none for 60 s.
+    /// If there is no such server within 60 s.
     #[must_use]
     pub fn primary(&self) -> usize {
         let mut found = None;
@@ -94,10 +99,11 @@ impl Redis {
         found.unwrap_or_default()
     }
 
-    /// Waits until every server that runs answers, every replica follows its primary, and every sentinel knows all of them.
+    /// Waits until every running server answers, every replica follows its primary, and every
+    /// sentinel knows all of them.
     ///
     /// # Panics
-    /// If that takes longer than 60 s, or one of them ends.
+    /// If that takes longer than 60 s, or a member exits.
     pub fn wait_until_ready(&self) {
         self.wait_for("all of them to be ready", || {
             let replicas = self.servers.iter().filter(|server| server.is_running()).count().saturating_sub(1);

@@ -1,4 +1,4 @@
-//! What one server of a cluster knows about all of them.
+//! The view that one server has of its cluster.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -16,22 +16,23 @@ struct Node {
     slots: Vec<(usize, usize)>,
 }
 
-/// How a server looks to another one.
+/// The state of one server in the view of another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Seen {
     Well,
-    /// It is taken for dead, or it has just come.
+    /// It is suspected or declared dead, or is still joining.
     Otherwise,
     Never,
 }
 
 impl View {
-    /// Reads the lines `id ip:port@bus flags primary ping pong epoch link slot slot-slot [slot->-id]…`.
+    /// Parses the lines
+    /// `id ip:port@bus flags primary ping pong epoch link slot slot-slot [slot->-id]…`.
     pub(super) fn read(text: &str) -> Self {
         Self(text.lines().filter_map(Node::read).collect())
     }
 
-    /// The primary that serves a slot, unless it is taken for dead.
+    /// The primary that serves `slot`, unless it is considered dead.
     pub(super) fn owner(&self, slot: usize) -> Option<SocketAddr> {
         let owns = |node: &&Node| node.slots.iter().any(|(first, last)| (*first..=*last).contains(&slot));
         self.0.iter().find(owns).filter(|node| node.is_well()).map(|node| node.address)
@@ -45,12 +46,12 @@ impl View {
         }
     }
 
-    /// Who is whose replica.
+    /// The id of the primary of each server, or `-` for a primary.
     pub(super) fn roles(&self) -> BTreeMap<SocketAddr, &str> {
         self.0.iter().map(|node| (node.address, &*node.primary)).collect()
     }
 
-    /// Whether one is a replica of the other.
+    /// Whether `replica` is a replica of `primary`.
     pub(super) fn follows(&self, replica: SocketAddr, primary: SocketAddr) -> bool {
         let find = |address| self.0.iter().find(|node| node.address == address);
         find(replica).zip(find(primary)).is_some_and(|(replica, primary)| replica.primary == primary.id)

@@ -1,5 +1,4 @@
-//! The suite on real servers: one harness that launches them, breaks the routes to them, and
-//! judges.
+//! Runs the suite on real servers, with one harness for all backends.
 //!
 //! A backend implements [`Deployment`], which holds only what depends on its protocol.
 //! [`Setup::run`] starts the servers once for all cases. Each node of each case reaches them by its
@@ -29,7 +28,7 @@ use crate::harness::{Harness, Missing, Store};
 pub use route::{RequestFaults, Route};
 use store::CaseStore;
 
-/// Servers that run, and what only their backend knows about them.
+/// Running servers, and the operations on them that depend on the backend.
 #[async_trait]
 pub trait Deployment: fmt::Debug + Send + Sync + 'static {
     /// The folder with the logs of the servers.
@@ -38,19 +37,19 @@ pub trait Deployment: fmt::Debug + Send + Sync + 'static {
     /// The URL that leads straight to the servers.
     fn url(&self) -> String;
 
-    /// A backend, as a process builds it from its URL.
+    /// Builds a backend from `url`, as a process would.
     fn connect(&self, url: &str) -> Arc<dyn Backend>;
 
-    /// A new route to the servers, whose gateways ask `faults` what becomes of each request.
+    /// Starts a new route to the servers. Its gateways ask `faults` about each request.
     fn route(&self, faults: &RequestFaults) -> Route;
 
-    /// Whether the gateways can tell a renewal from other requests. If not, renewals fail in
-    /// front of the backend.
+    /// Whether the gateways can tell a renewal from other requests. If not, a
+    /// [`FaultInjector`](crate::FaultInjector) fails the renewals in front of the backend.
     fn sees_renewals(&self) -> bool {
         true
     }
 
-    /// Whether the servers can suffer faults of this kind. By default they cannot forget.
+    /// Whether faults of this kind can be injected. The default offers all except rollbacks.
     fn offers(&self, kind: FaultKind) -> bool {
         kind != FaultKind::Forget
     }
@@ -65,12 +64,12 @@ pub trait Deployment: fmt::Debug + Send + Sync + 'static {
         route.proxies().iter().for_each(Proxy::reset);
     }
 
-    /// Remembers the present state of `namespace`, if [`FaultKind::Forget`] is offered.
+    /// Saves the present state of `namespace`. Only called if [`FaultKind::Forget`] is offered.
     fn record(&self, namespace: &Name) {
         panic!("{self:?} cannot record {namespace}");
     }
 
-    /// Takes `namespace` back to the recorded state, and holds grants back for `_hold`.
+    /// Rolls `namespace` back to the saved state, and holds grants back for `_hold`.
     fn forget(&self, namespace: &Name, _hold: Duration) {
         panic!("{self:?} cannot forget {namespace}");
     }
@@ -91,8 +90,8 @@ impl Setup {
         Self { name, ttl, ignored }
     }
 
-    /// Judges the backend on the servers that `start` gives, as [`run_short`](crate::run_short)
-    /// does. The logs of the servers stay if a case fails.
+    /// Runs the suite on the servers that `start` returns, as [`run_short`](crate::run_short) does.
+    /// The logs of the servers stay if a case fails.
     #[must_use]
     pub fn run<D: Deployment>(self, start: impl FnOnce() -> Result<D, Missing>) -> ExitCode {
         let servers = start().map(|servers| Arc::new(servers) as Arc<dyn Deployment>);

@@ -1,4 +1,4 @@
-//! How one node reaches the servers, and what is to happen to its requests.
+//! The route of one node to the servers, and the faults of its requests.
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -8,7 +8,8 @@ use std::time::Duration;
 use crate::faults::CommitFault;
 use crate::servers::Proxy;
 
-/// The delay of each commit of a node that always yields. Polls then fall before its effect too.
+/// The delay of each commit of a node with `YieldAlways`. It lets the caller poll before the commit
+/// takes effect.
 const YIELD: Duration = Duration::from_millis(2);
 
 /// The connections of one node: a proxy in front of each server.
@@ -20,7 +21,8 @@ pub struct Route {
 }
 
 impl Route {
-    /// A route on which `url` leads through `proxies`. It keeps their `gateways` alive.
+    /// Creates a route on which `url` leads through `proxies`. The route keeps their `gateways`
+    /// alive.
     #[must_use]
     pub fn new(url: String, proxies: Vec<Proxy>, gateways: impl Any + Send + Sync) -> Self {
         Self { url, proxies, _gateways: Box::new(gateways) }
@@ -39,7 +41,7 @@ impl Route {
     }
 }
 
-/// What a case wants to happen to the requests of one node. Clones share it.
+/// The faults that a case has set for the requests of one node. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct RequestFaults(Arc<Mutex<Wanted>>);
 
@@ -51,7 +53,7 @@ pub(super) struct Wanted {
 }
 
 impl RequestFaults {
-    /// What happens to the commit that has just reached a gateway.
+    /// Takes the fault of the commit that has just reached a gateway.
     #[must_use]
     pub fn next_commit(&self) -> CommitFault {
         let mut wanted = self.wanted();
@@ -61,7 +63,7 @@ impl RequestFaults {
         }
     }
 
-    /// Whether renewals are to fail.
+    /// Whether the gateways should fail renewals.
     #[must_use]
     pub fn renewals_fail(&self) -> bool {
         self.wanted().renewals_fail

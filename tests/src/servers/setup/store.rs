@@ -14,7 +14,7 @@ use crate::harness::Store;
 use crate::servers::{Direction, Proxy, administrator};
 use crate::ways::Ways;
 
-/// How long a request waits that fails in front of the backend.
+/// The timeout of a request that the fault injector blocks.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Debug)]
@@ -111,7 +111,7 @@ impl Faults for CaseStore {
     }
 }
 
-/// A backend that notes the namespaces of its sessions.
+/// A backend that records the namespaces of its sessions.
 #[derive(Debug)]
 struct Noting {
     backend: Arc<dyn Backend>,

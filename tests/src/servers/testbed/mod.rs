@@ -1,8 +1,7 @@
-//! Tests of faults on real stores: holders in processes of their own, and the verdict on their
-//! history.
+//! Fault tests on real stores: they kill and freeze holders and servers, then check the history.
 //!
-//! Each backend has one [`Testbed`]. It starts scenes and judges them, and it has the tests that
-//! are the same for every store.
+//! Each backend has one [`Testbed`]. It starts scenes and checks them, and it has the tests that
+//! are the same for every store. `quorum` adds the tests for three servers that elect a leader.
 
 mod quorum;
 
@@ -20,16 +19,16 @@ use crate::history::{Event, Recipe};
 use crate::invariants::Bounds;
 pub use quorum::Quorum;
 
-/// How long anything may take that happens at all, on a busy machine.
+/// The timeout for an event that must happen, even on a busy machine.
 pub const LONG: Duration = Duration::from_secs(60);
 
 /// The namespace of every test. Each test has a store of its own.
 pub const NAMESPACE: &str = "faults";
 
-/// In front of a URL, it gives a holder a backend that renews blindly.
+/// This prefix of a URL gives a holder a backend that renews blindly.
 const RENEWS_BLINDLY: &str = "renews-blindly+";
 
-/// Makes another backend of a backend, such as a [`broken`] one.
+/// A function that wraps a backend, for example to make it [`broken`].
 pub type Wrap<'a> = &'a dyn Fn(Arc<dyn Backend>) -> Arc<dyn Backend>;
 
 /// A backend under test, on stores of the type `S`.
@@ -41,14 +40,15 @@ pub struct Testbed<S> {
 }
 
 impl<S> Testbed<S> {
-    /// Holders find a store at its `url`, `connect` to it, and have sessions of this `ttl`.
+    /// Creates a testbed. `url` gives the URL of a store, `connect` builds a backend from it, and
+    /// sessions have this `ttl`.
     #[must_use]
     pub const fn new(url: fn(&S) -> String, connect: fn(&str) -> Arc<dyn Backend>, ttl: Duration) -> Self {
         Self { url, connect, ttl }
     }
 
-    /// The backend of a holder, for [`holder::main`](super::holder::main). It has the defect that
-    /// `url` names, if any.
+    /// Builds the backend of a holder, for [`holder::main`](super::holder::main). The backend has
+    /// the defect that `url` names, if any.
     #[must_use]
     pub fn connect_holder(&self, url: &str) -> Arc<dyn Backend> {
         match url.strip_prefix(RENEWS_BLINDLY) {
@@ -57,7 +57,7 @@ impl<S> Testbed<S> {
         }
     }
 
-    /// A scene whose holders go straight to `store`.
+    /// A scene whose holders connect directly to `store`.
     #[must_use]
     pub fn scene(&self, store: &S) -> Scene {
         self.scene_at((self.url)(store))
@@ -69,7 +69,7 @@ impl<S> Testbed<S> {
         Scene::new(Site::new(url, NAMESPACE, self.ttl))
     }
 
-    /// The bounds for a busy machine: tight for what must never happen, loose for what must happen.
+    /// The time bounds for a busy machine: tight for safety, loose for progress.
     #[must_use]
     pub fn bounds(&self) -> Bounds {
         let nanoseconds = |span: Duration| u64::try_from(span.as_nanos()).unwrap();
@@ -80,7 +80,7 @@ impl<S> Testbed<S> {
         bounds
     }
 
-    /// Waits until each holder is granted once more after the last fault, then [ends](Self::end)
+    /// Waits until each holder gets one more grant after the last fault, then [ends](Self::end)
     /// them.
     pub fn finish(&self, scene: &Scene, holders: &mut [Holder]) {
         scene.calm();
@@ -88,7 +88,7 @@ impl<S> Testbed<S> {
         self.end(scene, holders);
     }
 
-    /// Ends the holders and judges their history. Nothing of them may be left in the store.
+    /// Ends the holders and checks their history. They must leave no entry in the store.
     pub fn end(&self, scene: &Scene, holders: &mut [Holder]) {
         holders.iter_mut().for_each(Holder::end);
         scene.find_ghosts(&*(self.connect)(scene.url()), self.ttl * 4);
@@ -111,7 +111,7 @@ impl<S> Testbed<S> {
         let mut lasting =
             [scene.start("a", 1, turns(Recipe::Mutex)), scene.start("b", 1, turns(Recipe::Election))];
         for (incarnation, recipe) in [(1, Recipe::Mutex), (2, Recipe::Election), (3, Recipe::Mutex)] {
-            // Each victim holds the grant when it is struck.
+            // Each victim holds the grant when it is killed or frozen.
             let work = Work::hold(recipe, "shared");
             let mut killed = scene.start("killed", incarnation, work.clone());
             killed.wait_for_grant(1, LONG);
@@ -127,12 +127,12 @@ impl<S> Testbed<S> {
         self.finish(&scene, &mut lasting);
     }
 
-    /// Tests the judge: it has to see two holders when one takes unanswered renewals for answered.
+    /// Tests the checkers: they must find two holders at once when one of them renews blindly.
     pub fn catch_blind_renewals(&self, store: &S) {
         let scene = self.scene_at(format!("{RENEWS_BLINDLY}{}", (self.url)(store)));
         let mut holders = [BLIND, "sound"].map(|node| {
             let mut holder = scene.start(node, 1, Work::hold(Recipe::Mutex, "kept"));
-            // The session of the first one runs out unnoticed, so the second one gets its turn.
+            // The session of the first holder expires unnoticed, so the second one gets the lock.
             holder.wait_for_grant(1, LONG);
             holder
         });
@@ -158,7 +158,7 @@ pub fn run_on_one_thread<T>(test: impl Future<Output = T>) -> T {
     Builder::new_current_thread().enable_all().build().unwrap().block_on(test)
 }
 
-/// A session of `node` that does not run out within a test.
+/// Opens a session of `node` that does not expire during a test.
 pub async fn session(backend: &dyn Backend, node: &str) -> Arc<dyn Session> {
     let runtime = Arc::new(TokioRuntime::current().unwrap());
     let request =
@@ -172,7 +172,7 @@ pub fn turns(recipe: Recipe) -> Work {
     Work::take_turns(recipe, "shared", 2, Duration::from_millis(60), Duration::from_millis(30))
 }
 
-/// How often `holder` was granted what it wants.
+/// The number of grants that `holder` has had.
 #[must_use]
 pub fn grants(holder: &Holder) -> usize {
     holder.count(|event| matches!(event, Event::Granted { .. }))

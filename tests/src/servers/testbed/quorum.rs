@@ -1,4 +1,4 @@
-//! Three servers that elect a leader: they die, freeze and come back while processes hold things.
+//! Tests that kill, freeze and restart the three servers of a quorum while holders run.
 
 use std::thread::sleep;
 use std::time::Duration;
@@ -12,18 +12,18 @@ use crate::servers::{Host, Scene};
 
 const MEMBERS: usize = 3;
 
-/// Three servers, of which a majority serves.
+/// Three servers that work as long as a majority of them does.
 pub trait Quorum {
-    /// The program of a member, from 0.
+    /// The process of a member, counted from 0.
     fn host(&self, member: usize) -> &Host;
 
-    /// Waits until a member that runs leads, and returns it.
+    /// Waits until a running member leads, and returns its index.
     fn leader(&self) -> usize;
 
     /// Starts a member again, and waits until it serves.
     fn restart(&self, member: usize);
 
-    /// Waits until each member that runs serves.
+    /// Waits until each running member serves.
     fn wait_until_ready(&self);
 }
 
@@ -94,7 +94,7 @@ impl<S: Quorum> Testbed<S> {
         });
     }
 
-    /// Tests that it costs no grant when the leader stays frozen for `pause` after it was replaced.
+    /// Tests that no grant is lost when the leader stays frozen for `pause` after it was replaced.
     pub fn freeze_the_leader(&self, servers: &S, pause: Duration) {
         self.no_grant_is_lost(servers, |scene| {
             let leader = servers.leader();
@@ -107,7 +107,7 @@ impl<S: Quorum> Testbed<S> {
         });
     }
 
-    /// Tests that it costs no grant when one member after the other is frozen for `pause`.
+    /// Tests that no grant is lost when each member in turn is frozen for `pause`.
     pub fn freeze_each_member(&self, servers: &S, pause: Duration) {
         self.no_grant_is_lost(servers, |scene| {
             for member in 0..MEMBERS {
@@ -121,7 +121,7 @@ impl<S: Quorum> Testbed<S> {
         });
     }
 
-    /// Tests that no two holders overlap while the leader is frozen and goes on, three times.
+    /// Tests that no two holders overlap while the leader is frozen and resumed three times.
     pub fn freeze_leaders_briefly(&self, servers: &S) {
         let scene = self.scene(servers);
         let mut holders = take_turns(&scene, &[Recipe::Mutex, Recipe::Mutex, Recipe::Election]);
@@ -154,7 +154,7 @@ impl<S: Quorum> Testbed<S> {
         self.finish(&scene, &mut holders);
     }
 
-    /// A lock and a leadership are held before `trouble`, and have to be held after it.
+    /// Asserts that a lock and a leadership are still held after `trouble`.
     fn no_grant_is_lost(&self, servers: &S, trouble: impl FnOnce(&Scene)) {
         let scene = self.scene(servers);
         let mut holders = [("a", Recipe::Mutex), ("b", Recipe::Election)]

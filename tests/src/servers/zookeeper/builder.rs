@@ -1,4 +1,4 @@
-//! What an ensemble is to be like.
+//! Configures and starts a ZooKeeper ensemble.
 
 use std::fs;
 use std::path::Path;
@@ -8,17 +8,17 @@ use super::ways::Ways;
 use super::{Folder, Member, Missing, Program, ZooKeeper};
 use crate::servers::{Address, Host};
 
-/// The ports of each member, on an address of its own.
+/// The ports of a member. Each member has its own address.
 pub(super) const CLIENTS: u16 = 2181;
 pub(super) const PEERS: u16 = 2888;
 pub(super) const ELECTION: u16 = 3888;
-/// For clients that use TLS, where it is on.
+/// The port for clients that use TLS.
 pub(super) const SECURE: u16 = 2281;
 
-/// The class that runs one server as well as a member of several.
+/// The main class, both for a standalone server and for a member of an ensemble.
 const MAIN: &str = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 
-/// What an ensemble is to be like.
+/// The settings of an ensemble.
 #[derive(Clone, Debug)]
 #[must_use = "call `start`"]
 pub struct ZooKeeperBuilder {
@@ -32,9 +32,9 @@ pub struct ZooKeeperBuilder {
 
 impl ZooKeeperBuilder {
     pub(super) fn new() -> Self {
-        // The shortest ttl is two ticks, and a session is ended up to one tick late.
         Self {
             members: 1,
+            // The shortest ttl is two ticks, and a session expires up to one tick late.
             tick: Duration::from_millis(200),
             settings: Vec::new(),
             properties: Vec::new(),
@@ -43,32 +43,36 @@ impl ZooKeeperBuilder {
         }
     }
 
-    /// How many members.
+    /// Sets the number of members.
     pub fn members(mut self, members: usize) -> Self {
         self.members = members;
         self
     }
 
-    /// The unit of all times of a server. The shortest ttl is two ticks; a follower that hears nothing of its leader goes on serving for ten.
+    /// Sets the server's unit of time. The shortest ttl is two ticks. A follower that has lost
+    /// contact with its leader keeps serving for ten ticks.
     pub fn tick(mut self, tick: Duration) -> Self {
         self.tick = tick;
         self
     }
 
-    /// One more line `key=value` in the settings of every member; it comes behind ours, and the last one counts.
+    /// Adds the line `key=value` to the settings of every member. It overrides the defaults of this
+    /// builder.
     pub fn setting(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.settings.push((key.into(), value.into()));
         self
     }
 
-    /// One more argument of the Java runtime for every member, such as `-Djute.maxbuffer=4194304`.
+    /// Adds an argument of the Java runtime for every member, such as `-Djute.maxbuffer=4194304`.
     pub fn java(mut self, argument: impl Into<String>) -> Self {
         self.properties.push(argument.into());
         self
     }
 
-    /// Also serves clients that use TLS, at their [secure addresses](Member::secure_address): with the certificate and key in the file `identity`, and for
-    /// clients with certificates of the authorities in `authorities`, all in PEM.
+    /// Also serves clients over TLS, at the [secure addresses](Member::secure_address).
+    ///
+    /// The PEM file `identity` holds the certificate and key of the servers. The PEM file
+    /// `authorities` holds the authorities that sign the certificates of clients.
     pub fn tls(mut self, identity: &Path, authorities: &Path) -> Self {
         self.is_secure = true;
         self.setting("serverCnxnFactory", "org.apache.zookeeper.server.NettyServerCnxnFactory")
@@ -78,7 +82,8 @@ impl ZooKeeperBuilder {
             .setting("ssl.trustStore.location", authorities.display().to_string())
     }
 
-    /// Puts proxies between the members, so that one can be [cut off](ZooKeeper::cut_off) from the others while clients still reach it.
+    /// Puts proxies between the members, so that a test can [cut one off](ZooKeeper::cut_off) from
+    /// the others while clients still reach it.
     pub fn separable(mut self) -> Self {
         self.are_separable = true;
         self
@@ -90,7 +95,7 @@ impl ZooKeeperBuilder {
     /// [`Missing`], if ZooKeeper is not on this machine.
     ///
     /// # Panics
-    /// If a member does not start, or is not ready within 60 s; the message ends with its log.
+    /// If a member does not start, or is not ready within 60 s. The message ends with its log.
     pub fn start(self) -> Result<ZooKeeper, Missing> {
         let zookeeper = self.prepare()?;
         zookeeper.members().iter().for_each(|member| member.launch());
@@ -98,13 +103,14 @@ impl ZooKeeperBuilder {
         Ok(zookeeper)
     }
 
-    /// Prepares the members without starting them: their addresses are known then, and certificates can be made for them.
+    /// Creates the ensemble without starting it, so that a test can issue certificates for its
+    /// addresses first.
     ///
     /// # Errors
     /// [`Missing`], if ZooKeeper is not on this machine.
     ///
     /// # Panics
-    /// If there is no place for their files.
+    /// If the files of a member cannot be written.
     pub fn prepare(self) -> Result<ZooKeeper, Missing> {
         let program = Program::find("zookeeper")?;
         let folder = Folder::new("zookeeper");
@@ -129,11 +135,12 @@ impl ZooKeeperBuilder {
 
     fn arguments(&self, settings: &Path) -> Vec<String> {
         let mut arguments: Vec<String> = [
-            // Small and soon up: several of them run beside several tests.
+            // Keeps a server small and quick to start, because several run beside several tests.
             "-Xmx128m",
             "-XX:+UseSerialGC",
             "-XX:-UsePerfData",
-            // None lives for so long that the compiler for what runs often would be worth what it takes from the tests beside it.
+            // A server does not live long enough to repay the optimising compiler, which would slow
+            // down other tests.
             "-XX:TieredStopAtLevel=1",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
             "-Dorg.slf4j.simpleLogger.showDateTime=true",
@@ -154,7 +161,8 @@ impl ZooKeeperBuilder {
             format!("clientPort={CLIENTS}"),
             "initLimit=50".to_owned(),
             "syncLimit=10".to_owned(),
-            // By default 60 of one address, and 20 ticks: tests are many nodes on one machine, and have longer ttls.
+            // The defaults are 60 connections per address and 20 ticks. Tests run more nodes on one
+            // machine, and use longer ttls.
             "maxClientCnxns=0".to_owned(),
             "maxSessionTimeout=86400000".to_owned(),
             "admin.enableServer=false".to_owned(),
@@ -177,7 +185,7 @@ impl ZooKeeperBuilder {
     }
 }
 
-/// Puts down what a member reads when it starts.
+/// Writes the `myid` and the configuration file of a member.
 fn write(data: &Path, settings: &Path, index: usize, text: &str) {
     let written = fs::create_dir_all(data)
         .and_then(|()| fs::write(data.join("myid"), format!("{}\n", index + 1)))

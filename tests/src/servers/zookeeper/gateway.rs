@@ -1,6 +1,7 @@
-//! A way to a ZooKeeper server on which single requests are lost, held, or never answered.
+//! A ZooKeeper proxy that loses, delays or holds single requests.
 //!
-//! A [`Proxy`](crate::servers::Proxy) sees bytes, and the other [`Gateway`](crate::servers::Gateway) speaks gRPC; here somebody knows where ZooKeeper's requests begin and end.
+//! A [`Proxy`](crate::servers::Proxy) sees only bytes, and the other
+//! [`Gateway`](crate::servers::Gateway) speaks gRPC. This one knows the framing of ZooKeeper.
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -8,25 +9,26 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// What happens to one request.
+/// What the gateway does with one request.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Fate {
-    /// Nothing happens to it.
+    /// Forwards it unchanged.
     Pass,
-    /// It never arrives: the connection breaks in front of it.
+    /// The connection breaks before the request arrives.
     LoseRequest,
-    /// It is done, and the connection breaks in front of its answer.
+    /// The request is carried out, and the connection breaks before its reply.
     LoseReply,
-    /// It arrives so much later, also if the client is gone by then.
+    /// The request arrives after this delay, even if the client is gone by then.
     Delay(Duration),
-    /// It arrives once the gate is open, and so does everything behind it.
+    /// The request and all later ones arrive once the gate is open.
     Hold(Gate),
-    /// It never arrives, nor does anything behind it, and nothing is answered any more. The connection stays open, also if the server closes its end.
+    /// Neither this request nor any later one arrives, and no more replies come back. The
+    /// connection stays open, even if the server closes its end.
     Silence,
 }
 
-/// Holds requests back until it is opened, for good.
+/// Holds requests back until it is opened. It then stays open.
 #[derive(Clone, Debug, Default)]
 pub struct Gate(Arc<(Mutex<Queue>, Condvar)>);
 
@@ -37,13 +39,13 @@ struct Queue {
 }
 
 impl Gate {
-    /// Lets everything through that waits, and all that comes.
+    /// Lets all waiting and future requests through.
     pub fn open(&self) {
         self.queue().is_open = true;
         self.0.1.notify_all();
     }
 
-    /// How many requests wait in front of it.
+    /// The number of requests that wait at the gate.
     #[must_use]
     pub fn waiting(&self) -> usize {
         self.queue().waiting
@@ -63,10 +65,10 @@ impl Gate {
     }
 }
 
-/// Decides about the requests of all connections.
+/// Decides the fate of each request, on all connections.
 type Judge = Arc<dyn Fn(&[u8]) -> Fate + Send + Sync>;
 
-/// A listener in front of a server, until this is dropped.
+/// A proxy in front of one server. It listens until it is dropped.
 #[derive(Debug)]
 pub struct Gateway {
     address: SocketAddr,
@@ -74,7 +76,8 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    /// Leads to `server`; `judge` is asked about every request, without its length, but the first one of a connection.
+    /// Starts a gateway to `server`. `rule` gets each request without its length prefix, except for
+    /// the handshake of a connection.
     ///
     /// # Panics
     /// If there is no address to listen on.
@@ -93,7 +96,7 @@ impl Gateway {
                     return;
                 }
                 let judge = Arc::clone(&judge);
-                // If the server is down the client sees its connection closed.
+                // If the server is down, the client sees its connection close.
                 std::thread::spawn(move || {
                     TcpStream::connect(server).map(|server| lead(client, server, judge))
                 });
@@ -102,7 +105,7 @@ impl Gateway {
         Self { address, is_closed }
     }
 
-    /// Where clients connect to.
+    /// The address for clients.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
@@ -112,20 +115,20 @@ impl Gateway {
 impl Drop for Gateway {
     fn drop(&mut self) {
         self.is_closed.store(true, Ordering::SeqCst);
-        // Wakes the listener up.
+        // Wakes the thread that is blocked in `accept`.
         drop(TcpStream::connect(self.address));
     }
 }
 
-/// What the requests of a connection mean for its answers.
+/// The faults that the requests of a connection have set for its replies.
 #[derive(Debug, Default)]
 struct Fated {
-    /// The number of the request whose answer is to be lost.
+    /// The xid of the request whose reply is to be lost.
     lost: Mutex<Option<i32>>,
     is_silent: AtomicBool,
 }
 
-/// Leads one connection, until either side ends it.
+/// Forwards one connection until either side closes it.
 fn lead(client: TcpStream, server: TcpStream, judge: Judge) {
     let fated = Arc::new(Fated::default());
     let (Ok(from_server), Ok(to_client)) = (server.try_clone(), client.try_clone()) else { return };
@@ -133,7 +136,7 @@ fn lead(client: TcpStream, server: TcpStream, judge: Judge) {
     let answers = std::thread::spawn(move || {
         drop(forward_answers(&from_server, &to_client, &of_answers));
         if !of_answers.is_silent.load(Ordering::SeqCst) {
-            // The server may still get what is on its way to it.
+            // Closes only the client's side, so that requests in flight still reach the server.
             to_client.shutdown(Shutdown::Both).ok();
         }
     });
@@ -155,7 +158,7 @@ fn forward_requests(
     client.read_exact(&mut greeting)?;
     server.write_all(&greeting)?;
     if greeting.iter().all(u8::is_ascii_lowercase) {
-        // A question of four letters, which is no message.
+        // A four-letter command has no framing.
         return io::copy(&mut client, &mut server).map(drop);
     }
     server.write_all(&rest(&mut client, greeting)?)?;
@@ -183,7 +186,7 @@ fn forward_answers(mut server: &TcpStream, mut client: &TcpStream, fated: &Fated
     server.read_exact(&mut greeting)?;
     client.write_all(&greeting)?;
     if greeting[0] != 0 {
-        // The answer to a question of four letters: text.
+        // The reply to a four-letter command is plain text.
         return io::copy(&mut server, &mut client).map(drop);
     }
     client.write_all(&rest(&mut server, greeting)?)?;
@@ -199,21 +202,21 @@ fn forward_answers(mut server: &TcpStream, mut client: &TcpStream, fated: &Fated
     }
 }
 
-/// The next message, with its length in front.
+/// Reads the next message, including its length prefix.
 fn frame(stream: &mut &TcpStream) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;
     Ok([&length[..], &rest(stream, length)?].concat())
 }
 
-/// What follows the length of a message.
+/// Reads the body of a message whose prefix was `length`.
 fn rest(stream: &mut &TcpStream, length: [u8; 4]) -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; usize::try_from(u32::from_be_bytes(length)).map_err(io::Error::other)?];
     stream.read_exact(&mut bytes)?;
     Ok(bytes)
 }
 
-/// The number by which a request and its answer belong together.
+/// The xid, which pairs a request with its reply.
 fn number(message: &[u8]) -> Option<i32> {
     Some(i32::from_be_bytes(message.get(..4)?.try_into().ok()?))
 }

@@ -16,39 +16,41 @@ pub struct Member {
 }
 
 impl Member {
-    /// Where clients connect to.
+    /// The address for clients.
     #[must_use]
     pub fn client_address(&self) -> SocketAddr {
         self.address.port(CLIENTS)
     }
 
-    /// Where clients connect to that use TLS, if it was [built](super::ZooKeeperBuilder::tls) so.
+    /// The address for clients that use TLS, if the ensemble was [built with
+    /// it](super::ZooKeeperBuilder::tls).
     #[must_use]
     pub fn secure_address(&self) -> SocketAddr {
         self.address.port(SECURE)
     }
 
-    /// Starts it, again or for the first time, and waits until it serves.
+    /// Starts or restarts the member, and waits until it serves.
     ///
     /// # Panics
-    /// If it runs, or is not ready within 60 s.
+    /// If it is already running, or is not ready within 60 s.
     pub fn start(&self) {
         self.start_and_wait();
     }
 
-    /// Whether it says that it leads, or is alone. A frozen one says nothing.
+    /// Whether the member reports that it leads or is standalone. A frozen member reports nothing.
     #[must_use]
     pub fn leads(&self) -> bool {
         matches!(self.role(), Some(Role::Leader | Role::Alone))
     }
 
-    /// Whether it serves clients, also if it has lost its leader just now and has not noticed yet.
+    /// Whether it serves clients. A member that has just lost its leader does so until it notices.
     #[must_use]
     pub fn is_healthy(&self) -> bool {
         self.role().is_some()
     }
 
-    /// What it answers to one of its questions of four letters, such as `mntr`; `None` if it does not answer.
+    /// Sends a four-letter command such as `mntr`, and returns the reply. Returns `None` if the
+    /// member does not answer.
     #[must_use]
     pub fn ask(&self, word: &str) -> Option<String> {
         words::ask(self.client_address(), word).ok()

@@ -1,4 +1,4 @@
-//! ZooKeeper: one server, or an ensemble of several.
+//! Starts ZooKeeper for a test: one server, or an ensemble of several.
 //!
 //! ```no_run
 //! use ha_conformance::servers::zookeeper::ZooKeeper;
@@ -8,7 +8,7 @@
 //! println!("connect to {}", zookeeper.addresses().join(","));
 //! let leader = zookeeper.leader();
 //! zookeeper.member(leader).kill();
-//! assert_ne!(zookeeper.leader(), leader); // waits for the next one
+//! assert_ne!(zookeeper.leader(), leader); // waits for the successor
 //! zookeeper.member(leader).start();
 //! # Ok(())
 //! # }
@@ -29,7 +29,8 @@ use super::{Folder, Program};
 use crate::harness::Missing;
 use ways::Ways;
 
-/// An ensemble. It ends, and its folder goes, when this is dropped or the test dies; the folder of a test that failed stays.
+/// A running ensemble. When it is dropped or the test dies, its members are killed and its folder
+/// is removed. A failed test keeps the folder.
 #[derive(Debug)]
 pub struct ZooKeeper {
     members: Vec<Member>,
@@ -38,21 +39,21 @@ pub struct ZooKeeper {
 }
 
 impl ZooKeeper {
-    /// One server with timing for tests, until told otherwise.
+    /// Returns a builder. The default is one server with a short tick.
     pub fn builder() -> ZooKeeperBuilder {
         ZooKeeperBuilder::new()
     }
 
-    /// Where clients connect to, one `host:port` per member.
+    /// The `host:port` of each member, for clients.
     #[must_use]
     pub fn addresses(&self) -> Vec<String> {
         self.members.iter().map(|member| member.client_address().to_string()).collect()
     }
 
-    /// A member, from 0.
+    /// The member at `index`, counted from 0.
     ///
     /// # Panics
-    /// If the ensemble is smaller.
+    /// If the ensemble has fewer members.
     #[must_use]
     pub fn member(&self, index: usize) -> &Member {
         &self.members[index]
@@ -64,30 +65,32 @@ impl ZooKeeper {
         &self.members
     }
 
-    /// The index of the member that says it leads, once one does. A server that is alone leads.
+    /// Waits until a member reports that it leads, and returns its index. A standalone server
+    /// counts as the leader.
     ///
-    /// A leader that is stopped answers no request, so this is the one that the others have elected.
+    /// A frozen leader does not answer, so the result is the successor that the others elect.
     ///
     /// # Panics
-    /// If there is none for 60 s.
+    /// If no member leads within 60 s.
     #[must_use]
     pub fn leader(&self) -> usize {
         host::leader(&self.members, Member::leads)
     }
 
-    /// Waits until each member that runs serves clients.
+    /// Waits until each running member serves clients.
     ///
     /// # Panics
-    /// If one does not within 60 s, or ends.
+    /// If a member exits, or does not serve within 60 s.
     pub fn wait_until_ready(&self) {
         host::wait_until_ready(&self.members);
     }
 
-    /// Nothing gets from the member to the others or back any more, as when packets are dropped; clients reach all of them. Connections stay, so that
-    /// neither side notices before its time is up.
+    /// Holds back all traffic between one member and the others, as if packets were dropped.
+    /// Clients still reach all members. The connections stay open, so neither side notices before
+    /// its timeout.
     ///
-    /// What the members say about elections still gets through where the one with the larger number has called back, which they do past the
-    /// proxies; no member follows a leader by that.
+    /// Election messages can still pass, because the member with the larger id connects back
+    /// directly, past the proxies. That is not enough for a member to follow a leader.
     ///
     /// # Panics
     /// If the ensemble is not [separable](ZooKeeperBuilder::separable).
@@ -95,7 +98,7 @@ impl ZooKeeper {
         self.ways.cut_off(index);
     }
 
-    /// The members reach each other again, on new connections.
+    /// Undoes [`cut_off`](Self::cut_off). The members have to reconnect.
     pub fn rejoin(&self) {
         self.ways.heal();
     }

@@ -3,23 +3,23 @@
 use super::builder::{ELECTION, PEERS};
 use crate::servers::{Address, Direction, Proxy};
 
-/// The ways from each member to each other one; none where nobody is going to break them.
+/// The links from each member to each other one. It is empty unless the ensemble is separable.
 #[derive(Debug, Default)]
 pub(super) struct Ways(Vec<Way>);
 
-/// The way of one member to another one.
+/// The link from one member to another.
 #[derive(Debug)]
 struct Way {
     from: usize,
     to: usize,
-    /// Where it begins.
+    /// The address at which the proxies listen.
     address: Address,
-    /// To the port on which a leader has its followers, and to the one on which leaders are elected.
+    /// The proxies to the quorum port and to the election port.
     proxies: [Proxy; 2],
 }
 
 impl Ways {
-    /// The ways between members at these addresses.
+    /// Starts the links between the members at these addresses.
     pub(super) fn between(members: &[Address]) -> Self {
         let pairs = (0..members.len()).flat_map(|from| (0..members.len()).map(move |to| (from, to)));
         let way = |(from, to): (usize, usize)| {
@@ -31,7 +31,8 @@ impl Ways {
         Self(pairs.filter(|(from, to)| from != to).map(way).collect())
     }
 
-    /// The addresses of all members as one of them is told: its own one, and the ways to the others.
+    /// The addresses in the configuration of member `from`: its own, and those of its links to the
+    /// others.
     pub(super) fn seen_from(&self, from: usize, members: &[Address]) -> Vec<Address> {
         let seen = |(to, address): (usize, &Address)| {
             let way = self.0.iter().find(|way| way.from == from && way.to == to);
@@ -40,7 +41,7 @@ impl Ways {
         members.iter().enumerate().map(seen).collect()
     }
 
-    /// Lets nothing through between one member and the others.
+    /// Holds back all traffic between `member` and the others.
     pub(super) fn cut_off(&self, member: usize) {
         let mut of_it = self.0.iter().filter(|way| way.from == member || way.to == member).peekable();
         assert!(of_it.peek().is_some(), "there are no proxies between the members: build it as separable");
@@ -50,7 +51,7 @@ impl Ways {
         }
     }
 
-    /// Lets everything through, on new connections: what was held is not to arrive any more.
+    /// Removes the cuts. The connections are reset, so that the held bytes never arrive.
     pub(super) fn heal(&self) {
         for proxy in self.0.iter().flat_map(|way| &way.proxies) {
             proxy.reset();

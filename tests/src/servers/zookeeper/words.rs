@@ -1,4 +1,4 @@
-//! The questions of four letters that a server answers without a session.
+//! The four-letter commands, which a server answers without a session.
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -7,7 +7,7 @@ use std::time::Duration;
 /// How long a server on this machine may take to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// What a server is in its ensemble.
+/// The role of a server in its ensemble.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     Alone,
@@ -15,7 +15,7 @@ pub(super) enum Role {
     Follower,
 }
 
-/// What the server at `address` answers to `word`, such as `mntr`.
+/// Sends the four-letter command `word` to the server at `address`, and returns the reply.
 pub(super) fn ask(address: SocketAddr, word: &str) -> io::Result<String> {
     let mut connection = TcpStream::connect_timeout(&address, PATIENCE)?;
     connection.set_read_timeout(Some(PATIENCE))?;
@@ -25,7 +25,7 @@ pub(super) fn ask(address: SocketAddr, word: &str) -> io::Result<String> {
     Ok(answer)
 }
 
-/// The role that the answer to `srvr` tells; `None` of a server that does not serve.
+/// Parses the role from the reply to `srvr`. Returns `None` for a server that does not serve.
 pub(super) fn role(answer: &str) -> Option<Role> {
     let mode = answer.lines().find_map(|line| line.strip_prefix("Mode: "))?;
     match mode.trim() {
