@@ -178,7 +178,7 @@ impl Context {
         let faults = self.faults();
         let reaches = |kind: FaultKind| self.breaks_ways || !kind.is_on_the_way();
         let offered = fault.kind().is_none_or(|kind| faults.offers(kind) && reaches(kind));
-        assert!(offered, "the case has to say that it needs {fault:?}");
+        assert!(offered, "the case injects {fault:?}, but does not list it among its needs");
         faults.inject(fault).await;
     }
 
@@ -225,7 +225,7 @@ impl Context {
         future: impl Future<Output = T>,
     ) {
         if let Ok(value) = tokio::time::timeout(time, future).await {
-            panic!("{what}: it must wait, but ended with {value:?}");
+            panic!("{what}: the call must keep waiting, but returned {value:?}");
         }
     }
 }

@@ -40,11 +40,11 @@ impl Floor {
         let token = grant.token().as_u64();
         let last = state.tokens.insert(partition, token).unwrap_or(0);
         if grant.is_valid() && token <= last {
-            state.wrong = Some(format!("partition {partition}: token {token} after {last}"));
+            state.wrong = Some(format!("partition {partition}: token {token} is not above {last}"));
         }
         let other = state.running.insert(partition, (node.to_owned(), grant.clone()));
         if let Some((other, held)) = other.filter(|(_, held)| held.is_valid() && grant.is_valid()) {
-            state.wrong = Some(format!("partition {partition}: {node} while {other} has {held:?}"));
+            state.wrong = Some(format!("partition {partition}: {node} runs it while {other} has {held:?}"));
         }
         *state.starts.entry(partition).or_default() += 1;
         Present { floor: Arc::clone(self), partition, token }
@@ -132,7 +132,7 @@ impl Worker {
                 }
             });
             match run.await {
-                Ok(()) => unreachable!("it never returns but with an error"),
+                Ok(()) => unreachable!("`Partitions::run` only returns with an error"),
                 Err(error) => error,
             }
         });

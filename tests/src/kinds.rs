@@ -80,7 +80,7 @@ pub async fn prepare(session: &dyn Session, kind: &str, name: &str) -> Txn {
 pub async fn commit(session: &dyn Session, kind: &str, txn: Txn) -> Committed {
     match session.commit(txn).await {
         Ok(Outcome::Committed(committed)) => committed,
-        other => panic!("{kind}: it should have been committed: {other:?}"),
+        other => panic!("{kind}: expected a commit, got {other:?}"),
     }
 }
 
@@ -99,7 +99,7 @@ pub async fn survive_lost_replies(session: &dyn Session, lose: impl Fn(), is_los
         lose();
         let committed = commit(session, kind, txn).await;
         assert!(is_lost(), "{kind}: no reply was lost");
-        assert!(session.doubts() > doubts, "{kind}: operators are not told of the lost reply");
+        assert!(session.doubts() > doubts, "{kind}: `doubts` does not count the lost reply");
         for (name, stamp) in names(&name).iter().zip(committed.stamps) {
             let entry = session.read(&key(name)).await;
             assert_eq!(entry.map(|entry| entry.stamp().clone()), stamp, "{kind}: {name}");

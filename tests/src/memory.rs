@@ -82,7 +82,7 @@ impl Faults for MemoryFaults {
             Fault::InterruptWatches(node) => faults.interrupt_watches(node.as_str()),
             Fault::Expire(session) => faults.expire_session(&session),
             Fault::Delete(namespace, key) => {
-                assert!(faults.delete(namespace.as_str(), &key), "there is nothing at {key} to delete");
+                assert!(faults.delete(namespace.as_str(), &key), "cannot delete {key}: no such entry");
             }
             Fault::Record => faults.record(),
             Fault::Forget(hold) => faults.rewind(hold),

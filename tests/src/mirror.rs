@@ -68,12 +68,12 @@ impl Mirror {
             WatchEvent::Discontinuity(lineage) => {
                 assert!(
                     lineage.generation() > self.lineage.generation(),
-                    "a discontinuity of an old generation"
+                    "the watch reported a rollback without a newer generation"
                 );
                 self.lineage = lineage;
                 self.is_current = false;
             }
-            other => panic!("an unknown item of a watch: {other:?}"),
+            other => panic!("unknown watch event: {other:?}"),
         }
         true
     }
@@ -81,7 +81,7 @@ impl Mirror {
     /// Reads events until the copy is current and satisfies `wanted`.
     pub async fn until(&mut self, mut wanted: impl FnMut(&Self) -> bool) {
         while !(self.is_current && wanted(self)) {
-            assert!(self.step().await, "the watch ended too early; it told {:?}", self.entries);
+            assert!(self.step().await, "the watch ended too early; it showed {:?}", self.entries);
         }
     }
 
@@ -161,15 +161,15 @@ impl Mirror {
                 // it showed.
                 let before = self.entries.remove(stamp.key());
                 let later = before.as_ref().is_none_or(|before| before.created() <= stamp.created());
-                assert!(later, "the watch removed {stamp:?}, but had told {before:?}");
+                assert!(later, "the watch removed {stamp:?}, but had shown {before:?}");
                 self.removed.insert(stamp.key().clone(), stamp.created());
             }
             // A later change brings the new value.
             Change::Touched(stamp) => {
                 let known = self.created.get(stamp.key()).and_then(|created| created.last());
-                assert!(known <= Some(&stamp.created()), "{stamp:?} was written after {known:?} had come");
+                assert!(known <= Some(&stamp.created()), "{stamp:?} is older than the incarnation {known:?}");
             }
-            other => panic!("an unknown change: {other:?}"),
+            other => panic!("unknown change: {other:?}"),
         }
     }
 }

@@ -99,7 +99,7 @@ impl Protected {
         }
         let token = grant.token().as_u64();
         let largest = self.largest.swap(token, Ordering::SeqCst);
-        assert!(token > largest, "token {token} after token {largest}");
+        assert!(token > largest, "token {token} is not above the earlier token {largest}");
         self.uses.fetch_add(1, Ordering::SeqCst);
         *holder = Some(grant.clone());
     }
@@ -139,10 +139,14 @@ impl Shares {
         let mut others = holders.iter();
         assert!(
             others.all(|(other, _)| other.token() != grant.token()),
-            "{grant:?} has the token of another"
+            "{grant:?} has the same token as another holder"
         );
         let used = holders.iter().map(|(_, weight)| weight).sum::<u64>() + weight;
-        assert!(used <= self.permits, "{used} of {} are used, by {grant:?} and {holders:?}", self.permits);
+        assert!(
+            used <= self.permits,
+            "{used} of {} permits are used by {grant:?} and {holders:?}",
+            self.permits
+        );
         self.busiest.fetch_max(used, Ordering::SeqCst);
         self.uses.fetch_add(1, Ordering::SeqCst);
         holders.push((grant.clone(), weight));
@@ -167,7 +171,8 @@ impl Shares {
 
 /// Waits until the queue of a lock has `count` entries.
 pub(crate) async fn queued(cx: &Context, judge: &dyn Session, lock: &str, count: usize) {
-    cx.until("the queue is as long", 20, async || places(judge, lock).await.len() == count).await;
+    cx.until("the queue has the expected length", 20, async || places(judge, lock).await.len() == count)
+        .await;
 }
 
 /// Starts a campaign, and waits until the store lists its candidate.
@@ -178,7 +183,7 @@ pub(crate) async fn stand(cx: &Context, node: &Coordinator, election: Election) 
         let info = node.inspect().election(&name).await.unwrap().found;
         info.is_some_and(|info| info.candidates.iter().any(|candidate| candidate.node == node.node()))
     };
-    cx.until("it stands", 20, stands).await;
+    cx.until("the node is a candidate", 20, stands).await;
     campaign
 }
 
@@ -192,7 +197,7 @@ pub(crate) async fn roll_back(cx: &Context, judge: &dyn Session, commits: impl F
     judge.put(&witness, "").await;
     commits.await;
     cx.inject(Fault::Forget(cx.ttl())).await;
-    assert_eq!(judge.read(&witness).await, None, "the store has gone back");
+    assert_eq!(judge.read(&witness).await, None, "the store did not roll back");
 }
 
 /// The id of the session that has registered the name `node`.

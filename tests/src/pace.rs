@@ -90,7 +90,8 @@ impl Pace {
         let Counts { late, reads, limit_min, limit_max, .. } = *self.lock();
         let text = || {
             format!(
-                "the store was late at {late} of {reads} reads: as few as {limit_min} of {limit_max} cases ran at a time"
+                "the store was late at {late} of {reads} reads: \
+                 as few as {limit_min} of {limit_max} cases ran at a time"
             )
         };
         (late > 0).then(text)

@@ -26,7 +26,7 @@ pub(crate) fn patient(harness: Arc<dyn Harness>) -> Arc<dyn Harness> {
     match times(&wanted.to_string_lossy()) {
         Some(times) => Arc::new(Patient { harness, times }),
         None => {
-            eprintln!("{PATIENCE} has to be a number from 1 to {TIMES_MAX}; {wanted:?} is ignored");
+            eprintln!("{PATIENCE} must be a number from 1 to {TIMES_MAX}; {wanted:?} is ignored");
             harness
         }
     }

@@ -100,7 +100,11 @@ fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, igno
         if reasons.len() == ignored {
             return Ok(());
         }
-        Err(Failed::from(format!("{} instead of {ignored}:\n{}", reasons.len(), reasons.join("\n"))))
+        Err(Failed::from(format!(
+            "{} cases are ignored instead of {ignored}:\n{}",
+            reasons.len(),
+            reasons.join("\n")
+        )))
     });
     let mut chosen = selection.cases(|case| unmet(case).is_none());
     // Cases with faults on links wait longest, so they start first.

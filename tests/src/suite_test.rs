@@ -79,7 +79,7 @@ fn a_case_that_waits_for_ever_fails_at_its_bound() {
 #[test]
 fn a_case_whose_needs_are_unmet_is_ignored_with_the_reason() {
     let needs = &[Need::Fault(FaultKind::Forget)];
-    let how = verdict(|_| Box::pin(async { panic!("it is not run") }), needs);
+    let how = verdict(|_| Box::pin(async { panic!("an ignored case must not run") }), needs);
     assert!(matches!(&how, Verdict::Ignored(why) if why.contains("forget commits")), "{how:?}");
 }
 

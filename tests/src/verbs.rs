@@ -38,7 +38,7 @@ impl Verbs for dyn Session {
         Box::pin(async move {
             match self.commit(txn).await {
                 Ok(Outcome::Committed(committed)) => committed,
-                other => panic!("{at}: it should have been committed: {other:?}"),
+                other => panic!("{at}: expected a commit, got {other:?}"),
             }
         })
     }
@@ -49,7 +49,7 @@ impl Verbs for dyn Session {
         Box::pin(async move {
             match self.commit(txn).await {
                 Ok(Outcome::Conflict(conflict)) => conflict,
-                other => panic!("{at}: a guard should have refused it: {other:?}"),
+                other => panic!("{at}: expected a conflict, got {other:?}"),
             }
         })
     }
@@ -60,7 +60,7 @@ impl Verbs for dyn Session {
         Box::pin(async move {
             match self.commit(txn).await {
                 Err(error) => error,
-                Ok(outcome) => panic!("{at}: it should have failed: {outcome:?}"),
+                Ok(outcome) => panic!("{at}: expected an error, got {outcome:?}"),
             }
         })
     }
@@ -93,7 +93,7 @@ impl Verbs for dyn Session {
             loop {
                 let listing = match self.list(&collection, page).await {
                     Ok(listing) => listing,
-                    Err(error) => panic!("{at}: it should have been listed: {error:?}"),
+                    Err(error) => panic!("{at}: cannot list {collection}: {error:?}"),
                 };
                 let more = listing.has_more();
                 entries.extend(listing.into_entries());
@@ -120,7 +120,7 @@ pub fn only_stamp(committed: Committed) -> Stamp {
 pub fn refused<T: fmt::Debug>(result: Result<T, Error>, kind: ErrorKind) -> Error {
     match result {
         Err(error) if error.kind() == kind => error,
-        other => panic!("it should have failed with {kind:?}: {other:?}"),
+        other => panic!("expected an error of the kind {kind:?}, got {other:?}"),
     }
 }
 

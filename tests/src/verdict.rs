@@ -37,14 +37,18 @@ pub fn judge(case: &'static Case, harness: &Arc<dyn Harness>) -> Verdict {
         drop(sender.send(judge_here(case, &*harness)));
     });
     if let Err(error) = thread {
-        return Verdict::Failed(format!("no thread for the case: {error}"));
+        return Verdict::Failed(format!("cannot start a thread for the case: {error}"));
     }
     // The runtime of the case cancels it at the bound. A case that blocks its thread cannot be
     // cancelled, so the thread is left behind.
     match receiver.recv_timeout(bound + 2 * TIDY_UP) {
         Ok(verdict) => verdict,
-        Err(RecvTimeoutError::Timeout) => Verdict::Failed(format!("it blocked its thread beyond {bound:?}")),
-        Err(RecvTimeoutError::Disconnected) => Verdict::Failed("its thread ended without a verdict".into()),
+        Err(RecvTimeoutError::Timeout) => {
+            Verdict::Failed(format!("the case blocked its thread beyond {bound:?}"))
+        }
+        Err(RecvTimeoutError::Disconnected) => {
+            Verdict::Failed("the thread of the case ended without a verdict".into())
+        }
     }
 }
 
@@ -67,7 +71,7 @@ fn judge_here(case: &'static Case, harness: &dyn Harness) -> Verdict {
         .build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
-        Err(error) => return Verdict::Failed(format!("no runtime for the case: {error}")),
+        Err(error) => return Verdict::Failed(format!("cannot start a runtime for the case: {error}")),
     };
     let (bound, opened) = (harness.bound(), Opened::default());
     let run = async {
@@ -76,7 +80,7 @@ fn judge_here(case: &'static Case, harness: &dyn Harness) -> Verdict {
     };
     let verdict = match panic::catch_unwind(AssertUnwindSafe(|| runtime.block_on(run))) {
         Ok(Ok(())) => Verdict::Passed,
-        Ok(Err(_)) => Verdict::Failed(format!("it did not end within {bound:?}")),
+        Ok(Err(_)) => Verdict::Failed(format!("the case did not end within {bound:?}")),
         Err(_) => Verdict::Failed(messages.text()),
     };
     // A store that is still cut off does not answer. That does not change the verdict.

@@ -81,7 +81,7 @@ fn frozen() {
     holder.freeze();
     std::thread::sleep(TTL * 2);
     holder.thaw();
-    holder.wait_for("told", 1, LONG, |event| matches!(event, Event::LossNoticed { .. }));
+    holder.wait_for("notified of its loss", 1, LONG, |event| matches!(event, Event::LossNoticed { .. }));
     let history = scene.judge(&bounds());
     let at = |wanted: fn(&Event) -> bool| {
         history.records().iter().find(|record| wanted(&record.event)).unwrap().at
@@ -90,7 +90,7 @@ fn frozen() {
     let (froze, thawed) = (at(|event| *event == Event::Frozen), at(|event| *event == Event::Thawed));
     assert!(
         froze < ended && ended < thawed,
-        "it froze at {froze}, believed until {ended}, and went on at {thawed}"
+        "the holder froze at {froze}, its grant ended at {ended}, and it resumed at {thawed}"
     );
 }
 

@@ -53,7 +53,7 @@ pub(super) async fn noticed<S: Subject>(address: &str) -> Result<(), Failure> {
                     return Ok(now());
                 }
             }
-            Err(failed("go on watching"))
+            Err(failed("watch the entry of the expiring session"))
         };
         let at =
             tokio::time::timeout(PATIENCE, gone).await.map_err(|_late| failed("see a session end"))??;

@@ -97,7 +97,7 @@ async fn hand_over<S: Subject>(
         let started = now();
         leading.resign().await?;
         let elected = tokio::time::timeout(PATIENCE, campaign).await;
-        let (at, leading) = elected.map_err(|_late| failed("see the next one lead"))???;
+        let (at, leading) = elected.map_err(|_late| failed("see the successor lead"))???;
         took.push(at.duration_since(started).as_secs_f64());
         leading.resign().await?;
         let (raw, other) = (&raws[round % 2], &raws[(round + 1) % 2]);

@@ -67,15 +67,15 @@ impl Part {
             .stdout(Stdio::piped())
             .kill_on_drop(true)
             .spawn()?;
-        let lines = child.stdout.take().ok_or_else(|| failed("read what a child says"))?;
+        let lines = child.stdout.take().ok_or_else(|| failed("read the output of a child"))?;
         Ok(Self { child, lines: BufReader::new(lines).lines() })
     }
 
     /// Reads the next line that the child prints.
     pub(super) async fn line(&mut self) -> Result<String, Failure> {
         let line = tokio::time::timeout(PATIENCE, self.lines.next_line()).await;
-        line.map_err(|_late| failed("hear from a child"))??
-            .ok_or_else(|| failed("hear from a child that ended"))
+        line.map_err(|_late| failed("read a line from a child in time"))??
+            .ok_or_else(|| failed("read a line from a child that has exited"))
     }
 
     /// Reads the next line as a number. Any other line is the child's error message.
@@ -162,7 +162,8 @@ pub(super) async fn contended<S: Subject>(address: &str) -> Result<(), Failure> 
     }
     let (ours, theirs, alone) = (median(ours), median(theirs), median(alone));
     println!(
-        "{PROCESSES} processes: client library {theirs:.0} hand-overs a second, and {alone:.0} pairs without contention"
+        "{PROCESSES} processes: client library {theirs:.0} hand-overs a second, \
+         and {alone:.0} pairs without contention"
     );
     figure::<S>("mutex_hand_overs_16_processes", ours, "per_second", S::TARGETS.contended);
     Ok(())
@@ -176,7 +177,7 @@ async fn pairs_per_second(role: &str, processes: usize, address: &str) -> Result
         part.line().await?;
     }
     for part in &mut parts {
-        let stdin = part.child.stdin.as_mut().ok_or_else(|| failed("speak to a child"))?;
+        let stdin = part.child.stdin.as_mut().ok_or_else(|| failed("write to a child"))?;
         stdin.write_all(b"go\n").await?;
         stdin.flush().await?;
     }

@@ -31,7 +31,7 @@ pub(super) async fn claims_of_the_dead<S: Subject>(address: &str) -> Result<(), 
     let (mut claims, mut first) = (Vec::with_capacity(ITEMS), None);
     while claims.len() < ITEMS {
         let next = tokio::time::timeout(PATIENCE, work.next(BATCH)).await;
-        claims.extend(next.map_err(|_late| failed("claim what a dead worker had"))??);
+        claims.extend(next.map_err(|_late| failed("claim the items of a dead worker"))??);
         first.get_or_insert_with(now);
     }
     let first = first.unwrap_or(killed);

@@ -64,7 +64,7 @@ pub async fn judge_without_sessions(backend: impl Fn() -> Arc<dyn Backend>, entr
     let administrator = administrator(&*backend()).await;
     let found = Stored::read(&*administrator).await;
     all_is_there(&stored, &found);
-    assert_eq!(found.len(), stored.len(), "something of an ended session is left");
+    assert_eq!(found.len(), stored.len(), "an entry of an ended session is left");
 
     let opened = Opened { administrator, today: connect(backend(), "box-1").await, largest };
     opened.is_newer(&opened.today.mutex("deploy").unwrap().acquire().await.unwrap());
@@ -88,7 +88,7 @@ fn all_is_there(stored: &[Stored], found: &[Stored]) {
     for before in &stored {
         let now = found.next().map(|now| Stored { created: before.created, ..now.clone() });
         let now = now.map_or("nothing".to_owned(), |now| now.line());
-        assert_eq!(now, before.line(), "an entry is not what it was, or not where it was");
+        assert_eq!(now, before.line(), "an entry has changed, is missing, or is out of order");
     }
 }
 
@@ -106,7 +106,7 @@ struct Opened {
 impl Opened {
     fn is_newer(&self, grant: &Grant) {
         let (token, largest) = (grant.token().as_u64(), self.largest);
-        assert!(token > largest, "token {token} of {grant:?}, although there was {largest} before");
+        assert!(token > largest, "token {token} of {grant:?} is not above the dump's token {largest}");
     }
 
     /// `has_details` is true for a release with operator features. Only such a release stores notes
@@ -191,7 +191,7 @@ impl Opened {
         let letters = jobs.dead_letters(None, 10).await.unwrap();
         assert!(letters.iter().map(ha_core::work_set::Seen::id).eq(["dead"]));
         let Added::Known(Status::Done(result)) = jobs.add("done", &json!(1)).await.unwrap() else {
-            panic!("it is not known any more what was done");
+            panic!("the work-set has forgotten the completed item");
         };
         assert_eq!(result.decode::<Value>().unwrap(), json!({ "files": 3 }));
     }
@@ -203,7 +203,7 @@ impl Opened {
         assert!(today.rw_lock("config").unwrap().try_write().await.unwrap().is_none());
         assert!(today.semaphore("runners", 3).unwrap().try_acquire().await.unwrap().is_none());
         let slot = today.slots("ports", 4).unwrap().try_acquire().await.unwrap().unwrap();
-        assert!(slot.ordinal() >= 2, "two are taken");
+        assert!(slot.ordinal() >= 2, "slots 0 and 1 are held in the dump");
         self.is_newer(&slot);
         slot.release().await.unwrap();
     }
@@ -220,10 +220,10 @@ impl Opened {
             let entries = Stored::read(&*self.administrator).await;
             entries.iter().filter(|entry| entry.collection == "lock/deploy").count()
         };
-        until("a process of today waits behind those of the dump", async || places().await == 4).await;
-        assert!(!campaign.is_finished(), "there is a leader");
+        until("a new node queues behind those of the dump", async || places().await == 4).await;
+        assert!(!campaign.is_finished(), "a new node leads while the leader of the dump is alive");
         for node in ["box-1", "box-2", "box-3"] {
-            assert!(!queue.is_finished(), "{node} is there, and came before");
+            assert!(!queue.is_finished(), "the new node overtook {node}");
             self.end(node, found).await;
         }
         let guard = tokio::time::timeout(LONG, queue).await.unwrap().unwrap();
@@ -248,7 +248,7 @@ impl Opened {
             let entries = Stored::read(&*self.administrator).await;
             entries.iter().all(|entry| entry.owner != identity.owner)
         };
-        until(&format!("nothing of {node} is left"), is_gone).await;
+        until(&format!("the entries of {node} are gone"), is_gone).await;
     }
 
     async fn work_goes_on(&self) {
@@ -265,7 +265,7 @@ impl Opened {
         assert_eq!(ids, ["abandoned", "claimed-1", "claimed-2", "due", "ready", "urgent"]);
         assert_eq!(jobs.redrive(["dead"]).await.unwrap(), [true]);
         let Stats { ready, claimed, done, dead, .. } = jobs.stats().await.unwrap();
-        assert_eq!((ready, claimed, done, dead), (3, 0, 7, 0), "failed, later and dead are to be done");
+        assert_eq!((ready, claimed, done, dead), (3, 0, 7, 0), "failed, later and dead must be ready");
 
         let crew = self.today.group("crew").unwrap();
         let _member = crew.join(Profile::new()).await.unwrap();

@@ -80,7 +80,7 @@ impl Scene {
             let listing = self.judge.list(&collection, Page::by_name(Page::MAX_LIMIT)).await.unwrap();
             listing.entries().len() == count
         };
-        until(&format!("{count} are in {collection}"), is_there).await;
+        until(&format!("{collection} has {count} entries"), is_there).await;
     }
 
     async fn lock(&mut self) {

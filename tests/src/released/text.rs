@@ -16,7 +16,7 @@ pub fn line<W: AsRef<[u8]>>(words: impl IntoIterator<Item = W>) -> String {
 /// If a quote is not closed, or an escape is invalid.
 pub fn lines(text: &str) -> impl Iterator<Item = Vec<Vec<u8>>> {
     let lines = text.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
-    lines.map(|line| words(line).unwrap_or_else(|| panic!("no line of words: {line}")))
+    lines.map(|line| words(line).unwrap_or_else(|| panic!("invalid quoting in the line {line}")))
 }
 
 fn quote(word: &[u8]) -> String {

@@ -55,7 +55,8 @@ impl Authority {
         self.write("extensions", &extensions);
         self.run(&format!("req -newkey rsa:2048 -nodes -keyout {name}.key -out {name}.csr -subj /CN={name}"));
         self.run(&format!(
-            "x509 -req -in {name}.csr -CA ca.pem -CAkey ca.key -CAcreateserial -out {name}.pem -days 2 -extfile extensions"
+            "x509 -req -in {name}.csr -CA ca.pem -CAkey ca.key -CAcreateserial \
+             -out {name}.pem -days 2 -extfile extensions"
         ));
         let file = |kind: &str| self.folder.path().join(format!("{name}.{kind}"));
         Certificate { certificate: file("pem"), key: file("key") }

@@ -44,7 +44,7 @@ pub fn with(defect: Defect, backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
 #[track_caller]
 pub fn failure_of(what: impl FnOnce()) -> String {
     let failure: Box<dyn Any + Send> = match catch_unwind(AssertUnwindSafe(what)) {
-        Ok(()) => panic!("it passes in spite of the defect"),
+        Ok(()) => panic!("the test passes in spite of the defect"),
         Err(failure) => failure,
     };
     match failure.downcast::<String>() {

@@ -82,7 +82,7 @@ pub async fn acquires(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
         drop(held);
         let guard = others.acquire_timeout(FREE_WITHIN).await;
         let guard =
-            guard.unwrap_or_else(|error| panic!("round {round}, {point:?}: somebody is in the way: {error}"));
+            guard.unwrap_or_else(|error| panic!("round {round}, {point:?}: the lock is blocked: {error}"));
         guard.release().await.unwrap();
     }
     end(nodes).await;
@@ -102,7 +102,7 @@ pub async fn campaigns(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
         let point = DropPoint::draw(&runtime, 5);
         dropped += usize::from(drop_after(point, election.campaign()).await);
         let leading = tokio::time::timeout(FREE_WITHIN, others.campaign()).await;
-        let leading = leading.unwrap_or_else(|_| panic!("round {round}, {point:?}: somebody is in the way"));
+        let leading = leading.unwrap_or_else(|_| panic!("round {round}, {point:?}: the election is blocked"));
         leading.unwrap().resign().await.unwrap();
     }
     end(nodes).await;

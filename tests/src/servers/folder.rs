@@ -55,7 +55,7 @@ impl Drop for Folder {
     fn drop(&mut self) {
         if std::thread::panicking() {
             self.keep();
-            eprintln!("kept for a look: {}", self.path.display());
+            eprintln!("kept the folder of the failed test: {}", self.path.display());
         }
         if !self.is_kept.load(Ordering::SeqCst) {
             // If this fails, the watchdog tries again.

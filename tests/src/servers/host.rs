@@ -68,7 +68,7 @@ impl Host {
     /// If it is already running.
     pub fn launch(&self) {
         let mut process = self.process();
-        assert!(process.is_none(), "{} runs already", self.name);
+        assert!(process.is_none(), "cannot start {}: it is already running", self.name);
         *process = Some(Process::start(&self.name, &self.program, &self.arguments, &self.log));
     }
 
@@ -85,7 +85,7 @@ impl Host {
         let process = self.process().take();
         if let Some(mut process) = process {
             let ended = process.terminate(ENDED_WITHIN);
-            assert!(ended.is_some(), "{} did not end:\n{}", self.name, process.log_tail());
+            assert!(ended.is_some(), "{} did not shut down in time:\n{}", self.name, process.log_tail());
         }
     }
 
@@ -94,7 +94,7 @@ impl Host {
     /// # Panics
     /// If it is not running.
     pub fn stop(&self) {
-        self.process().as_mut().unwrap_or_else(|| panic!("{} does not run", self.name)).stop();
+        self.process().as_mut().unwrap_or_else(|| panic!("{} is not running", self.name)).stop();
     }
 
     /// Resumes a frozen server (`SIGCONT`).
@@ -102,7 +102,7 @@ impl Host {
     /// # Panics
     /// If it is not running.
     pub fn resume(&self) {
-        self.process().as_mut().unwrap_or_else(|| panic!("{} does not run", self.name)).resume();
+        self.process().as_mut().unwrap_or_else(|| panic!("{} is not running", self.name)).resume();
     }
 
     /// Whether the server was started, and neither killed nor shut down since.
@@ -165,7 +165,7 @@ pub(super) fn wait_for<'a, M: Hosted + 'a>(
         let ended = members.clone().into_iter().find(|member| member.host().has_ended_by_itself());
         let waited = watch.elapsed() < READY_WITHIN && ended.is_none();
         let logs = || logs(members.clone());
-        assert!(waited, "waited {:?} for {what}; ended: {ended:?}\n{}", watch.elapsed(), logs());
+        assert!(waited, "waited {:?} for {what}; exited: {ended:?}\n{}", watch.elapsed(), logs());
         std::thread::sleep(PAUSE);
     }
 }

@@ -99,8 +99,8 @@ impl Process {
         // Waits only for a stop, so that a later `wait` still gets the exit status.
         while !matches!(waitid(WaitId::Pid(pid), WaitIdOptions::STOPPED | WaitIdOptions::NOHANG), Ok(Some(_)))
         {
-            assert!(self.is_running(), "{} has ended instead of stopping:\n{}", self.name, self.log_tail());
-            assert!(watch.elapsed() < OBEYED_WITHIN, "{} does not stop", self.name);
+            assert!(self.is_running(), "{} exited instead of freezing:\n{}", self.name, self.log_tail());
+            assert!(watch.elapsed() < OBEYED_WITHIN, "{} did not freeze in time", self.name);
             std::thread::sleep(PAUSE);
         }
         self.is_frozen = true;

@@ -29,7 +29,7 @@ impl Program {
     /// `HA_TEST_SERVERS=0`.
     pub fn find(name: &str) -> Result<Self, Missing> {
         if servers_are_left_out() {
-            return Err(Missing::new(format!("{name} is not looked for, since {SWITCH} is 0")));
+            return Err(Missing::new(format!("{name} is left out, because {SWITCH} is 0")));
         }
         Self::search(name)
     }
@@ -39,11 +39,14 @@ impl Program {
         let unpacked = env::current_exe().ok().and_then(|program| tools_above(&program));
         let path = env::var_os("PATH").unwrap_or_default();
         let directories = named.into_iter().chain(unpacked).chain(env::split_paths(&path));
-        directories.map(|directory| directory.join(name)).find(|file| file.is_file()).map(Self).ok_or_else(|| {
-            Missing::new(format!(
-                "{name} is not on this machine; `cargo xtask ci setup` unpacks it under target/tools, or set {DIRECTORY} to its directory"
-            ))
-        })
+        directories.map(|directory| directory.join(name)).find(|file| file.is_file()).map(Self).ok_or_else(
+            || {
+                Missing::new(format!(
+                    "{name} is not on this machine; `cargo xtask ci setup` unpacks it under \
+                 target/tools, or set {DIRECTORY} to its directory"
+                ))
+            },
+        )
     }
 
     /// The program `env`. Its arguments are `NAME=value` pairs, then another program and its

@@ -136,7 +136,7 @@ impl Scene {
         let found: Vec<String> = violations.iter().map(ToString::to_string).collect();
         let is_unsafe = violations.iter().any(|violation| UNSAFE.contains(&violation.id));
         panic!(
-            "{}{}\nthe history is in {} ({kept:?}), unless the test goes on",
+            "{}{}\nthe history is in {} ({kept:?}); the file stays if the test fails",
             if is_unsafe { "unsafe: " } else { "" },
             found.join("\n"),
             file.display()

@@ -109,7 +109,7 @@ fn within(bound: Duration, test: impl FnOnce() + Send + 'static) -> Result<(), F
         test();
     });
     if is_over.recv_timeout(bound) == Err(RecvTimeoutError::Timeout) {
-        return Err(format!("it is not over after {bound:?}").into());
+        return Err(format!("the test did not end within {bound:?}").into());
     }
     running.join().map_err(|panic| resume_unwind(panic))
 }
@@ -139,6 +139,6 @@ mod tests {
                 thread::park();
             }
         });
-        assert_eq!(endless.unwrap_err().message(), Some("it is not over after 50ms"));
+        assert_eq!(endless.unwrap_err().message(), Some("the test did not end within 50ms"));
     }
 }

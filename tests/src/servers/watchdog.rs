@@ -106,7 +106,7 @@ impl Watchdog {
         let mut orders = self.orders.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = orders.write_all(line.as_bytes()) {
             // Going on without the watchdog could leave processes behind.
-            panic!("tell the watchdog: {error}");
+            panic!("send a command to the watchdog: {error}");
         }
     }
 }

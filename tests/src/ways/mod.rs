@@ -110,7 +110,7 @@ impl Faults for Ways {
             Fault::FailRenewals(node) => self.of(&node).change(|conduct| conduct.renewals_fail = true),
             Fault::YieldAlways(node) => self.of(&node).change(|conduct| conduct.takes_turns = true),
             Fault::InterruptWatches(node) => self.of(&node).change(|conduct| conduct.breaks += 1),
-            other => panic!("not offered: {other:?}"),
+            other => panic!("the fault injector does not offer {other:?}"),
         }
     }
 }

@@ -65,7 +65,7 @@ impl Session for WaySession {
         let txn = match fault {
             CommitFault::LoseRequest => {
                 let lost = Error::new(ErrorKind::Unavailable, COMMIT);
-                return Err(lost.because("the request was lost on the way; it will never arrive"));
+                return Err(lost.because("an injected fault lost the request; it will never arrive"));
             }
             CommitFault::Delay(delay) => {
                 let late = Late::new(&self.session, &self.runtime, txn, delay);

@@ -60,7 +60,7 @@ impl Sent {
         }
         match std::mem::replace(&mut self.state, State::Told) {
             State::Answered(answer) => answer,
-            State::UnderWay(_) | State::Told => unreachable!("it was answered, and is told once"),
+            State::UnderWay(_) | State::Told => unreachable!("an answer is delivered only once"),
         }
     }
 }
@@ -81,7 +81,7 @@ impl Drop for Sent {
                 drop(session.commit(Txn::new().delete(stamp)).await);
             }
         };
-        self.runtime.spawn("undo a commit that nobody was told of", Box::pin(undo));
+        self.runtime.spawn("undo a dropped commit", Box::pin(undo));
     }
 }
 
@@ -122,6 +122,6 @@ impl Drop for Late {
             runtime.sleep_until(arrival).await;
             drop(Sent::send(&session, &runtime, txn).await);
         };
-        self.runtime.spawn("a request that arrives late", Box::pin(arrive));
+        self.runtime.spawn("send a delayed commit", Box::pin(arrive));
     }
 }

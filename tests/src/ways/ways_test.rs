@@ -108,7 +108,7 @@ async fn a_late_request_arrives_also_when_nobody_waits_and_what_it_made_is_undon
         .await
         .is_none()
     );
-    assert!(bed.names().await.is_empty(), "it is on its way");
+    assert!(bed.names().await.is_empty(), "the request arrived before its delay");
     bed.until(&["kept"]).await;
     assert!(bed.session.commit(own("next")).await.unwrap().is_committed());
     assert_eq!(bed.names().await, ["kept", "next"]);
@@ -169,7 +169,7 @@ async fn a_watch_says_that_it_is_cut_off_and_shows_what_it_missed() {
         let name = format!("missed-{}", bed.names().await.len());
         assert!(bed.judge.commit(own(&name)).await.unwrap().is_committed());
         if !is_break {
-            assert!(abandon_after(5, watch.next()).await.is_none(), "nothing is heard");
+            assert!(abandon_after(5, watch.next()).await.is_none(), "an event passed the cut link");
             bed.inject(Fault::Heal(node())).await;
         }
         let Some(WatchEvent::Snapshot { entries, .. }) = watch.next().await else { panic!("no snapshot") };

@@ -55,7 +55,7 @@ fn a_primary_that_is_frozen_is_replaced_and_hears_of_it_when_it_goes_on() {
     let next = redis.primary();
     assert_ne!(next, 0);
     redis.server(0).resume();
-    assert!(redis.server(0).is_primary(), "nobody has told it yet");
+    assert!(redis.server(0).is_primary(), "the old primary learnt of its successor too early");
     redis.wait_until_ready();
     assert!(!redis.server(0).is_primary());
 }
@@ -81,7 +81,7 @@ fn a_slot_is_moved_with_its_keys() {
     cluster.move_slot_of("{a}1", 1 - from);
     assert_eq!(cluster.primary_of("{a}2"), 1 - from);
     assert_eq!(cluster.server(1 - from).tell(&["MGET", "{a}1", "{a}2"]), ["1", "2"]);
-    assert!(cluster.server(from).ask(&["GET", "{a}1"]).is_none(), "it is not there any more");
+    assert!(cluster.server(from).ask(&["GET", "{a}1"]).is_none(), "the old primary still serves the key");
 }
 
 fn valkey_is_started_likewise() {

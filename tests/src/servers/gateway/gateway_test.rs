@@ -141,7 +141,7 @@ async fn a_request_that_is_held_arrives_though_its_client_is_gone() {
     gate.open();
     let watch = Stopwatch::start();
     while echo.calls() == 0 {
-        assert!(watch.elapsed() < LONG, "it did not arrive");
+        assert!(watch.elapsed() < LONG, "the request did not arrive");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     assert_eq!(gate.waiting(), 0);
@@ -177,8 +177,8 @@ async fn a_refused_request_is_answered_with_its_status_and_does_not_arrive() {
 #[tokio::test]
 async fn a_message_of_the_test_is_heard_in_place_of_the_answer() {
     let echo = Echo::default();
-    let gateway = gateway(&echo, Fate::Answer(Bytes::from_static(b"said by nobody"))).await;
-    assert_eq!(call(&gateway, "bad").await, ("said by nobody".into(), Some(0)));
+    let gateway = gateway(&echo, Fate::Answer(Bytes::from_static(b"made up"))).await;
+    assert_eq!(call(&gateway, "bad").await, ("made up".into(), Some(0)));
     assert_eq!(echo.calls(), 0);
 }
 

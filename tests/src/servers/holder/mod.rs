@@ -205,7 +205,7 @@ impl Holder {
         let ended = self.process.terminate(ENDED_WITHIN);
         assert!(
             ended.is_some_and(|status| status.success()),
-            "{} did not end in good order: {ended:?}\n{}",
+            "{} did not shut down cleanly: {ended:?}\n{}",
             self.node,
             self.process.log_tail()
         );
@@ -234,7 +234,7 @@ impl Holder {
             let goes_on = self.process.is_running() && watch.elapsed() < bound;
             assert!(
                 goes_on,
-                "{} after {:?}: not {what}\n{}",
+                "{} is not {what} after {:?}\n{}",
                 self.node,
                 watch.elapsed(),
                 self.process.log_tail()

@@ -33,7 +33,10 @@ pub fn main(connect: impl Fn(&str) -> Arc<dyn Backend>) -> Option<ExitCode> {
     if arguments.next().as_deref() != Some(ARGUMENT) {
         return None;
     }
-    let ended = arguments.next().ok_or("no orders".into()).and_then(|orders| serve(&orders, connect));
+    let ended = arguments
+        .next()
+        .ok_or("the holder was started without its settings".into())
+        .and_then(|orders| serve(&orders, connect));
     Some(match ended {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -30,7 +30,7 @@ fn answer(from: &mut impl BufRead) -> io::Result<Vec<String>> {
         if from.read_line(&mut line)? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        let strange = || io::Error::other(format!("no answer of redis: {line:?}"));
+        let strange = || io::Error::other(format!("invalid reply from Redis: {line:?}"));
         let (kind, rest) = line.trim_end().split_at_checked(1).ok_or_else(strange)?;
         match kind {
             "+" | ":" => texts.push(rest.to_owned()),

@@ -51,7 +51,7 @@ impl RedisCluster {
     #[must_use]
     pub fn primary_of(&self, key: &str) -> usize {
         let mut found = None;
-        self.wait_for("a primary that most know", || {
+        self.wait_for("a primary that the majority knows", || {
             let Some(slot) = self.slot_of(key) else { return false };
             let owners: Vec<_> = self.views().iter().map(|view| view.owner(slot)).collect();
             let is_known = |server: &Member| {
@@ -130,7 +130,7 @@ impl RedisCluster {
     /// # Panics
     /// If that takes longer than 60 s, or a server exits.
     pub fn wait_until_ready(&self) {
-        self.wait_for("all of them to be ready", || {
+        self.wait_for("all servers to be ready", || {
             let running: Vec<_> = self.servers.iter().filter(|server| server.is_running()).collect();
             let views = self.views();
             let serves = |server: &&Member| {

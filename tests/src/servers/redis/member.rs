@@ -63,7 +63,7 @@ impl Member {
     /// # Panics
     /// If the server has no [clock of its own](super::RedisBuilder::own_clocks).
     pub fn set_clock_ahead(&self, millis: i64) {
-        let Some(clock) = &self.clock else { panic!("{self:?} has no clock of its own") };
+        let Some(clock) = &self.clock else { panic!("{self:?} has no clock of its own; call `own_clocks`") };
         clock.set_ahead(millis * 1_000);
     }
 
@@ -109,7 +109,7 @@ impl Member {
     /// # Panics
     /// If the server replies with an error, or not at all.
     pub fn tell(&self, command: &[&str]) -> Vec<String> {
-        ask(self.back, command).unwrap_or_else(|error| panic!("{self:?} was told {command:?}: {error}"))
+        ask(self.back, command).unwrap_or_else(|error| panic!("{command:?} failed on {self:?}: {error}"))
     }
 
     /// The number of online replicas of a primary, or `None` for any other member.

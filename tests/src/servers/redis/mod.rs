@@ -89,7 +89,7 @@ impl Redis {
     #[must_use]
     pub fn primary(&self) -> usize {
         let mut found = None;
-        self.wait_for("a primary that all know", || {
+        self.wait_for("a primary that all sentinels name", || {
             let named: Vec<_> = self.sentinels.iter().filter_map(Member::named_primary).collect();
             let is_named = |server: &Member| named.iter().all(|address| *address == server.address());
             let serves = |server: &Member| server.is_reachable() && server.is_primary();
@@ -105,7 +105,7 @@ impl Redis {
     /// # Panics
     /// If that takes longer than 60 s, or a member exits.
     pub fn wait_until_ready(&self) {
-        self.wait_for("all of them to be ready", || {
+        self.wait_for("all servers and sentinels to be ready", || {
             let replicas = self.servers.iter().filter(|server| server.is_running()).count().saturating_sub(1);
             let serves = |server: &Member| match server.replicas_online() {
                 Some(online) => online == replicas,

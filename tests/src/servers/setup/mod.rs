@@ -71,7 +71,7 @@ pub trait Deployment: fmt::Debug + Send + Sync + 'static {
 
     /// Rolls `namespace` back to the saved state, and holds grants back for `_hold`.
     fn forget(&self, namespace: &Name, _hold: Duration) {
-        panic!("{self:?} cannot forget {namespace}");
+        panic!("{self:?} cannot roll {namespace} back");
     }
 }
 

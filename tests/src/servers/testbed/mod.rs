@@ -121,7 +121,9 @@ impl<S> Testbed<S> {
             frozen.freeze();
             wait_for_more_grants(&mut lasting, 1);
             frozen.thaw();
-            frozen.wait_for("told of its loss", 1, LONG, |event| matches!(event, Event::LossNoticed { .. }));
+            frozen.wait_for("notified of its loss", 1, LONG, |event| {
+                matches!(event, Event::LossNoticed { .. })
+            });
             frozen.end();
         }
         self.finish(&scene, &mut lasting);
@@ -138,7 +140,7 @@ impl<S> Testbed<S> {
         });
         holders.iter_mut().for_each(Holder::end);
         let failure = failure_of(|| drop(scene.judge(&self.bounds())));
-        assert!(failure.contains("L3"), "it fails for another reason: {failure}");
+        assert!(failure.contains("L3"), "expected a violation of L3, got: {failure}");
     }
 }
 

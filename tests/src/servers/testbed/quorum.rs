@@ -148,7 +148,7 @@ impl<S: Quorum> Testbed<S> {
         let so_far: Vec<usize> = holders.iter().map(grants).collect();
         sleep(self.ttl);
         let later: Vec<usize> = holders.iter().map(grants).collect();
-        assert_eq!(so_far, later, "something was granted by a minority");
+        assert_eq!(so_far, later, "a minority of the servers gave out a grant");
         majority.into_iter().for_each(Host::resume);
         scene.healed(fault);
         self.finish(&scene, &mut holders);
