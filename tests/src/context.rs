@@ -28,7 +28,7 @@ const SETTLED_AFTER: Duration = Duration::from_millis(50);
 #[derive(Debug)]
 pub struct Context {
     store: Arc<dyn Store>,
-    breaks_ways: bool,
+    has_link_faults: bool,
     namespace: Name,
     ttl: Duration,
     margin: Duration,
@@ -63,12 +63,12 @@ impl Context {
     pub(crate) fn new(
         harness: &dyn Harness,
         store: Arc<dyn Store>,
-        breaks_ways: bool,
+        has_link_faults: bool,
         opened: Opened,
     ) -> Self {
         Self {
             store,
-            breaks_ways,
+            has_link_faults,
             namespace: name(&format!("case-{:016x}", random())),
             ttl: harness.ttl(),
             margin: harness.margin(),
@@ -108,7 +108,7 @@ impl Context {
     #[must_use]
     pub fn connect_as(&self, node: &str) -> Arc<dyn Backend> {
         let node = name(node);
-        if self.breaks_ways { self.store.connect(&node) } else { self.store.connect_straight(&node) }
+        if self.has_link_faults { self.store.connect(&node) } else { self.store.connect_straight(&node) }
     }
 
     /// The request that opens an observer of `node`. Add a ttl to open a session.
@@ -176,7 +176,7 @@ impl Context {
     /// Injects a fault that the case lists among its needs.
     pub async fn inject(&self, fault: Fault) {
         let faults = self.faults();
-        let reaches = |kind: FaultKind| self.breaks_ways || !kind.is_on_the_way();
+        let reaches = |kind: FaultKind| self.has_link_faults || !kind.is_on_the_way();
         let offered = fault.kind().is_none_or(|kind| faults.offers(kind) && reaches(kind));
         assert!(offered, "the case injects {fault:?}, but does not list it among its needs");
         faults.inject(fault).await;
@@ -194,11 +194,11 @@ impl Context {
     }
 
     /// Returns the value of `read` once it has stopped changing.
-    pub async fn settled<T: PartialEq>(&self, what: &str, mut look: impl FnMut() -> T) -> T {
-        let mut last = look();
+    pub async fn settled<T: PartialEq>(&self, what: &str, mut read: impl FnMut() -> T) -> T {
+        let mut last = read();
         self.until(what, 20, async || {
             tokio::time::sleep(SETTLED_AFTER).await;
-            let now = look();
+            let now = read();
             let is_settled = now == last;
             last = now;
             is_settled

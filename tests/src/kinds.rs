@@ -1,6 +1,6 @@
 //! The kinds of commits, for tests that inject a fault around each kind.
 
-use ha_core::spi::{Collection, Committed, Key, Name, Naming, Outcome, Session, Txn};
+use ha_core::spi::{Collection, Committed, Key, Name, Naming, Outcome, Session, Stamp, Txn};
 
 use crate::verbs::{Verbs, only_stamp};
 
@@ -138,12 +138,19 @@ pub async fn survive_late_copies(
                 }
                 (_, None) => Some(session.put(&key(&name), "old").await),
             };
-            expected.push((kind, name, left));
+            expected.push(Expected { kind, name, stamp: left });
         }
     }
     arrive.await;
-    for (kind, name, left) in expected {
+    for Expected { kind, name, stamp } in expected {
         let found = judge.read(&key(&name)).await.map(|entry| entry.stamp().clone());
-        assert_eq!(found, left, "unsafe: {kind}: a late copy was applied to {name}");
+        assert_eq!(found, stamp, "unsafe: {kind}: a late copy was applied to {name}");
     }
+}
+
+/// The state in which the late copies must leave one entry.
+struct Expected {
+    kind: &'static str,
+    name: String,
+    stamp: Option<Stamp>,
 }

@@ -56,13 +56,17 @@ impl Mirror {
             WatchEvent::Snapshot { entries, revision, lineage } => {
                 self.advance(revision, lineage);
                 self.entries.clear();
-                entries.into_iter().for_each(|entry| self.take(entry));
+                for entry in entries {
+                    self.insert(entry);
+                }
                 self.is_current = true;
             }
             WatchEvent::Changed { changes, revision, lineage } => {
                 assert!(self.is_current, "changes came before a snapshot: {changes:?}");
                 self.advance(revision, lineage);
-                changes.into_iter().for_each(|change| self.change(change));
+                for change in changes {
+                    self.apply(change);
+                }
             }
             WatchEvent::Interrupted => self.is_current = false,
             WatchEvent::Discontinuity(lineage) => {
@@ -137,7 +141,7 @@ impl Mirror {
         self.lineage = lineage;
     }
 
-    fn take(&mut self, entry: Entry) {
+    fn insert(&mut self, entry: Entry) {
         let shown = self.created.entry(entry.key().clone()).or_default();
         if shown.last() != Some(&entry.created()) {
             shown.push(entry.created());
@@ -145,7 +149,7 @@ impl Mirror {
         self.entries.insert(entry.key().clone(), entry);
     }
 
-    fn change(&mut self, change: Change) {
+    fn apply(&mut self, change: Change) {
         match change {
             Change::Put(entry) => {
                 if let Some(before) = self.entries.get(entry.key()) {
@@ -154,7 +158,7 @@ impl Mirror {
                         "the watch went back from {before:?} to {entry:?}"
                     );
                 }
-                self.take(entry);
+                self.insert(entry);
             }
             Change::Removed(stamp) => {
                 // A watch may coalesce changes, so it may remove a later incarnation than the one

@@ -56,10 +56,10 @@ impl Context {
 /// The queue entries of a lock, oldest first. Release notices are left out.
 pub(crate) async fn places(session: &dyn Session, lock: &str) -> Vec<Entry> {
     const RELEASED: &str = r#""share":"nothing""#;
-    let mut places = session.all(&Collection::parse(&["lock", lock]).unwrap()).await;
-    places.retain(|place| !String::from_utf8_lossy(place.value()).contains(RELEASED));
-    places.sort_by_key(Entry::created);
-    places
+    let mut entries = session.all(&Collection::parse(&["lock", lock]).unwrap()).await;
+    entries.retain(|entry| !String::from_utf8_lossy(entry.value()).contains(RELEASED));
+    entries.sort_by_key(Entry::created);
+    entries
 }
 
 /// The leader's entry of an election.
@@ -78,7 +78,7 @@ pub(crate) async fn candidates(session: &dyn Session, election: &str) -> Vec<Ent
 
 /// The session of the oldest queue entry, which holds the lock.
 pub(crate) async fn holder_session(session: &dyn Session, lock: &str) -> SessionId {
-    places(session, lock).await.first().and_then(|place| place.owner().cloned()).unwrap()
+    places(session, lock).await.first().and_then(|entry| entry.owner().cloned()).unwrap()
 }
 
 /// A resource behind an exclusive lock. It asserts that it has one holder at a time, and that

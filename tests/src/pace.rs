@@ -24,7 +24,7 @@ const LATE: Duration = Duration::from_millis(150);
 const READ_WITHIN: Duration = Duration::from_secs(2);
 
 /// The initial limit. It grows while the store keeps up.
-const AT_FIRST: usize = 2;
+const INITIAL_LIMIT: usize = 2;
 
 /// Counts the running cases, and blocks new ones at the limit.
 pub(crate) struct Pace {
@@ -41,7 +41,7 @@ impl fmt::Debug for Pace {
 
 #[derive(Debug)]
 struct Counts {
-    is_begun: bool,
+    has_probe: bool,
     running: usize,
     /// How many cases may run at once.
     limit: usize,
@@ -65,18 +65,18 @@ impl Drop for Turn {
 impl Pace {
     /// Creates a limiter that allows between 1 and `limit_max` cases at a time on `store`.
     pub(crate) fn of(store: Arc<dyn Store>, limit_max: usize) -> Arc<Self> {
-        let limit = AT_FIRST.min(limit_max).max(1);
+        let limit = INITIAL_LIMIT.min(limit_max).max(1);
         let counts =
-            Counts { is_begun: false, running: 0, limit, limit_max, limit_min: limit, reads: 0, late: 0 };
+            Counts { has_probe: false, running: 0, limit, limit_max, limit_min: limit, reads: 0, late: 0 };
         Arc::new(Self { store, counts: Mutex::new(counts), changed: Condvar::new() })
     }
 
     /// Waits until one more case may run.
     pub(crate) fn begin(self: &Arc<Self>) -> Turn {
         let mut counts = self.lock();
-        if !counts.is_begun {
-            counts.is_begun = true;
-            self.look_all_the_time();
+        if !counts.has_probe {
+            counts.has_probe = true;
+            self.start_probe();
         }
         while counts.running >= counts.limit {
             counts = self.changed.wait(counts).unwrap_or_else(PoisonError::into_inner);
@@ -97,19 +97,19 @@ impl Pace {
         (late > 0).then(text)
     }
 
-    fn look_all_the_time(self: &Arc<Self>) {
+    fn start_probe(self: &Arc<Self>) {
         let pace = Arc::downgrade(self);
         let store = Arc::clone(&self.store);
         // If the thread does not start, the limit keeps its initial value.
         drop(std::thread::Builder::new().name("pace".into()).spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             if let Ok(runtime) = runtime {
-                runtime.block_on(look_all_the_time(&*store, &pace));
+                runtime.block_on(probe(&*store, &pace));
             }
         }));
     }
 
-    fn saw(&self, took: Duration) {
+    fn record_read(&self, took: Duration) {
         let mut counts = self.lock();
         counts.reads += 1;
         if took > LATE {
@@ -127,7 +127,7 @@ impl Pace {
     }
 }
 
-async fn look_all_the_time(store: &dyn Store, pace: &Weak<Pace>) {
+async fn probe(store: &dyn Store, pace: &Weak<Pace>) {
     let mut session = None;
     loop {
         let since = Stopwatch::start();
@@ -136,7 +136,7 @@ async fn look_all_the_time(store: &dyn Store, pace: &Weak<Pace>) {
         let is_read = tokio::time::timeout(READ_WITHIN, read(store, &mut session)).await;
         let took = if matches!(is_read, Ok(Some(()))) { since.elapsed() } else { READ_WITHIN };
         let Some(pace) = pace.upgrade() else { return };
-        pace.saw(took);
+        pace.record_read(took);
     }
 }
 
@@ -172,14 +172,14 @@ mod tests {
     fn fewer_cases_begin_while_the_store_is_late() {
         let pace = Pace::of(MemoryHarness::new().store().unwrap(), 8);
         for _ in 0..10 {
-            pace.saw(Duration::ZERO);
+            pace.record_read(Duration::ZERO);
         }
         assert_eq!((limit(&pace), pace.summary()), (8, None));
         for expected in [4, 2, 1, 1] {
-            pace.saw(LATE * 2);
+            pace.record_read(LATE * 2);
             assert_eq!(limit(&pace), expected);
         }
-        pace.saw(Duration::ZERO);
+        pace.record_read(Duration::ZERO);
         assert_eq!(limit(&pace), 2);
         let summary = pace.summary().unwrap();
         assert!(summary.contains("4 of 15 reads: as few as 1 of 8"), "{summary}");

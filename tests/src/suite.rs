@@ -17,7 +17,7 @@ use crate::harness::{Harness, missing_is_a_failure};
 use crate::pace::Pace;
 use crate::patience::patient;
 use crate::selection::{self, is_short_run, one_per_guarantee};
-use crate::untaking::Untaking;
+use crate::untaking::WithoutTakes;
 use crate::verdict::{Verdict, judge};
 
 /// The default number of cases at a time. It exceeds the cores, because a case mostly waits.
@@ -142,7 +142,7 @@ fn judge_in_turn(
 /// the claim protocol that the other stores use.
 #[cfg_attr(not(debug_assertions), inline)]
 fn trials_without_takes(harness: &Arc<dyn Harness>, pace: &Arc<Pace>, takes: bool) -> Vec<Trial> {
-    let without: Arc<dyn Harness> = Arc::new(Untaking(Arc::clone(harness)));
+    let without: Arc<dyn Harness> = Arc::new(WithoutTakes(Arc::clone(harness)));
     let of_work_sets = |case: &&Case| takes && case.name.starts_with("work_set");
     let trial = |case: &'static Case| {
         let (harness, pace) = (Arc::clone(&without), Arc::clone(pace));
@@ -156,9 +156,8 @@ fn trials_without_takes(harness: &Arc<dyn Harness>, pace: &Arc<Pace>, takes: boo
 fn trials_without_store(selection: Selection, reason: &str, required: bool) -> Vec<Trial> {
     let trial = |case: &Case| {
         let reason = reason.to_owned();
-        Trial::ignorable_test(case.name, move || match required {
-            true => Err(Failed::from(reason)),
-            false => Ok(Completion::ignored_with(reason)),
+        Trial::ignorable_test(case.name, move || {
+            if required { Err(Failed::from(reason)) } else { Ok(Completion::ignored_with(reason)) }
         })
     };
     selection.cases(|_| true).into_iter().map(trial).collect()

@@ -12,15 +12,15 @@ use crate::harness::{Harness, Missing, Store};
 
 /// Wraps a harness so that its backends do not report `takes`.
 #[derive(Debug)]
-pub(crate) struct Untaking(pub(crate) Arc<dyn Harness>);
+pub(crate) struct WithoutTakes(pub(crate) Arc<dyn Harness>);
 
-impl Harness for Untaking {
+impl Harness for WithoutTakes {
     fn name(&self) -> &str {
         self.0.name()
     }
 
     fn store(&self) -> Result<Arc<dyn Store>, Missing> {
-        Ok(Arc::new(UntakingStore(self.0.store()?)))
+        Ok(Arc::new(StoreWithoutTakes(self.0.store()?)))
     }
 
     fn ttl(&self) -> Duration {
@@ -37,15 +37,15 @@ impl Harness for Untaking {
 }
 
 #[derive(Debug)]
-struct UntakingStore(Arc<dyn Store>);
+struct StoreWithoutTakes(Arc<dyn Store>);
 
-impl Store for UntakingStore {
+impl Store for StoreWithoutTakes {
     fn connect(&self, node: &Name) -> Arc<dyn Backend> {
-        Arc::new(UntakingBackend::new(self.0.connect(node)))
+        Arc::new(BackendWithoutTakes::new(self.0.connect(node)))
     }
 
     fn connect_straight(&self, node: &Name) -> Arc<dyn Backend> {
-        Arc::new(UntakingBackend::new(self.0.connect_straight(node)))
+        Arc::new(BackendWithoutTakes::new(self.0.connect_straight(node)))
     }
 
     fn faults(&self) -> Option<Arc<dyn Faults>> {
@@ -54,12 +54,12 @@ impl Store for UntakingStore {
 }
 
 #[derive(Debug)]
-struct UntakingBackend {
+struct BackendWithoutTakes {
     backend: Arc<dyn Backend>,
     capabilities: Capabilities,
 }
 
-impl UntakingBackend {
+impl BackendWithoutTakes {
     fn new(backend: Arc<dyn Backend>) -> Self {
         let mut capabilities = backend.capabilities().clone();
         capabilities.takes = false;
@@ -68,7 +68,7 @@ impl UntakingBackend {
 }
 
 #[async_trait]
-impl Backend for UntakingBackend {
+impl Backend for BackendWithoutTakes {
     fn capabilities(&self) -> &Capabilities {
         &self.capabilities
     }

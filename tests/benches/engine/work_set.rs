@@ -190,13 +190,13 @@ async fn idle(workers: usize) -> Result<f64, Error> {
 /// all.
 async fn rescue(items: usize) -> Result<Duration, Error> {
     let backend = MemoryBackend::new();
-    let (dying, heir) = (node(&backend, "dying").await?, node(&backend, "heir").await?);
+    let (dying, successor) = (node(&backend, "dying").await?, node(&backend, "successor").await?);
     let work = filled(&dying, items).await?;
     let mut held = Vec::new();
     while held.len() < items {
         held.extend(work.claim(BATCH).await?);
     }
-    let inherited = heir.work_set::<u64>("executions")?;
+    let inherited = successor.work_set::<u64>("executions")?;
     drop(inherited.claim(1).await?);
     held.iter().for_each(|claim| drop(claim.grant()));
     let started = now();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::processes::{LEADER, Part};
+use super::processes::{ChildProcess, LEADER};
 use super::{Failure, Subject, failed, figure, leave, node, now};
 
 const ROUNDS: usize = 5;
@@ -13,7 +13,7 @@ pub(super) async fn crash<S: Subject>(address: &str) -> Result<(), Failure> {
     let node = node::<S>(address, "survivor").await?;
     let mut worst: f64 = f64::NEG_INFINITY;
     for _ in 0..ROUNDS {
-        let mut doomed = Part::start(LEADER, address)?;
+        let mut doomed = ChildProcess::start(LEADER, address)?;
         let ttl = Duration::from_millis(doomed.number().await?);
         let election = node.election("crash")?;
         let campaign = tokio::spawn(async move { Ok::<_, Failure>((election.campaign().await?, now())) });

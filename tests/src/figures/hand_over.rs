@@ -8,7 +8,7 @@ use super::{Failure, Raw, Subject, failed, figure, leave, median, node, now};
 use crate::servers::Proxy;
 
 const ROUNDS: usize = 60;
-const ROUNDS_AFAR: usize = 20;
+const ROUNDS_WITH_DELAY: usize = 20;
 /// With this many contenders, each is in the queue long before its turn.
 const CONTENDERS: usize = 6;
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -16,10 +16,10 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const STANDING: Duration = Duration::from_millis(100);
 /// The added delay in each direction. A round trip of 10 ms dwarfs the time to wake threads and
 /// processes, so the figure counts round trips.
-const AFAR: Duration = Duration::from_millis(5);
+const DELAY: Duration = Duration::from_millis(5);
 
 /// Median times, in seconds.
-struct Took {
+struct Medians {
     /// From the call of `resign` until the successor's campaign returns.
     ours: f64,
     /// The equivalent steps with the client library alone.
@@ -42,11 +42,11 @@ pub(super) async fn planned<S: Subject>(address: &str) -> Result<(), Failure> {
         near.round_trip * 1e6
     );
     let network = Proxy::start(address.parse()?);
-    network.delay(AFAR, Duration::ZERO);
-    let far = hand_over::<S>(&network.address().to_string(), "far", ROUNDS_AFAR).await?;
+    network.delay(DELAY, Duration::ZERO);
+    let far = hand_over::<S>(&network.address().to_string(), "far", ROUNDS_WITH_DELAY).await?;
     // The client library needs two requests in sequence, with an event between them.
     println!(
-        "at a distance of {AFAR:?} in each direction: from the client library {:.1} round trips",
+        "at a distance of {DELAY:?} in each direction: from the client library {:.1} round trips",
         far.theirs / far.round_trip
     );
     figure::<S>("planned_hand_over", far.ours / far.round_trip, "round_trips", S::TARGETS.hand_over);
@@ -62,7 +62,7 @@ async fn pass_on<S: Subject>(address: &str) -> Result<f64, Failure> {
         let node = node::<S>(address, &format!("contender-{at}")).await?;
         tasks.spawn(async move {
             let mutex = node.mutex("passed-on")?;
-            for _ in 0..ROUNDS_AFAR {
+            for _ in 0..ROUNDS_WITH_DELAY {
                 mutex.acquire().await?.release().await?;
             }
             leave(node).await;
@@ -71,7 +71,7 @@ async fn pass_on<S: Subject>(address: &str) -> Result<f64, Failure> {
     }
     let started = now();
     tasks.join_all().await.into_iter().collect::<Result<(), _>>()?;
-    Ok(started.elapsed().as_secs_f64() / (CONTENDERS * ROUNDS_AFAR) as f64)
+    Ok(started.elapsed().as_secs_f64() / (CONTENDERS * ROUNDS_WITH_DELAY) as f64)
 }
 
 /// Hands over `rounds` times between two nodes, and as often between two bare clients.
@@ -79,13 +79,13 @@ async fn hand_over<S: Subject>(
     address: &str,
     election: &'static str,
     rounds: usize,
-) -> Result<Took, Failure> {
+) -> Result<Medians, Failure> {
     let raws = [S::Raw::connect(address).await?, S::Raw::connect(address).await?];
     let nodes = [
         node::<S>(address, &format!("{election}-1")).await?,
         node::<S>(address, &format!("{election}-2")).await?,
     ];
-    let (mut took, mut floors, mut trips) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut took, mut baselines, mut trips) = (Vec::new(), Vec::new(), Vec::new());
     for round in 0..rounds {
         let (leader, next) = (&nodes[round % 2], nodes[(round + 1) % 2].clone());
         let leading = leader.election(election)?.campaign().await?;
@@ -104,7 +104,7 @@ async fn hand_over<S: Subject>(
         let turn = other.await_turn().await?;
         let started = now();
         raw.hand_over(other, turn).await?;
-        floors.push(started.elapsed().as_secs_f64());
+        baselines.push(started.elapsed().as_secs_f64());
         let started = now();
         raw.round_trip().await?;
         trips.push(started.elapsed().as_secs_f64());
@@ -112,5 +112,5 @@ async fn hand_over<S: Subject>(
     for node in nodes {
         leave(node).await;
     }
-    Ok(Took { ours: median(took), theirs: median(floors), round_trip: median(trips) })
+    Ok(Medians { ours: median(took), theirs: median(baselines), round_trip: median(trips) })
 }

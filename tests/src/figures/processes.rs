@@ -42,7 +42,7 @@ pub(super) fn run_child<S: Subject>() -> Option<ExitCode> {
         match role.as_str() {
             CONTENDER => contend::<S>(&address).await,
             RAW_CONTENDER => contend_raw::<S::Raw>(&address).await,
-            WORKER => hoard::<S>(&address).await,
+            WORKER => claim_all::<S>(&address).await,
             _ => lead::<S>(&address).await,
         }
     });
@@ -53,12 +53,12 @@ pub(super) fn run_child<S: Subject>() -> Option<ExitCode> {
 }
 
 /// A running child. Dropping it kills the process.
-pub(super) struct Part {
+pub(super) struct ChildProcess {
     pub(super) child: Child,
     lines: Lines<BufReader<ChildStdout>>,
 }
 
-impl Part {
+impl ChildProcess {
     pub(super) fn start(role: &str, address: &str) -> Result<Self, Failure> {
         let mut child = Command::new(std::env::current_exe()?)
             .env(ROLE, role)
@@ -85,7 +85,7 @@ impl Part {
     }
 }
 
-fn say(line: &str) -> Result<(), Failure> {
+fn print_line(line: &str) -> Result<(), Failure> {
     println!("{line}");
     Ok(std::io::stdout().flush()?)
 }
@@ -94,7 +94,7 @@ fn say(line: &str) -> Result<(), Failure> {
 async fn contend<S: Subject>(address: &str) -> Result<(), Failure> {
     let node = node::<S>(address, &format!("contender-{}", std::process::id())).await?;
     let mutex = node.mutex("contended")?;
-    again_and_again(async || Ok(mutex.acquire().await?.release().await?)).await?;
+    count_pairs(async || Ok(mutex.acquire().await?.release().await?)).await?;
     leave(node).await;
     Ok(())
 }
@@ -102,11 +102,11 @@ async fn contend<S: Subject>(address: &str) -> Result<(), Failure> {
 async fn contend_raw<R: Raw>(address: &str) -> Result<(), Failure> {
     let raw = R::connect(address).await?;
     raw.prepare(QUEUE).await?;
-    again_and_again(async || raw.contended_pair(QUEUE).await).await
+    count_pairs(async || raw.contended_pair(QUEUE).await).await
 }
 
-async fn again_and_again(pair: impl AsyncFn() -> Result<(), Failure>) -> Result<(), Failure> {
-    say("ready")?;
+async fn count_pairs(pair: impl AsyncFn() -> Result<(), Failure>) -> Result<(), Failure> {
+    print_line("ready")?;
     // All children start on a line from the parent. Blocking is safe, because no background work
     // runs on this thread.
     std::io::stdin().read_line(&mut String::new())?;
@@ -116,7 +116,7 @@ async fn again_and_again(pair: impl AsyncFn() -> Result<(), Failure>) -> Result<
         pair().await?;
         count += u32::from(started.elapsed() >= WARM_UP);
     }
-    say(&count.to_string())
+    print_line(&count.to_string())
 }
 
 /// Leads until the process is killed.
@@ -124,13 +124,13 @@ async fn lead<S: Subject>(address: &str) -> Result<(), Failure> {
     let builder = Coordinator::builder(S::backend(address)?).namespace("bench").node("doomed");
     let node = builder.ttl(DOOMED_TTL).connect().await?;
     let leading = node.election("crash")?.campaign().await?;
-    say(&node.granted_ttl().unwrap_or_default().as_millis().to_string())?;
+    print_line(&node.granted_ttl().unwrap_or_default().as_millis().to_string())?;
     leading.grant().lost().await;
     Ok(())
 }
 
 /// Claims all items, and keeps them until the process is killed.
-async fn hoard<S: Subject>(address: &str) -> Result<(), Failure> {
+async fn claim_all<S: Subject>(address: &str) -> Result<(), Failure> {
     let builder = Coordinator::builder(S::backend(address)?).namespace("bench").node("doomed");
     let node = builder.ttl(DOOMED_TTL).connect().await?;
     let work = node.work_set::<u64>(rescue::SET)?;
@@ -138,7 +138,7 @@ async fn hoard<S: Subject>(address: &str) -> Result<(), Failure> {
     while claims.len() < rescue::ITEMS {
         claims.extend(work.next(rescue::BATCH).await?);
     }
-    say(&node.granted_ttl().unwrap_or_default().as_millis().to_string())?;
+    print_line(&node.granted_ttl().unwrap_or_default().as_millis().to_string())?;
     std::future::pending().await
 }
 
@@ -171,22 +171,22 @@ pub(super) async fn contended<S: Subject>(address: &str) -> Result<(), Failure> 
 
 /// The total rate at which `processes` children acquire and release one lock.
 async fn pairs_per_second(role: &str, processes: usize, address: &str) -> Result<f64, Failure> {
-    let mut parts: Vec<Part> =
-        (0..processes).map(|_| Part::start(role, address)).collect::<Result<_, _>>()?;
-    for part in &mut parts {
-        part.line().await?;
+    let mut children: Vec<ChildProcess> =
+        (0..processes).map(|_| ChildProcess::start(role, address)).collect::<Result<_, _>>()?;
+    for process in &mut children {
+        process.line().await?;
     }
-    for part in &mut parts {
-        let stdin = part.child.stdin.as_mut().ok_or_else(|| failed("write to a child"))?;
+    for process in &mut children {
+        let stdin = process.child.stdin.as_mut().ok_or_else(|| failed("write to a child"))?;
         stdin.write_all(b"go\n").await?;
         stdin.flush().await?;
     }
     let mut total = 0_u32;
-    for part in &mut parts {
-        total += part.number::<u32>().await?;
+    for process in &mut children {
+        total += process.number::<u32>().await?;
     }
-    for part in &mut parts {
-        part.child.wait().await?;
+    for process in &mut children {
+        process.child.wait().await?;
     }
     Ok(f64::from(total) / MEASURED.as_secs_f64())
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use ha_core::work_set::Item;
 
-use super::processes::{Part, WORKER};
+use super::processes::{ChildProcess, WORKER};
 use super::{Failure, Subject, failed, figure, leave, node, now};
 
 /// The work-set. The worker that gets killed has claimed all its items.
@@ -16,7 +16,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// Prints two times: from the end of the ttl to the first claim, and from the first claim to the
 /// last.
 pub(super) async fn claims_of_the_dead<S: Subject>(address: &str) -> Result<(), Failure> {
-    let node = node::<S>(address, "heir").await?;
+    let node = node::<S>(address, "successor").await?;
     let work = node.work_set::<u64>(SET)?;
     for from in (0..ITEMS).step_by(1_000) {
         drop(
@@ -24,7 +24,7 @@ pub(super) async fn claims_of_the_dead<S: Subject>(address: &str) -> Result<(), 
                 .await?,
         );
     }
-    let mut doomed = Part::start(WORKER, address)?;
+    let mut doomed = ChildProcess::start(WORKER, address)?;
     let ttl = Duration::from_millis(doomed.number().await?);
     let killed = now();
     doomed.child.kill().await?;

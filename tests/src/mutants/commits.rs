@@ -31,7 +31,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         Arc::new(Repeating(AtomicU32::new(0)))
     }),
     Mutant::new("a_revision_goes_back", "txn::revisions_grow_with_every_commit_of_any_session", || {
-        Arc::new(Backwards)
+        Arc::new(SwappedRevisions)
     }),
     Mutant::new(
         "read_backs_are_read_before_the_commit",
@@ -107,10 +107,10 @@ impl Defect for Repeating {
 
 /// Swaps the revisions of each pair of commits.
 #[derive(Debug)]
-struct Backwards;
+struct SwappedRevisions;
 
 #[async_trait]
-impl Defect for Backwards {
+impl Defect for SwappedRevisions {
     async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let swap = Relabel::revisions(|revision| revision ^ 1);
         Ok(swap.outcome(session.commit(swap.txn(&txn)).await?))

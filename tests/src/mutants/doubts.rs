@@ -16,36 +16,36 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
         "an_applied_commit_is_reported_as_not_applied",
         "exactly_once::a_counter_is_exact_under_lost_requests_and_replies",
-        || Arc::new(Denying(AtomicU32::new(0))),
+        || Arc::new(DeniesSuccess(AtomicU32::new(0))),
     ),
     Mutant::new(
         "own_success_is_taken_for_somebody_elses",
         "exactly_once::a_creation_whose_reply_is_lost_is_no_conflict",
-        || Arc::new(Distrustful),
+        || Arc::new(SendsTwice),
     ),
     Mutant::new("a_dropped_commit_leaves_a_ghost", "exactly_once::a_dropped_commit_leaves_no_ghost", || {
         Arc::new(Detached)
     }),
     Mutant::new("the_hold_grants", "discontinuity::the_hold_refuses_session_owned_creations", || {
-        Arc::new(Generous)
+        Arc::new(GrantsDuringHold)
     }),
     Mutant::new("the_hold_refuses_everything", "discontinuity::the_hold_lets_everything_else_pass", || {
-        Arc::new(Strict)
+        Arc::new(HoldsEverything)
     }),
     Mutant::new(
         "a_late_request_of_an_earlier_history_is_applied",
         "discontinuity::what_was_asked_for_in_an_earlier_history_is_refused",
-        || Arc::new(Timeless),
+        || Arc::new(IgnoresGeneration),
     ),
     Mutant::new(
         "renewals_hide_a_discontinuity",
         "discontinuity::every_answer_carries_the_new_generation",
-        || Arc::new(Hiding { renewals: true }),
+        || Arc::new(HidesRollback { renewals: true }),
     ),
     Mutant::new(
         "listings_hide_a_discontinuity",
         "discontinuity::every_answer_carries_the_new_generation",
-        || Arc::new(Hiding { renewals: false }),
+        || Arc::new(HidesRollback { renewals: false }),
     ),
     Mutant::new(
         "a_watch_hides_a_discontinuity",
@@ -60,10 +60,10 @@ pub(super) const MUTANTS: &[Mutant] = &[
 
 /// Applies every third commit and reports that it could not be sent.
 #[derive(Debug)]
-struct Denying(AtomicU32);
+struct DeniesSuccess(AtomicU32);
 
 #[async_trait]
-impl Defect for Denying {
+impl Defect for DeniesSuccess {
     async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let outcome = session.commit(txn).await?;
         match self.0.fetch_add(1, Ordering::Relaxed) % 3 {
@@ -75,10 +75,10 @@ impl Defect for Denying {
 
 /// Sends each commit twice, as if its reply were lost, and believes the second answer.
 #[derive(Debug)]
-struct Distrustful;
+struct SendsTwice;
 
 #[async_trait]
-impl Defect for Distrustful {
+impl Defect for SendsTwice {
     async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         drop(session.commit(txn.clone()).await);
         session.commit(txn).await
@@ -102,10 +102,10 @@ impl Defect for Detached {
 
 /// Grants during a hold, by creating persistent entries instead of session-owned ones.
 #[derive(Debug)]
-struct Generous;
+struct GrantsDuringHold;
 
 #[async_trait]
-impl Defect for Generous {
+impl Defect for GrantsDuringHold {
     async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         match session.commit(txn.clone()).await {
             Err(error) if error.kind() == ErrorKind::Recovering => {}
@@ -124,10 +124,10 @@ impl Defect for Generous {
 
 /// Treats every transaction as a grant.
 #[derive(Debug)]
-struct Strict;
+struct HoldsEverything;
 
 #[async_trait]
-impl Defect for Strict {
+impl Defect for HoldsEverything {
     async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let granting = rebuild(&txn, txn.guards().to_vec(), txn.operations().to_vec()).granting();
         session.commit(granting).await
@@ -136,10 +136,10 @@ impl Defect for Strict {
 
 /// Applies a transaction even if it was decided in an earlier generation.
 #[derive(Debug)]
-struct Timeless;
+struct IgnoresGeneration;
 
 #[async_trait]
-impl Defect for Timeless {
+impl Defect for IgnoresGeneration {
     async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         session.commit(txn.asked_in(Lineage::new(u64::MAX))).await
     }
@@ -147,12 +147,12 @@ impl Defect for Timeless {
 
 /// Hides a new generation in the answers to renewals, or else in those to listings.
 #[derive(Debug)]
-struct Hiding {
+struct HidesRollback {
     renewals: bool,
 }
 
 #[async_trait]
-impl Defect for Hiding {
+impl Defect for HidesRollback {
     async fn renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
         let renewal = session.renew().await?;
         Ok(if self.renewals { Renewal::new(Lineage::default()) } else { renewal })

@@ -60,7 +60,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         || Arc::new(Overwriting { updates: true, deletions: false }),
     ),
     Mutant::new("a_conflict_names_no_key", "guards::a_conflict_names_a_key_whose_guard_failed", || {
-        Arc::new(Mute)
+        Arc::new(ConflictWithoutKeys)
     }),
 ];
 
@@ -113,10 +113,10 @@ impl Defect for Overwriting {
 }
 
 #[derive(Debug)]
-struct Mute;
+struct ConflictWithoutKeys;
 
 #[async_trait]
-impl Defect for Mute {
+impl Defect for ConflictWithoutKeys {
     async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let mut outcome = session.commit(txn).await?;
         if let Outcome::Conflict(conflict) = &mut outcome {

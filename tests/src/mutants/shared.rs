@@ -25,7 +25,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
         "the_watch_of_a_collection_loses_removals",
         "semaphore::a_hundred_permits_are_counted",
-        || Arc::new(Oblivious),
+        || Arc::new(LosesRemovals),
     ),
 ];
 
@@ -50,10 +50,10 @@ impl Defect for CutReads {
 
 /// Delivers removals only to watches of a single entry.
 #[derive(Debug)]
-struct Oblivious;
+struct LosesRemovals;
 
 #[async_trait]
-impl Defect for Oblivious {
+impl Defect for LosesRemovals {
     fn watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
         if matches!(target, WatchTarget::Entry(_)) {
             return session.watch(target);

@@ -32,7 +32,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
         "an_unresolved_write_is_called_not_applied",
         "store_doubt::a_write_that_outlives_its_session_says_what_is_known",
-        || Arc::new(Sure),
+        || Arc::new(NeverUnknown),
     ),
     Mutant::new("a_long_name_is_cut_in_a_page", "store::get_shows_the_entry_of_exactly_that_name", || {
         Arc::new(Cutting)
@@ -78,10 +78,10 @@ impl Defect for LastGuardOnly {
 
 /// Reports every write of a lost session as not applied.
 #[derive(Debug)]
-struct Sure;
+struct NeverUnknown;
 
 #[async_trait]
-impl Defect for Sure {
+impl Defect for NeverUnknown {
     async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let outcome = session.commit(txn).await;
         outcome.map_err(|error| match error.kind() {

@@ -17,7 +17,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
         "a_take_ignores_when_items_are_due",
         "work_set_waiting::an_item_that_was_put_off_since_is_not_claimed_before_its_time",
-        || Arc::new(Choosing { hurries: true, ..Choosing::RIGHT }),
+        || Arc::new(Choosing { ignores_due_time: true, ..Choosing::RIGHT }),
     ),
     Mutant::new(
         "a_take_leaves_the_lists_as_they_are",
@@ -44,7 +44,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
 #[derive(Debug)]
 struct Choosing {
     /// Takes deferred items first, even if they are not due.
-    hurries: bool,
+    ignores_due_time: bool,
     /// Does not update the lists of ready and deferred items.
     leaves_lists: bool,
     /// Overwrites what other workers have written since the read.
@@ -56,12 +56,17 @@ struct Choosing {
 }
 
 impl Choosing {
-    const RIGHT: Self =
-        Self { hurries: false, leaves_lists: false, overwrites: false, unrecorded: false, idle: false };
+    const RIGHT: Self = Self {
+        ignores_due_time: false,
+        leaves_lists: false,
+        overwrites: false,
+        unrecorded: false,
+        idle: false,
+    };
 
     async fn choose(&self, session: &dyn Session, take: &Take) -> Result<Vec<Operation>, Error> {
         let seen = Seen::of(session, take).await?;
-        let hurried = if self.hurries { put_off(&seen, take) } else { None };
+        let hurried = if self.ignores_due_time { take_deferred(&seen, take) } else { None };
         let mut taken = hurried.unwrap_or_else(|| take.plan(&seen));
         let lists = [&take.reads_from()[0], &take.reads_from()[1]];
         taken.retain(|operation| !self.leaves_lists || !lists.contains(&operation.key().collection()));
@@ -152,7 +157,7 @@ fn value(operation: &Operation) -> Option<&[u8]> {
 
 /// Takes the first list of deferred items, in the encoding that `spi::Wanted` documents. All its
 /// numbers fit into one byte.
-fn put_off(seen: &Seen, take: &Take) -> Option<Vec<Operation>> {
+fn take_deferred(seen: &Seen, take: &Take) -> Option<Vec<Operation>> {
     let page = seen.page(&take.wanted().later, &Page::by_name(1));
     let list = page.entries().first()?;
     // The record holds the name of the list, then its count and its items.

@@ -69,14 +69,17 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
         "a_watch_begins_at_a_state_before_it_was_opened",
         "watch::a_watch_is_not_older_either_while_others_write",
-        || Arc::new(Hasty::default()),
+        || Arc::new(StaleStart::default()),
     ),
     Mutant::new(
         "touches_are_all_that_is_told",
         "watch::a_watch_of_touches_tells_what_was_written_as_well",
         || {
             Arc::new(Filtering(|| {
-                let is_read = |change: &Change| matches!(change, Change::Put(entry) if entry.stamp().modified() > entry.created());
+                let is_read = |change: &Change| match change {
+                    Change::Put(entry) => entry.stamp().modified() > entry.created(),
+                    _ => false,
+                };
                 Box::new(move |item| without_changes(item, is_read))
             }))
         },
@@ -169,18 +172,18 @@ fn keep_the_vanished(last: &mut Vec<Entry>, item: WatchEvent) -> WatchEvent {
 /// Starts some watches with the first snapshot of the previous watch. This imitates a backend that
 /// reuses a read which began before the watch was opened.
 #[derive(Debug, Default)]
-struct Hasty {
+struct StaleStart {
     opened: AtomicUsize,
     last: Arc<Mutex<Option<(WatchTarget, WatchEvent)>>>,
 }
 
 /// One in this many watches gets the stale snapshot.
-const HASTY: usize = 32;
+const STALE_EVERY: usize = 32;
 
 #[async_trait]
-impl Defect for Hasty {
+impl Defect for StaleStart {
     fn watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
-        let is_hasty = self.opened.fetch_add(1, Ordering::Relaxed) % HASTY == HASTY - 1;
+        let is_stale = self.opened.fetch_add(1, Ordering::Relaxed) % STALE_EVERY == STALE_EVERY - 1;
         let (stream, last) = (session.watch(target.clone()), Arc::clone(&self.last));
         let mut has_begun = false;
         let filter = move |item: WatchEvent| {
@@ -190,7 +193,7 @@ impl Defect for Hasty {
             has_begun = true;
             let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
             match last.replace((target.clone(), item.clone())) {
-                Some((of, before)) if is_hasty && of == target => Some(before),
+                Some((of, before)) if is_stale && of == target => Some(before),
                 _ => Some(item),
             }
         };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ha_core::election::{Observation, Observer};
+use ha_core::election::{Leader, Observation, Observer};
 use ha_core::group::{Profile, Status as Wanted};
 use ha_core::spi::{Backend, Session, SessionId};
 use ha_core::work_set::{Added, Stats, Status};
@@ -79,9 +79,9 @@ pub async fn judge_without_sessions(backend: impl Fn() -> Arc<dyn Backend>, entr
 /// Asserts that each entry has kept its value, its owner and its order within its collection.
 fn all_is_there(stored: &[Stored], found: &[Stored]) {
     let (mut stored, mut found) = (stored.to_vec(), found.to_vec());
-    let place = |entry: &Stored| (entry.collection.clone(), entry.created, entry.name.clone());
-    stored.sort_by_key(place);
-    found.sort_by_key(place);
+    let order = |entry: &Stored| (entry.collection.clone(), entry.created, entry.name.clone());
+    stored.sort_by_key(order);
+    found.sort_by_key(order);
     let is_same = |one: &Stored, other: &Stored| one.collection == other.collection && one.name == other.name;
     found.retain(|entry| stored.iter().any(|before| is_same(before, entry)));
     let mut found = found.iter();
@@ -114,9 +114,9 @@ impl Opened {
     async fn operators_see_it(&self, has_details: bool) {
         let inspector = self.today.inspect();
         let lock = inspector.lock("deploy").await.unwrap().found.unwrap();
-        let places = lock.holders.iter().chain(&lock.waiters).map(|place| &place.holder);
-        let places: Vec<_> = places.map(|holder| (&*holder.node, holder.since.is_some())).collect();
-        assert_eq!(places, ["box-1", "box-2", "box-3"].map(|node| (node, has_details)));
+        let queued = lock.holders.iter().chain(&lock.waiters).map(|entry| &entry.holder);
+        let queued: Vec<_> = queued.map(|holder| (&*holder.node, holder.since.is_some())).collect();
+        assert_eq!(queued, ["box-1", "box-2", "box-3"].map(|node| (node, has_details)));
         assert_eq!(lock.holders[0].holder.note.as_deref(), has_details.then_some("release 17"));
         assert_eq!(inspector.slots("ports").await.unwrap().found.unwrap().holders[&1].node, "box-2");
     }
@@ -132,10 +132,10 @@ impl Opened {
     async fn leaders_and_members(&self, found: &[Stored]) {
         let mut timers = self.today.election("timers").unwrap().observe();
         let leader = next_leader(&mut timers).await.unwrap();
-        assert_eq!((&*leader.0, leader.1.as_deref()), ("box-1", Some("10.0.0.1:8080")));
+        assert_eq!((&*leader.node, leader.address.as_deref()), ("box-1", Some("10.0.0.1:8080")));
         let entry =
             found.iter().find(|entry| entry.name == "leader" && entry.collection.starts_with("election/"));
-        assert_eq!(leader.2, entry.unwrap().created + TOKEN_BASE, "the term of the leader");
+        assert_eq!(leader.term.as_u64(), entry.unwrap().created + TOKEN_BASE, "the term of the leader");
 
         let crew = self.today.group("crew").unwrap().view().await.unwrap();
         let (one, two) = (crew.get("box-1").unwrap(), crew.get("box-2").unwrap());
@@ -188,8 +188,8 @@ impl Opened {
         }
         let failed = jobs.get("failed").await.unwrap().unwrap();
         assert_eq!((failed.failures(), failed.attempts(), failed.reason()), (1, 1, "no route to host"));
-        let letters = jobs.dead_letters(None, 10).await.unwrap();
-        assert!(letters.iter().map(ha_core::work_set::Seen::id).eq(["dead"]));
+        let dead_letters = jobs.dead_letters(None, 10).await.unwrap();
+        assert!(dead_letters.iter().map(ha_core::work_set::Seen::id).eq(["dead"]));
         let Added::Known(Status::Done(result)) = jobs.add("done", &json!(1)).await.unwrap() else {
             panic!("the work-set has forgotten the completed item");
         };
@@ -216,11 +216,11 @@ impl Opened {
         let today = self.today.clone();
         let campaign =
             tokio::spawn(async move { today.election("timers").unwrap().campaign().await.unwrap() });
-        let places = async || {
+        let queue_length = async || {
             let entries = Stored::read(&*self.administrator).await;
             entries.iter().filter(|entry| entry.collection == "lock/deploy").count()
         };
-        until("a new node queues behind those of the dump", async || places().await == 4).await;
+        until("a new node queues behind those of the dump", async || queue_length().await == 4).await;
         assert!(!campaign.is_finished(), "a new node leads while the leader of the dump is alive");
         for node in ["box-1", "box-2", "box-3"] {
             assert!(!queue.is_finished(), "the new node overtook {node}");
@@ -280,13 +280,11 @@ impl Opened {
 }
 
 /// The next leader that `timers` observes, or `None` if the election is vacant.
-async fn next_leader(timers: &mut Observer) -> Option<(String, Option<String>, u64)> {
+async fn next_leader(timers: &mut Observer) -> Option<Leader> {
     let known = async {
         loop {
             match timers.next().await.unwrap() {
-                Observation::Leader(leader) => {
-                    return Some((leader.node, leader.address, leader.term.as_u64()));
-                }
+                Observation::Leader(leader) => return Some(leader),
                 Observation::Vacant => return None,
                 _ => {}
             }

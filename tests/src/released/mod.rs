@@ -112,9 +112,9 @@ async fn administrator(backend: &dyn Backend) -> Arc<dyn Session> {
 }
 
 /// Waits until `condition` is true, at most for [`LONG`].
-async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
+async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
     let wait = async {
-        while !is_so().await {
+        while !condition().await {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };

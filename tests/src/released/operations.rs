@@ -18,8 +18,9 @@ use super::{LONG, Stored, connect, until};
 const AGES: Duration = Duration::from_secs(1 << 40);
 
 /// The collection, name and value of the entry in which `hactl run --vip` records its address.
-const ADDRESS: (&str, &str, &str) =
-    ("hactl-addresses", "192.0.2.100", r#"{"node":"box-1/front","token":1007,"lifetime_ms":7000}"#);
+const ADDRESSES: &str = "hactl-addresses";
+const ADDRESS: &str = "192.0.2.100";
+const ADDRESS_RECORD: &str = r#"{"node":"box-1/front","token":1007,"lifetime_ms":7000}"#;
 
 /// Creates all of them. The job `report` runs until the result is dropped.
 pub(super) async fn play(one: &Coordinator, two: &Coordinator) -> Run {
@@ -28,8 +29,9 @@ pub(super) async fn play(one: &Coordinator, two: &Coordinator) -> Run {
     assert_eq!(one.steer().even_if_absent().drain("box-4").await.unwrap(), Answer::Done);
     assert!(mails(one).add("welcome", &17).await.unwrap().is_new());
     assert_eq!(two.steer().pause("mails").await.unwrap(), Answer::Done);
-    let (collection, name, record) = ADDRESS;
-    assert!(one.store().collection(collection).unwrap().create(name, record).await.unwrap().is_done());
+    assert!(
+        one.store().collection(ADDRESSES).unwrap().create(ADDRESS, ADDRESS_RECORD).await.unwrap().is_done()
+    );
     job(one, "report", AGES).begin_if_due().await.unwrap().unwrap()
 }
 
@@ -40,17 +42,16 @@ pub(super) fn are_in(stored: &[Stored]) -> bool {
 
 /// Checks them through `today`. Call it after the sessions of the dump have ended.
 pub(super) async fn judge(today: &Coordinator, backend: Arc<dyn Backend>) {
-    let wishes = today.inspect().wishes().await.unwrap().found;
-    let mut wishes: Vec<_> = wishes.iter().map(|wish| (&*wish.name, &wish.action, &*wish.by)).collect();
-    wishes.sort_by_key(|(name, ..)| *name);
-    assert_eq!(wishes, [("box-4", &Action::Drain, "box-1"), ("mails", &Action::Pause, "box-2")]);
+    let commands = today.inspect().wishes().await.unwrap().found;
+    let mut commands: Vec<_> = commands.iter().map(|it| (&*it.name, &it.action, &*it.by)).collect();
+    commands.sort_by_key(|(name, ..)| *name);
+    assert_eq!(commands, [("box-4", &Action::Drain, "box-1"), ("mails", &Action::Pause, "box-2")]);
     no_job_runs_again(today).await;
     the_drain_holds_until_it_is_lifted(today, backend).await;
     the_pause_holds_until_it_is_lifted(today).await;
 
-    let (collection, name, record) = ADDRESS;
-    let address = today.store().collection(collection).unwrap().get(name).await.unwrap().unwrap();
-    assert_eq!(address.value().to_vec(), record.as_bytes());
+    let address = today.store().collection(ADDRESSES).unwrap().get(ADDRESS).await.unwrap().unwrap();
+    assert_eq!(address.value().to_vec(), ADDRESS_RECORD.as_bytes());
 }
 
 async fn no_job_runs_again(today: &Coordinator) {

@@ -158,10 +158,10 @@ pub(super) fn wait_until_ready<M: Hosted>(members: &[M]) {
 pub(super) fn wait_for<'a, M: Hosted + 'a>(
     what: &str,
     members: impl IntoIterator<Item = &'a M> + Clone,
-    mut is_so: impl FnMut() -> bool,
+    mut condition: impl FnMut() -> bool,
 ) {
     let watch = Stopwatch::start();
-    while !is_so() {
+    while !condition() {
         let ended = members.clone().into_iter().find(|member| member.host().has_ended_by_itself());
         let waited = watch.elapsed() < READY_WITHIN && ended.is_none();
         let logs = || logs(members.clone());

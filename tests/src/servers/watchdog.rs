@@ -50,7 +50,7 @@ done
 /// A shell that cleans up after the test process. Each test process has one.
 #[derive(Debug)]
 pub(crate) struct Watchdog {
-    orders: Mutex<ChildStdin>,
+    commands: Mutex<ChildStdin>,
     /// Never waited for, because it outlives this process.
     _shell: Child,
 }
@@ -73,38 +73,38 @@ impl Watchdog {
             Ok(shell) => shell,
             Err(error) => panic!("start the watchdog: {error}"),
         };
-        let orders = shell.stdin.take().unwrap();
-        Self { orders: Mutex::new(orders), _shell: shell }
+        let commands = shell.stdin.take().unwrap();
+        Self { commands: Mutex::new(commands), _shell: shell }
     }
 
     /// Registers `pid` to be killed.
     pub(crate) fn watch_process(&self, pid: u32) {
-        self.order(&format!("process {pid}\n"));
+        self.send(&format!("process {pid}\n"));
     }
 
     /// Unregisters `pid`, which another process may soon reuse.
     pub(crate) fn forget_process(&self, pid: u32) {
-        self.order(&format!("gone {pid}\n"));
+        self.send(&format!("gone {pid}\n"));
     }
 
     /// Registers `folder` to be removed.
     pub(crate) fn watch_folder(&self, folder: &Path) {
-        self.order(&format!("folder {}\n", folder.display()));
+        self.send(&format!("folder {}\n", folder.display()));
     }
 
     /// Exempts `folder` from removal.
     pub(crate) fn keep_folder(&self, folder: &Path) {
-        self.order(&format!("keep {}\n", folder.display()));
+        self.send(&format!("keep {}\n", folder.display()));
     }
 
     /// Exempts all folders registered so far. Their owners may still remove them.
     pub(crate) fn keep_all(&self) {
-        self.order("all folders\n");
+        self.send("all folders\n");
     }
 
-    fn order(&self, line: &str) {
-        let mut orders = self.orders.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Err(error) = orders.write_all(line.as_bytes()) {
+    fn send(&self, line: &str) {
+        let mut commands = self.commands.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Err(error) = commands.write_all(line.as_bytes()) {
             // Going on without the watchdog could leave processes behind.
             panic!("send a command to the watchdog: {error}");
         }

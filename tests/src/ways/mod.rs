@@ -24,8 +24,8 @@ use ha_core::Error;
 use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
 
 use crate::faults::{Fault, FaultKind, Faults};
-use session::WaySession;
-use way::Way;
+use session::FaultySession;
+use way::Link;
 
 const OPEN: &str = "open a session";
 
@@ -65,8 +65,8 @@ const OPEN: &str = "open a session";
 /// Clones share their faults.
 #[derive(Clone, Debug)]
 pub struct Ways {
-    patience: Duration,
-    nodes: Arc<Mutex<BTreeMap<Name, Arc<Way>>>>,
+    timeout: Duration,
+    nodes: Arc<Mutex<BTreeMap<Name, Arc<Link>>>>,
 }
 
 impl Ways {
@@ -75,20 +75,20 @@ impl Ways {
     /// A blocked request fails as `Unavailable` after `timeout`. Pass the time for which the
     /// backend waits for its store.
     #[must_use]
-    pub fn new(patience: Duration) -> Self {
-        Self { patience, nodes: Arc::default() }
+    pub fn new(timeout: Duration) -> Self {
+        Self { timeout, nodes: Arc::default() }
     }
 
     /// Wraps `backend` so that its calls meet the faults of `node`.
     #[must_use]
     pub fn lead(&self, node: &Name, backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
-        Arc::new(WayBackend { backend, way: self.of(node) })
+        Arc::new(FaultyBackend { backend, link: self.link(node) })
     }
 
-    fn of(&self, node: &Name) -> Arc<Way> {
+    fn link(&self, node: &Name) -> Arc<Link> {
         let mut nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
-        let way = nodes.entry(node.clone()).or_insert_with(|| Arc::new(Way::new(self.patience)));
-        Arc::clone(way)
+        let link = nodes.entry(node.clone()).or_insert_with(|| Arc::new(Link::new(self.timeout)));
+        Arc::clone(link)
     }
 }
 
@@ -102,14 +102,14 @@ impl Faults for Ways {
 
     async fn inject(&self, fault: Fault) {
         match fault {
-            Fault::Commits(node, each) => self.of(&node).script(each),
-            Fault::Cut(node) => self.of(&node).change(|conduct| conduct.cut()),
-            Fault::CutReplies(node) => self.of(&node).change(|conduct| conduct.replies_stop = true),
-            Fault::Heal(node) => self.of(&node).change(|conduct| conduct.heal()),
-            Fault::Slow(node, delay) => self.of(&node).change(|conduct| conduct.delay = delay),
-            Fault::FailRenewals(node) => self.of(&node).change(|conduct| conduct.renewals_fail = true),
-            Fault::YieldAlways(node) => self.of(&node).change(|conduct| conduct.takes_turns = true),
-            Fault::InterruptWatches(node) => self.of(&node).change(|conduct| conduct.breaks += 1),
+            Fault::Commits(node, each) => self.link(&node).script(each),
+            Fault::Cut(node) => self.link(&node).change(|state| state.cut()),
+            Fault::CutReplies(node) => self.link(&node).change(|state| state.replies_stop = true),
+            Fault::Heal(node) => self.link(&node).change(|state| state.heal()),
+            Fault::Slow(node, delay) => self.link(&node).change(|state| state.delay = delay),
+            Fault::FailRenewals(node) => self.link(&node).change(|state| state.renewals_fail = true),
+            Fault::YieldAlways(node) => self.link(&node).change(|state| state.always_yields = true),
+            Fault::InterruptWatches(node) => self.link(&node).change(|state| state.interruptions += 1),
             other => panic!("the fault injector does not offer {other:?}"),
         }
     }
@@ -117,13 +117,13 @@ impl Faults for Ways {
 
 /// A backend behind a link.
 #[derive(Debug)]
-struct WayBackend {
+struct FaultyBackend {
     backend: Arc<dyn Backend>,
-    way: Arc<Way>,
+    link: Arc<Link>,
 }
 
 #[async_trait]
-impl Backend for WayBackend {
+impl Backend for FaultyBackend {
     fn capabilities(&self) -> &Capabilities {
         self.backend.capabilities()
     }
@@ -131,8 +131,8 @@ impl Backend for WayBackend {
     /// If the reply is lost, the new session owns nothing and expires after its ttl.
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         let runtime = Arc::clone(&request.runtime);
-        let session = self.way.ask(&*runtime, OPEN, self.backend.open_session(request)).await?;
-        Ok(Arc::new(WaySession::new(session, Arc::clone(&self.way), runtime)))
+        let session = self.link.call(&*runtime, OPEN, self.backend.open_session(request)).await?;
+        Ok(Arc::new(FaultySession::new(session, Arc::clone(&self.link), runtime)))
     }
 }
 

@@ -13,7 +13,7 @@ use ha_core::spi::{Operation, Outcome, Session, Stamp, Txn};
 /// If it is dropped while the future of the backend is pending, that future undoes the commit. The
 /// answer may already be here, because the backend commits inline or the machine was busy. Then
 /// this type deletes the session-owned entries that the commit created.
-pub(super) struct Sent {
+pub(super) struct SentCommit {
     session: Arc<dyn Session>,
     runtime: Arc<dyn Runtime>,
     owned: Vec<bool>,
@@ -21,12 +21,12 @@ pub(super) struct Sent {
 }
 
 enum State {
-    UnderWay(BoxFuture<'static, Result<Outcome, Error>>),
+    InFlight(BoxFuture<'static, Result<Outcome, Error>>),
     Answered(Result<Outcome, Error>),
-    Told,
+    Delivered,
 }
 
-impl Sent {
+impl SentCommit {
     /// Polls the commit once, which sends it.
     pub(super) async fn send(session: &Arc<dyn Session>, runtime: &Arc<dyn Runtime>, txn: Txn) -> Self {
         let is_owned = |operation: &Operation| matches!(operation, Operation::Create { owned: true, .. });
@@ -36,15 +36,15 @@ impl Sent {
         let begun = std::future::poll_fn(|cx| Poll::Ready(commit.as_mut().poll(cx))).await;
         let state = match begun {
             Poll::Ready(answer) => State::Answered(answer),
-            Poll::Pending => State::UnderWay(commit),
+            Poll::Pending => State::InFlight(commit),
         };
         Self { session: Arc::clone(session), runtime: Arc::clone(runtime), owned, state }
     }
 
     /// Keeps polling the commit during `wait`, because a backend may need several polls to send it.
-    pub(super) async fn go_on_during(&mut self, wait: impl Future<Output = ()>) {
+    pub(super) async fn poll_during(&mut self, wait: impl Future<Output = ()>) {
         let mut wait = std::pin::pin!(wait);
-        let State::UnderWay(commit) = &mut self.state else { return wait.await };
+        let State::InFlight(commit) = &mut self.state else { return wait.await };
         tokio::select! {
             biased;
             () = &mut wait => return,
@@ -55,19 +55,21 @@ impl Sent {
 
     /// Waits for the answer and hands it to the caller.
     pub(super) async fn answer(mut self) -> Result<Outcome, Error> {
-        if let State::UnderWay(commit) = &mut self.state {
+        if let State::InFlight(commit) = &mut self.state {
             return commit.await;
         }
-        match std::mem::replace(&mut self.state, State::Told) {
+        match std::mem::replace(&mut self.state, State::Delivered) {
             State::Answered(answer) => answer,
-            State::UnderWay(_) | State::Told => unreachable!("an answer is delivered only once"),
+            State::InFlight(_) | State::Delivered => unreachable!("an answer is delivered only once"),
         }
     }
 }
 
-impl Drop for Sent {
+impl Drop for SentCommit {
     fn drop(&mut self) {
-        let State::Answered(Ok(outcome)) = std::mem::replace(&mut self.state, State::Told) else { return };
+        let State::Answered(Ok(outcome)) = std::mem::replace(&mut self.state, State::Delivered) else {
+            return;
+        };
         let stamps = outcome.committed().map(|committed| committed.stamps).unwrap_or_default();
         let created = stamps.into_iter().zip(&self.owned).filter(|(_, owned)| **owned);
         let created: Vec<Stamp> = created.filter_map(|(stamp, _)| stamp).collect();
@@ -86,14 +88,14 @@ impl Drop for Sent {
 }
 
 /// A commit request that arrives late, even if its caller has stopped waiting.
-pub(super) struct Late {
+pub(super) struct DelayedCommit {
     session: Arc<dyn Session>,
     runtime: Arc<dyn Runtime>,
     txn: Option<Txn>,
     arrival: Instant,
 }
 
-impl Late {
+impl DelayedCommit {
     /// Schedules `txn` to arrive after `delay`.
     pub(super) fn new(
         session: &Arc<dyn Session>,
@@ -113,14 +115,14 @@ impl Late {
     }
 }
 
-impl Drop for Late {
+impl Drop for DelayedCommit {
     fn drop(&mut self) {
         let Some(txn) = self.txn.take() else { return };
         let (session, runtime, arrival) =
             (Arc::clone(&self.session), Arc::clone(&self.runtime), self.arrival);
         let arrive = async move {
             runtime.sleep_until(arrival).await;
-            drop(Sent::send(&session, &runtime, txn).await);
+            drop(SentCommit::send(&session, &runtime, txn).await);
         };
         self.runtime.spawn("send a delayed commit", Box::pin(arrive));
     }

@@ -8,7 +8,7 @@ use futures_core::Stream;
 use ha_core::runtime::{BoxFuture, Runtime};
 use ha_core::spi::{Session, WatchEvent, WatchStream, WatchTarget};
 
-use super::way::Way;
+use super::way::Link;
 
 /// A watch as its node sees it. It misses events while the link is down, then reopens and delivers
 /// a new snapshot.
@@ -17,24 +17,24 @@ pub(super) struct Watch(Option<BoxFuture<'static, Option<(WatchEvent, Follower)>
 /// The state between two events of a [`Watch`].
 struct Follower {
     session: Arc<dyn Session>,
-    way: Arc<Way>,
+    link: Arc<Link>,
     runtime: Arc<dyn Runtime>,
     target: WatchTarget,
     /// The watch of the backend, or `None` after an interruption.
     stream: Option<WatchStream>,
     /// The count of interruptions on the link when `stream` was opened.
-    breaks: u64,
+    interruptions: u64,
 }
 
 impl Watch {
     pub(super) fn open(
         session: Arc<dyn Session>,
-        way: Arc<Way>,
+        link: Arc<Link>,
         runtime: Arc<dyn Runtime>,
         target: WatchTarget,
     ) -> Self {
-        let (stream, breaks) = (Some(session.watch(target.clone())), way.now().breaks);
-        Self(Some(Box::pin(Follower { session, way, runtime, target, stream, breaks }.next())))
+        let (stream, interruptions) = (Some(session.watch(target.clone())), link.state().interruptions);
+        Self(Some(Box::pin(Follower { session, link, runtime, target, stream, interruptions }.next())))
     }
 }
 
@@ -53,22 +53,22 @@ impl Stream for Watch {
 impl Follower {
     /// Waits for the next event. Returns `None` once the node can know that its session has ended.
     async fn next(mut self) -> Option<(WatchEvent, Self)> {
-        let breaks = self.breaks;
+        let interruptions = self.interruptions;
         if let Some(stream) = &mut self.stream {
             tokio::select! {
                 biased;
-                () = self.way.until(|conduct| conduct.replies_stop || conduct.breaks != breaks) => {
+                () = self.link.until(|state| state.replies_stop || state.interruptions != interruptions) => {
                     self.stream = None;
                     return Some((WatchEvent::Interrupted, self));
                 }
                 item = stream.next() => {
-                    self.way.take_time(&*self.runtime).await;
+                    self.link.delay(&*self.runtime).await;
                     return item.map(|item| (item, self));
                 }
             }
         }
-        self.way.until(|conduct| !conduct.replies_stop).await;
-        self.breaks = self.way.now().breaks;
+        self.link.until(|state| !state.replies_stop).await;
+        self.interruptions = self.link.state().interruptions;
         self.stream = Some(self.session.watch(self.target.clone()));
         Box::pin(self.next()).await
     }

@@ -12,21 +12,21 @@ use crate::faults::CommitFault;
 
 /// With `YieldAlways`, a commit yields this often before it is sent, and again before its answer is
 /// read.
-const TURNS: usize = 4;
+const YIELDS: usize = 4;
 
 /// The lasting faults of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Conduct {
+pub(super) struct LinkState {
     pub(super) requests_stop: bool,
     pub(super) replies_stop: bool,
     pub(super) renewals_fail: bool,
-    pub(super) takes_turns: bool,
+    pub(super) always_yields: bool,
     pub(super) delay: Duration,
     /// How often the watches of the node were interrupted.
-    pub(super) breaks: u64,
+    pub(super) interruptions: u64,
 }
 
-impl Conduct {
+impl LinkState {
     pub(super) fn cut(&mut self) {
         (self.requests_stop, self.replies_stop) = (true, true);
     }
@@ -39,20 +39,20 @@ impl Conduct {
 
 /// The link of one node.
 #[derive(Debug)]
-pub(super) struct Way {
-    patience: Duration,
-    conduct: watch::Sender<Conduct>,
+pub(super) struct Link {
+    timeout: Duration,
+    state: watch::Sender<LinkState>,
     commits: Mutex<VecDeque<CommitFault>>,
 }
 
-impl Way {
-    pub(super) fn new(patience: Duration) -> Self {
-        Self { patience, conduct: watch::Sender::default(), commits: Mutex::default() }
+impl Link {
+    pub(super) fn new(timeout: Duration) -> Self {
+        Self { timeout, state: watch::Sender::default(), commits: Mutex::default() }
     }
 
     /// Changes the faults. The change also affects requests in flight.
-    pub(super) fn change(&self, change: impl FnOnce(&mut Conduct)) {
-        self.conduct.send_modify(change);
+    pub(super) fn change(&self, change: impl FnOnce(&mut LinkState)) {
+        self.state.send_modify(change);
     }
 
     /// Sets the faults of the next commits, one for each.
@@ -67,63 +67,67 @@ impl Way {
     }
 
     /// The current faults.
-    pub(super) fn now(&self) -> Conduct {
-        *self.conduct.borrow()
+    pub(super) fn state(&self) -> LinkState {
+        *self.state.borrow()
     }
 
     /// How long a blocked request or reply is waited for.
-    pub(super) fn patience(&self) -> Duration {
-        self.patience
+    pub(super) fn timeout(&self) -> Duration {
+        self.timeout
     }
 
     /// Waits without a timeout until the state satisfies `wanted`.
-    pub(super) async fn until(&self, mut wanted: impl FnMut(&Conduct) -> bool) {
+    pub(super) async fn until(&self, mut wanted: impl FnMut(&LinkState) -> bool) {
         // This cannot fail, because `self` owns the sender.
-        self.conduct.subscribe().wait_for(|conduct| wanted(conduct)).await.map(drop).ok();
+        self.state.subscribe().wait_for(|state| wanted(state)).await.map(drop).ok();
     }
 
     /// Sends a request other than a commit, and waits for its reply. If the reply times out, the
     /// request has still taken effect.
-    pub(super) async fn ask<T>(
+    pub(super) async fn call<T>(
         &self,
         runtime: &dyn Runtime,
         operation: &'static str,
         request: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
-        self.depart(runtime, operation).await?;
+        self.pass_request(runtime, operation).await?;
         let answer = request.await;
-        let heard = self.until(|conduct| !conduct.replies_stop);
-        within(runtime, self.patience, heard).await.ok_or_else(|| silence(operation))?;
-        self.take_time(runtime).await;
+        let reply = self.until(|state| !state.replies_stop);
+        within(runtime, self.timeout, reply).await.ok_or_else(|| cut_off(operation))?;
+        self.delay(runtime).await;
         answer
     }
 
     /// Waits until a request gets through. An error means that it was never sent.
-    pub(super) async fn depart(&self, runtime: &dyn Runtime, operation: &'static str) -> Result<(), Error> {
-        let open = self.until(|conduct| !conduct.requests_stop);
-        within(runtime, self.patience, open).await.ok_or_else(|| silence(operation))?;
-        self.take_time(runtime).await;
+    pub(super) async fn pass_request(
+        &self,
+        runtime: &dyn Runtime,
+        operation: &'static str,
+    ) -> Result<(), Error> {
+        let open = self.until(|state| !state.requests_stop);
+        within(runtime, self.timeout, open).await.ok_or_else(|| cut_off(operation))?;
+        self.delay(runtime).await;
         Ok(())
     }
 
     /// Waits without a timeout until a reply gets through.
-    pub(super) async fn hear(&self, runtime: &dyn Runtime) {
-        self.until(|conduct| !conduct.replies_stop).await;
-        self.take_time(runtime).await;
+    pub(super) async fn pass_reply(&self, runtime: &dyn Runtime) {
+        self.until(|state| !state.replies_stop).await;
+        self.delay(runtime).await;
     }
 
     /// Sleeps for the delay of the link.
-    pub(super) async fn take_time(&self, runtime: &dyn Runtime) {
-        let delay = self.now().delay;
+    pub(super) async fn delay(&self, runtime: &dyn Runtime) {
+        let delay = self.state().delay;
         if delay > Duration::ZERO {
             runtime.sleep_until(runtime.now() + delay).await;
         }
     }
 
     /// Yields to other tasks if the node has the fault `YieldAlways`.
-    pub(super) async fn take_turns(&self) {
-        if self.now().takes_turns {
-            for _ in 0..TURNS {
+    pub(super) async fn yield_if_set(&self) {
+        if self.state().always_yields {
+            for _ in 0..YIELDS {
                 tokio::task::yield_now().await;
             }
         }
@@ -131,17 +135,17 @@ impl Way {
 }
 
 /// The error of a request that timed out on the link.
-pub(super) fn silence(operation: &'static str) -> Error {
+pub(super) fn cut_off(operation: &'static str) -> Error {
     Error::new(ErrorKind::Unavailable, operation).because("the node is cut off from the store")
 }
 
 /// Awaits `future`, and returns `None` if that takes longer than `timeout`.
 pub(super) async fn within<T>(
     runtime: &dyn Runtime,
-    patience: Duration,
+    timeout: Duration,
     future: impl Future<Output = T>,
 ) -> Option<T> {
-    let alarm = runtime.sleep_until(runtime.now() + patience);
+    let alarm = runtime.sleep_until(runtime.now() + timeout);
     tokio::select! {
         biased;
         result = future => Some(result),

@@ -16,7 +16,7 @@ use crate::nodes::abandon_after;
 const TTL: Duration = Duration::from_secs(60);
 
 /// The timeout of a blocked request.
-const PATIENCE: Duration = Duration::from_millis(200);
+const TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The delay of a late request.
 const LATE: Duration = Duration::from_millis(300);
@@ -25,8 +25,8 @@ const LATE: Duration = Duration::from_millis(300);
 const LONG: Duration = Duration::from_secs(30);
 
 /// A session behind the injector, and a `judge` that reaches the store directly.
-struct Bed {
-    ways: Ways,
+struct Fixture {
+    injector: Ways,
     session: Arc<dyn Session>,
     judge: Arc<dyn Session>,
 }
@@ -47,21 +47,21 @@ fn own(name: &str) -> Txn {
     Txn::new().create_owned(key(name), "", Naming::Reusable)
 }
 
-impl Bed {
+impl Fixture {
     async fn new() -> Self {
-        let (store, ways) = (MemoryBackend::new(), Ways::new(PATIENCE));
+        let (store, injector) = (MemoryBackend::new(), Ways::new(TIMEOUT));
         let request = |name: &str| {
             let runtime = Arc::new(TokioRuntime::current().unwrap());
             SessionRequest::observer(node(), Name::parse(name).unwrap(), runtime).with_ttl(TTL)
         };
         let session =
-            ways.lead(&node(), Arc::new(store.clone())).open_session(request("node")).await.unwrap();
+            injector.lead(&node(), Arc::new(store.clone())).open_session(request("node")).await.unwrap();
         let judge = store.open_session(request("judge")).await.unwrap();
-        Self { ways, session, judge }
+        Self { injector, session, judge }
     }
 
     async fn inject(&self, fault: Fault) {
-        self.ways.inject(fault).await;
+        self.injector.inject(fault).await;
     }
 
     async fn script(&self, fault: CommitFault) {
@@ -86,107 +86,107 @@ impl Bed {
 
 #[tokio::test]
 async fn a_lost_request_never_arrives_and_a_lost_reply_is_told_later() {
-    let bed = Bed::new().await;
-    bed.script(CommitFault::LoseRequest).await;
-    let error = bed.session.commit(own("a")).await.unwrap_err();
+    let fixture = Fixture::new().await;
+    fixture.script(CommitFault::LoseRequest).await;
+    let error = fixture.session.commit(own("a")).await.unwrap_err();
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Unavailable, Effect::NotApplied));
-    assert!(bed.names().await.is_empty() && bed.session.doubts() == 0);
-    bed.script(CommitFault::LoseReply).await;
-    assert!(bed.session.commit(own("a")).await.unwrap().is_committed());
-    assert_eq!((bed.names().await, bed.session.doubts()), (vec!["a".to_owned()], 1));
+    assert!(fixture.names().await.is_empty() && fixture.session.doubts() == 0);
+    fixture.script(CommitFault::LoseReply).await;
+    assert!(fixture.session.commit(own("a")).await.unwrap().is_committed());
+    assert_eq!((fixture.names().await, fixture.session.doubts()), (vec!["a".to_owned()], 1));
 }
 
 #[tokio::test]
-async fn a_late_request_arrives_also_when_nobody_waits_and_what_it_made_is_undone() {
-    let bed = Bed::new().await;
-    bed.script(CommitFault::Delay(LATE)).await;
+async fn a_dropped_late_request_still_arrives_and_its_owned_entries_are_undone() {
+    let fixture = Fixture::new().await;
+    fixture.script(CommitFault::Delay(LATE)).await;
     assert!(
         abandon_after(
             2,
-            bed.session.commit(own("late").create_persistent(key("kept"), "", Naming::Reusable))
+            fixture.session.commit(own("late").create_persistent(key("kept"), "", Naming::Reusable))
         )
         .await
         .is_none()
     );
-    assert!(bed.names().await.is_empty(), "the request arrived before its delay");
-    bed.until(&["kept"]).await;
-    assert!(bed.session.commit(own("next")).await.unwrap().is_committed());
-    assert_eq!(bed.names().await, ["kept", "next"]);
+    assert!(fixture.names().await.is_empty(), "the request arrived before its delay");
+    fixture.until(&["kept"]).await;
+    assert!(fixture.session.commit(own("next")).await.unwrap().is_committed());
+    assert_eq!(fixture.names().await, ["kept", "next"]);
 }
 
 #[tokio::test]
 async fn nothing_arrives_from_a_node_that_is_cut_off() {
-    let bed = Bed::new().await;
-    bed.inject(Fault::Cut(node())).await;
-    let error = bed.session.commit(own("a")).await.unwrap_err();
+    let fixture = Fixture::new().await;
+    fixture.inject(Fault::Cut(node())).await;
+    let error = fixture.session.commit(own("a")).await.unwrap_err();
     assert_eq!((error.kind(), error.effect()), (ErrorKind::Unavailable, Effect::NotApplied));
-    assert_eq!(bed.session.renew().await.unwrap_err().kind(), ErrorKind::Unavailable);
+    assert_eq!(fixture.session.renew().await.unwrap_err().kind(), ErrorKind::Unavailable);
     assert_eq!(
-        bed.session.list(&collection(), Page::by_name(9)).await.unwrap_err().kind(),
+        fixture.session.list(&collection(), Page::by_name(9)).await.unwrap_err().kind(),
         ErrorKind::Unavailable
     );
-    assert_eq!(bed.session.end(bed.judge.id()).await.unwrap_err().kind(), ErrorKind::Unavailable);
-    assert!(bed.names().await.is_empty());
-    bed.inject(Fault::Heal(node())).await;
-    bed.session.renew().await.unwrap();
-    assert!(bed.session.commit(own("a")).await.unwrap().is_committed());
+    assert_eq!(fixture.session.end(fixture.judge.id()).await.unwrap_err().kind(), ErrorKind::Unavailable);
+    assert!(fixture.names().await.is_empty());
+    fixture.inject(Fault::Heal(node())).await;
+    fixture.session.renew().await.unwrap();
+    assert!(fixture.session.commit(own("a")).await.unwrap().is_committed());
 }
 
 #[tokio::test]
 async fn a_close_that_is_cut_off_is_made_once_it_gets_through() {
-    let bed = Bed::new().await;
-    assert!(bed.session.commit(own("a")).await.unwrap().is_committed());
-    bed.inject(Fault::Cut(node())).await;
-    assert_eq!(bed.session.close().await.unwrap_err().kind(), ErrorKind::Unavailable);
-    assert_eq!(bed.names().await, ["a"]);
-    bed.inject(Fault::Heal(node())).await;
-    bed.until(&[]).await;
+    let fixture = Fixture::new().await;
+    assert!(fixture.session.commit(own("a")).await.unwrap().is_committed());
+    fixture.inject(Fault::Cut(node())).await;
+    assert_eq!(fixture.session.close().await.unwrap_err().kind(), ErrorKind::Unavailable);
+    assert_eq!(fixture.names().await, ["a"]);
+    fixture.inject(Fault::Heal(node())).await;
+    fixture.until(&[]).await;
 }
 
 #[tokio::test]
 async fn a_commit_without_an_answer_waits_and_is_undone_if_it_is_dropped() {
-    let bed = Bed::new().await;
-    bed.inject(Fault::CutReplies(node())).await;
-    let session = Arc::clone(&bed.session);
+    let fixture = Fixture::new().await;
+    fixture.inject(Fault::CutReplies(node())).await;
+    let session = Arc::clone(&fixture.session);
     let waiting = tokio::spawn(async move { session.commit(own("waiting")).await });
-    bed.until(&["waiting"]).await;
-    assert!(abandon_after(3, bed.session.commit(own("dropped"))).await.is_none());
-    bed.until(&["waiting"]).await;
+    fixture.until(&["waiting"]).await;
+    assert!(abandon_after(3, fixture.session.commit(own("dropped"))).await.is_none());
+    fixture.until(&["waiting"]).await;
     assert!(!waiting.is_finished());
-    bed.inject(Fault::Heal(node())).await;
+    fixture.inject(Fault::Heal(node())).await;
     assert!(waiting.await.unwrap().unwrap().is_committed());
 }
 
 #[tokio::test]
 async fn a_watch_says_that_it_is_cut_off_and_shows_what_it_missed() {
-    let bed = Bed::new().await;
-    let mut watch = bed.session.watch(WatchTarget::Collection(collection()));
+    let fixture = Fixture::new().await;
+    let mut watch = fixture.session.watch(WatchTarget::Collection(collection()));
     assert!(matches!(watch.next().await, Some(WatchEvent::Snapshot { .. })));
     for fault in [Fault::Cut(node()), Fault::CutReplies(node()), Fault::InterruptWatches(node())] {
         let is_break = matches!(fault, Fault::InterruptWatches(_));
-        bed.inject(fault).await;
+        fixture.inject(fault).await;
         assert_eq!(watch.next().await, Some(WatchEvent::Interrupted));
-        let name = format!("missed-{}", bed.names().await.len());
-        assert!(bed.judge.commit(own(&name)).await.unwrap().is_committed());
+        let name = format!("missed-{}", fixture.names().await.len());
+        assert!(fixture.judge.commit(own(&name)).await.unwrap().is_committed());
         if !is_break {
             assert!(abandon_after(5, watch.next()).await.is_none(), "an event passed the cut link");
-            bed.inject(Fault::Heal(node())).await;
+            fixture.inject(Fault::Heal(node())).await;
         }
         let Some(WatchEvent::Snapshot { entries, .. }) = watch.next().await else { panic!("no snapshot") };
         assert!(entries.iter().any(|entry| *entry.key() == key(&name)), "{name} is not in {entries:?}");
     }
-    bed.judge.end(bed.session.id()).await.unwrap();
+    fixture.judge.end(fixture.session.id()).await.unwrap();
     while watch.next().await.is_some() {}
 }
 
 #[tokio::test]
-async fn everything_takes_its_time_on_a_slow_way() {
-    let bed = Bed::new().await;
-    bed.inject(Fault::Slow(node(), LATE)).await;
+async fn requests_and_replies_are_delayed_on_a_slow_link() {
+    let fixture = Fixture::new().await;
+    fixture.inject(Fault::Slow(node(), LATE)).await;
     let began = tokio::time::Instant::now();
-    let session = Arc::clone(&bed.session);
+    let session = Arc::clone(&fixture.session);
     let commit = tokio::spawn(async move { session.commit(own("a")).await });
-    bed.until(&["a"]).await;
+    fixture.until(&["a"]).await;
     assert!(began.elapsed() >= LATE);
     assert!(commit.await.unwrap().unwrap().is_committed());
     assert!(began.elapsed() >= LATE * 2);
@@ -194,10 +194,10 @@ async fn everything_takes_its_time_on_a_slow_way() {
 
 #[tokio::test]
 async fn renewals_fail_without_effect_while_everything_else_works() {
-    let bed = Bed::new().await;
-    bed.inject(Fault::FailRenewals(node())).await;
-    assert_eq!(bed.session.renew().await.unwrap_err().kind(), ErrorKind::Unavailable);
-    assert!(bed.session.commit(own("a")).await.unwrap().is_committed());
-    bed.inject(Fault::Heal(node())).await;
-    bed.session.renew().await.unwrap();
+    let fixture = Fixture::new().await;
+    fixture.inject(Fault::FailRenewals(node())).await;
+    assert_eq!(fixture.session.renew().await.unwrap_err().kind(), ErrorKind::Unavailable);
+    assert!(fixture.session.commit(own("a")).await.unwrap().is_committed());
+    fixture.inject(Fault::Heal(node())).await;
+    fixture.session.renew().await.unwrap();
 }

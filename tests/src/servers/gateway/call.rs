@@ -19,30 +19,34 @@ use super::fate::{Call, Fate};
 const PREFIX: usize = 5;
 
 /// One input from the client.
-enum Said {
+enum Input {
     /// A message with its prefix.
     Message(Bytes),
     /// The client has finished sending.
-    All,
+    Finished,
     /// The client has cancelled the call.
-    GaveUp,
+    Cancelled,
 }
 
 /// How the gateway treats the reply.
 #[derive(Clone, Debug, PartialEq)]
-enum Hearing {
-    Everything,
+enum ReplyMode {
+    Deliver,
     /// Delays each part of the reply.
-    Late(Duration),
-    Nothing,
+    Delay(Duration),
+    Discard,
     /// Sends a made-up reply: the message if there is one, then the status.
-    Instead(Option<Bytes>, u16, &'static str),
+    Replace {
+        message: Option<Bytes>,
+        status: u16,
+        why: &'static str,
+    },
 }
 
 /// Forwards the messages of a call to the server as `rule` decides, and the reply back.
 ///
 /// It reads the client's messages at once, so a client that cancels later cannot take them back.
-pub(super) async fn carry(
+pub(super) async fn forward(
     request: Request<RecvStream>,
     respond: SendResponse<Bytes>,
     server: SendRequest<Bytes>,
@@ -50,27 +54,27 @@ pub(super) async fn carry(
 ) {
     let (head, body) = request.into_parts();
     let path = head.uri.path().to_owned();
-    let (said, to_say) = mpsc::unbounded_channel();
-    let (hearing, to_hear) = watch::channel(Hearing::Everything);
+    let (input, inputs) = mpsc::unbounded_channel();
+    let (mode, reply_mode) = watch::channel(ReplyMode::Deliver);
     let Ok(mut server) = server.ready().await else { return };
-    let again = Again { head: head.clone(), server: server.clone() };
+    let duplicator = Duplicator { head: head.clone(), server: server.clone() };
     // The headers can go ahead, because the server does nothing before the first message.
     let Ok((answer, to_server)) = server.send_request(Request::from_parts(head, ()), false) else { return };
     drop(server);
-    let listen = read(body, said);
-    let speak = speak(path, to_say, to_server, hearing, rule, again);
-    tokio::join!(listen, speak, reply(answer, respond, to_hear));
+    let reading = read(body, input);
+    let forwarding = forward_requests(path, inputs, to_server, mode, rule, duplicator);
+    tokio::join!(reading, forwarding, reply(answer, respond, reply_mode));
 }
 
 /// Sends an extra copy of a message, as a call of its own.
-struct Again {
+struct Duplicator {
     head: Parts,
     server: SendRequest<Bytes>,
 }
 
-impl Again {
+impl Duplicator {
     /// Sends the copy, and waits until the server has answered it.
-    async fn say(&self, message: Bytes) -> Result<(), h2::Error> {
+    async fn send(&self, message: Bytes) -> Result<(), h2::Error> {
         let mut server = self.server.clone().ready().await?;
         let (answer, mut body) = server.send_request(Request::from_parts(self.head.clone(), ()), false)?;
         body.send_data(message, true)?;
@@ -80,23 +84,23 @@ impl Again {
 }
 
 /// Splits the client's data into messages.
-async fn read(mut body: RecvStream, said: mpsc::UnboundedSender<Said>) {
+async fn read(mut body: RecvStream, input: mpsc::UnboundedSender<Input>) {
     let mut buffer = BytesMut::new();
     let end = loop {
         match body.data().await {
-            None => break Said::All,
-            Some(Err(_)) => break Said::GaveUp,
+            None => break Input::Finished,
+            Some(Err(_)) => break Input::Cancelled,
             Some(Ok(data)) => {
                 // This only lets the client send more, so a failure does not matter.
                 body.flow_control().release_capacity(data.len()).ok();
                 buffer.extend_from_slice(&data);
                 while let Some(length) = first_message(&buffer) {
-                    said.send(Said::Message(buffer.split_to(length).freeze())).ok();
+                    input.send(Input::Message(buffer.split_to(length).freeze())).ok();
                 }
             }
         }
     };
-    said.send(end).ok();
+    input.send(end).ok();
 }
 
 /// The length of the first message with its prefix, if it is complete.
@@ -107,49 +111,49 @@ fn first_message(buffer: &[u8]) -> Option<usize> {
 }
 
 /// Asks `rule` about each message, and sends those that pass to the server.
-async fn speak(
+async fn forward_requests(
     path: String,
-    mut to_say: mpsc::UnboundedReceiver<Said>,
+    mut inputs: mpsc::UnboundedReceiver<Input>,
     mut server: SendStream<Bytes>,
-    hearing: watch::Sender<Hearing>,
+    mode: watch::Sender<ReplyMode>,
     rule: Rule,
-    again: Again,
+    duplicator: Duplicator,
 ) {
     let mut is_lost = false;
-    while let Some(said) = to_say.recv().await {
+    while let Some(input) = inputs.recv().await {
         // If the server is gone, this ends silently. The reply direction informs the client.
-        let sent = match said {
-            Said::All if is_lost => Ok(()),
-            Said::All => server.send_data(Bytes::new(), true),
-            Said::GaveUp => {
+        let sent = match input {
+            Input::Finished if is_lost => Ok(()),
+            Input::Finished => server.send_data(Bytes::new(), true),
+            Input::Cancelled => {
                 server.send_reset(Reason::CANCEL);
                 return;
             }
-            Said::Message(message) => {
+            Input::Message(message) => {
                 let fate = rule(&Call { path: &path, message: &message[PREFIX..] });
                 match fate {
                     Fate::Pass => {}
                     Fate::LoseRequest => {
                         is_lost = true;
-                        hearing.send_replace(Hearing::Nothing);
+                        mode.send_replace(ReplyMode::Discard);
                         continue;
                     }
-                    Fate::LoseReply => drop(hearing.send_replace(Hearing::Nothing)),
-                    Fate::DelayReply(delay) => drop(hearing.send_replace(Hearing::Late(delay))),
+                    Fate::LoseReply => drop(mode.send_replace(ReplyMode::Discard)),
+                    Fate::DelayReply(delay) => drop(mode.send_replace(ReplyMode::Delay(delay))),
                     Fate::Delay(delay) => tokio::time::sleep(delay).await,
                     Fate::Hold(gate) => gate.pass().await,
                     Fate::Refuse(status, why) => {
-                        hearing.send_replace(Hearing::Instead(None, status, why));
+                        mode.send_replace(ReplyMode::Replace { message: None, status, why });
                         server.send_reset(Reason::CANCEL);
                         return;
                     }
                     Fate::Answer(answer) => {
-                        hearing.send_replace(Hearing::Instead(Some(answer), 0, ""));
+                        mode.send_replace(ReplyMode::Replace { message: Some(answer), status: 0, why: "" });
                         server.send_reset(Reason::CANCEL);
                         return;
                     }
                     // If the server is gone, sending the original fails too.
-                    Fate::Twice => again.say(message.clone()).await.unwrap_or_default(),
+                    Fate::Twice => duplicator.send(message.clone()).await.unwrap_or_default(),
                 }
                 server.send_data(message, false)
             }
@@ -164,11 +168,11 @@ async fn speak(
 async fn reply(
     answer: ResponseFuture,
     mut respond: SendResponse<Bytes>,
-    mut hearing: watch::Receiver<Hearing>,
+    mut mode: watch::Receiver<ReplyMode>,
 ) {
     let answered = tokio::select! {
         biased;
-        (message, status) = instead(&mut hearing) => {
+        (message, status) = replacement(&mut mode) => {
             let mut response = Response::new(());
             response.headers_mut().insert("content-type", HeaderValue::from_static("application/grpc"));
             if let Some(message) = message {
@@ -184,23 +188,23 @@ async fn reply(
         }
         answered = answer => answered,
     };
-    let is_heard = is_to_hear(&mut hearing).await;
+    let is_delivered = should_deliver(&mut mode).await;
     let Ok(answered) = answered else {
-        if is_heard {
+        if is_delivered {
             respond.send_reset(Reason::CANCEL);
         }
         return wait_for_end(|cx| respond.poll_reset(cx)).await;
     };
     let (head, body) = answered.into_parts();
-    if !is_heard {
+    if !is_delivered {
         drain(body).await;
         return wait_for_end(|cx| respond.poll_reset(cx)).await;
     }
-    let is_all = body.is_end_stream();
-    if let Ok(client) = respond.send_response(Response::from_parts(head, ()), is_all)
-        && !is_all
+    let is_complete = body.is_end_stream();
+    if let Ok(client) = respond.send_response(Response::from_parts(head, ()), is_complete)
+        && !is_complete
     {
-        pass_on(body, client, hearing).await;
+        forward_reply_body(body, client, mode).await;
     }
 }
 
@@ -237,24 +241,28 @@ fn trailers(status: u16, why: &'static str) -> HeaderMap {
 
 /// Waits until the reply is to be replaced, and returns the made-up message and trailers. Never
 /// returns otherwise.
-async fn instead(hearing: &mut watch::Receiver<Hearing>) -> (Option<Bytes>, HeaderMap) {
+async fn replacement(mode: &mut watch::Receiver<ReplyMode>) -> (Option<Bytes>, HeaderMap) {
     loop {
-        if let Hearing::Instead(message, status, why) = hearing.borrow_and_update().clone() {
+        if let ReplyMode::Replace { message, status, why } = mode.borrow_and_update().clone() {
             return (message, trailers(status, why));
         }
-        if hearing.changed().await.is_err() {
+        if mode.changed().await.is_err() {
             future::pending::<()>().await;
         }
     }
 }
 
 /// Forwards the data and the trailers of a reply.
-async fn pass_on(mut body: RecvStream, mut client: SendStream<Bytes>, mut hearing: watch::Receiver<Hearing>) {
+async fn forward_reply_body(
+    mut body: RecvStream,
+    mut client: SendStream<Bytes>,
+    mut mode: watch::Receiver<ReplyMode>,
+) {
     loop {
         let data = tokio::select! {
             biased;
             _ = future::poll_fn(|cx| client.poll_reset(cx)) => return drain(body).await,
-            (message, status) = instead(&mut hearing) => {
+            (message, status) = replacement(&mut mode) => {
                 if let Some(message) = message {
                     client.send_data(framed(&message), false).ok();
                 }
@@ -263,7 +271,7 @@ async fn pass_on(mut body: RecvStream, mut client: SendStream<Bytes>, mut hearin
             }
             data = body.data() => data,
         };
-        if !is_to_hear(&mut hearing).await {
+        if !should_deliver(&mut mode).await {
             drain(body).await;
             return wait_for_end(|cx| client.poll_reset(cx)).await;
         }
@@ -292,14 +300,14 @@ async fn pass_on(mut body: RecvStream, mut client: SendStream<Bytes>, mut hearin
 }
 
 /// Whether the client gets the next part of the reply. Waits for the delay first, if there is one.
-async fn is_to_hear(hearing: &mut watch::Receiver<Hearing>) -> bool {
-    let now = hearing.borrow_and_update().clone();
+async fn should_deliver(mode: &mut watch::Receiver<ReplyMode>) -> bool {
+    let now = mode.borrow_and_update().clone();
     match now {
-        Hearing::Everything => true,
-        Hearing::Late(delay) => {
+        ReplyMode::Deliver => true,
+        ReplyMode::Delay(delay) => {
             tokio::time::sleep(delay).await;
             true
         }
-        Hearing::Nothing | Hearing::Instead(..) => false,
+        ReplyMode::Discard | ReplyMode::Replace { .. } => false,
     }
 }

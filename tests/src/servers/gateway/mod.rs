@@ -123,7 +123,7 @@ async fn accept(client: TcpStream, upstream: SendRequest<Bytes>, rule: Rule) -> 
     let mut connection = settings.handshake(client).await?;
     while let Some(accepted) = connection.accept().await {
         let (request, respond) = accepted?;
-        tokio::spawn(call::carry(request, respond, upstream.clone(), Arc::clone(&rule)));
+        tokio::spawn(call::forward(request, respond, upstream.clone(), Arc::clone(&rule)));
     }
     Ok(())
 }

@@ -85,7 +85,7 @@ impl Work {
 
 /// The settings that a holder gets on its command line.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Orders {
+struct Settings {
     url: String,
     namespace: String,
     node: String,
@@ -144,12 +144,12 @@ impl Holder {
         drop(Recorder::new(&history, node, incarnation));
         let Site { url, namespace, ttl } = site.clone();
         let node = node.to_owned();
-        let orders =
-            Orders { url, namespace, node: node.clone(), incarnation, ttl, work, history: history.clone() };
-        let orders = serde_json::to_string(&orders).unwrap();
+        let settings =
+            Settings { url, namespace, node: node.clone(), incarnation, ttl, work, history: history.clone() };
+        let settings = serde_json::to_string(&settings).unwrap();
         let program = std::env::current_exe().unwrap();
         let log = folder.path().join(format!("{node}-{incarnation}.log"));
-        let process = Process::start(&node, &program, [program::ARGUMENT, &orders], log);
+        let process = Process::start(&node, &program, [program::ARGUMENT, &settings], log);
         Self { process, recorder, node, incarnation, history, is_frozen: false }
     }
 

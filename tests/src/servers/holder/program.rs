@@ -10,7 +10,7 @@ use ha_core::spi::Backend;
 use ha_core::{Coordinator, Error, Observer};
 use tokio::sync::{mpsc, watch};
 
-use super::Orders;
+use super::Settings;
 use super::turns::Turns;
 use crate::history::Event;
 use crate::servers::{Recorder, ghosts};
@@ -36,7 +36,7 @@ pub fn main(connect: impl Fn(&str) -> Arc<dyn Backend>) -> Option<ExitCode> {
     let ended = arguments
         .next()
         .ok_or("the holder was started without its settings".into())
-        .and_then(|orders| serve(&orders, connect));
+        .and_then(|settings| serve(&settings, connect));
     Some(match ended {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -46,12 +46,15 @@ pub fn main(connect: impl Fn(&str) -> Arc<dyn Backend>) -> Option<ExitCode> {
     })
 }
 
-fn serve(orders: &str, connect: impl Fn(&str) -> Arc<dyn Backend>) -> Result<(), Box<dyn std::error::Error>> {
-    let orders: Orders = serde_json::from_str(orders)?;
-    let recorder = Arc::new(Recorder::new(&orders.history, &orders.node, orders.incarnation)?);
+fn serve(
+    settings: &str,
+    connect: impl Fn(&str) -> Arc<dyn Backend>,
+) -> Result<(), Box<dyn std::error::Error>> {
+    let settings: Settings = serde_json::from_str(settings)?;
+    let recorder = Arc::new(Recorder::new(&settings.history, &settings.node, settings.incarnation)?);
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
-    let backend = connect(&orders.url);
-    runtime.block_on(work(&orders, backend, recorder))?;
+    let backend = connect(&settings.url);
+    runtime.block_on(work(&settings, backend, recorder))?;
     Ok(())
 }
 
@@ -66,14 +69,14 @@ impl Observer for Forward {
 }
 
 /// Takes turns until the process is asked to end.
-async fn work(orders: &Orders, backend: Arc<dyn Backend>, recorder: Arc<Recorder>) -> Result<(), Error> {
+async fn work(settings: &Settings, backend: Arc<dyn Backend>, recorder: Arc<Recorder>) -> Result<(), Error> {
     // `Coordinator::events` would miss the first session, whose leftovers must be found too.
     let (forward, mut events) = mpsc::unbounded_channel();
     let coordinator = Coordinator::builder(Arc::clone(&backend))
         .report_to(Forward(forward))
-        .namespace(&orders.namespace)
-        .node(&orders.node)
-        .ttl(orders.ttl)
+        .namespace(&settings.namespace)
+        .node(&settings.node)
+        .ttl(settings.ttl)
         .connect_timeout(Duration::from_secs(60))
         .connect()
         .await?;
@@ -94,8 +97,8 @@ async fn work(orders: &Orders, backend: Arc<dyn Backend>, recorder: Arc<Recorder
             }
         }
     });
-    let turns = Arc::new(Turns::new(orders, &coordinator, Arc::clone(&recorder))?);
-    let callers: Vec<_> = (0..orders.work.callers)
+    let turns = Arc::new(Turns::new(settings, &coordinator, Arc::clone(&recorder))?);
+    let callers: Vec<_> = (0..settings.work.callers)
         .map(|_| {
             let turns = Arc::clone(&turns);
             tokio::spawn(async move { turns.take().await })
@@ -112,8 +115,8 @@ async fn work(orders: &Orders, backend: Arc<dyn Backend>, recorder: Arc<Recorder
     // The session is still alive. Any entry that it has now would block others until the process
     // ends.
     let (collections, owner) =
-        (ghosts::collections(orders.work.recipe, &orders.work.name), latest.borrow().clone());
-    for ghost in ghosts::left(&*backend, &orders.namespace, collections, Some(&owner), LET_GO).await? {
+        (ghosts::collections(settings.work.recipe, &settings.work.name), latest.borrow().clone());
+    for ghost in ghosts::left(&*backend, &settings.namespace, collections, Some(&owner), LET_GO).await? {
         recorder.record(ghost);
     }
     coordinator.shutdown(SHUTDOWN).await

@@ -60,7 +60,7 @@ mod tests {
     use crate::servers::recorder::recorded;
 
     #[test]
-    fn it_takes_nothing_from_whoever_has_an_older_token() {
+    fn a_write_with_an_older_token_is_refused() {
         let folder = Folder::new("resource");
         let history = folder.path().join("a.history");
         let recorder = Arc::new(Recorder::new(&history, "a", 1).unwrap());

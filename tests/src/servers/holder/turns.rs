@@ -15,15 +15,15 @@ use ha_core::{Coordinator, Error, ErrorKind, Grant, LossReason};
 use tokio::sync::watch;
 
 use super::resource::Resource;
-use super::{Orders, Work};
+use super::{Settings, Work};
 use crate::history::{EndReason, Event, Recipe};
 use crate::servers::Recorder;
 
 /// How often a holder checks the deadline of its grant.
-const LOOK: Duration = Duration::from_millis(2);
+const CHECK_EVERY: Duration = Duration::from_millis(2);
 
 /// A holder writes to the resource once in this many checks.
-const LOOKS: u32 = 20;
+const CHECKS_PER_WRITE: u32 = 20;
 
 /// Two deadlines that differ by fewer nanoseconds are the same deadline, read twice.
 const SAME_DEADLINE: u64 = 500_000;
@@ -81,7 +81,7 @@ impl Held {
 
 impl Turns {
     pub(super) fn new(
-        Orders { work, history, .. }: &Orders,
+        Settings { work, history, .. }: &Settings,
         coordinator: &Coordinator,
         recorder: Arc<Recorder>,
     ) -> Result<Self, Error> {
@@ -181,10 +181,10 @@ impl Turns {
             }
         };
         let mut enough = std::pin::pin!(enough);
-        let mut looks = 0;
+        let mut checks = 0;
         let lost = loop {
-            looks += 1;
-            if looks % LOOKS == 0 {
+            checks += 1;
+            if checks % CHECKS_PER_WRITE == 0 {
                 self.write(token);
             }
             tokio::select! {
@@ -192,7 +192,7 @@ impl Turns {
                 reason = held.lost() => break Some(reason),
                 () = self.over() => break None,
                 () = &mut enough => break None,
-                () = tokio::time::sleep(LOOK) => {}
+                () = tokio::time::sleep(CHECK_EVERY) => {}
             }
             let now = deadline(&held);
             if held.is_valid() && now.abs_diff(until) > SAME_DEADLINE {
@@ -219,7 +219,9 @@ impl Turns {
     }
 
     fn write(&self, token: u64) {
-        self.resource.iter().for_each(|resource| resource.write(token));
+        if let Some(resource) = &self.resource {
+            resource.write(token);
+        }
     }
 
     async fn over(&self) {

@@ -17,14 +17,14 @@ pub enum Direction {
 
 /// The current settings of a proxy. Each connection watches them.
 #[derive(Clone, Debug)]
-pub(super) struct Conduct {
+pub(super) struct Settings {
     pub(super) server: SocketAddr,
     pub(super) delay: Duration,
     pub(super) jitter: Duration,
     /// The client whose connections are refused.
     pub(super) refused: Option<IpAddr>,
     /// The bytes that a new connection gets instead of being forwarded.
-    pub(super) greeting: Option<Bytes>,
+    pub(super) garbage: Option<Bytes>,
     /// How often the proxy has ended all connections, and how it ended them last.
     pub(super) endings: u64,
     pub(super) ending: Ending,
@@ -51,14 +51,14 @@ pub(super) enum Ending {
     Reset,
 }
 
-impl Conduct {
+impl Settings {
     pub(super) fn to(server: SocketAddr) -> Self {
         Self {
             server,
             delay: Duration::ZERO,
             jitter: Duration::ZERO,
             refused: None,
-            greeting: None,
+            garbage: None,
             endings: 0,
             ending: Ending::Closed,
             allowance: None,
@@ -78,7 +78,7 @@ impl Conduct {
     /// Removes all faults. Returns `true` if open connections have lost bytes or got garbage, and
     /// must be reset.
     pub(super) fn heal(&mut self) -> bool {
-        let is_spoiled = self.greeting.is_some() || self.flows.contains(&Flow::Swallowed);
+        let is_spoiled = self.garbage.is_some() || self.flows.contains(&Flow::Swallowed);
         let ended = (self.endings, self.ending, self.allowances);
         *self = Self::to(self.server);
         (self.endings, self.ending, self.allowances) = ended;

@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 use super::Shared;
-use super::conduct::{Conduct, Direction, Ending, Flow};
+use super::conduct::{Direction, Ending, Flow, Settings};
 
 /// The size of one read.
 const CHUNK: usize = 16 * 1024;
@@ -25,14 +25,14 @@ const CHUNKS: usize = 1024;
 
 /// Why a connection ended before both sides had finished.
 enum End {
-    Told(Ending),
+    ByProxy(Ending),
     Broken,
 }
 
 impl End {
     /// The proxy was dropped, which closes its connections.
     fn unwatched(_gone: watch::error::RecvError) -> Self {
-        Self::Told(Ending::Closed)
+        Self::ByProxy(Ending::Closed)
     }
 }
 
@@ -48,18 +48,18 @@ impl From<io::Error> for End {
 /// `endings` is the value of [`Settings::endings`] when the connection was accepted.
 pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>, endings: u64) {
     shared.connections.fetch_add(1, Ordering::SeqCst);
-    let conduct = shared.conduct.subscribe();
-    let (server, refused, greeting) = {
-        let conduct = conduct.borrow();
-        (conduct.server, conduct.refused, conduct.greeting.clone())
+    let settings = shared.settings.subscribe();
+    let (server, refused, garbage) = {
+        let settings = settings.borrow();
+        (settings.server, settings.refused, settings.garbage.clone())
     };
     if refused.is_some() && refused == client.peer_addr().ok().map(|client| client.ip()) {
         drop(client.set_zero_linger());
         return;
     }
-    if let Some(greeting) = greeting {
+    if let Some(garbage) = garbage {
         // The client got only garbage, so an error does not matter.
-        drop(greet(client, &greeting, conduct, endings).await);
+        drop(send_garbage(client, &garbage, settings, endings).await);
         return;
     }
     let Ok(mut server) = TcpStream::connect(server).await else {
@@ -74,25 +74,25 @@ pub(super) async fn serve(mut client: TcpStream, shared: Arc<Shared>, endings: u
         let replies = Pump::new(Direction::ToClient, &shared, endings).run(from_server, to_client);
         tokio::try_join!(requests, replies).err()
     };
-    if let Some(End::Told(Ending::Reset) | End::Broken) = end {
+    if let Some(End::ByProxy(Ending::Reset) | End::Broken) = end {
         // A reset also discards the bytes in flight.
         drop((client.set_zero_linger(), server.set_zero_linger()));
     }
 }
 
-async fn greet(
+async fn send_garbage(
     mut client: TcpStream,
-    greeting: &[u8],
-    mut conduct: watch::Receiver<Conduct>,
+    garbage: &[u8],
+    mut settings: watch::Receiver<Settings>,
     endings: u64,
 ) -> io::Result<()> {
-    client.write_all(greeting).await?;
+    client.write_all(garbage).await?;
     let mut ignored = [0; 1024];
     loop {
         tokio::select! {
             biased;
-            changed = conduct.changed() => {
-                if changed.is_err() || conduct.borrow().endings != endings {
+            changed = settings.changed() => {
+                if changed.is_err() || settings.borrow().endings != endings {
                     return Ok(());
                 }
             }
@@ -109,7 +109,7 @@ async fn greet(
 struct Pump<'a> {
     direction: Direction,
     shared: &'a Shared,
-    conduct: watch::Receiver<Conduct>,
+    settings: watch::Receiver<Settings>,
     /// The value of [`Settings::endings`] when the connection was accepted.
     endings: u64,
     /// The number of the byte limit that applies, and how many bytes it still allows.
@@ -119,14 +119,14 @@ struct Pump<'a> {
 
 impl<'a> Pump<'a> {
     fn new(direction: Direction, shared: &'a Shared, endings: u64) -> Self {
-        let conduct = shared.conduct.subscribe();
-        Self { direction, shared, conduct, endings, allowances: 0, left: None }
+        let settings = shared.settings.subscribe();
+        Self { direction, shared, settings, endings, allowances: 0, left: None }
     }
 
     async fn run(self, from: ReadHalf<'_>, to: WriteHalf<'_>) -> Result<(), End> {
         let (sender, receiver) = mpsc::channel(CHUNKS);
-        let conduct = self.conduct.clone();
-        tokio::try_join!(receive(from, sender, conduct), self.send(receiver, to)).map(drop)
+        let settings = self.settings.clone();
+        tokio::try_join!(receive(from, sender, settings), self.send(receiver, to)).map(drop)
     }
 
     /// Sends each chunk once it is due and its direction is not held.
@@ -153,7 +153,7 @@ impl<'a> Pump<'a> {
                 // read yet.
                 to.flush().await?;
                 tokio::time::sleep(Duration::from_millis(5)).await;
-                return Err(End::Told(Ending::Reset));
+                return Err(End::ByProxy(Ending::Reset));
             }
         }
     }
@@ -162,7 +162,7 @@ impl<'a> Pump<'a> {
     async fn open(&mut self) -> Result<Flow, End> {
         loop {
             self.not_ended()?;
-            let flow = self.conduct.borrow_and_update().flow(self.direction);
+            let flow = self.settings.borrow_and_update().flow(self.direction);
             if flow != Flow::Held {
                 return Ok(flow);
             }
@@ -172,15 +172,15 @@ impl<'a> Pump<'a> {
 
     /// How many of `bytes` may pass.
     fn allowed(&mut self, bytes: usize) -> usize {
-        let conduct = self.conduct.borrow();
-        if conduct.allowances != self.allowances {
-            self.allowances = conduct.allowances;
-            self.left = conduct
+        let settings = self.settings.borrow();
+        if settings.allowances != self.allowances {
+            self.allowances = settings.allowances;
+            self.left = settings
                 .allowance
                 .filter(|(direction, _)| *direction == self.direction)
                 .map(|(_, bytes)| bytes);
         }
-        if conduct.allowance.is_none() {
+        if settings.allowance.is_none() {
             self.left = None;
         }
         let Some(left) = self.left.as_mut() else { return bytes };
@@ -196,19 +196,19 @@ impl<'a> Pump<'a> {
             self.not_ended()?;
             tokio::select! {
                 biased;
-                changed = self.conduct.changed() => changed.map_err(End::unwatched)?,
+                changed = self.settings.changed() => changed.map_err(End::unwatched)?,
                 value = &mut future => return Ok(value),
             }
         }
     }
 
     async fn changed(&mut self) -> Result<(), End> {
-        self.conduct.changed().await.map_err(End::unwatched)
+        self.settings.changed().await.map_err(End::unwatched)
     }
 
     fn not_ended(&self) -> Result<(), End> {
-        let conduct = self.conduct.borrow();
-        if conduct.endings == self.endings { Ok(()) } else { Err(End::Told(conduct.ending)) }
+        let settings = self.settings.borrow();
+        if settings.endings == self.endings { Ok(()) } else { Err(End::ByProxy(settings.ending)) }
     }
 }
 
@@ -216,7 +216,7 @@ impl<'a> Pump<'a> {
 async fn receive(
     mut from: ReadHalf<'_>,
     chunks: mpsc::Sender<(Instant, Bytes)>,
-    conduct: watch::Receiver<Conduct>,
+    settings: watch::Receiver<Settings>,
 ) -> Result<(), End> {
     let mut last = Instant::now();
     loop {
@@ -225,8 +225,8 @@ async fn receive(
             return Ok(());
         }
         let (delay, jitter) = {
-            let conduct = conduct.borrow();
-            (conduct.delay, conduct.jitter)
+            let settings = settings.borrow();
+            (settings.delay, settings.jitter)
         };
         // Jitter must not reorder the bytes.
         last = last.max(Instant::now() + delay + part_of(jitter));

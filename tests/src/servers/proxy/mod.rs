@@ -41,7 +41,7 @@ use tokio::sync::watch;
 pub use conduct::Direction;
 
 use super::{Address, address};
-use conduct::{Conduct, Ending, Flow};
+use conduct::{Ending, Flow, Settings};
 pub(super) use listening::Listening;
 
 /// The port of every proxy. Each has its own address, so the port stays free while the proxy
@@ -66,7 +66,7 @@ pub struct Proxy {
 /// The state that a proxy shares with its connections.
 #[derive(Debug)]
 struct Shared {
-    conduct: watch::Sender<Conduct>,
+    settings: watch::Sender<Settings>,
     connections: AtomicU64,
     passed: [AtomicU64; 2],
 }
@@ -89,7 +89,7 @@ impl Proxy {
     #[must_use]
     pub fn start_at(address: SocketAddr, server: SocketAddr) -> Self {
         let shared = Arc::new(Shared {
-            conduct: watch::Sender::new(Conduct::to(server)),
+            settings: watch::Sender::new(Settings::to(server)),
             connections: AtomicU64::new(0),
             passed: [AtomicU64::new(0), AtomicU64::new(0)],
         });
@@ -121,7 +121,7 @@ impl Proxy {
     /// Refuses the connections of `client`. This resets all open connections, but other clients can
     /// reconnect at once.
     pub fn refuse_from(&self, client: IpAddr) {
-        self.tell(|conduct| conduct.refused = Some(client));
+        self.change(|settings| settings.refused = Some(client));
         self.reset();
     }
 
@@ -134,39 +134,39 @@ impl Proxy {
     /// Holds back all bytes in this direction, as if packets were dropped. Both sides stay
     /// connected, and the bytes arrive after [`heal`](Self::heal).
     pub fn hold(&self, direction: Direction) {
-        self.tell(|conduct| *conduct.flow_mut(direction) = Flow::Held);
+        self.change(|settings| *settings.flow_mut(direction) = Flow::Held);
     }
 
     /// Forwards requests and drops replies. [`heal`](Self::heal) then resets the connections,
     /// because a client could not parse the rest of the stream.
     pub fn swallow_replies(&self) {
-        self.tell(|conduct| *conduct.flow_mut(Direction::ToClient) = Flow::Swallowed);
+        self.change(|settings| *settings.flow_mut(Direction::ToClient) = Flow::Swallowed);
     }
 
     /// Delays each direction by `delay` plus up to `jitter`. The bytes keep their order.
     pub fn delay(&self, delay: Duration, jitter: Duration) {
-        self.tell(|conduct| (conduct.delay, conduct.jitter) = (delay, jitter));
+        self.change(|settings| (settings.delay, settings.jitter) = (delay, jitter));
     }
 
     /// Resets each connection after `bytes` more bytes in this direction. This can cut a frame in
     /// two.
     pub fn reset_after(&self, direction: Direction, bytes: u64) {
-        self.tell(|conduct| {
-            conduct.allowances += 1;
-            conduct.allowance = Some((direction, bytes));
+        self.change(|settings| {
+            settings.allowances += 1;
+            settings.allowance = Some((direction, bytes));
         });
     }
 
     /// Closes all connections. Each new one gets `garbage` and nothing else.
     pub fn answer(&self, garbage: impl Into<Bytes>) {
         let garbage = garbage.into();
-        self.tell(|conduct| conduct.greeting = Some(garbage));
+        self.change(|settings| settings.garbage = Some(garbage));
         self.end_all(Ending::Closed);
     }
 
     /// Resets all connections, and forwards new ones to `server`.
     pub fn lead_to(&self, server: SocketAddr) {
-        self.tell(|conduct| conduct.server = server);
+        self.change(|settings| settings.server = server);
         self.reset();
     }
 
@@ -176,7 +176,7 @@ impl Proxy {
     /// If another program listens on the address by now.
     pub fn heal(&self) {
         let mut is_spoiled = false;
-        self.tell(|conduct| is_spoiled = conduct.heal());
+        self.change(|settings| is_spoiled = settings.heal());
         if is_spoiled {
             self.reset();
         }
@@ -210,20 +210,20 @@ impl Proxy {
         listener.set_nonblocking(true)?;
         let shared = Arc::clone(&self.shared);
         Listening::start(listener, move |client| {
-            let endings = shared.conduct.borrow().endings;
+            let endings = shared.settings.borrow().endings;
             connection::serve(client, Arc::clone(&shared), endings)
         })
     }
 
     fn end_all(&self, ending: Ending) {
-        self.tell(|conduct| {
-            conduct.endings += 1;
-            conduct.ending = ending;
+        self.change(|settings| {
+            settings.endings += 1;
+            settings.ending = ending;
         });
     }
 
-    fn tell(&self, change: impl FnOnce(&mut Conduct)) {
-        self.shared.conduct.send_modify(change);
+    fn change(&self, change: impl FnOnce(&mut Settings)) {
+        self.shared.settings.send_modify(change);
     }
 }
 

@@ -96,19 +96,19 @@ impl RedisBuilder {
     /// If a server does not start, or they are not ready within 60 s. The message ends with their
     /// logs.
     pub fn start(self) -> Result<Redis, Missing> {
-        let place = Place::new(&self)?;
+        let launcher = Launcher::new(&self)?;
         let addresses: Vec<Address> = (0..=self.replicas).map(|_| Address::free(&[SERVER])).collect();
         let primary = addresses[0];
         let server = |(index, address): (usize, &Address)| {
             let follow = (index > 0).then(|| format!("replicaof {} {SERVER}", primary.ip()));
-            place.server(index, *address, self.server_settings(), follow, None)
+            launcher.server(index, *address, self.server_settings(), follow, None)
         };
         let servers = addresses.iter().enumerate().map(server).collect();
         let sentinels = (0..self.sentinels).map(|index| {
             let address = Address::free(&[SENTINEL]);
-            place.sentinel(index, address, self.sentinel_settings(address, &addresses))
+            launcher.sentinel(index, address, self.sentinel_settings(address, &addresses))
         });
-        let redis = Redis { servers, sentinels: sentinels.collect(), folder: place.folder };
+        let redis = Redis { servers, sentinels: sentinels.collect(), folder: launcher.folder };
         redis.all().for_each(|member| member.launch());
         redis.wait_until_ready();
         Ok(redis)
@@ -124,7 +124,7 @@ impl RedisBuilder {
     /// If a server does not start, or they are not ready within 60 s. The message ends with their
     /// logs.
     pub fn start_cluster(self, primaries: usize) -> Result<RedisCluster, Missing> {
-        let place = Place::new(&self)?;
+        let launcher = Launcher::new(&self)?;
         let server = |index| {
             let address = Address::free(&[SERVER, BUS, ANNOUNCED_BUS]);
             let bus = Proxy::start_at(address.port(ANNOUNCED_BUS), address.port(BUS));
@@ -138,10 +138,10 @@ impl RedisBuilder {
                 format!("cluster-announce-bus-port {ANNOUNCED_BUS}"),
                 format!("cluster-node-timeout {}", self.down_after.as_millis()),
             ]);
-            place.server(index, address, settings, None, Some(bus))
+            launcher.server(index, address, settings, None, Some(bus))
         };
         let servers = (0..primaries * (1 + self.replicas)).map(server).collect();
-        let cluster = RedisCluster { servers, folder: place.folder };
+        let cluster = RedisCluster { servers, folder: launcher.folder };
         cluster.form(primaries);
         Ok(cluster)
     }
@@ -173,13 +173,13 @@ impl RedisBuilder {
 }
 
 /// The folder, the program and the clocks that the members of one deployment share.
-struct Place {
+struct Launcher {
     folder: Folder,
     program: Program,
     clocks: Option<Clocks>,
 }
 
-impl Place {
+impl Launcher {
     fn new(builder: &RedisBuilder) -> Result<Self, Missing> {
         let program = Program::find(&builder.program)?;
         let folder = Folder::new("redis");

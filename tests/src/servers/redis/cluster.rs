@@ -195,8 +195,8 @@ impl RedisCluster {
         self.servers.iter().filter_map(Member::view).collect()
     }
 
-    fn wait_for(&self, what: &str, is_so: impl FnMut() -> bool) {
-        host::wait_for(what, &self.servers, is_so);
+    fn wait_for(&self, what: &str, condition: impl FnMut() -> bool) {
+        host::wait_for(what, &self.servers, condition);
     }
 }
 

@@ -134,8 +134,8 @@ impl Redis {
         self.servers.iter().chain(&self.sentinels)
     }
 
-    fn wait_for(&self, what: &str, is_so: impl FnMut() -> bool) {
-        host::wait_for(what, self.all(), is_so);
+    fn wait_for(&self, what: &str, condition: impl FnMut() -> bool) {
+        host::wait_for(what, self.all(), condition);
     }
 }
 

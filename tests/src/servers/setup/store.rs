@@ -24,7 +24,7 @@ pub(super) struct CaseStore {
     /// The namespaces that the case has used.
     namespaces: Arc<Mutex<BTreeSet<Name>>>,
     /// Fails the renewals that no gateway can recognise.
-    ways: Ways,
+    injector: Ways,
 }
 
 #[derive(Debug)]
@@ -35,7 +35,7 @@ struct Node {
 
 impl CaseStore {
     pub(super) fn new(servers: Arc<dyn Deployment>) -> Self {
-        Self { servers, nodes: Arc::default(), namespaces: Arc::default(), ways: Ways::new(PATIENCE) }
+        Self { servers, nodes: Arc::default(), namespaces: Arc::default(), injector: Ways::new(PATIENCE) }
     }
 
     fn node(&self, name: &Name) -> Arc<Node> {
@@ -47,7 +47,10 @@ impl CaseStore {
     }
 
     fn backend(&self, url: &str) -> Arc<dyn Backend> {
-        Arc::new(Noting { backend: self.servers.connect(url), namespaces: Arc::clone(&self.namespaces) })
+        Arc::new(NamespaceRecorder {
+            backend: self.servers.connect(url),
+            namespaces: Arc::clone(&self.namespaces),
+        })
     }
 
     fn namespaces(&self) -> Vec<Name> {
@@ -62,7 +65,7 @@ impl CaseStore {
 impl Store for CaseStore {
     fn connect(&self, node: &Name) -> Arc<dyn Backend> {
         let backend = self.backend(self.node(node).route.url());
-        if self.servers.sees_renewals() { backend } else { self.ways.lead(node, backend) }
+        if self.servers.sees_renewals() { backend } else { self.injector.lead(node, backend) }
     }
 
     fn connect_straight(&self, _: &Name) -> Arc<dyn Backend> {
@@ -92,10 +95,10 @@ impl Faults for CaseStore {
             Fault::Heal(node) => {
                 self.node(&node).faults.wanted().renewals_fail = false;
                 self.each_proxy(&node, Proxy::heal);
-                self.ways.inject(Fault::Heal(node)).await;
+                self.injector.inject(Fault::Heal(node)).await;
             }
             Fault::Slow(node, delay) => self.each_proxy(&node, |proxy| proxy.delay(delay, Duration::ZERO)),
-            Fault::FailRenewals(_) if !servers.sees_renewals() => self.ways.inject(fault).await,
+            Fault::FailRenewals(_) if !servers.sees_renewals() => self.injector.inject(fault).await,
             Fault::FailRenewals(node) => self.node(&node).faults.wanted().renewals_fail = true,
             Fault::YieldAlways(node) => self.node(&node).faults.wanted().always_yields = true,
             Fault::InterruptWatches(node) => servers.interrupt_watches(&self.node(&node).route).await,
@@ -113,13 +116,13 @@ impl Faults for CaseStore {
 
 /// A backend that records the namespaces of its sessions.
 #[derive(Debug)]
-struct Noting {
+struct NamespaceRecorder {
     backend: Arc<dyn Backend>,
     namespaces: Arc<Mutex<BTreeSet<Name>>>,
 }
 
 #[async_trait]
-impl Backend for Noting {
+impl Backend for NamespaceRecorder {
     fn capabilities(&self) -> &Capabilities {
         self.backend.capabilities()
     }

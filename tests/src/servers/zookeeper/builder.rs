@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use super::ways::Ways;
+use super::ways::Links;
 use super::{Folder, Member, Missing, Program, ZooKeeper};
 use crate::servers::{Address, Host};
 
@@ -116,7 +116,7 @@ impl ZooKeeperBuilder {
         let folder = Folder::new("zookeeper");
         let addresses: Vec<Address> =
             (0..self.members).map(|_| Address::free(&[CLIENTS, PEERS, ELECTION, SECURE])).collect();
-        let ways = if self.are_separable { Ways::between(&addresses) } else { Ways::default() };
+        let links = if self.are_separable { Links::between(&addresses) } else { Links::default() };
         let members = addresses.iter().enumerate().map(|(index, address)| {
             let name = format!("member-{index}");
             let data = Host::data_of(&folder, &name);
@@ -125,12 +125,12 @@ impl ZooKeeperBuilder {
                 &data,
                 &settings,
                 index,
-                &self.settings_of(*address, &data, &ways.seen_from(index, &addresses)),
+                &self.settings_of(*address, &data, &links.seen_from(index, &addresses)),
             );
             let host = Host::new(&folder, name, &program, self.arguments(&settings));
             Member { host, address: *address }
         });
-        Ok(ZooKeeper { members: members.collect(), ways, folder })
+        Ok(ZooKeeper { members: members.collect(), links, folder })
     }
 
     fn arguments(&self, settings: &Path) -> Vec<String> {

@@ -66,7 +66,7 @@ impl Gate {
 }
 
 /// Decides the fate of each request, on all connections.
-type Judge = Arc<dyn Fn(&[u8]) -> Fate + Send + Sync>;
+type Rule = Arc<dyn Fn(&[u8]) -> Fate + Send + Sync>;
 
 /// A proxy in front of one server. It listens until it is dropped.
 #[derive(Debug)]
@@ -82,23 +82,23 @@ impl Gateway {
     /// # Panics
     /// If there is no address to listen on.
     #[must_use]
-    pub fn start(server: SocketAddr, judge: impl Fn(&[u8]) -> Fate + Send + Sync + 'static) -> Self {
+    pub fn start(server: SocketAddr, rule: impl Fn(&[u8]) -> Fate + Send + Sync + 'static) -> Self {
         let listening = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|listener| {
             let address = listener.local_addr()?;
             Ok((listener, address))
         });
         let (listener, address) = listening.unwrap_or_else(|error| panic!("listen: {error}"));
-        let (is_closed, judge): (_, Judge) = (Arc::new(AtomicBool::new(false)), Arc::new(judge));
+        let (is_closed, rule): (_, Rule) = (Arc::new(AtomicBool::new(false)), Arc::new(rule));
         let closed = Arc::clone(&is_closed);
         std::thread::spawn(move || {
             for client in listener.incoming().map_while(Result::ok) {
                 if closed.load(Ordering::SeqCst) {
                     return;
                 }
-                let judge = Arc::clone(&judge);
+                let rule = Arc::clone(&rule);
                 // If the server is down, the client sees its connection close.
                 std::thread::spawn(move || {
-                    TcpStream::connect(server).map(|server| lead(client, server, judge))
+                    TcpStream::connect(server).map(|server| forward(client, server, rule))
                 });
             }
         });
@@ -122,17 +122,17 @@ impl Drop for Gateway {
 
 /// The faults that the requests of a connection have set for its replies.
 #[derive(Debug, Default)]
-struct Fated {
+struct ReplyFaults {
     /// The xid of the request whose reply is to be lost.
     lost: Mutex<Option<i32>>,
     is_silent: AtomicBool,
 }
 
 /// Forwards one connection until either side closes it.
-fn lead(client: TcpStream, server: TcpStream, judge: Judge) {
-    let fated = Arc::new(Fated::default());
+fn forward(client: TcpStream, server: TcpStream, rule: Rule) {
+    let faults = Arc::new(ReplyFaults::default());
     let (Ok(from_server), Ok(to_client)) = (server.try_clone(), client.try_clone()) else { return };
-    let of_answers = Arc::clone(&fated);
+    let of_answers = Arc::clone(&faults);
     let answers = std::thread::spawn(move || {
         drop(forward_answers(&from_server, &to_client, &of_answers));
         if !of_answers.is_silent.load(Ordering::SeqCst) {
@@ -142,7 +142,7 @@ fn lead(client: TcpStream, server: TcpStream, judge: Judge) {
     });
     client.set_nodelay(true).ok();
     server.set_nodelay(true).ok();
-    drop(forward_requests(&client, &server, &judge, &fated));
+    drop(forward_requests(&client, &server, &rule, &faults));
     client.shutdown(Shutdown::Both).ok();
     server.shutdown(Shutdown::Both).ok();
     answers.join().ok();
@@ -151,8 +151,8 @@ fn lead(client: TcpStream, server: TcpStream, judge: Judge) {
 fn forward_requests(
     mut client: &TcpStream,
     mut server: &TcpStream,
-    judge: &Judge,
-    fated: &Fated,
+    rule: &Rule,
+    faults: &ReplyFaults,
 ) -> io::Result<()> {
     let mut greeting = [0; 4];
     client.read_exact(&mut greeting)?;
@@ -164,14 +164,14 @@ fn forward_requests(
     server.write_all(&rest(&mut client, greeting)?)?;
     loop {
         let request = frame(&mut client)?;
-        match judge(&request[4..]) {
+        match rule(&request[4..]) {
             Fate::Pass => {}
             Fate::LoseRequest => return Ok(()),
-            Fate::LoseReply => *lock(&fated.lost) = number(&request[4..]),
+            Fate::LoseReply => *lock(&faults.lost) = xid(&request[4..]),
             Fate::Delay(delay) => std::thread::sleep(delay),
             Fate::Hold(gate) => gate.pass(),
             Fate::Silence => {
-                fated.is_silent.store(true, Ordering::SeqCst);
+                faults.is_silent.store(true, Ordering::SeqCst);
                 loop {
                     frame(&mut client)?;
                 }
@@ -181,7 +181,7 @@ fn forward_requests(
     }
 }
 
-fn forward_answers(mut server: &TcpStream, mut client: &TcpStream, fated: &Fated) -> io::Result<()> {
+fn forward_answers(mut server: &TcpStream, mut client: &TcpStream, faults: &ReplyFaults) -> io::Result<()> {
     let mut greeting = [0; 4];
     server.read_exact(&mut greeting)?;
     client.write_all(&greeting)?;
@@ -192,11 +192,11 @@ fn forward_answers(mut server: &TcpStream, mut client: &TcpStream, fated: &Fated
     client.write_all(&rest(&mut server, greeting)?)?;
     loop {
         let answer = frame(&mut server)?;
-        let number = number(&answer[4..]);
-        if number.is_some() && *lock(&fated.lost) == number {
+        let xid = xid(&answer[4..]);
+        if xid.is_some() && *lock(&faults.lost) == xid {
             return Ok(());
         }
-        if !fated.is_silent.load(Ordering::SeqCst) {
+        if !faults.is_silent.load(Ordering::SeqCst) {
             client.write_all(&answer)?;
         }
     }
@@ -217,7 +217,7 @@ fn rest(stream: &mut &TcpStream, length: [u8; 4]) -> io::Result<Vec<u8>> {
 }
 
 /// The xid, which pairs a request with its reply.
-fn number(message: &[u8]) -> Option<i32> {
+fn xid(message: &[u8]) -> Option<i32> {
     Some(i32::from_be_bytes(message.get(..4)?.try_into().ok()?))
 }
 

@@ -27,14 +27,14 @@ pub use member::Member;
 use super::host;
 use super::{Folder, Program};
 use crate::harness::Missing;
-use ways::Ways;
+use ways::Links;
 
 /// A running ensemble. When it is dropped or the test dies, its members are killed and its folder
 /// is removed. A failed test keeps the folder.
 #[derive(Debug)]
 pub struct ZooKeeper {
     members: Vec<Member>,
-    ways: Ways,
+    links: Links,
     folder: Folder,
 }
 
@@ -95,12 +95,12 @@ impl ZooKeeper {
     /// # Panics
     /// If the ensemble is not [separable](ZooKeeperBuilder::separable).
     pub fn cut_off(&self, index: usize) {
-        self.ways.cut_off(index);
+        self.links.cut_off(index);
     }
 
     /// Undoes [`cut_off`](Self::cut_off). The members have to reconnect.
     pub fn rejoin(&self) {
-        self.ways.heal();
+        self.links.heal();
     }
 
     /// The last lines of each member's log, for messages.

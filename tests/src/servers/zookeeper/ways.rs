@@ -5,11 +5,11 @@ use crate::servers::{Address, Direction, Proxy};
 
 /// The links from each member to each other one. It is empty unless the ensemble is separable.
 #[derive(Debug, Default)]
-pub(super) struct Ways(Vec<Way>);
+pub(super) struct Links(Vec<Link>);
 
 /// The link from one member to another.
 #[derive(Debug)]
-struct Way {
+struct Link {
     from: usize,
     to: usize,
     /// The address at which the proxies listen.
@@ -18,34 +18,34 @@ struct Way {
     proxies: [Proxy; 2],
 }
 
-impl Ways {
+impl Links {
     /// Starts the links between the members at these addresses.
     pub(super) fn between(members: &[Address]) -> Self {
         let pairs = (0..members.len()).flat_map(|from| (0..members.len()).map(move |to| (from, to)));
-        let way = |(from, to): (usize, usize)| {
+        let link = |(from, to): (usize, usize)| {
             let address = Address::free(&[PEERS, ELECTION]);
             let proxies =
                 [PEERS, ELECTION].map(|port| Proxy::start_at(address.port(port), members[to].port(port)));
-            Way { from, to, address, proxies }
+            Link { from, to, address, proxies }
         };
-        Self(pairs.filter(|(from, to)| from != to).map(way).collect())
+        Self(pairs.filter(|(from, to)| from != to).map(link).collect())
     }
 
     /// The addresses in the configuration of member `from`: its own, and those of its links to the
     /// others.
     pub(super) fn seen_from(&self, from: usize, members: &[Address]) -> Vec<Address> {
         let seen = |(to, address): (usize, &Address)| {
-            let way = self.0.iter().find(|way| way.from == from && way.to == to);
-            way.map_or(*address, |way| way.address)
+            let link = self.0.iter().find(|link| link.from == from && link.to == to);
+            link.map_or(*address, |link| link.address)
         };
         members.iter().enumerate().map(seen).collect()
     }
 
     /// Holds back all traffic between `member` and the others.
     pub(super) fn cut_off(&self, member: usize) {
-        let mut of_it = self.0.iter().filter(|way| way.from == member || way.to == member).peekable();
+        let mut of_it = self.0.iter().filter(|link| link.from == member || link.to == member).peekable();
         assert!(of_it.peek().is_some(), "there are no proxies between the members: build it as separable");
-        for proxy in of_it.flat_map(|way| &way.proxies) {
+        for proxy in of_it.flat_map(|link| &link.proxies) {
             proxy.hold(Direction::ToServer);
             proxy.hold(Direction::ToClient);
         }
@@ -53,7 +53,7 @@ impl Ways {
 
     /// Removes the cuts. The connections are reset, so that the held bytes never arrive.
     pub(super) fn heal(&self) {
-        for proxy in self.0.iter().flat_map(|way| &way.proxies) {
+        for proxy in self.0.iter().flat_map(|link| &link.proxies) {
             proxy.reset();
             proxy.heal();
         }
