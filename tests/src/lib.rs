@@ -132,4 +132,4 @@ pub use memory::MemoryHarness;
 pub use selection::is_short_run;
 pub use suite::{run, run_short};
 pub use verdict::{Verdict, judge};
-pub use ways::Ways;
+pub use ways::{FaultInjector, Ways};

@@ -29,6 +29,9 @@ use way::Link;
 
 const OPEN: &str = "open a session";
 
+/// Injects faults between nodes and any backend. The example and the methods are at [`Ways`].
+pub type FaultInjector = Ways;
+
 /// Loses, delays and blocks the requests and replies of single nodes, in front of any backend.
 ///
 /// [`FaultInjector`] is the preferred name of this type.
@@ -37,27 +40,28 @@ const OPEN: &str = "open a session";
 /// use std::sync::Arc;
 /// use std::time::Duration;
 ///
-/// use ha_conformance::{Faults, Store, Ways};
+/// use ha_conformance::{FaultInjector, Faults, Store};
 /// use ha_core::memory::MemoryBackend;
 /// use ha_core::spi::{Backend, Name};
 ///
 /// #[derive(Debug)]
 /// struct MyStore {
 ///     backend: MemoryBackend,
-///     ways: Ways,
+///     injector: FaultInjector,
 /// }
 ///
 /// impl Store for MyStore {
 ///     fn connect(&self, node: &Name) -> Arc<dyn Backend> {
-///         self.ways.lead(node, Arc::new(self.backend.clone()))
+///         self.injector.lead(node, Arc::new(self.backend.clone()))
 ///     }
 ///
 ///     fn faults(&self) -> Option<Arc<dyn Faults>> {
-///         Some(Arc::new(self.ways.clone())) // or own faults that delegate to it
+///         Some(Arc::new(self.injector.clone())) // or own faults that delegate to it
 ///     }
 /// }
 ///
-/// let store = MyStore { backend: MemoryBackend::new(), ways: Ways::new(Duration::from_secs(2)) };
+/// let injector = FaultInjector::new(Duration::from_secs(2));
+/// let store = MyStore { backend: MemoryBackend::new(), injector };
 /// let node = Name::parse("node").unwrap();
 /// assert_eq!(store.connect(&node).capabilities().backend, "memory");
 /// ```

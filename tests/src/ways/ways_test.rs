@@ -8,7 +8,7 @@ use ha_core::spi::{
 };
 use ha_core::{Effect, ErrorKind};
 
-use super::Ways;
+use super::FaultInjector;
 use crate::faults::{CommitFault, Fault, Faults};
 use crate::nodes::abandon_after;
 
@@ -26,7 +26,7 @@ const LONG: Duration = Duration::from_secs(30);
 
 /// A session behind the injector, and a `judge` that reaches the store directly.
 struct Fixture {
-    injector: Ways,
+    injector: FaultInjector,
     session: Arc<dyn Session>,
     judge: Arc<dyn Session>,
 }
@@ -49,7 +49,7 @@ fn own(name: &str) -> Txn {
 
 impl Fixture {
     async fn new() -> Self {
-        let (store, injector) = (MemoryBackend::new(), Ways::new(TIMEOUT));
+        let (store, injector) = (MemoryBackend::new(), FaultInjector::new(TIMEOUT));
         let request = |name: &str| {
             let runtime = Arc::new(TokioRuntime::current().unwrap());
             SessionRequest::observer(node(), Name::parse(name).unwrap(), runtime).with_ttl(TTL)

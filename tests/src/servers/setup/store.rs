@@ -12,7 +12,7 @@ use super::{Deployment, RequestFaults, Route};
 use crate::faults::{Fault, FaultKind, Faults};
 use crate::harness::Store;
 use crate::servers::{Direction, Proxy, administrator};
-use crate::ways::Ways;
+use crate::ways::FaultInjector;
 
 /// The timeout of a request that the fault injector blocks.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -24,7 +24,7 @@ pub(super) struct CaseStore {
     /// The namespaces that the case has used.
     namespaces: Arc<Mutex<BTreeSet<Name>>>,
     /// Fails the renewals that no gateway can recognise.
-    injector: Ways,
+    injector: FaultInjector,
 }
 
 #[derive(Debug)]
@@ -35,7 +35,12 @@ struct Node {
 
 impl CaseStore {
     pub(super) fn new(servers: Arc<dyn Deployment>) -> Self {
-        Self { servers, nodes: Arc::default(), namespaces: Arc::default(), injector: Ways::new(PATIENCE) }
+        Self {
+            servers,
+            nodes: Arc::default(),
+            namespaces: Arc::default(),
+            injector: FaultInjector::new(PATIENCE),
+        }
     }
 
     fn node(&self, name: &Name) -> Arc<Node> {
