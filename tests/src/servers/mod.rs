@@ -24,40 +24,30 @@
 //! | [`setup`] | the suite on servers, with faults on the route of each node |
 //! | [`testbed`] | tests that kill and freeze servers and holders, and check the history |
 
-mod address;
 pub mod administrator;
-mod authority;
 pub mod broken;
 pub mod dropping;
 pub mod etcd;
-mod folder;
 mod gateway;
-mod ghosts;
 pub mod holder;
-mod host;
-mod http;
-mod process;
-mod program;
+mod launch;
 mod proxy;
-mod recorder;
 pub mod redis;
-mod scene;
 pub mod setup;
 pub mod testbed;
 mod trial;
-mod watchdog;
 pub mod zookeeper;
 
-pub use address::Address;
-pub use authority::{Authority, Certificate};
-pub use folder::Folder;
 pub use gateway::{Call, Fate, Gate, Gateway};
-pub use host::Host;
-pub use process::Process;
-pub use program::Program;
+pub use holder::recorder::{Recorder, recorded};
+pub use holder::scene::Scene;
+pub use launch::address::Address;
+pub use launch::authority::{Authority, Certificate};
+pub use launch::folder::Folder;
+pub use launch::host::Host;
+pub use launch::process::Process;
+pub use launch::program::Program;
 pub use proxy::{Direction, Proxy};
-pub use recorder::{Recorder, recorded};
-pub use scene::Scene;
 pub use trial::{Test, need, run_trials, trial, trials};
 
 use crate::harness::{Missing, missing_is_a_failure};

@@ -12,7 +12,7 @@ use std::time::Duration;
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
 
 use super::Program;
-use super::watchdog::Watchdog;
+use super::launch::watchdog::Watchdog;
 use crate::harness::{Missing, missing_is_a_failure};
 
 /// A test that takes longer is stuck. Waiting for it would hold back the results of the other

@@ -5,8 +5,9 @@ use std::net::SocketAddr;
 use std::ops::Deref;
 
 use super::builder::{CLIENTS, METRICS};
-use crate::servers::host::{Host, Hosted};
-use crate::servers::{Address, http};
+use super::http;
+use crate::servers::Address;
+use crate::servers::launch::host::{Host, Hosted};
 
 /// One member. It keeps its address and its data when it is restarted.
 pub struct Member {

@@ -15,12 +15,13 @@
 //! ```
 
 mod builder;
+mod http;
 mod member;
 
 pub use builder::EtcdBuilder;
 pub use member::Member;
 
-use super::host;
+use super::launch::host;
 use super::{Folder, Program};
 use crate::harness::Missing;
 

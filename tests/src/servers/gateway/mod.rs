@@ -20,8 +20,8 @@ use tokio::sync::watch;
 
 pub use fate::{Call, Fate, Gate};
 
+use super::launch::address::{self, Address};
 use super::proxy::Listening;
-use super::{Address, address};
 
 /// The port of every gateway. Each gateway has its own address.
 const PORT: u16 = 4001;
@@ -144,5 +144,4 @@ async fn connect(server: SocketAddr) -> io::Result<(SendRequest<Bytes>, tokio::t
 }
 
 #[cfg(test)]
-#[path = "gateway_test.rs"]
 mod tests;

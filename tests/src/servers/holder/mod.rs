@@ -24,8 +24,11 @@
 //! }
 //! ```
 
+mod ghosts;
 mod program;
+pub(super) mod recorder;
 mod resource;
+pub(super) mod scene;
 mod turns;
 
 use std::path::PathBuf;
@@ -33,10 +36,10 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::recorder::{Recorder, recorded};
 use super::{Folder, Process};
 use crate::clock::Stopwatch;
 use crate::history::{Event, History, Recipe};
+use recorder::{Recorder, recorded};
 
 pub use program::main;
 

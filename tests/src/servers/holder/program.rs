@@ -10,10 +10,10 @@ use ha_core::spi::Backend;
 use ha_core::{Coordinator, Error, Observer};
 use tokio::sync::{mpsc, watch};
 
-use super::Settings;
 use super::turns::Turns;
+use super::{Settings, ghosts};
 use crate::history::Event;
-use crate::servers::{Recorder, ghosts};
+use crate::servers::Recorder;
 
 /// The first argument that makes the test program a holder.
 pub(super) const ARGUMENT: &str = "--holder-of-a-test";

@@ -56,8 +56,7 @@ impl Resource {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::servers::Folder;
-    use crate::servers::recorder::recorded;
+    use crate::servers::{Folder, recorded};
 
     #[test]
     fn a_write_with_an_older_token_is_refused() {

@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 use super::Shared;
-use super::conduct::{Direction, Ending, Flow, Settings};
+use super::settings::{Direction, Ending, Flow, Settings};
 
 /// The size of one read.
 const CHUNK: usize = 16 * 1024;

@@ -24,9 +24,9 @@
 //! # }
 //! ```
 
-mod conduct;
 mod connection;
 mod listening;
+mod settings;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -38,11 +38,11 @@ use bytes::Bytes;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
-pub use conduct::Direction;
+pub use settings::Direction;
 
-use super::{Address, address};
-use conduct::{Ending, Flow, Settings};
+use super::launch::address::{self, Address};
 pub(super) use listening::Listening;
+use settings::{Ending, Flow, Settings};
 
 /// The port of every proxy. Each has its own address, so the port stays free while the proxy
 /// refuses connections.
@@ -247,5 +247,4 @@ pub(in crate::servers) fn runtime() -> &'static Runtime {
 }
 
 #[cfg(test)]
-#[path = "proxy_test.rs"]
 mod tests;

@@ -1,6 +1,6 @@
 //! A Redis Cluster: several primaries that share the keys, each with its replicas.
 
-use super::ask::ask;
+use super::command::ask;
 use super::view::{Seen, View};
 use super::{Folder, Member, host};
 use crate::servers::Proxy;

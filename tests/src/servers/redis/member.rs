@@ -5,11 +5,11 @@ use std::net::SocketAddr;
 use std::ops::Deref;
 
 use super::Redis;
-use super::ask::{ask, value};
 use super::clock::Clock;
+use super::command::{ask, value};
 use super::view::View;
 use crate::servers::Proxy;
-use crate::servers::host::{Host, Hosted};
+use crate::servers::launch::host::{Host, Hosted};
 
 /// One server or sentinel. It keeps its address, its settings and its data when it is restarted.
 pub struct Member {

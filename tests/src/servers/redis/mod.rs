@@ -19,10 +19,10 @@
 //! # }
 //! ```
 
-mod ask;
 mod builder;
 mod clock;
 mod cluster;
+mod command;
 mod member;
 mod view;
 
@@ -30,7 +30,7 @@ pub use builder::RedisBuilder;
 pub use cluster::RedisCluster;
 pub use member::Member;
 
-use super::host;
+use super::launch::host;
 use super::{Folder, Program};
 use crate::harness::Missing;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use super::ways::Links;
+use super::links::Links;
 use super::{Folder, Member, Missing, Program, ZooKeeper};
 use crate::servers::{Address, Host};
 

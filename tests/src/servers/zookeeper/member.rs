@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::ops::Deref;
 
 use super::builder::{CLIENTS, SECURE};
-use super::words::{self, Role};
+use super::command::{self, Role};
 use crate::servers::Address;
-use crate::servers::host::{Host, Hosted};
+use crate::servers::launch::host::{Host, Hosted};
 
 /// One member. It keeps its address and its data when it is restarted.
 pub struct Member {
@@ -53,11 +53,11 @@ impl Member {
     /// member does not answer.
     #[must_use]
     pub fn ask(&self, word: &str) -> Option<String> {
-        words::ask(self.client_address(), word).ok()
+        command::ask(self.client_address(), word).ok()
     }
 
     fn role(&self) -> Option<Role> {
-        words::role(&self.ask("srvr")?)
+        command::role(&self.ask("srvr")?)
     }
 }
 

@@ -15,19 +15,19 @@
 //! ```
 
 mod builder;
+mod command;
 mod gateway;
+mod links;
 mod member;
-mod ways;
-mod words;
 
 pub use builder::ZooKeeperBuilder;
 pub use gateway::{Fate, Gate, Gateway};
 pub use member::Member;
 
-use super::host;
+use super::launch::host;
 use super::{Folder, Program};
 use crate::harness::Missing;
-use ways::Links;
+use links::Links;
 
 /// A running ensemble. When it is dropped or the test dies, its members are killed and its folder
 /// is removed. A failed test keeps the folder.

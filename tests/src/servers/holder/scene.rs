@@ -8,12 +8,11 @@ use std::time::Duration;
 
 use ha_core::spi::{Backend, Collection};
 
-use super::Folder;
-use super::ghosts;
-use super::holder::{Holder, Site, Work};
 use super::recorder::{Recorder, recorded};
+use super::{Holder, Site, Work, ghosts};
 use crate::history::{Event, History, Phase, Target};
 use crate::invariants::{Bounds, check_all};
+use crate::servers::Folder;
 
 /// The name under which faults are recorded.
 const NEMESIS: &str = "nemesis";

@@ -66,7 +66,7 @@ fn nothing_outlives_a_test_that_is_killed() {
         eprintln!("{} {}", process.id(), folder.path().display());
         process.child.wait().unwrap();
     }
-    let name = "servers::process::tests::nothing_outlives_a_test_that_is_killed";
+    let name = "servers::launch::process::tests::nothing_outlives_a_test_that_is_killed";
     let mut victim = Command::new(std::env::current_exe().unwrap());
     victim
         .args(["--exact", name, "--nocapture"])

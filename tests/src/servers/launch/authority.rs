@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::{Folder, Program};
 use crate::harness::Missing;
+use crate::servers::{Folder, Program};
 
 /// A certificate authority in its own folder. Its certificates are valid for two days.
 #[derive(Debug)]

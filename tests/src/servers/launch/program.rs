@@ -51,7 +51,7 @@ impl Program {
 
     /// The program `env`. Its arguments are `NAME=value` pairs, then another program and its
     /// arguments.
-    pub(super) fn env() -> Self {
+    pub(in crate::servers) fn env() -> Self {
         Self(PathBuf::from("/usr/bin/env"))
     }
 

@@ -1,4 +1,4 @@
-//! One member of a cluster.
+//! A minimal HTTP client, for the health and the metrics of a member.
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};

@@ -173,5 +173,4 @@ impl Drop for Process {
 }
 
 #[cfg(test)]
-#[path = "process_test.rs"]
 mod tests;

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use super::{Folder, Process, Program};
 use crate::clock::Stopwatch;
+use crate::servers::{Folder, Process, Program};
 
 /// How long running servers may take to become ready or to agree, on a busy machine.
 const READY_WITHIN: Duration = Duration::from_secs(60);
@@ -33,14 +33,19 @@ pub struct Host {
 
 impl Host {
     /// Describes the server `name`, with its data and its log in `folder`, without starting it.
-    pub(super) fn new(folder: &Folder, name: String, program: &Program, arguments: Vec<String>) -> Self {
+    pub(in crate::servers) fn new(
+        folder: &Folder,
+        name: String,
+        program: &Program,
+        arguments: Vec<String>,
+    ) -> Self {
         let log = folder.path().join(format!("{name}.log"));
         let data = Self::data_of(folder, &name);
         Self { program: program.path().to_path_buf(), arguments, data, log, process: Mutex::new(None), name }
     }
 
     /// The data directory of the server `name`.
-    pub(super) fn data_of(folder: &Folder, name: &str) -> PathBuf {
+    pub(in crate::servers) fn data_of(folder: &Folder, name: &str) -> PathBuf {
         folder.path().join(name)
     }
 
@@ -123,7 +128,7 @@ impl Host {
         self.process().as_ref().map(Process::log_tail).unwrap_or_default()
     }
 
-    pub(super) fn has_ended_by_itself(&self) -> bool {
+    pub(in crate::servers) fn has_ended_by_itself(&self) -> bool {
         self.process().as_mut().is_some_and(|process| !process.is_running())
     }
 
@@ -133,7 +138,7 @@ impl Host {
 }
 
 /// A server of any kind, as the functions below see it.
-pub(super) trait Hosted: fmt::Debug + Sized {
+pub(in crate::servers) trait Hosted: fmt::Debug + Sized {
     fn host(&self) -> &Host;
 
     /// Whether the server answers clients.
@@ -147,7 +152,7 @@ pub(super) trait Hosted: fmt::Debug + Sized {
 }
 
 /// Waits until each running member answers clients.
-pub(super) fn wait_until_ready<M: Hosted>(members: &[M]) {
+pub(in crate::servers) fn wait_until_ready<M: Hosted>(members: &[M]) {
     for member in members.iter().filter(|member| member.host().is_running()) {
         wait_for(&format!("{member:?} to be ready"), members, || member.serves());
     }
@@ -155,7 +160,7 @@ pub(super) fn wait_until_ready<M: Hosted>(members: &[M]) {
 
 /// Waits until `condition` is true. Panics with the logs on a timeout, or if one of `members`
 /// exits.
-pub(super) fn wait_for<'a, M: Hosted + 'a>(
+pub(in crate::servers) fn wait_for<'a, M: Hosted + 'a>(
     what: &str,
     members: impl IntoIterator<Item = &'a M> + Clone,
     mut condition: impl FnMut() -> bool,
@@ -172,7 +177,7 @@ pub(super) fn wait_for<'a, M: Hosted + 'a>(
 
 /// Waits until `leads` is true for a running member, and returns its index. A frozen leader does
 /// not answer, so the result is its successor.
-pub(super) fn leader<M: Hosted>(members: &[M], leads: impl Fn(&M) -> bool) -> usize {
+pub(in crate::servers) fn leader<M: Hosted>(members: &[M], leads: impl Fn(&M) -> bool) -> usize {
     let mut found = None;
     wait_for("a leader", members, || {
         found = members.iter().position(|member| member.host().is_running() && leads(member));
@@ -182,14 +187,14 @@ pub(super) fn leader<M: Hosted>(members: &[M], leads: impl Fn(&M) -> bool) -> us
 }
 
 /// The last lines of each member's log, for messages.
-pub(super) fn logs<'a, M: Hosted + 'a>(members: impl IntoIterator<Item = &'a M>) -> String {
+pub(in crate::servers) fn logs<'a, M: Hosted + 'a>(members: impl IntoIterator<Item = &'a M>) -> String {
     let tail = |member: &M| format!("--- {member:?}\n{}\n", member.host().log_tail());
     members.into_iter().map(tail).collect()
 }
 
 /// Kills all members. A failed test keeps their logs but not their data, which is large and takes
 /// memory.
-pub(super) fn end<'a, M: Hosted + 'a>(members: impl IntoIterator<Item = &'a M>) {
+pub(in crate::servers) fn end<'a, M: Hosted + 'a>(members: impl IntoIterator<Item = &'a M>) {
     for member in members {
         member.host().kill();
         if std::thread::panicking() {

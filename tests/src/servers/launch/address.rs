@@ -82,7 +82,7 @@ impl fmt::Display for Address {
 ///
 /// This may take a moment: a child that is being spawned holds a copy of that listener until it
 /// calls `exec`.
-pub(super) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+pub(in crate::servers) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let watch = Stopwatch::start();
     loop {
         match TcpListener::bind(address) {
