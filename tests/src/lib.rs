@@ -91,45 +91,28 @@
 
 mod case;
 pub mod cases;
-mod clock;
-mod context;
-mod counting;
 mod faults;
 #[cfg(feature = "servers")]
 pub mod figures;
-mod floor;
+mod fixtures;
 mod harness;
 pub mod history;
 pub mod invariants;
-pub mod kinds;
-mod machine;
-mod memory;
-pub mod mirror;
 pub mod mutants;
-mod nodes;
-mod pace;
-mod patience;
 mod random;
 #[cfg(feature = "servers")]
 pub mod released;
-mod selection;
+mod runner;
 #[cfg(feature = "servers")]
 pub mod servers;
 #[cfg(feature = "sim")]
 pub mod sim;
-mod suite;
-mod untaking;
-pub mod verbs;
-mod verdict;
-mod wall_clock;
-mod ways;
+
+use fixtures::{clock, context, counting, machine, nodes, partitions as floor, wall_clock};
 
 pub use case::{Case, CaseFuture, Need};
 pub use context::Context;
-pub use faults::{CommitFault, Fault, FaultKind, Faults};
-pub use harness::{Harness, Missing, Store};
-pub use memory::MemoryHarness;
-pub use selection::is_short_run;
-pub use suite::{run, run_short};
-pub use verdict::{Verdict, judge};
-pub use ways::{FaultInjector, Ways};
+pub use faults::{CommitFault, Fault, FaultInjector, FaultKind, Faults, Ways};
+pub use fixtures::{kinds, mirror, verbs};
+pub use harness::{Harness, MemoryHarness, Missing, Store};
+pub use runner::{Verdict, is_short_run, judge, run, run_short};

@@ -9,10 +9,9 @@ use ha_core::Error;
 use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
 
 use super::{Deployment, RequestFaults, Route};
-use crate::faults::{Fault, FaultKind, Faults};
+use crate::faults::{Fault, FaultInjector, FaultKind, Faults};
 use crate::harness::Store;
 use crate::servers::{Direction, Proxy, administrator};
-use crate::ways::FaultInjector;
 
 /// The timeout of a request that the fault injector blocks.
 const PATIENCE: Duration = Duration::from_secs(2);

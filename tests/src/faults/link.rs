@@ -8,7 +8,7 @@ use ha_core::runtime::Runtime;
 use ha_core::{Error, ErrorKind};
 use tokio::sync::watch;
 
-use crate::faults::CommitFault;
+use super::CommitFault;
 
 /// With `YieldAlways`, a commit yields this often before it is sent, and again before its answer is
 /// read.

@@ -5,11 +5,21 @@
 //! *link* between one node and the store. `injector` simulates those at the calls of the contract:
 //! `link` holds the state of one link, and `session`, `commit` and `watch` obey it.
 
+mod commit;
+mod injector;
+mod link;
+mod session;
+#[cfg(test)]
+mod tests;
+mod watch;
+
 use std::fmt;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::spi::{Key, Name, SessionId};
+
+pub use injector::{FaultInjector, Ways};
 
 /// Injects faults into a store, or into the links between its nodes and it.
 ///

@@ -10,11 +10,6 @@
 //! that talks to a server therefore also needs faults on its network. A backend without a network
 //! cannot lose a reply in any other way.
 
-mod session;
-mod untold;
-mod watch;
-mod way;
-
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -23,9 +18,9 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
 
-use crate::faults::{Fault, FaultKind, Faults};
-use session::FaultySession;
-use way::Link;
+use super::link::Link;
+use super::session::FaultySession;
+use super::{Fault, FaultKind, Faults};
 
 const OPEN: &str = "open a session";
 
@@ -139,7 +134,3 @@ impl Backend for FaultyBackend {
         Ok(Arc::new(FaultySession::new(session, Arc::clone(&self.link), runtime)))
     }
 }
-
-#[cfg(test)]
-#[path = "ways_test.rs"]
-mod tests;

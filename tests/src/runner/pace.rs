@@ -160,8 +160,7 @@ async fn read(store: &dyn Store, session: &mut Option<Arc<dyn Session>>) -> Opti
 #[cfg(test)]
 mod tests {
     use super::{LATE, Pace};
-    use crate::harness::Harness;
-    use crate::memory::MemoryHarness;
+    use crate::harness::{Harness, MemoryHarness};
     use std::time::Duration;
 
     fn limit(pace: &Pace) -> usize {

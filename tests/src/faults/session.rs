@@ -13,10 +13,10 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
-use super::untold::{DelayedCommit, SentCommit};
+use super::CommitFault;
+use super::commit::{DelayedCommit, SentCommit};
+use super::link::{Link, cut_off, within};
 use super::watch::Watch;
-use super::way::{Link, cut_off, within};
-use crate::faults::CommitFault;
 
 const RENEW: &str = "renew session";
 const COMMIT: &str = "commit";

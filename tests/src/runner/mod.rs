@@ -5,6 +5,12 @@
 //! one case on its own thread. `without_takes` lets the cases of work-sets run a second time, with
 //! a capability switched off.
 
+mod pace;
+mod patience;
+mod selection;
+mod verdict;
+mod without_takes;
+
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -14,11 +20,13 @@ use crate::case::Case;
 use crate::cases;
 use crate::context::name;
 use crate::harness::{Harness, missing_is_a_failure};
-use crate::pace::Pace;
-use crate::patience::patient;
-use crate::selection::{self, is_short_run, one_per_guarantee};
-use crate::untaking::WithoutTakes;
-use crate::verdict::{Verdict, judge};
+use pace::Pace;
+use patience::patient;
+use selection::one_per_guarantee;
+use without_takes::WithoutTakes;
+
+pub use selection::is_short_run;
+pub use verdict::{Verdict, judge};
 
 /// The default number of cases at a time. It exceeds the cores, because a case mostly waits.
 const THREADS: usize = 8;
@@ -164,5 +172,4 @@ fn trials_without_store(selection: Selection, reason: &str, required: bool) -> V
 }
 
 #[cfg(test)]
-#[path = "suite_test.rs"]
 mod tests;

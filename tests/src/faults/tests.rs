@@ -8,8 +8,7 @@ use ha_core::spi::{
 };
 use ha_core::{Effect, ErrorKind};
 
-use super::FaultInjector;
-use crate::faults::{CommitFault, Fault, Faults};
+use super::{CommitFault, Fault, FaultInjector, Faults};
 use crate::nodes::abandon_after;
 
 /// The ttl of all sessions. No test waits for it.

@@ -8,7 +8,7 @@ use futures_core::Stream;
 use ha_core::runtime::{BoxFuture, Runtime};
 use ha_core::spi::{Session, WatchEvent, WatchStream, WatchTarget};
 
-use super::way::Link;
+use super::link::Link;
 
 /// A watch as its node sees it. It misses events while the link is down, then reopens and delivers
 /// a new snapshot.

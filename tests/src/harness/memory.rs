@@ -7,8 +7,8 @@ use async_trait::async_trait;
 use ha_core::memory::{MemoryBackend, RequestFault};
 use ha_core::spi::{Backend, Name};
 
+use super::{Harness, Missing, Store};
 use crate::faults::{CommitFault, Fault, FaultKind, Faults};
-use crate::harness::{Harness, Missing, Store};
 
 /// The harness of the in-memory backend. Each case gets a fresh store.
 #[derive(Clone, Copy, Debug, Default)]

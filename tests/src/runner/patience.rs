@@ -63,8 +63,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::{Patient, times};
-    use crate::harness::Harness;
-    use crate::memory::MemoryHarness;
+    use crate::harness::{Harness, MemoryHarness};
 
     #[test]
     fn everything_takes_so_many_times_as_long() {

@@ -4,6 +4,8 @@
 //! for each simulated process. `memory` has the harness of the in-memory backend, which also serves
 //! as an example.
 
+mod memory;
+
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +13,8 @@ use std::time::Duration;
 use ha_core::spi::{Backend, Name};
 
 use crate::faults::Faults;
+
+pub use memory::MemoryHarness;
 
 /// Provides the stores that cases run on, and the timing that suits them.
 pub trait Harness: Send + Sync + fmt::Debug + 'static {

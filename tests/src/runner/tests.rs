@@ -4,15 +4,13 @@ use std::time::Duration;
 
 use libtest_mimic::{Arguments, Conclusion};
 
-use super::{Selection, trials, trials_without_store};
+use super::{Selection, Verdict, judge, trials, trials_without_store};
 use crate::case::{Case, Need};
 use crate::cases;
 use crate::context::Context;
 use crate::faults::{FaultKind, Faults};
-use crate::harness::{Harness, Missing, Store};
-use crate::memory::MemoryHarness;
+use crate::harness::{Harness, MemoryHarness, Missing, Store};
 use crate::mutants;
-use crate::verdict::{Verdict, judge};
 
 /// The in-memory backend without faults, and with a short bound.
 #[derive(Debug)]
