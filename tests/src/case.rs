@@ -6,8 +6,8 @@ use std::pin::Pin;
 
 use ha_core::spi::Capabilities;
 
-use crate::context::Context;
 use crate::faults::{FaultKind, Faults};
+use crate::fixtures::Context;
 
 /// The future of a case. It runs on a thread of its own, so that it need not be `Send`.
 pub type CaseFuture = Pin<Box<dyn Future<Output = ()>>>;

@@ -86,6 +86,20 @@
 //! command line is that of libtest: a filter on names, `--exact`, `--list` and `--test-threads`.
 //! Fewer cases run at a time while the store answers slowly. On a machine that stalls, set
 //! `HA_TEST_PATIENCE=2` to double the ttl of sessions and all timeouts of the cases.
+//!
+//! # What is where
+//!
+//! | to | use |
+//! |---|---|
+//! | run the suite | [`Harness`], [`Store`], [`run`], [`run_short`], [`judge`] |
+//! | inject faults | [`Faults`], [`Fault`], [`FaultInjector`] |
+//! | find or write a case | [`cases`], [`Context`], [`verbs`], [`mirror`], [`kinds`] |
+//! | show that a case can fail | [`mutants`]: backends with one defect each |
+//! | check a recorded run | [`history`], [`invariants`] |
+//! | simulate a cluster | `sim`, with the feature `sim` |
+//! | start and break real servers | `servers`, with the feature `servers` |
+//! | open the data of earlier releases | `released`, with the feature `servers` |
+//! | benchmark a backend | `figures`, with the feature `servers` |
 
 #![expect(clippy::unwrap_used, clippy::missing_panics_doc, reason = "a case fails by panicking")]
 
@@ -108,11 +122,8 @@ pub mod servers;
 #[cfg(feature = "sim")]
 pub mod sim;
 
-use fixtures::{clock, context, counting, machine, nodes, partitions as floor, wall_clock};
-
 pub use case::{Case, CaseFuture, Need};
-pub use context::Context;
 pub use faults::{CommitFault, Fault, FaultInjector, FaultKind, Faults, Ways};
-pub use fixtures::{kinds, mirror, verbs};
+pub use fixtures::{Context, kinds, mirror, verbs};
 pub use harness::{Harness, MemoryHarness, Missing, Store};
 pub use runner::{Verdict, is_short_run, judge, run, run_short};

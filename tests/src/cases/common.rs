@@ -6,9 +6,8 @@ use std::time::Duration;
 use ha_core::Coordinator;
 
 use crate::case::Need;
-use crate::context::{Context, name};
-use crate::counting::{Counting, Counts};
 use crate::faults::{CommitFault, Fault, FaultKind};
+use crate::fixtures::{Context, Counting, Counts, name};
 
 // What a case needs of the backend.
 pub(super) const COLLECTIONS: Need = Need::Collections;

@@ -9,9 +9,8 @@ use ha_core::steer::Answer;
 use tokio::sync::mpsc;
 
 use crate::cases::common::COLLECTIONS;
-use crate::context::{Context, name};
+use crate::fixtures::{Context, DAY, HOUR, WallClock, name};
 use crate::verbs::Verbs;
-use crate::wall_clock::{DAY, HOUR, WallClock};
 
 crate::case::cases! {
     "job";

@@ -9,7 +9,7 @@ use ha_core::spi::{
 use ha_core::{Effect, ErrorKind};
 
 use super::{CommitFault, Fault, FaultInjector, Faults};
-use crate::nodes::abandon_after;
+use crate::fixtures::abandon_after;
 
 /// The ttl of all sessions. No test waits for it.
 const TTL: Duration = Duration::from_secs(60);

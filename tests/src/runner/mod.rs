@@ -18,11 +18,11 @@ use libtest_mimic::{Arguments, Completion, Failed, Trial};
 
 use crate::case::Case;
 use crate::cases;
-use crate::context::name;
+use crate::fixtures::name;
 use crate::harness::{Harness, missing_is_a_failure};
 use pace::Pace;
 use patience::patient;
-use selection::one_per_guarantee;
+use selection::Selection;
 use without_takes::WithoutTakes;
 
 pub use selection::is_short_run;
@@ -33,22 +33,6 @@ const THREADS: usize = 8;
 
 /// On a file or a server the ttl is seconds, so a case waits even more.
 const THREADS_ON_A_SLOW_STORE: usize = 16;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Selection {
-    All,
-    OnePerGuarantee,
-}
-
-impl Selection {
-    #[cfg_attr(not(debug_assertions), inline)]
-    fn cases(self, can_run: impl Fn(&Case) -> bool) -> Vec<&'static Case> {
-        match self {
-            Self::All => cases::all().collect(),
-            Self::OnePerGuarantee => one_per_guarantee(cases::all(), can_run),
-        }
-    }
-}
 
 /// Runs all cases on a backend. Call it from the `main` of a test target with `harness = false`.
 ///

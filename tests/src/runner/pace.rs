@@ -11,7 +11,7 @@ use std::time::Duration;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Collection, Name, Page, Session, SessionRequest};
 
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 use crate::harness::Store;
 
 /// The pause between two reads of the probe.

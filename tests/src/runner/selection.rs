@@ -5,9 +5,27 @@ use std::collections::BTreeMap;
 use libtest_mimic::Arguments;
 
 use crate::case::Case;
+use crate::cases;
 
 /// With this variable set to `1`, a program that has a short selection runs all its tests.
 pub(crate) const ALL: &str = "HA_TEST_ALL";
+
+/// The cases that a run covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Selection {
+    All,
+    OnePerGuarantee,
+}
+
+impl Selection {
+    #[cfg_attr(not(debug_assertions), inline)]
+    pub(super) fn cases(self, can_run: impl Fn(&Case) -> bool) -> Vec<&'static Case> {
+        match self {
+            Self::All => cases::all().collect(),
+            Self::OnePerGuarantee => one_per_guarantee(cases::all(), can_run),
+        }
+    }
+}
 
 /// Whether this test program should run only its short selection.
 ///
@@ -19,7 +37,7 @@ pub fn is_short_run() -> bool {
 
 /// Chooses the first case of each guarantee that `can_run`. If none can, it chooses the first one,
 /// so that the guarantee shows as ignored.
-pub(crate) fn one_per_guarantee(
+fn one_per_guarantee(
     cases: impl Iterator<Item = &'static Case>,
     can_run: impl Fn(&Case) -> bool,
 ) -> Vec<&'static Case> {
@@ -38,7 +56,6 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::cases;
 
     #[test]
     fn each_guarantee_has_exactly_one_case_even_if_none_can_run() {

@@ -7,8 +7,8 @@ use libtest_mimic::{Arguments, Conclusion};
 use super::{Selection, Verdict, judge, trials, trials_without_store};
 use crate::case::{Case, Need};
 use crate::cases;
-use crate::context::Context;
 use crate::faults::{FaultKind, Faults};
+use crate::fixtures::Context;
 use crate::harness::{Harness, MemoryHarness, Missing, Store};
 use crate::mutants;
 
@@ -84,7 +84,7 @@ fn a_case_whose_needs_are_unmet_is_ignored_with_the_reason() {
 #[test]
 fn a_wrong_number_of_ignored_cases_fails() {
     let harness: Arc<dyn Harness> = Arc::new(Plain);
-    let backend = Plain.store().unwrap().connect(&crate::context::name("node"));
+    let backend = Plain.store().unwrap().connect(&crate::fixtures::name("node"));
     let unmet = cases::all().filter(|case| case.unmet(backend.capabilities(), None).is_some()).count();
     assert!(unmet > 0, "some cases need faults");
     for (pinned, failed) in [(unmet, 0), (unmet - 1, 1), (unmet + 1, 1), (0, 1)] {

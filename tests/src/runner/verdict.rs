@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 
 use crate::case::Case;
-use crate::context::{Context, Opened, name};
+use crate::fixtures::{Context, Opened, name};
 use crate::harness::Harness;
 
 /// How long the runner waits for the sessions of a case to close, and again for its runtime to

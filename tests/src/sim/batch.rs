@@ -9,7 +9,7 @@ use ha_core::defects::Bug;
 use super::counters::{Counter, Counters};
 use super::defects::Defect;
 use super::run::{ASSERTION, Report, Settings, Subject, run};
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 
 /// In a batch of this many seeds or more, every kind of fault must have happened.
 const REPRESENTATIVE: u64 = 1_000;

@@ -6,7 +6,7 @@ use ha_core::spi::{Collection, CollectionPage, Naming, Session, Txn};
 
 use super::AWKWARD;
 use crate::cases::common::{COLLECTIONS, LINEARIZABLE};
-use crate::context::{Context, name};
+use crate::fixtures::{Context, name};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

@@ -8,9 +8,8 @@ use ha_core::{Effect, ErrorKind};
 use tokio::task::JoinSet;
 
 use crate::cases::common::{COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, YIELDS, script_commits};
-use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault};
-use crate::nodes::abandon_after;
+use crate::fixtures::{Context, abandon_after, name};
 use crate::verbs::{Verbs, names, only_stamp};
 
 crate::case::cases! {

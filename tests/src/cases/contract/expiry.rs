@@ -6,8 +6,7 @@ use std::time::Duration;
 use ha_core::spi::{Naming, Page, Session, Txn};
 use ha_core::{Effect, ErrorKind};
 
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
+use crate::fixtures::{Context, Stopwatch, name};
 use crate::verbs::{Verbs, names, refused};
 
 crate::case::cases! {

@@ -3,7 +3,7 @@
 use ha_core::spi::{Guard, Naming, Session, Txn};
 
 use super::{delete, update};
-use crate::context::Context;
+use crate::fixtures::Context;
 use crate::verbs::{Verbs, only_stamp};
 
 crate::case::cases! {

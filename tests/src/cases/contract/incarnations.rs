@@ -2,7 +2,7 @@
 
 use ha_core::spi::{Guard, Key, Naming, Session, Stamp, Txn};
 
-use crate::context::Context;
+use crate::fixtures::Context;
 use crate::verbs::{Verbs, only_stamp};
 
 crate::case::cases! {

@@ -5,7 +5,7 @@ use ha_core::spi::{Capabilities, Collection, Name, Naming, Page, Txn, WatchTarge
 use ha_core::{Effect, ErrorKind};
 
 use super::AWKWARD;
-use crate::context::{Context, name};
+use crate::fixtures::{Context, name};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
 

@@ -6,7 +6,7 @@ use ha_core::spi::{Entry, Listing, Naming, Order, Page, Revision, Session, Txn, 
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::cases::common::LINEARIZABLE;
-use crate::context::{Context, name};
+use crate::fixtures::{Context, name};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
 

@@ -5,8 +5,8 @@ use ha_core::spi::{Naming, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use ha_core::{Effect, ErrorKind};
 
 use crate::cases::common::{ENDS_SESSIONS, RECONCILIATION};
-use crate::context::Context;
 use crate::faults::Fault;
+use crate::fixtures::Context;
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
 

@@ -8,7 +8,7 @@ use ha_core::spi::{Naming, Page, Session, Stamp, Txn, WatchTarget};
 use ha_core::{Effect, ErrorKind};
 
 use crate::cases::common::ENDS_SESSIONS;
-use crate::context::{Context, name};
+use crate::fixtures::{Context, name};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, refused};
 

@@ -7,7 +7,7 @@ use ha_core::spi::{Naming, Outcome, Page, Session, Stamp, Txn, WatchTarget};
 use ha_core::{Effect, ErrorKind};
 use tokio::task::JoinSet;
 
-use crate::context::{Context, name};
+use crate::fixtures::{Context, name};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
 

@@ -6,8 +6,8 @@ use ha_core::spi::{Naming, Session, Stamp, Txn, WatchEvent, WatchTarget};
 
 use super::{delete, update};
 use crate::cases::common::{ENDS_SESSIONS, INTERRUPT, TOUCHES};
-use crate::context::{Context, name};
 use crate::faults::Fault;
+use crate::fixtures::{Context, name};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names};
 

@@ -12,9 +12,7 @@ use tokio::task::{JoinHandle, JoinSet};
 
 use super::{TRIES, best_leads, campaign, campaign_in};
 use crate::cases::common::{ENDS_SESSIONS, counted_node};
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
-use crate::nodes::{candidates, leader_entry};
+use crate::fixtures::{Context, Stopwatch, candidates, leader_entry, name};
 use crate::verbs::{Verbs, only_stamp, refused};
 
 crate::case::cases! {

@@ -17,8 +17,7 @@ use ha_core::Coordinator;
 use ha_core::election::Leadership;
 use tokio::task::JoinHandle;
 
-use crate::clock::Stopwatch;
-use crate::context::Context;
+use crate::fixtures::{Context, Stopwatch};
 
 /// How long a candidate waits for each better one. A better candidate that a slow store delays for
 /// longer is passed over.

@@ -9,9 +9,7 @@ use ha_core::{Coordinator, ErrorKind, LossReason};
 use tokio::task::JoinSet;
 
 use super::{TRIES, best_leads, campaign_in};
-use crate::clock::Stopwatch;
-use crate::context::Context;
-use crate::nodes::{Protected, candidates, leader_entry};
+use crate::fixtures::{Context, Protected, Stopwatch, candidates, leader_entry};
 use crate::verbs::refused;
 
 crate::case::cases! {

@@ -4,7 +4,7 @@ use ha_core::group::{Membership, Profile, Status};
 use ha_core::{Coordinator, ErrorKind};
 
 use crate::cases::common::LINEARIZABLE;
-use crate::context::Context;
+use crate::fixtures::Context;
 use crate::verbs::refused;
 
 crate::case::cases! {

@@ -8,10 +8,8 @@ use super::{GROUP, entries, group, join, until_members};
 use crate::cases::common::{
     COMMITS, CUT, ENDS_SESSIONS, INTERRUPT, RECONCILIATION, YIELDS, lose_reply_or_delay, slow_node,
 };
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault};
-use crate::nodes::{abandon_after, polls_of, roll_back};
+use crate::fixtures::{Context, Stopwatch, abandon_after, name, polls_of, roll_back};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

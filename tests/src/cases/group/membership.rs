@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 
 use super::{entries, group, join, until_members};
 use crate::cases::common::counted_node;
-use crate::context::{Context, name};
+use crate::fixtures::{Context, name};
 use crate::verbs::{Verbs, only_stamp, refused};
 
 crate::case::cases! {

@@ -19,7 +19,7 @@ use ha_core::Coordinator;
 use ha_core::group::{Group, Membership, Profile, View};
 use ha_core::spi::{Collection, Entry, Session};
 
-use crate::context::Context;
+use crate::fixtures::Context;
 use crate::verbs::Verbs;
 
 /// The name of the group in these cases.

@@ -7,7 +7,7 @@ use ha_core::{ErrorKind, Token};
 use tokio::task::JoinSet;
 
 use super::{group, join, until_members};
-use crate::context::Context;
+use crate::fixtures::Context;
 use crate::verbs::refused;
 
 crate::case::cases! {

@@ -7,9 +7,8 @@ use tokio::task::JoinHandle;
 
 use super::POLLS;
 use crate::cases::common::{COMMITS, YIELDS, lose_reply_or_delay, slow_and_quick};
-use crate::context::{Context, name};
 use crate::faults::Fault;
-use crate::nodes::{abandon_after, candidates, leader_entry, places, polls_of};
+use crate::fixtures::{Context, abandon_after, candidates, leader_entry, name, places, polls_of};
 
 crate::case::cases! {
     "cancellation";

@@ -10,10 +10,8 @@ use tokio::task::JoinSet;
 
 use super::disturb_commits;
 use crate::cases::common::{COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, assert_taken_over_in_time};
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
 use crate::faults::Fault;
-use crate::nodes::{Protected, candidates, places};
+use crate::fixtures::{Context, Protected, Stopwatch, candidates, name, places};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

@@ -10,9 +10,8 @@ use super::POLLS;
 use crate::cases::common::{
     COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, YIELDS, lose_reply_or_delay, slow_and_quick,
 };
-use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault};
-use crate::nodes::{abandon_after, holder_session, places, poll_once, polls_of, queued};
+use crate::fixtures::{Context, abandon_after, holder_session, name, places, poll_once, polls_of, queued};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {

@@ -8,9 +8,8 @@ use ha_core::{Coordinator, ErrorKind, Grant, LossReason};
 use tokio::task::JoinSet;
 
 use crate::cases::common::{ENDS_SESSIONS, RECONCILIATION, YIELDS, slow_and_quick};
-use crate::context::Context;
 use crate::faults::Fault;
-use crate::nodes::{Protected, abandon_after, holder_session, places, polls_of, queued};
+use crate::fixtures::{Context, Protected, abandon_after, holder_session, places, polls_of, queued};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {

@@ -29,8 +29,8 @@ pub(super) mod schedulers;
 pub(super) mod semaphore;
 pub(super) mod shared_faults;
 
-use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault};
+use crate::fixtures::{Context, name};
 
 /// How many poll counts a case tries. A call needs fewer polls than this, yields included.
 const POLLS: usize = 24;

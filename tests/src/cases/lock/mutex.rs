@@ -9,8 +9,7 @@ use ha_core::{Coordinator, ErrorKind, Event};
 use tokio::task::JoinSet;
 
 use crate::cases::common::{ENDS_SESSIONS, counted_node};
-use crate::context::{Context, name};
-use crate::nodes::{Protected, holder_session, places, poll_once};
+use crate::fixtures::{Context, Protected, holder_session, name, places, poll_once};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {

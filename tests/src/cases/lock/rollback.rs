@@ -6,10 +6,8 @@ use std::time::Duration;
 use ha_core::{ErrorKind, Event, LossReason};
 
 use crate::cases::common::RECONCILIATION;
-use crate::clock::Stopwatch;
-use crate::context::Context;
 use crate::faults::Fault;
-use crate::nodes::{candidates, leader_entry, places, roll_back};
+use crate::fixtures::{Context, Stopwatch, candidates, leader_entry, places, roll_back};
 use crate::verbs::refused;
 
 crate::case::cases! {

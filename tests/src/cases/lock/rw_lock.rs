@@ -9,8 +9,7 @@ use ha_core::{Coordinator, ErrorKind};
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::cases::common::counted_node;
-use crate::context::Context;
-use crate::nodes::{Shares, places, queued};
+use crate::fixtures::{Context, Shares, places, queued};
 use crate::verbs::refused;
 
 crate::case::cases! {

@@ -10,8 +10,7 @@ use ha_core::lock::Semaphore;
 use ha_core::runtime::IoThread;
 use tokio::task::JoinSet;
 
-use crate::context::Context;
-use crate::nodes::{Shares, places};
+use crate::fixtures::{Context, Shares, places};
 
 crate::case::cases! {
     "schedulers";

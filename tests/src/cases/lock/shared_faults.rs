@@ -12,10 +12,8 @@ use crate::cases::common::{
     COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, YIELDS, assert_taken_over_in_time, lose_reply_or_delay,
     slow_and_quick,
 };
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
 use crate::faults::Fault;
-use crate::nodes::{Shares, abandon_after, places, polls_of, queued, roll_back};
+use crate::fixtures::{Context, Shares, Stopwatch, abandon_after, name, places, polls_of, queued, roll_back};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

@@ -12,9 +12,7 @@ use ha_core::work_set::Item;
 use ha_core::{ErrorKind, Fence};
 
 use crate::cases::common::{COLLECTIONS, ENDS_SESSIONS};
-use crate::context::Context;
-use crate::counting::Counting;
-use crate::nodes::{queued, session_of, stand};
+use crate::fixtures::{Context, Counting, queued, session_of, stand};
 use crate::verbs::refused;
 
 crate::case::cases! {

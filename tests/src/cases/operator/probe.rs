@@ -5,8 +5,8 @@ use std::time::Duration;
 use ha_core::probe;
 
 use crate::cases::common::{CUT, FAIL_RENEWALS, RECONCILIATION};
-use crate::context::{Context, name};
 use crate::faults::Fault;
+use crate::fixtures::{Context, name};
 
 crate::case::cases! {
     "probe";

@@ -13,9 +13,7 @@ use ha_core::{Coordinator, Error, ErrorKind, LossReason};
 
 use crate::Fault;
 use crate::cases::common::{COLLECTIONS, CUT, ENDS_SESSIONS, counted_node};
-use crate::context::{Context, name};
-use crate::counting::Counting;
-use crate::nodes::{session_of, stand};
+use crate::fixtures::{Context, Counting, name, session_of, stand};
 use crate::verbs::refused;
 
 crate::case::cases! {

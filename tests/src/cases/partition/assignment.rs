@@ -9,8 +9,7 @@ use ha_core::{Coordinator, ErrorKind};
 
 use super::{NAME, partitions, work};
 use crate::cases::common::counted_node;
-use crate::context::Context;
-use crate::floor::{Floor, Worker};
+use crate::fixtures::{Context, Floor, Worker};
 use crate::verbs::refused;
 
 crate::case::cases! {

@@ -11,10 +11,8 @@ use ha_core::spi::{Collection, Entry, Session};
 
 use super::{NAME, partitions, work};
 use crate::cases::common::{CUT, DELETE, EXPIRE, ROLLBACK};
-use crate::context::{Context, name};
 use crate::faults::Fault;
-use crate::floor::{Floor, Worker};
-use crate::nodes::abandon_after;
+use crate::fixtures::{Context, Floor, Worker, abandon_after, name};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

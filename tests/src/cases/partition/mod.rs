@@ -1,6 +1,6 @@
 //! Partitions that the members of a group share.
 //!
-//! Most cases run their members on a [`Floor`](crate::floor::Floor), which records who runs each
+//! Most cases run their members on a [`Floor`](crate::fixtures::Floor), which records who runs each
 //! partition. It fails the case if a partition runs twice or its token does not grow. So these
 //! cases check that too, even where they only assert counts.
 //!
@@ -21,7 +21,7 @@ use std::sync::Arc;
 use ha_core::Coordinator;
 use ha_core::partition::Partitions;
 
-use crate::floor::{Floor, Worker};
+use crate::fixtures::{Floor, Worker};
 
 /// The name of the partitions in these cases.
 const NAME: &str = "sensors";

@@ -8,9 +8,7 @@ use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership};
 use ha_core::{Coordinator, Grant, LossReason};
 
 use super::{partitions, work};
-use crate::clock::Stopwatch;
-use crate::context::Context;
-use crate::floor::{Floor, Worker};
+use crate::fixtures::{Context, Floor, Stopwatch, Worker};
 
 crate::case::cases! {
     "partitions_moving";

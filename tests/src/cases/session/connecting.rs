@@ -10,9 +10,8 @@ use ha_core::{CoordinatorBuilder, Error, ErrorKind, Heartbeat, Ttl};
 use tokio::task::JoinSet;
 
 use crate::cases::common::{CUT, SLOW};
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
 use crate::faults::Fault;
+use crate::fixtures::{Context, Stopwatch, name};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {

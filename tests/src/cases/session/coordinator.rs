@@ -8,10 +8,10 @@ use ha_core::{Coordinator, ErrorKind, Event, Events, Heartbeat, LossReason, Stan
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::cases::common::{ENDS_SESSIONS, FAIL_RENEWALS};
-use crate::context::{Context, name};
-use crate::counting::{Counting, Counts};
 use crate::faults::Fault;
-use crate::nodes::{Protected, candidates, holder_session, leader_entry, places};
+use crate::fixtures::{
+    Context, Counting, Counts, Protected, candidates, holder_session, leader_entry, name, places,
+};
 use crate::verbs::refused;
 
 crate::case::cases! {

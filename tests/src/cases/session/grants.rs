@@ -8,9 +8,8 @@ use ha_core::spi::{Naming, Session, Txn};
 use ha_core::{Coordinator, Event, Grant, LossReason, Standing};
 
 use crate::cases::common::{CUT, CUT_REPLIES, ENDS_SESSIONS, FAIL_RENEWALS};
-use crate::context::{Context, name};
 use crate::faults::Fault;
-use crate::nodes::{holder_session, leader_entry, places, poll_once};
+use crate::fixtures::{Context, holder_session, leader_entry, name, places, poll_once};
 use crate::verbs::{Verbs, only_stamp};
 
 crate::case::cases! {

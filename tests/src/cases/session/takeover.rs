@@ -9,11 +9,8 @@ use ha_core::{Coordinator, CoordinatorBuilder, ErrorKind, Event, LossReason};
 use tokio::task::JoinSet;
 
 use crate::cases::common::{COMMITS, ENDS_SESSIONS, FAIL_RENEWALS, RECONCILIATION};
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
-use crate::counting::Counting;
 use crate::faults::{CommitFault, Fault};
-use crate::machine::Machine;
+use crate::fixtures::{Context, Counting, Machine, Stopwatch, name};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {

@@ -8,8 +8,7 @@ use ha_core::store::Written;
 use ha_core::{Effect, ErrorKind};
 
 use super::{entries, key};
-use crate::context::{Context, name};
-use crate::nodes::places;
+use crate::fixtures::{Context, name, places};
 use crate::verbs::{Verbs, names, refused};
 
 crate::case::cases! {

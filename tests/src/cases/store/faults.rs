@@ -13,9 +13,8 @@ use super::{entries, key};
 use crate::cases::common::{
     COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, RECONCILIATION, YIELDS, script_commits,
 };
-use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault};
-use crate::nodes::{abandon_after, holder_session, poll_once, polls_of};
+use crate::fixtures::{Context, abandon_after, holder_session, name, poll_once, polls_of};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {

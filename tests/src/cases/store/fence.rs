@@ -8,9 +8,8 @@ use ha_core::{Coordinator, Effect, ErrorKind, FencingGate, Grant, Token};
 
 use super::{entries, key};
 use crate::cases::common::{COMMITS, DELETE, ENDS_SESSIONS, FAIL_RENEWALS, RECONCILIATION};
-use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault};
-use crate::nodes::{candidates, holder_session, leader_entry};
+use crate::fixtures::{Context, candidates, holder_session, leader_entry, name};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

@@ -20,7 +20,7 @@ use ha_core::Coordinator;
 use ha_core::spi::{Collection, Key};
 use ha_core::store::Entries;
 
-use crate::context::name;
+use crate::fixtures::name;
 
 /// The handle of the collection that these cases write to.
 fn entries(node: &Coordinator) -> Entries {

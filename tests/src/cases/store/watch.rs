@@ -5,10 +5,9 @@ use ha_core::store::Watch;
 
 use super::{entries, key};
 use crate::cases::common::{ENDS_SESSIONS, INTERRUPT, RECONCILIATION};
-use crate::context::{Context, name};
 use crate::faults::Fault;
+use crate::fixtures::{Context, abandon_after, holder_session, name};
 use crate::mirror::Mirror;
-use crate::nodes::{abandon_after, holder_session};
 use crate::verbs::names;
 
 crate::case::cases! {

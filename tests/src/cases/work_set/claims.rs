@@ -9,7 +9,7 @@ use ha_core::work_set::{Added, Item, Settled, Status};
 use ha_core::{ErrorKind, LossReason};
 
 use super::{add, ids, part, take, work};
-use crate::context::Context;
+use crate::fixtures::Context;
 use crate::verbs::refused;
 
 crate::case::cases! {

@@ -8,10 +8,8 @@ use ha_core::{ErrorKind, LossReason};
 
 use super::{NAME, add, part, take, work};
 use crate::cases::common::{COMMITS, CUT, DELETE, EXPIRE, YIELDS, assert_taken_over_in_time, slow_and_quick};
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault};
-use crate::nodes::abandon_after;
+use crate::fixtures::{Context, Stopwatch, abandon_after, name};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

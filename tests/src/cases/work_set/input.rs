@@ -8,7 +8,7 @@ use ha_core::spi::{Collection, Name};
 use ha_core::work_set::{Claim, Item, Retention, Retry, Settled, Status, WorkSet};
 
 use super::{NAME, add, ids, take, work};
-use crate::context::Context;
+use crate::fixtures::Context;
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {

@@ -34,7 +34,7 @@ use ha_core::Coordinator;
 use ha_core::spi::{Collection, Entry};
 use ha_core::work_set::{Added, Claim, Item, WorkSet};
 
-use crate::context::Context;
+use crate::fixtures::Context;
 use crate::verbs::Verbs;
 
 /// The name of the work-set in these cases.

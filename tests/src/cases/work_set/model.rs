@@ -10,9 +10,8 @@ use std::time::Duration;
 
 use ha_core::work_set::{Claim, Item, Retention, Retry, WorkSet};
 
-use crate::context::Context;
+use crate::fixtures::{Context, DAY, HOUR, WallClock};
 use crate::random::Random;
-use crate::wall_clock::{DAY, HOUR, WallClock};
 
 crate::case::cases! {
     "work_set_model";

@@ -9,9 +9,8 @@ use ha_core::work_set::{Retention, Retry, Status, WorkSet};
 use serde_json::value::RawValue;
 
 use super::{NAME, add, part, take, work};
-use crate::context::{Context, name};
+use crate::fixtures::{Context, DAY, HOUR, WallClock, name};
 use crate::verbs::{Verbs, refused};
-use crate::wall_clock::{DAY, HOUR, WallClock};
 
 crate::case::cases! {
     "work_set_options";

@@ -9,8 +9,7 @@ use futures_core::Stream;
 use ha_core::work_set::{Claim, Item, Retry, Status, WorkSet};
 
 use super::{add, ids, part, take, work};
-use crate::context::Context;
-use crate::wall_clock::{HOUR, WallClock};
+use crate::fixtures::{Context, HOUR, WallClock};
 
 crate::case::cases! {
     "work_set_order";

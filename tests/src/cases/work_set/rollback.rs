@@ -6,9 +6,8 @@ use ha_core::{ErrorKind, LossReason};
 
 use super::{add, take, work};
 use crate::cases::common::RECONCILIATION;
-use crate::clock::Stopwatch;
-use crate::context::Context;
 use crate::faults::Fault;
+use crate::fixtures::{Context, Stopwatch};
 use crate::verbs::refused;
 
 crate::case::cases! {

@@ -6,7 +6,7 @@ use ha_core::work_set::{Claim, Item, Retention, Retry, Settled, Status, WorkSet}
 use ha_core::{Coordinator, LossReason};
 
 use super::{NAME, add, ids, part, take, work};
-use crate::context::Context;
+use crate::fixtures::Context;
 
 crate::case::cases! {
     "work_set_settling";

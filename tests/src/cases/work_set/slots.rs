@@ -10,10 +10,8 @@ use ha_core::{Coordinator, ErrorKind, LossReason};
 use crate::cases::common::{
     COMMITS, DELETE, RECONCILIATION, YIELDS, assert_taken_over_in_time, slow_and_quick,
 };
-use crate::clock::Stopwatch;
-use crate::context::{Context, name};
 use crate::faults::{CommitFault, Fault};
-use crate::nodes::abandon_after;
+use crate::fixtures::{Context, Stopwatch, abandon_after, name};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {

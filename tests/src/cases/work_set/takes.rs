@@ -6,8 +6,7 @@ use ha_core::spi::{Entry, Naming, Txn};
 use ha_core::work_set::{Added, Item};
 
 use super::{add, ids, part, take, work};
-use crate::context::Context;
-use crate::counting::Counting;
+use crate::fixtures::{Context, Counting};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

@@ -9,7 +9,7 @@ use tokio::task::JoinSet;
 
 use super::{add, ids, work};
 use crate::cases::common::counted_node;
-use crate::context::Context;
+use crate::fixtures::Context;
 
 crate::case::cases! {
     "work_set_waiting";

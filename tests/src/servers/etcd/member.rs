@@ -1,13 +1,17 @@
 //! One member of a cluster.
 
 use std::fmt;
-use std::net::SocketAddr;
+use std::io::{self, Read, Write};
+use std::net::{SocketAddr, TcpStream};
 use std::ops::Deref;
+use std::time::Duration;
 
 use super::builder::{CLIENTS, METRICS};
-use super::http;
 use crate::servers::Address;
 use crate::servers::launch::host::{Host, Hosted};
+
+/// How long a server on this machine may take to answer.
+const PATIENCE: Duration = Duration::from_secs(2);
 
 /// One member. It keeps its address and its data when it is restarted.
 pub struct Member {
@@ -54,13 +58,13 @@ impl Member {
     /// Whether it answers a linearizable read.
     #[must_use]
     pub fn is_healthy(&self) -> bool {
-        http::get(self.address.port(METRICS), "/health").is_ok_and(|health| health.contains("\"true\""))
+        http_get(self.address.port(METRICS), "/health").is_ok_and(|health| health.contains("\"true\""))
     }
 
     /// Its metrics in the text format of Prometheus, or `None` if it does not answer.
     #[must_use]
     pub fn metrics(&self) -> Option<String> {
-        http::get(self.address.port(METRICS), "/metrics").ok()
+        http_get(self.address.port(METRICS), "/metrics").ok()
     }
 }
 
@@ -85,5 +89,21 @@ impl Hosted for Member {
 impl fmt::Debug for Member {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ({})", self.name(), self.url)
+    }
+}
+
+/// Sends `GET path` over HTTP/1.0, and returns the body if the status is 200.
+fn http_get(address: SocketAddr, path: &str) -> io::Result<String> {
+    let mut connection = TcpStream::connect_timeout(&address, PATIENCE)?;
+    connection.set_read_timeout(Some(PATIENCE))?;
+    connection.write_all(format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n").as_bytes())?;
+    let mut answer = String::new();
+    connection.read_to_string(&mut answer)?;
+    match answer.split_once("\r\n\r\n") {
+        Some((head, body)) if head.split(' ').nth(1) == Some("200") => Ok(body.to_owned()),
+        _ => Err(io::Error::other(format!(
+            "GET http://{address}{path}: {}",
+            answer.lines().next().unwrap_or("no answer")
+        ))),
     }
 }

@@ -15,7 +15,6 @@
 //! ```
 
 mod builder;
-mod http;
 mod member;
 
 pub use builder::EtcdBuilder;

@@ -12,8 +12,7 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Response};
 use tokio::sync::{mpsc, watch};
 
-use super::Rule;
-use super::fate::{Call, Fate};
+use super::{Call, Fate, Rule};
 
 /// The length of the prefix of each message: a compression flag and the size.
 const PREFIX: usize = 5;

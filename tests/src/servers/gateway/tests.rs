@@ -6,7 +6,7 @@ use http::{HeaderMap, HeaderValue, Request, Response};
 use tokio::time::timeout;
 
 use super::*;
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 
 /// The timeout for an event that must happen.
 const LONG: Duration = Duration::from_secs(10);

@@ -7,7 +7,7 @@ use ha_core::Error;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Backend, Collection, Entry, Name, Page, SessionRequest};
 
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 use crate::history::{Event, Key, Recipe};
 
 /// The pause between two listings.

@@ -37,7 +37,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{Folder, Process};
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 use crate::history::{Event, History, Recipe};
 use recorder::{Recorder, recorded};
 

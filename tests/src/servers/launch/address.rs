@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::time::Duration;
 use std::{fmt, io};
 
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 
 /// How long `listen` waits for an address to become free, and how often it retries.
 const FREE_WITHIN: Duration = Duration::from_secs(2);

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 use crate::servers::{Folder, Process, Program};
 
 /// How long running servers may take to become ready or to agree, on a busy machine.

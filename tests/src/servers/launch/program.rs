@@ -69,7 +69,7 @@ impl fmt::Display for Program {
 }
 
 /// Whether the environment asks to leave out the tests of real servers.
-pub(crate) fn servers_are_left_out() -> bool {
+fn servers_are_left_out() -> bool {
     env::var_os(SWITCH).is_some_and(|value| value == "0")
 }
 

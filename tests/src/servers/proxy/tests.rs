@@ -5,7 +5,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
 use super::*;
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 
 /// The timeout for an event that must happen.
 const LONG: Duration = Duration::from_secs(10);

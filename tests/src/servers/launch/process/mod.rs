@@ -11,7 +11,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
 use super::watchdog::Watchdog;
-use crate::clock::Stopwatch;
+use crate::fixtures::Stopwatch;
 
 /// A shell script that waits for a line before it executes the program. The line is sent once the
 /// watchdog knows the process. If the test dies first, the script exits.
