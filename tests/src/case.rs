@@ -12,7 +12,8 @@ use crate::fixtures::Context;
 /// The future of a case. It runs on a thread of its own, so that it need not be `Send`.
 pub type CaseFuture = Pin<Box<dyn Future<Output = ()>>>;
 
-/// One reason for a backend to fail: a sentence, the guarantee that it states, and the code that judges it.
+/// One reason for a backend to fail: a sentence, the guarantee that it states, and the code that
+/// judges it.
 #[derive(Clone, Copy)]
 #[non_exhaustive]
 pub struct Case {
@@ -43,8 +44,8 @@ impl Case {
         self.needs.iter().find_map(|need| need.unmet(capabilities, faults))
     }
 
-    /// Whether it breaks the way of a node to the store.
-    pub(crate) fn breaks_ways(&self) -> bool {
+    /// Whether the case injects faults into the link between a node and the store.
+    pub(crate) fn has_link_faults(&self) -> bool {
         self.needs.iter().any(|need| matches!(need, Need::Fault(kind) if kind.is_on_the_way()))
     }
 }
@@ -65,7 +66,7 @@ pub enum Need {
     LinearizableReads,
     /// The backend finds collections whose names are not known.
     Collections,
-    /// Watches tell of a write before anybody has read what was written.
+    /// Watches report a write before its value has been read.
     Touches,
     /// The harness can inject this fault.
     Fault(FaultKind),

@@ -27,8 +27,8 @@ const LATE_REPEATS: u32 = 2;
 /// which it was sent. After a lost reply the kit does this:
 ///
 /// 1. **Fence.** It changes the epoch. From then on the store rejects every unanswered copy.
-/// 2. **Check.** It looks for the mark that the copy leaves when it is applied. The answer is final,
-///    since no copy is alive.
+/// 2. **Check.** It looks for the mark that the copy leaves when it is applied. The answer is
+///    final, since no copy is alive.
 /// 3. **Retry.** Only if there is no mark, it sends a new copy, in the new epoch.
 ///
 /// So at most one copy can be applied at any time, and none after the caller has its answer. The
@@ -63,13 +63,15 @@ pub trait CommitProtocol: SessionProtocol {
         epoch: u64,
     ) -> impl Future<Output = Result<Attempt, Error>> + Send;
 
-    /// Makes the store leave `epoch` if it is still in it, and returns the epoch that it is in then.
+    /// Makes the store leave `epoch` if it is still in it, and returns the epoch that it is in
+    /// then.
     ///
-    /// This request can be repeated or arrive late too. It must never lead back to an earlier epoch.
+    /// This request can be repeated or arrive late too. It must never lead back to an earlier
+    /// epoch.
     fn fence(self: &Arc<Self>, epoch: u64) -> impl Future<Output = Result<u64, Error>> + Send;
 
-    /// Reads the mark of `plan`: the revision at which a copy was applied, if one was. The read has to
-    /// be at least as new as the change to `epoch`.
+    /// Reads the mark of `plan`: the revision at which a copy was applied, if one was. The read has
+    /// to be at least as new as the change to `epoch`.
     ///
     /// Marks may vanish with their session. Then `None` needs the proof that the session lives.
     fn find(
@@ -103,9 +105,11 @@ pub enum Attempt {
     Decided(Outcome),
     /// The store applied it at this revision, and the rest of the answer is missing.
     Applied(Revision),
-    /// The store did not apply it, and the cause is gone, such as an old epoch. It is sent again at once.
+    /// The store did not apply it, and the cause is gone, such as an old epoch. It is sent again at
+    /// once.
     Again,
-    /// The store did not apply it and never will. It is sent again after a pause, until the deadline.
+    /// The store did not apply it and never will. It is sent again after a pause, until the
+    /// deadline.
     NotApplied(Error),
     /// The store may have applied it, or may still do so. If it turns out not to, it is sent again
     /// where the error is `Unavailable`.
@@ -119,7 +123,8 @@ pub enum Attempt {
 ///
 /// # Cancel safety
 /// A dropped commit is finished in the background. Then the session-owned entries that it created
-/// are deleted: their creator never heard of them, and they would block others until the session ends.
+/// are deleted: their creator never heard of them, and they would block others until the session
+/// ends.
 pub fn commit<P: CommitProtocol>(
     protocol: &Arc<P>,
     txn: Txn,
@@ -136,7 +141,8 @@ pub fn commit<P: CommitProtocol>(
     PendingCommit { protocol: Arc::clone(protocol), work: Some(work) }
 }
 
-/// Makes the store reject every copy that was sent in `epoch`. Returns the epoch to use from now on.
+/// Makes the store reject every copy that was sent in `epoch`. Returns the epoch to use from now
+/// on.
 ///
 /// [`commit()`] does this by itself. Calls for the same epoch share one change.
 ///
@@ -160,7 +166,8 @@ pub async fn fence_off<P: CommitProtocol>(protocol: &Arc<P>, epoch: u64) -> Resu
 
 /// Finds out at which revision `plan` was applied, if it was. No copy of it may be under way.
 ///
-/// [`commit()`] does this by itself. A backend calls it if its store can refuse what it has applied.
+/// [`commit()`] does this by itself. A backend calls it if its store can refuse what it has
+/// applied.
 ///
 /// # Errors
 /// `SessionLost` if the session ends first.

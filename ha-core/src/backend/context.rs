@@ -171,7 +171,8 @@ impl SessionContext {
 
     /// Runs `closing` in the background, and waits for it as long as for any call.
     ///
-    /// `closing` tells the store to end this session, and returns whether the store has confirmed it.
+    /// `closing` tells the store to end this session, and returns whether the store has confirmed
+    /// it.
     ///
     /// # Errors
     /// `Unavailable` without a confirmation in time.

@@ -8,7 +8,8 @@ use std::time::Duration;
 use crate::error::{Error, ErrorKind};
 use crate::url::StoreUrl;
 
-/// Reads the options of a URL. Its errors name the option and never show a value, which may be secret.
+/// Reads the options of a URL. Its errors name the option and never show a value, which may be
+/// secret.
 ///
 /// ```
 /// use ha_core::{StoreUrl, backend::UrlOptions};
@@ -76,7 +77,8 @@ impl<'a> UrlOptions<'a> {
         Err(self.refuse(key, format_args!("it is {}", words.join(" or "))))
     }
 
-    /// Refuses these `keys` in a URL without TLS: its writer believes that the connection is encrypted.
+    /// Refuses these `keys` in a URL without TLS: its writer believes that the connection is
+    /// encrypted.
     ///
     /// # Errors
     /// `InvalidInput`, naming the `tls_scheme` to use instead.

@@ -14,9 +14,9 @@ static BACKENDS: Mutex<BTreeMap<&'static str, Open>> = Mutex::new(BTreeMap::new(
 
 /// Makes URLs of `scheme` lead to a backend of your own, in this whole process.
 ///
-/// From then on [`StoreUrl`] parses them, and `ha::Config`, `ha::builder` and `ha::open` call `open`
-/// for them. So call it first in `main`, before the configuration is read. `open` checks the
-/// options, and connects to nothing.
+/// From then on [`StoreUrl`] parses them, and `ha::Config`, `ha::builder` and `ha::config::open`
+/// call `open` for them. So call it first in `main`, before the configuration is read. `open`
+/// checks the options, and connects to nothing.
 ///
 /// ```
 /// use std::sync::Arc;
@@ -55,7 +55,7 @@ pub fn open_registered(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
     let open = lock(&BACKENDS).get(url.scheme_name()).cloned().ok_or_else(|| {
         Error::new(ErrorKind::Unsupported, "connect to")
             .on(url)
-            .because("its scheme is built in, not registered; open it with `ha::open`")
+            .because("its scheme is built in, not registered; open it with `ha::config::open`")
     })?;
     open(url)
 }

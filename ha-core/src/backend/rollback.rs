@@ -9,11 +9,13 @@ use crate::spi::{Lineage, Txn};
 /// How far ahead a hold is reported while it waits for a revision, and not for an instant.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
 
-/// What a process knows of the history of its store. All sessions of a backend share one, in a mutex.
+/// What a process knows of the history of its store. All sessions of a backend share one, in a
+/// mutex.
 ///
 /// A store that was restored from a backup looks like any other, but it has forgotten grants and
-/// would give out their tokens again. A backend remembers what it has [seen](Self::saw), and compares
-/// each answer with what was known when its request was *sent*. An older answer proves a rollback.
+/// would give out their tokens again. A backend remembers what it has [seen](Self::saw), and
+/// compares each answer with what was known when its request was *sent*. An older answer proves a
+/// rollback.
 ///
 /// After a [rollback](Self::roll_back) nothing is granted until both of these hold:
 ///
@@ -61,7 +63,8 @@ impl RollbackState {
         self.revision = self.revision.max(revision);
     }
 
-    /// The store has gone back, and is at `revision` now. Begins a new generation, and holds grants back.
+    /// The store has gone back, and is at `revision` now. Begins a new generation, and holds grants
+    /// back.
     pub fn roll_back(&mut self, revision: u64, now: Instant) {
         tracing::error!(
             known = self.revision,

@@ -28,7 +28,8 @@ pub trait SessionProtocol: Send + Sync + fmt::Debug + Sized + 'static {
 
     /// Refuses `operation` once the session is over.
     ///
-    /// A backend overrides it if it has to look first, as for a rollback that another session found.
+    /// A backend overrides it if it has to look first, as for a rollback that another session
+    /// found.
     ///
     /// # Errors
     /// `Closed` or `SessionLost`.
@@ -39,7 +40,8 @@ pub trait SessionProtocol: Send + Sync + fmt::Debug + Sized + 'static {
     /// See [`Session::renew`].
     fn renew(self: &Arc<Self>) -> impl Future<Output = Result<Renewal, Error>> + Send;
 
-    /// See [`Session::commit`]. Where a reply can be lost, this is a call of [`commit`](super::commit()).
+    /// See [`Session::commit`]. Where a reply can be lost, this is a call of
+    /// [`commit`](super::commit()).
     fn commit(self: &Arc<Self>, txn: Txn) -> impl Future<Output = Result<Outcome, Error>> + Send;
 
     /// See [`Session::list`].

@@ -91,7 +91,8 @@ impl WatchBuffer {
         self.want_snapshot();
     }
 
-    /// The store is in another history. The backend owes a snapshot, unless the watch [ends](Self::end).
+    /// The store is in another history. The backend owes a snapshot, unless the watch
+    /// [ends](Self::end).
     pub fn discontinuity(&mut self, lineage: Lineage) {
         self.discontinuity = Some(lineage);
         self.want_snapshot();

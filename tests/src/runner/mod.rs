@@ -100,7 +100,7 @@ fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, igno
     });
     let mut chosen = selection.cases(|case| unmet(case).is_none());
     // Cases with faults on links wait longest, so they start first.
-    chosen.sort_by_key(|case| !case.breaks_ways());
+    chosen.sort_by_key(|case| !case.has_link_faults());
     let pace = Pace::of(store, threads);
     let takes = selection == Selection::All && backend.capabilities().takes;
     let without = trials_without_takes(harness, &pace, takes);

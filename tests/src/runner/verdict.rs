@@ -75,7 +75,7 @@ fn judge_here(case: &'static Case, harness: &dyn Harness) -> Verdict {
     };
     let (bound, opened) = (harness.bound(), Opened::default());
     let run = async {
-        let context = Context::new(harness, store, case.breaks_ways(), opened.clone());
+        let context = Context::new(harness, store, case.has_link_faults(), opened.clone());
         tokio::time::timeout(bound, (case.run)(context)).await
     };
     let verdict = match panic::catch_unwind(AssertUnwindSafe(|| runtime.block_on(run))) {

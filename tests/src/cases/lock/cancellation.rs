@@ -8,7 +8,7 @@ use tokio::task::JoinHandle;
 use super::POLLS;
 use crate::cases::common::{COMMITS, YIELDS, lose_reply_or_delay, slow_and_quick};
 use crate::faults::Fault;
-use crate::fixtures::{Context, abandon_after, candidates, leader_entry, name, places, polls_of};
+use crate::fixtures::{Context, abandon_after, candidates, leader_entry, name, polls_of, queue_entries};
 
 crate::case::cases! {
     "cancellation";
@@ -32,7 +32,7 @@ async fn assert_free(cx: &Context, nodes: [&Coordinator; 2], judge: &dyn Session
         assert!(guard.is_valid(), "after {polls} polls");
         guard.release().await.unwrap();
     }
-    cx.until("the queue is empty", 10, async || places(judge, "deploy").await.is_empty()).await;
+    cx.until("the queue is empty", 10, async || queue_entries(judge, "deploy").await.is_empty()).await;
 }
 
 async fn an_acquire_dropped_at_any_point_leaves_no_ghost(cx: Context) {
@@ -77,10 +77,14 @@ async fn a_hand_over_to_a_caller_that_gives_up_goes_to_the_next(cx: Context) {
         let held = quick.mutex("deploy").unwrap().acquire().await.unwrap();
         let next = slow.mutex("deploy").unwrap();
         let fickle = tokio::spawn(async move { next.acquire().await.unwrap() });
-        cx.until("the first waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+        cx.until("the first waiter is queued", 10, async || {
+            queue_entries(&*judge, "deploy").await.len() == 2
+        })
+        .await;
         let last = third.mutex("deploy").unwrap();
         let patient = tokio::spawn(async move { last.acquire().await.unwrap() });
-        cx.until("the last waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 3).await;
+        cx.until("the last waiter is queued", 10, async || queue_entries(&*judge, "deploy").await.len() == 3)
+            .await;
         let _released = abandon_after(polls, held.release()).await;
         give_up(fickle);
         let guard = cx.within("the last waiter has the lock", 10, patient).await.unwrap();

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use super::disturb_commits;
 use crate::cases::common::{COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, assert_taken_over_in_time};
 use crate::faults::Fault;
-use crate::fixtures::{Context, Protected, Stopwatch, candidates, name, places};
+use crate::fixtures::{Context, Protected, Stopwatch, candidates, name, queue_entries};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
@@ -63,10 +63,10 @@ async fn a_waiter_that_dies_in_the_queue_promotes_nobody(cx: Context) {
     for (at, node) in [&doomed, &last].into_iter().enumerate() {
         let mutex = node.mutex("deploy").unwrap();
         waiting.push(tokio::spawn(async move { mutex.acquire().await.unwrap() }));
-        let queued = async || places(&*judge, "deploy").await.len() == at + 2;
+        let queued = async || queue_entries(&*judge, "deploy").await.len() == at + 2;
         cx.until("the waiter is queued", 10, queued).await;
     }
-    let entry = places(&*judge, "deploy").await.remove(1);
+    let entry = queue_entries(&*judge, "deploy").await.remove(1);
     judge.end(entry.owner().unwrap()).await.unwrap();
     let mut next = waiting.remove(1);
     cx.not_within("the waiter behind the dead node", cx.ttl() * 2, &mut next).await;
@@ -80,12 +80,12 @@ async fn a_waiter_whose_place_is_deleted_queues_again(cx: Context) {
     let held = holder.mutex("deploy").unwrap().acquire().await.unwrap();
     let mutex = waiter.mutex("deploy").unwrap();
     let waiting = tokio::spawn(async move { mutex.acquire().await.unwrap() });
-    cx.until("the waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
-    let entry = places(&*judge, "deploy").await.remove(1);
+    cx.until("the waiter is queued", 10, async || queue_entries(&*judge, "deploy").await.len() == 2).await;
+    let entry = queue_entries(&*judge, "deploy").await.remove(1);
     judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     held.release().await.unwrap();
     let guard = cx.within("the waiter has the lock", 10, waiting).await.unwrap();
-    let head = places(&*judge, "deploy").await.remove(0);
+    let head = queue_entries(&*judge, "deploy").await.remove(0);
     assert_eq!(
         head.created().as_u64(),
         guard.token().as_u64(),
@@ -106,19 +106,19 @@ async fn a_waiter_whose_place_is_deleted_is_not_left_with_the_lock(cx: Context) 
         nodes.push(node);
         waiting.push_back(tokio::spawn(async move { mutex.acquire().await.unwrap() }));
         cx.until("the waiter is queued", 10, async || {
-            places(&*judge, "deploy").await.len() == nodes.len() + 1
+            queue_entries(&*judge, "deploy").await.len() == nodes.len() + 1
         })
         .await;
     }
     held.release().await.unwrap();
     let second = cx.within("the second node has the lock", 10, waiting.pop_front().unwrap()).await.unwrap();
-    let entry = places(&*judge, "deploy").await.remove(1);
+    let entry = queue_entries(&*judge, "deploy").await.remove(1);
     judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     second.release().await.unwrap();
     let (robbed, last) = (waiting.pop_front().unwrap(), waiting.pop_front().unwrap());
     let last = cx.within("the last node has the lock", 10, last).await.unwrap();
     let lost = tokio::spawn(async move { robbed.await.unwrap().lost().await });
-    let is_out = async || lost.is_finished() || places(&*judge, "deploy").await.len() == 2;
+    let is_out = async || lost.is_finished() || queue_entries(&*judge, "deploy").await.len() == 2;
     cx.until("the robbed node loses the lock or queues again", 10, is_out).await;
     if lost.is_finished() {
         assert_eq!(lost.await.unwrap(), LossReason::Removed);
@@ -191,11 +191,12 @@ async fn a_node_that_is_cut_off_while_it_waits_goes_on_waiting(cx: Context) {
     let held = holder.mutex("deploy").unwrap().acquire().await.unwrap();
     let mutex = waiter.mutex("deploy").unwrap();
     let waiting = tokio::spawn(async move { mutex.acquire().await.unwrap() });
-    cx.until("the waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the waiter is queued", 10, async || queue_entries(&*judge, "deploy").await.len() == 2).await;
     cx.inject(Fault::Cut(name("waiter"))).await;
-    cx.until("the queue entry expires", 10, async || places(&*judge, "deploy").await.len() == 1).await;
+    cx.until("the queue entry expires", 10, async || queue_entries(&*judge, "deploy").await.len() == 1).await;
     cx.inject(Fault::Heal(name("waiter"))).await;
-    cx.until("the waiter is queued again", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the waiter is queued again", 10, async || queue_entries(&*judge, "deploy").await.len() == 2)
+        .await;
     assert!(held.is_valid() && !waiting.is_finished());
     held.release().await.unwrap();
     assert!(cx.within("the waiter has the lock", 10, waiting).await.unwrap().is_valid());

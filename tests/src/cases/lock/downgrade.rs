@@ -11,7 +11,9 @@ use crate::cases::common::{
     COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, YIELDS, lose_reply_or_delay, slow_and_quick,
 };
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, abandon_after, holder_session, name, places, poll_once, polls_of, queued};
+use crate::fixtures::{
+    Context, abandon_after, holder_session, name, poll_once, polls_of, queue_entries, queued,
+};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
@@ -171,7 +173,7 @@ async fn a_downgrade_after_the_session_is_lost_says_so(cx: Context) {
 async fn a_downgrade_of_a_place_that_was_deleted_says_so(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let writing = node.rw_lock("config").unwrap().write().await.unwrap();
-    let entry = places(&*judge, "config").await.remove(0);
+    let entry = queue_entries(&*judge, "config").await.remove(0);
     judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     refused(cx.within("the call returns", 10, writing.downgrade()).await, ErrorKind::SessionLost);
     drop(cx.within("the lock is free", 10, node.rw_lock("config").unwrap().write()).await.unwrap());
@@ -184,12 +186,12 @@ async fn a_downgrade_that_was_forgotten_is_made_again(cx: Context) {
     let exclusive = writing.grant();
     cx.inject(Fault::Record).await;
     let reading = writing.downgrade().await.unwrap();
-    let before = places(&*judge, "config").await.remove(0);
+    let before = queue_entries(&*judge, "config").await.remove(0);
     cx.inject(Fault::Forget(cx.ttl())).await;
-    let forgotten = places(&*judge, "config").await.remove(0);
+    let forgotten = queue_entries(&*judge, "config").await.remove(0);
     // The node may have written the entry again already, so only its revision is compared.
     assert_ne!(forgotten.stamp().modified(), before.stamp().modified(), "the downgrade must be lost");
-    let again = async || places(&*judge, "config").await.remove(0).value() == before.value();
+    let again = async || queue_entries(&*judge, "config").await.remove(0).value() == before.value();
     cx.until("the downgrade is written again", 5, again).await;
     assert!(reading.is_valid(), "the reader must keep its grant");
     assert!(!is_let_through(&*judge, &cx, |txn| exclusive.fence(txn), "late").await);

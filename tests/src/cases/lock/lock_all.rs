@@ -9,7 +9,7 @@ use tokio::task::JoinSet;
 
 use crate::cases::common::{ENDS_SESSIONS, RECONCILIATION, YIELDS, slow_and_quick};
 use crate::faults::Fault;
-use crate::fixtures::{Context, Protected, abandon_after, holder_session, places, polls_of, queued};
+use crate::fixtures::{Context, Protected, abandon_after, holder_session, polls_of, queue_entries, queued};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
@@ -135,7 +135,7 @@ async fn a_call_for_several_dropped_at_any_point_leaves_no_ghost(cx: Context) {
         drop(all.map(Result::unwrap));
         assert_free(&cx, [&quick, &slow], polls).await;
         for name in ["a", "b"] {
-            cx.until("the queue is empty", 10, async || places(&*judge, name).await.is_empty()).await;
+            cx.until("the queue is empty", 10, async || queue_entries(&*judge, name).await.is_empty()).await;
         }
     }
     assert!((1..POLLS).contains(&acquired), "{acquired} of {POLLS} calls finished before the drop");
@@ -186,9 +186,9 @@ async fn a_session_that_is_lost_on_the_way_begins_anew(cx: Context) {
     let lock = node.lock_all(["a", "b"]).unwrap();
     let waiting = tokio::spawn(async move { lock.acquire().await.unwrap() });
     queued(&cx, &*judge, "b", 2).await;
-    let old = places(&*judge, "a").await.remove(0).created();
+    let old = queue_entries(&*judge, "a").await.remove(0).created();
     judge.end(&holder_session(&*judge, "a").await).await.unwrap();
-    let again = async || places(&*judge, "a").await.first().is_some_and(|entry| entry.created() > old);
+    let again = async || queue_entries(&*judge, "a").await.first().is_some_and(|entry| entry.created() > old);
     cx.until("the first lock is acquired again", 20, again).await;
     queued(&cx, &*judge, "b", 2).await;
     held.release().await.unwrap();
@@ -203,7 +203,7 @@ async fn the_fence_of_several_asks_for_all_of_them(cx: Context) {
     let write = |entry: &str| Txn::new().create_persistent(cx.key("c", entry), "", Naming::Reusable);
     assert!(judge.commit(all.fence(write("in time"))).await.unwrap().committed().is_some());
     // An administrator deletes one of the two queue entries.
-    let entry = places(&*judge, "b").await.remove(0);
+    let entry = queue_entries(&*judge, "b").await.remove(0);
     judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     assert!(judge.commit(all.fence(write("late"))).await.unwrap().committed().is_none());
 }

@@ -9,7 +9,7 @@ use ha_core::{Coordinator, ErrorKind, Event};
 use tokio::task::JoinSet;
 
 use crate::cases::common::{ENDS_SESSIONS, counted_node};
-use crate::fixtures::{Context, Protected, holder_session, name, places, poll_once};
+use crate::fixtures::{Context, Protected, holder_session, name, poll_once, queue_entries};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
@@ -124,7 +124,8 @@ async fn waiters_are_served_in_the_order_in_which_they_queued(cx: Context) {
             served.lock().unwrap().push(at);
             guard.release().await.unwrap();
         });
-        cx.until("the waiter is queued", 20, async || places(&*judge, "deploy").await.len() == at + 2).await;
+        cx.until("the waiter is queued", 20, async || queue_entries(&*judge, "deploy").await.len() == at + 2)
+            .await;
     }
     held.release().await.unwrap();
     cx.within("all waiters were served", 20, tasks.join_all()).await;
@@ -173,7 +174,7 @@ async fn a_try_does_not_overtake_a_waiter(cx: Context) {
     let judge = cx.session().await;
     let held = holder.mutex("deploy").unwrap().acquire().await.unwrap();
     let waiting = tokio::spawn(async move { waiter.mutex("deploy").unwrap().acquire().await });
-    cx.until("the waiter is queued", 20, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the waiter is queued", 20, async || queue_entries(&*judge, "deploy").await.len() == 2).await;
     let trying = third.mutex("deploy").unwrap();
     assert!(trying.try_acquire().await.unwrap().is_none());
     held.release().await.unwrap();
@@ -190,10 +191,10 @@ async fn a_timeout_is_an_error_and_leaves_nothing_behind(cx: Context) {
         cx.within("the call times out", 20, second.mutex("deploy").unwrap().acquire_timeout(timeout)).await;
     let error = refused(late, ErrorKind::Timeout);
     assert!(error.to_string().contains("deploy"), "the error must name the lock: {error}");
-    cx.until("the queue entry is gone", 20, async || places(&*judge, "deploy").await.len() == 1).await;
+    cx.until("the queue entry is gone", 20, async || queue_entries(&*judge, "deploy").await.len() == 1).await;
     assert!(held.is_valid());
     held.release().await.unwrap();
-    assert_eq!(places(&*judge, "deploy").await, [], "the queue must be empty");
+    assert_eq!(queue_entries(&*judge, "deploy").await, [], "the queue must be empty");
 }
 
 async fn a_timeout_of_zero_takes_a_lock_or_says_timeout(cx: Context) {
@@ -272,7 +273,7 @@ async fn nothing_is_stored_for_a_lock_that_nobody_uses(cx: Context) {
     for lock in 0..20 {
         let mutex = node.mutex(&format!("lock-{lock}")).unwrap();
         mutex.acquire().await.unwrap().release().await.unwrap();
-        assert_eq!(places(&*judge, &format!("lock-{lock}")).await, []);
+        assert_eq!(queue_entries(&*judge, &format!("lock-{lock}")).await, []);
     }
 }
 
@@ -291,11 +292,11 @@ async fn many_waiters_of_one_node_take_two_places_at_most(cx: Context) {
             guard.release().await.unwrap();
         });
     }
-    cx.until("the waiters are queued", 20, async || places(&*judge, "deploy").await.len() > 1).await;
-    assert_eq!(places(&*judge, "deploy").await.len(), 2, "all waiters must share one queue entry");
+    cx.until("the waiters are queued", 20, async || queue_entries(&*judge, "deploy").await.len() > 1).await;
+    assert_eq!(queue_entries(&*judge, "deploy").await.len(), 2, "all waiters must share one queue entry");
     held.release().await.unwrap();
     while !tasks.is_empty() {
-        let entries = places(&*judge, "deploy").await.len();
+        let entries = queue_entries(&*judge, "deploy").await.len();
         assert!(entries <= 2, "one node has {entries} queue entries");
         while tasks.try_join_next().is_some() {}
         tokio::task::yield_now().await;
@@ -313,7 +314,8 @@ async fn a_release_wakes_one_waiter(cx: Context) {
         let mutex = node.mutex("deploy").unwrap();
         waiting.push((counts, tokio::spawn(async move { mutex.acquire().await.unwrap() })));
         nodes.push(node);
-        cx.until("the waiter is queued", 20, async || places(&*judge, "deploy").await.len() == at + 2).await;
+        cx.until("the waiter is queued", 20, async || queue_entries(&*judge, "deploy").await.len() == at + 2)
+            .await;
     }
     while !waiting.is_empty() {
         let asked = || waiting.iter().map(|(counts, _)| counts.others()).collect::<Vec<_>>();
@@ -353,8 +355,10 @@ async fn a_lock_used_as_another_kind_is_a_clear_error(cx: Context) {
     let text = error.to_string();
     assert!(text.contains("deploy") && text.contains("other") && text.contains("semaphore"), "{text}");
     let judge = cx.session().await;
-    cx.until("the refused queue entry is gone", 20, async || places(&*judge, "deploy").await.len() == 1)
-        .await;
+    cx.until("the refused queue entry is gone", 20, async || {
+        queue_entries(&*judge, "deploy").await.len() == 1
+    })
+    .await;
 }
 
 async fn an_entry_that_is_no_place_is_a_clear_error(cx: Context) {

@@ -7,7 +7,7 @@ use ha_core::{ErrorKind, Event, LossReason};
 
 use crate::cases::common::RECONCILIATION;
 use crate::faults::Fault;
-use crate::fixtures::{Context, Stopwatch, candidates, leader_entry, places, roll_back};
+use crate::fixtures::{Context, Stopwatch, candidates, leader_entry, queue_entries, roll_back};
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -44,7 +44,7 @@ async fn a_holder_that_was_forgotten_gives_up_at_once(cx: Context) {
     assert_eq!(reason, LossReason::Forgotten);
     // The holder learns of the rollback from its next answer. An idle holder sends only renewals.
     assert!(forgotten.elapsed() < hold(&cx), "the loss must be reported within the hold");
-    assert_eq!(places(&*judge, "deploy").await, []);
+    assert_eq!(queue_entries(&*judge, "deploy").await, []);
     drop(guard);
     let again =
         cx.within("the lock is acquired again", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap();
@@ -139,7 +139,8 @@ async fn a_place_that_comes_back_is_given_up(cx: Context) {
     let guard = mutex.acquire().await.unwrap();
     let token = guard.token();
     roll_back(&cx, &*judge, async { guard.release().await.unwrap() }).await;
-    cx.until("the restored entry is deleted", 5, async || places(&*judge, "deploy").await.is_empty()).await;
+    cx.until("the restored entry is deleted", 5, async || queue_entries(&*judge, "deploy").await.is_empty())
+        .await;
     let next = cx
         .within("the other node has the lock", 20, second.mutex("deploy").unwrap().acquire())
         .await
@@ -171,10 +172,11 @@ async fn a_waiter_that_was_forgotten_queues_again(cx: Context) {
     cx.inject(Fault::Record).await;
     let mutex = waiter.mutex("deploy").unwrap();
     let waiting = tokio::spawn(async move { mutex.acquire().await.unwrap() });
-    cx.until("the waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the waiter is queued", 10, async || queue_entries(&*judge, "deploy").await.len() == 2).await;
     forget(&cx, cx.ttl()).await;
-    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the rollback must lose the waiter");
-    cx.until("the waiter is queued again", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    assert_eq!(queue_entries(&*judge, "deploy").await.len(), 1, "the rollback must lose the waiter");
+    cx.until("the waiter is queued again", 10, async || queue_entries(&*judge, "deploy").await.len() == 2)
+        .await;
     assert!(held.is_valid() && !waiting.is_finished());
     held.release().await.unwrap();
     assert!(cx.within("the waiter has the lock", 20, waiting).await.unwrap().is_valid());

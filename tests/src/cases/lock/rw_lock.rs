@@ -9,7 +9,7 @@ use ha_core::{Coordinator, ErrorKind};
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::cases::common::counted_node;
-use crate::fixtures::{Context, Shares, places, queued};
+use crate::fixtures::{Context, Shares, queue_entries, queued};
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -360,5 +360,5 @@ async fn a_lock_used_as_a_mutex_is_a_clear_error(cx: Context) {
     // this one is released explicitly.
     reading.release().await.unwrap();
     drop(cx.within("the lock is free", 20, node.mutex("config").unwrap().acquire()).await.unwrap());
-    cx.until("the queue is empty", 20, async || places(&*judge, "config").await.is_empty()).await;
+    cx.until("the queue is empty", 20, async || queue_entries(&*judge, "config").await.is_empty()).await;
 }

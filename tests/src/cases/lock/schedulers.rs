@@ -10,7 +10,7 @@ use ha_core::lock::Semaphore;
 use ha_core::runtime::IoThread;
 use tokio::task::JoinSet;
 
-use crate::fixtures::{Context, Shares, places};
+use crate::fixtures::{Context, Shares, queue_entries};
 
 crate::case::cases! {
     "schedulers";
@@ -175,7 +175,7 @@ async fn a_threshold_holds_and_no_permit_is_lost_while_schedulers_are_killed(cx:
     let all = cx.within("all permits are free", 20, semaphore.acquire_many(THRESHOLD)).await.unwrap();
     assert!(all.is_valid());
     all.release().await.unwrap();
-    cx.until("the queue is empty", 20, async || places(&*judge, "policy").await.is_empty()).await;
+    cx.until("the queue is empty", 20, async || queue_entries(&*judge, "policy").await.is_empty()).await;
     for mut scheduler in schedulers {
         scheduler.tasks.abort_all();
         while let Some(ended) = scheduler.tasks.join_next().await {

@@ -9,7 +9,7 @@ use ha_core::{Coordinator, ErrorKind};
 use tokio::task::JoinSet;
 
 use crate::cases::common::counted_node;
-use crate::fixtures::{Context, Shares, places, queued};
+use crate::fixtures::{Context, Shares, queue_entries, queued};
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -360,13 +360,16 @@ async fn many_waiters_of_one_node_take_few_places(cx: Context) {
     for _ in 0..300 {
         tasks.spawn(use_permits(here.clone(), Arc::clone(&shares), vec![1]));
     }
-    cx.until("the waiters are queued", 20, async || places(&*judge, "runs").await.len() > 1).await;
+    cx.until("the waiters are queued", 20, async || queue_entries(&*judge, "runs").await.len() > 1).await;
     let waiters = cx.settled("the waiters are idle", || tasks.len()).await;
     assert_eq!(waiters, 300);
-    assert!(places(&*judge, "runs").await.len() <= 4, "waiters must have at most one entry per permit");
+    assert!(
+        queue_entries(&*judge, "runs").await.len() <= 4,
+        "waiters must have at most one entry per permit"
+    );
     held.release().await.unwrap();
     while !tasks.is_empty() {
-        let count = places(&*judge, "runs").await.len();
+        let count = queue_entries(&*judge, "runs").await.len();
         assert!(count <= 6, "one node has {count} queue entries for three permits");
         while tasks.try_join_next().is_some() {}
         tokio::task::yield_now().await;

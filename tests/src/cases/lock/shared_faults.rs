@@ -13,7 +13,9 @@ use crate::cases::common::{
     slow_and_quick,
 };
 use crate::faults::Fault;
-use crate::fixtures::{Context, Shares, Stopwatch, abandon_after, name, places, polls_of, queued, roll_back};
+use crate::fixtures::{
+    Context, Shares, Stopwatch, abandon_after, name, polls_of, queue_entries, queued, roll_back,
+};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
@@ -214,7 +216,7 @@ async fn a_reader_that_dies_in_the_queue_promotes_nobody(cx: Context) {
     let lock = last.rw_lock("config").unwrap();
     let mut waiting = tokio::spawn(async move { lock.write().await.unwrap() });
     queued(&cx, &*judge, "config", 3).await;
-    let entry = places(&*judge, "config").await.remove(1);
+    let entry = queue_entries(&*judge, "config").await.remove(1);
     dying.abort();
     judge.end(entry.owner().unwrap()).await.unwrap();
     cx.not_within("the waiter behind the dead node", cx.ttl(), &mut waiting).await;
@@ -229,11 +231,11 @@ async fn a_waiter_for_permits_whose_place_is_deleted_queues_again(cx: Context) {
     let semaphore = waiter.semaphore("runs", 2).unwrap();
     let waiting = tokio::spawn(async move { semaphore.acquire().await.unwrap() });
     queued(&cx, &*judge, "runs", 2).await;
-    let entry = places(&*judge, "runs").await.remove(1);
+    let entry = queue_entries(&*judge, "runs").await.remove(1);
     judge.apply(Txn::new().delete(entry.stamp().clone())).await;
     held.release().await.unwrap();
     let guard = cx.within("the waiter has the permit", 10, waiting).await.unwrap();
-    let head = places(&*judge, "runs").await.remove(0);
+    let head = queue_entries(&*judge, "runs").await.remove(0);
     assert_eq!(
         head.created().as_u64(),
         guard.token().as_u64(),
@@ -265,7 +267,7 @@ async fn a_lost_session_loses_all_its_shares_and_its_waiters_go_on(cx: Context) 
         async move { semaphore.acquire_many(3).await.unwrap() }
     });
     queued(&cx, &*judge, "runs", 3).await;
-    let entry = places(&*judge, "runs").await.remove(0);
+    let entry = queue_entries(&*judge, "runs").await.remove(0);
     judge.end(entry.owner().unwrap()).await.unwrap();
     for guard in &held {
         cx.within("the loss is reported", 10, guard.lost()).await;

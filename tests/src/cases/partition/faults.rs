@@ -12,7 +12,7 @@ use ha_core::spi::{Collection, Entry, Session};
 use super::{NAME, partitions, work};
 use crate::cases::common::{CUT, DELETE, EXPIRE, ROLLBACK};
 use crate::faults::Fault;
-use crate::fixtures::{Context, Floor, Worker, abandon_after, name};
+use crate::fixtures::{Context, Ledger, Worker, abandon_after, name};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
@@ -42,88 +42,89 @@ async fn entries(session: &dyn Session, part: &str) -> Vec<Entry> {
 }
 
 async fn the_partitions_of_a_dead_member_have_another_owner_within_its_ttl(cx: Context) {
-    let (floor, a) = (Floor::new(), cx.node("a").await);
-    let _a = work(&floor, &a, 6);
+    let (ledger, a) = (Ledger::new(), cx.node("a").await);
+    let _a = work(&ledger, &a, 6);
     let (b, thread) = cx.doomed_node("b").await;
-    let _b = work(&floor, &b, 6);
-    floor.until(&cx, ["a", "b"], [3, 3]).await;
+    let _b = work(&ledger, &b, 6);
+    ledger.until(&cx, ["a", "b"], [3, 3]).await;
     drop(thread);
-    floor.until(&cx, ["a"], [6]).await;
+    ledger.until(&cx, ["a"], [6]).await;
 }
 
 async fn a_member_that_is_cut_off_stops_before_others_start(cx: Context) {
-    let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.mortal_node("b").await);
-    let (_a, _b) = (work(&floor, &a, 6), work(&floor, &b, 6));
-    floor.until(&cx, ["a", "b"], [3, 3]).await;
+    let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.mortal_node("b").await);
+    let (_a, _b) = (work(&ledger, &a, 6), work(&ledger, &b, 6));
+    ledger.until(&cx, ["a", "b"], [3, 3]).await;
     cx.inject(Fault::Cut(name("b"))).await;
-    floor.until(&cx, ["a", "b"], [6, 0]).await;
+    ledger.until(&cx, ["a", "b"], [6, 0]).await;
     cx.inject(Fault::Heal(name("b"))).await;
-    floor.until(&cx, ["a", "b"], [3, 3]).await;
+    ledger.until(&cx, ["a", "b"], [3, 3]).await;
 }
 
 async fn a_member_that_lost_its_session_owns_again_with_larger_tokens(cx: Context) {
-    let (floor, a, judge) = (Floor::new(), cx.node("a").await, cx.session().await);
-    let _a = work(&floor, &a, 3);
-    floor.until(&cx, ["a"], [3]).await;
-    let (token, member) = (floor.token(0), entries(&*judge, "members").await.remove(0));
+    let (ledger, a, judge) = (Ledger::new(), cx.node("a").await, cx.session().await);
+    let _a = work(&ledger, &a, 3);
+    ledger.until(&cx, ["a"], [3]).await;
+    let (token, member) = (ledger.token(0), entries(&*judge, "members").await.remove(0));
     cx.inject(Fault::Expire(member.owner().unwrap().clone())).await;
-    cx.until("all partitions run again", 30, async || floor.starts() == 6 && floor.owners().len() == 3).await;
-    assert!(floor.token(0) > token);
+    cx.until("all partitions run again", 30, async || ledger.starts() == 6 && ledger.owners().len() == 3)
+        .await;
+    assert!(ledger.token(0) > token);
 }
 
 async fn the_death_of_the_assignor_stops_no_owner_and_another_goes_on(cx: Context) {
-    let floor = Floor::new();
+    let ledger = Ledger::new();
     let (a, thread) = cx.doomed_node("a").await;
     // The first member becomes the assignor.
-    let _a = work(&floor, &a, 6);
-    floor.until(&cx, ["a"], [6]).await;
+    let _a = work(&ledger, &a, 6);
+    ledger.until(&cx, ["a"], [6]).await;
     let (b, c) = (cx.node("b").await, cx.node("c").await);
-    let (_b, _c) = (work(&floor, &b, 6), work(&floor, &c, 6));
-    floor.until(&cx, ["a", "b", "c"], [2, 2, 2]).await;
-    let (before, starts) = (floor.owners(), floor.starts());
+    let (_b, _c) = (work(&ledger, &b, 6), work(&ledger, &c, 6));
+    ledger.until(&cx, ["a", "b", "c"], [2, 2, 2]).await;
+    let (before, starts) = (ledger.owners(), ledger.starts());
     drop(thread);
-    floor.until(&cx, ["b", "c"], [3, 3]).await;
-    let now = floor.owners();
+    ledger.until(&cx, ["b", "c"], [3, 3]).await;
+    let now = ledger.owners();
     assert!(before.iter().all(|(partition, owner)| owner == "a" || now[partition] == *owner));
-    assert_eq!(floor.starts(), starts + 2, "the partitions of the survivors must not restart");
+    assert_eq!(ledger.starts(), starts + 2, "the partitions of the survivors must not restart");
     drop(a);
 }
 
 async fn all_die_and_the_next_ones_go_on(cx: Context) {
-    let floor = Floor::new();
+    let ledger = Ledger::new();
     let (a, thread) = cx.doomed_node("a").await;
-    let first = work(&floor, &a, 4);
-    floor.until(&cx, ["a"], [4]).await;
+    let first = work(&ledger, &a, 4);
+    ledger.until(&cx, ["a"], [4]).await;
     drop((thread, first));
     let b = cx.node("b").await;
-    let _b = work(&floor, &b, 4);
-    floor.until(&cx, ["b"], [4]).await;
+    let _b = work(&ledger, &b, 4);
+    ledger.until(&cx, ["b"], [4]).await;
     assert!(partitions(&b, 4).layout().await.unwrap().moves() >= 4);
 }
 
 async fn a_shutdown_ends_all_work_and_gives_everything_away(cx: Context) {
-    let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
-    let (first, _b) = (work(&floor, &a, 6), work(&floor, &b, 6));
-    floor.until(&cx, ["a", "b"], [3, 3]).await;
+    let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.node("b").await);
+    let (first, _b) = (work(&ledger, &a, 6), work(&ledger, &b, 6));
+    ledger.until(&cx, ["a", "b"], [3, 3]).await;
     a.shutdown(Duration::from_secs(5)).await.unwrap();
     assert_eq!(cx.within("the run ends", 30, first.ended()).await.kind(), ErrorKind::Closed);
-    floor.until(&cx, ["a", "b"], [0, 6]).await;
+    ledger.until(&cx, ["a", "b"], [0, 6]).await;
 }
 
 async fn leaving_ends_once_all_work_has_ended(cx: Context) {
-    let (floor, a, b, judge) = (Floor::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
+    let (ledger, a, b, judge) = (Ledger::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
     let mut owned = partitions(&a, 2).join().await.unwrap();
     let one = cx.within("a has one partition", 30, owned.next()).await.unwrap();
     let two = cx.within("a has both partitions", 30, owned.next()).await.unwrap();
     let leaving = tokio::spawn(owned.leave());
     cx.within("the partition is revoked", 30, one.revoked()).await;
-    let _b = work(&floor, &b, 2);
+    let _b = work(&ledger, &b, 2);
     drop(one);
-    cx.until("the released partition moves", 30, async || floor.owners().len() == 1).await;
+    cx.until("the released partition moves", 30, async || ledger.owners().len() == 1).await;
     assert!(!leaving.is_finished() && two.is_valid());
     drop(two);
     cx.within("the leave returns", 30, leaving).await.unwrap().unwrap();
-    floor.until(&cx, ["b"], [2]).await;
+    ledger.until(&cx, ["b"], [2]).await;
     cx.until("no entry of a remains", 30, async || {
         entries(&*judge, "acks").await.len() == 1 && entries(&*judge, "assigned").await.len() == 1
     })
@@ -153,28 +154,28 @@ async fn a_join_that_is_dropped_leaves_no_member(cx: Context) {
 }
 
 async fn a_member_joins_again_after_it_has_left(cx: Context) {
-    let (floor, a) = (Floor::new(), cx.node("a").await);
+    let (ledger, a) = (Ledger::new(), cx.node("a").await);
     for round in 1..=5 {
-        let worker = work(&floor, &a, 3);
-        cx.until("the member runs all partitions", 30, async || floor.counts(["a"]) == [3]).await;
-        assert_eq!(floor.starts(), 3 * round);
+        let worker = work(&ledger, &a, 3);
+        cx.until("the member runs all partitions", 30, async || ledger.counts(["a"]) == [3]).await;
+        assert_eq!(ledger.starts(), 3 * round);
         // A join is refused until the earlier member has begun to leave, so the case waits for the
         // stop.
         worker.stop().await;
-        assert_eq!(floor.owners().len(), 0);
+        assert_eq!(ledger.owners().len(), 0);
     }
 }
 
 async fn more_members_than_fit_into_one_step_are_served(cx: Context) {
-    let floor = Floor::new();
+    let ledger = Ledger::new();
     let mut nodes = Vec::new();
     for number in 0..110 {
         let node = cx.node(&format!("n{number:03}")).await;
-        let worker = work(&floor, &node, 220);
+        let worker = work(&ledger, &node, 220);
         nodes.push((node, worker));
     }
     cx.until("each member has its share", 200, async || {
-        let owners = floor.owners();
+        let owners = ledger.owners();
         let nodes: BTreeSet<&String> = owners.values().collect();
         owners.len() == 220 && nodes.len() == 110
     })
@@ -194,10 +195,10 @@ async fn a_hundred_thousand_partitions_fit_on_one_member(cx: Context) {
 }
 
 async fn an_entry_that_an_administrator_deletes_lets_nobody_run_twice(cx: Context) {
-    let (floor, a, b, judge) = (Floor::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
-    let (_a, _b) = (work(&floor, &a, 4), work(&floor, &b, 4));
+    let (ledger, a, b, judge) = (Ledger::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
+    let (_a, _b) = (work(&ledger, &a, 4), work(&ledger, &b, 4));
     for part in ["members", "acks"] {
-        floor.until(&cx, ["a", "b"], [2, 2]).await;
+        ledger.until(&cx, ["a", "b"], [2, 2]).await;
         let mut found = entries(&*judge, part).await;
         // The oldest acknowledgement may vanish at any moment, together with the deleted member.
         let entry = if part == "acks" { found.pop().unwrap() } else { found.remove(0) };
@@ -207,7 +208,7 @@ async fn an_entry_that_an_administrator_deletes_lets_nobody_run_twice(cx: Contex
     // A member whose entry was deleted joins again. A member whose acknowledgement was deleted
     // writes it again when it is asked for it.
     drop(_b);
-    floor.until(&cx, ["a"], [4]).await;
+    ledger.until(&cx, ["a"], [4]).await;
     let known: Vec<_> = entries(&*judge, "acks").await.iter().map(|ack| ack.key().clone()).collect();
     let c = cx.node("c").await;
     let mut owned = partitions(&c, 4).join().await.unwrap();
@@ -219,59 +220,59 @@ async fn an_entry_that_an_administrator_deletes_lets_nobody_run_twice(cx: Contex
     cx.inject(Fault::Delete(cx.namespace().clone(), ack.key().clone())).await;
     drop(owned);
     tokio::time::sleep(Duration::from_millis(200)).await;
-    assert!(held.is_valid() && !floor.owners().contains_key(&held.id()), "{:?}", floor.owners());
+    assert!(held.is_valid() && !ledger.owners().contains_key(&held.id()), "{:?}", ledger.owners());
     drop(held);
-    floor.until(&cx, ["a"], [4]).await;
+    ledger.until(&cx, ["a"], [4]).await;
 }
 
 async fn what_an_administrator_takes_away_is_stopped_and_granted_anew(cx: Context) {
-    let (floor, a, b, judge) = (Floor::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
-    let (_a, _b) = (work(&floor, &a, 4), work(&floor, &b, 4));
-    floor.until(&cx, ["a", "b"], [2, 2]).await;
-    let starts = floor.starts();
+    let (ledger, a, b, judge) = (Ledger::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
+    let (_a, _b) = (work(&ledger, &a, 4), work(&ledger, &b, 4));
+    ledger.until(&cx, ["a", "b"], [2, 2]).await;
+    let starts = ledger.starts();
     let record = entries(&*judge, "assigned").await.remove(0);
     cx.inject(Fault::Delete(cx.namespace().clone(), record.key().clone())).await;
-    cx.until("the partitions run again", 30, async || floor.starts() >= starts + 2).await;
-    floor.until(&cx, ["a", "b"], [2, 2]).await;
+    cx.until("the partitions run again", 30, async || ledger.starts() >= starts + 2).await;
+    ledger.until(&cx, ["a", "b"], [2, 2]).await;
 }
 
 async fn a_member_whose_acknowledgement_was_deleted_still_gets_its_share(cx: Context) {
-    let (floor, a, b, judge) = (Floor::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
-    let first = work(&floor, &a, 1);
-    floor.until(&cx, ["a"], [1]).await;
-    let _b = work(&floor, &b, 1);
+    let (ledger, a, b, judge) = (Ledger::new(), cx.node("a").await, cx.node("b").await, cx.session().await);
+    let first = work(&ledger, &a, 1);
+    ledger.until(&cx, ["a"], [1]).await;
+    let _b = work(&ledger, &b, 1);
     cx.until("b is a member", 30, async || entries(&*judge, "acks").await.len() == 2).await;
     for ack in entries(&*judge, "acks").await {
         cx.inject(Fault::Delete(cx.namespace().clone(), ack.key().clone())).await;
     }
     cx.until("the deleted entries are back", 30, async || entries(&*judge, "acks").await.len() == 2).await;
     drop(first);
-    floor.until(&cx, ["a", "b"], [0, 1]).await;
+    ledger.until(&cx, ["a", "b"], [0, 1]).await;
 }
 
 async fn what_a_store_forgot_is_stopped_and_assigned_again(cx: Context) {
-    let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
-    let _a = work(&floor, &a, 4);
-    floor.until(&cx, ["a"], [4]).await;
+    let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.node("b").await);
+    let _a = work(&ledger, &a, 4);
+    ledger.until(&cx, ["a"], [4]).await;
     cx.inject(Fault::Record).await;
-    let _b = work(&floor, &b, 4);
-    floor.until(&cx, ["a", "b"], [2, 2]).await;
-    let before: Vec<u64> = (0..4).map(|partition| floor.token(partition)).collect();
+    let _b = work(&ledger, &b, 4);
+    ledger.until(&cx, ["a", "b"], [2, 2]).await;
+    let before: Vec<u64> = (0..4).map(|partition| ledger.token(partition)).collect();
     cx.inject(Fault::Forget(Duration::from_millis(100))).await;
     cx.until("the partitions are shared again", 60, async || {
-        let moved = (0..4).filter(|partition| floor.token(*partition) > before[*partition as usize]).count();
-        floor.counts(["a", "b"]) == [2, 2] && moved >= 2
+        let moved = (0..4).filter(|partition| ledger.token(*partition) > before[*partition as usize]).count();
+        ledger.counts(["a", "b"]) == [2, 2] && moved >= 2
     })
     .await;
 }
 
 async fn anybody_sees_who_owns_what_and_how_often_it_moved(cx: Context) {
-    let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
+    let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.node("b").await);
     let observer = cx.builder("watcher").observer().connect().await.unwrap();
     let mut layouts = partitions(&observer, 4).layouts();
     let empty = cx.within("the empty layout arrives", 30, layouts.next()).await.unwrap();
     assert_eq!((empty.partitions(), empty.owner_of(0)), (0, None));
-    let _a = Worker::start(&floor, &a, partitions(&a, 4).profile(Profile::new().address("10.0.0.1:1")));
+    let _a = Worker::start(&ledger, &a, partitions(&a, 4).profile(Profile::new().address("10.0.0.1:1")));
     let mut number = empty.number();
     let mut until = async |wanted: &dyn Fn(&Layout) -> bool| loop {
         let layout = cx.within("the next layout arrives", 30, layouts.next()).await.unwrap();
@@ -285,19 +286,19 @@ async fn anybody_sees_who_owns_what_and_how_often_it_moved(cx: Context) {
     let owner = first.owner_of(3).unwrap();
     assert_eq!((owner.node.as_str(), owner.address.as_deref()), ("a", Some("10.0.0.1:1")));
     assert_eq!((first.moves(), first.partitions(), first.owner_of(4)), (0, 4, None));
-    let _b = work(&floor, &b, 4);
+    let _b = work(&ledger, &b, 4);
     let second = until(&|layout| layout.counts().get("b") == Some(&2)).await;
     assert_eq!((second.moves(), second.unowned()), (2, vec![]));
     let asked = partitions(&observer, 4).owner_of(0).await.unwrap().unwrap();
-    cx.until("the reported owner runs it", 30, async || floor.owners().get(&0) == Some(&asked.node)).await;
+    cx.until("the reported owner runs it", 30, async || ledger.owners().get(&0) == Some(&asked.node)).await;
 }
 
 async fn a_key_is_routed_to_the_same_member_by_everybody(cx: Context) {
-    let (floor, a, b, c) = (Floor::new(), cx.node("a").await, cx.node("b").await, cx.node("c").await);
+    let (ledger, a, b, c) = (Ledger::new(), cx.node("a").await, cx.node("b").await, cx.node("c").await);
     let observer = cx.builder("watcher").observer().connect().await.unwrap();
     let here = partitions(&observer, 4);
     assert!(here.route(b"key").await.unwrap().is_none());
-    let (_a, _b, last) = (work(&floor, &a, 4), work(&floor, &b, 4), work(&floor, &c, 4));
+    let (_a, _b, last) = (work(&ledger, &a, 4), work(&ledger, &b, 4), work(&ledger, &c, 4));
     here.group().wait_for(3).await.unwrap();
     let there = partitions(&a, 4);
     there.group().wait_for(3).await.unwrap();

@@ -1,6 +1,6 @@
 //! Partitions that the members of a group share.
 //!
-//! Most cases run their members on a [`Floor`](crate::fixtures::Floor), which records who runs each
+//! Most cases run their members on a [`Ledger`](crate::fixtures::Ledger), which records who runs each
 //! partition. It fails the case if a partition runs twice or its token does not grow. So these
 //! cases check that too, even where they only assert counts.
 //!
@@ -21,7 +21,7 @@ use std::sync::Arc;
 use ha_core::Coordinator;
 use ha_core::partition::Partitions;
 
-use crate::fixtures::{Floor, Worker};
+use crate::fixtures::{Ledger, Worker};
 
 /// The name of the partitions in these cases.
 const NAME: &str = "sensors";
@@ -32,6 +32,6 @@ fn partitions(node: &Coordinator, count: u32) -> Partitions {
 }
 
 /// Starts a member that runs each partition until it is revoked.
-fn work(floor: &Arc<Floor>, node: &Coordinator, count: u32) -> Worker {
-    Worker::start(floor, node, partitions(node, count))
+fn work(ledger: &Arc<Ledger>, node: &Coordinator, count: u32) -> Worker {
+    Worker::start(ledger, node, partitions(node, count))
 }

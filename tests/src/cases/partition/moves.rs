@@ -8,7 +8,7 @@ use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership};
 use ha_core::{Coordinator, Grant, LossReason};
 
 use super::{partitions, work};
-use crate::fixtures::{Context, Floor, Stopwatch, Worker};
+use crate::fixtures::{Context, Ledger, Stopwatch, Worker};
 
 crate::case::cases! {
     "partitions_moving";
@@ -62,14 +62,14 @@ async fn a_partition_moves_once_its_work_has_ended(cx: Context) {
 }
 
 async fn work_that_ends_late_is_dropped_after_its_time(cx: Context) {
-    let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
+    let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.node("b").await);
     let drain = Duration::from_millis(80);
     let slow = partitions(&a, 4).drain(drain, DrainPolicy::Wait);
-    let _a = Worker::busy(&floor, &a, slow, |_| std::future::pending());
-    floor.until(&cx, ["a"], [4]).await;
+    let _a = Worker::busy(&ledger, &a, slow, |_| std::future::pending());
+    ledger.until(&cx, ["a"], [4]).await;
     let watch = Stopwatch::start();
-    let _b = work(&floor, &b, 4);
-    floor.until(&cx, ["a", "b"], [2, 2]).await;
+    let _b = work(&ledger, &b, 4);
+    ledger.until(&cx, ["a", "b"], [2, 2]).await;
     assert!(watch.elapsed() >= drain, "the work was dropped after only {:?}", watch.elapsed());
 }
 
@@ -168,29 +168,29 @@ async fn a_stream_of_partitions_is_taken_one_by_one(cx: Context) {
 }
 
 async fn work_that_ends_by_itself_is_not_called_again(cx: Context) {
-    let (floor, a) = (Floor::new(), cx.node("a").await);
-    let _a = Worker::busy(&floor, &a, partitions(&a, 3), |_| async {});
-    cx.until("all have run", 30, async || floor.starts() == 3).await;
+    let (ledger, a) = (Ledger::new(), cx.node("a").await);
+    let _a = Worker::busy(&ledger, &a, partitions(&a, 3), |_| async {});
+    cx.until("all have run", 30, async || ledger.starts() == 3).await;
     tokio::time::sleep(Duration::from_millis(50)).await;
-    assert_eq!(floor.starts(), 3);
+    assert_eq!(ledger.starts(), 3);
     let layout = partitions(&a, 3).layout().await.unwrap();
     assert!(layout.unowned().is_empty(), "the partitions must keep their owner");
 }
 
 async fn an_announced_restart_moves_nothing(cx: Context) {
-    let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
-    let _a = work(&floor, &a, 6);
-    floor.until(&cx, ["a"], [6]).await;
+    let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.node("b").await);
+    let _a = work(&ledger, &a, 6);
+    ledger.until(&cx, ["a"], [6]).await;
     let mut owned = partitions(&b, 6).join().await.unwrap();
     let held: [OwnedPartition; 3] = take(&cx, &mut owned).await;
-    floor.until(&cx, ["a"], [3]).await;
+    ledger.until(&cx, ["a"], [3]).await;
     let kept: Vec<u32> = held.iter().map(OwnedPartition::id).collect();
     cx.within("the restart is announced", 30, owned.announce_restart(Duration::from_secs(60))).await.unwrap();
     drop(held);
     drop(owned);
     b.shutdown(Duration::from_secs(5)).await.unwrap();
     tokio::time::sleep(Duration::from_millis(100)).await;
-    assert_eq!((floor.counts(["a"]), floor.starts()), ([3], 6), "no partition must move");
+    assert_eq!((ledger.counts(["a"]), ledger.starts()), ([3], 6), "no partition must move");
     let b = cx.node("b").await;
     let mut again = partitions(&b, 6).join().await.unwrap();
     let mut back: [OwnedPartition; 3] = take(&cx, &mut again).await;
@@ -198,49 +198,49 @@ async fn an_announced_restart_moves_nothing(cx: Context) {
     let mut kept = kept;
     kept.sort_unstable();
     assert_eq!(back.iter().map(OwnedPartition::id).collect::<Vec<_>>(), kept);
-    assert_eq!(floor.starts(), 6);
+    assert_eq!(ledger.starts(), 6);
 }
 
 async fn a_rolling_restart_with_kept_partitions_moves_nothing(cx: Context) {
-    let floor = Floor::new();
+    let ledger = Ledger::new();
     let mut nodes = Vec::new();
     let keeping = |node: &Coordinator| partitions(node, 9).keep_for(Duration::from_secs(60));
     for name in ["a", "b", "c"] {
         let node = cx.node(name).await;
-        let worker = Worker::start(&floor, &node, keeping(&node).min_members(3));
+        let worker = Worker::start(&ledger, &node, keeping(&node).min_members(3));
         nodes.push((name, node, worker));
     }
-    floor.until(&cx, ["a", "b", "c"], [3, 3, 3]).await;
-    let before = floor.owners();
+    ledger.until(&cx, ["a", "b", "c"], [3, 3, 3]).await;
+    let before = ledger.owners();
     for _ in 0..3 {
         let (name, node, worker) = nodes.remove(0);
         node.shutdown(Duration::from_secs(5)).await.unwrap();
         drop(worker);
         let node = cx.node(name).await;
-        let worker = Worker::start(&floor, &node, keeping(&node).min_members(3));
+        let worker = Worker::start(&ledger, &node, keeping(&node).min_members(3));
         nodes.push((name, node, worker));
-        floor.until(&cx, ["a", "b", "c"], [3, 3, 3]).await;
+        ledger.until(&cx, ["a", "b", "c"], [3, 3, 3]).await;
     }
-    assert_eq!(floor.owners(), before);
-    assert_eq!(floor.starts(), 18, "each must start at first and after its owner's restart");
+    assert_eq!(ledger.owners(), before);
+    assert_eq!(ledger.starts(), 18, "each must start at first and after its owner's restart");
 }
 
 /// Starts three members, and waits until each runs three partitions.
-async fn three(cx: &Context, floor: &Arc<Floor>) -> Vec<(&'static str, Coordinator, Worker)> {
+async fn three(cx: &Context, ledger: &Arc<Ledger>) -> Vec<(&'static str, Coordinator, Worker)> {
     let mut members = Vec::new();
     for name in ["a", "b", "c"] {
         let node = cx.node(name).await;
-        let worker = Worker::start(floor, &node, partitions(&node, 9).min_members(3));
+        let worker = Worker::start(ledger, &node, partitions(&node, 9).min_members(3));
         members.push((name, node, worker));
     }
-    floor.until(cx, ["a", "b", "c"], [3, 3, 3]).await;
+    ledger.until(cx, ["a", "b", "c"], [3, 3, 3]).await;
     members
 }
 
 async fn a_rolling_restart_that_each_member_announces_moves_nothing(cx: Context) {
-    let floor = Floor::new();
-    let members = three(&cx, &floor).await;
-    let before = floor.owners();
+    let ledger = Ledger::new();
+    let members = three(&cx, &ledger).await;
+    let before = ledger.owners();
     let moves = partitions(&members[0].1, 9).layout().await.unwrap().moves();
     let mut restarted = Vec::new();
     for (name, node, worker) in members {
@@ -250,20 +250,20 @@ async fn a_rolling_restart_that_each_member_announces_moves_nothing(cx: Context)
         node.shutdown(Duration::from_secs(5)).await.unwrap();
         drop(worker);
         let node = cx.node(name).await;
-        let worker = work(&floor, &node, 9);
-        floor.until(&cx, ["a", "b", "c"], [3, 3, 3]).await;
+        let worker = work(&ledger, &node, 9);
+        ledger.until(&cx, ["a", "b", "c"], [3, 3, 3]).await;
         restarted.push((node, worker));
     }
-    assert_eq!(floor.owners(), before);
-    assert_eq!(floor.starts(), 18, "each must start at first and after its owner's restart");
+    assert_eq!(ledger.owners(), before);
+    assert_eq!(ledger.starts(), 18, "each must start at first and after its owner's restart");
     let layout = partitions(&restarted[2].0, 9).layout().await.unwrap();
     assert_eq!(layout.moves(), moves);
 }
 
 async fn successors_of_all_members_move_each_partition_once(cx: Context) {
-    let floor = Floor::new();
-    let members = three(&cx, &floor).await;
-    let before = floor.owners();
+    let ledger = Ledger::new();
+    let members = three(&cx, &ledger).await;
+    let before = ledger.owners();
     let next = |name: &str| match name {
         "a" => "d",
         "b" => "e",
@@ -273,20 +273,20 @@ async fn successors_of_all_members_move_each_partition_once(cx: Context) {
     for (name, node, worker) in members {
         let successor = cx.node(next(name)).await;
         let replacing = partitions(&successor, 9).replaces(name).unwrap();
-        successors.push((Worker::start(&floor, &successor, replacing), successor));
-        floor.until(&cx, [name, next(name)], [0, 3]).await;
+        successors.push((Worker::start(&ledger, &successor, replacing), successor));
+        ledger.until(&cx, [name, next(name)], [0, 3]).await;
         drop(worker);
         node.shutdown(Duration::from_secs(5)).await.unwrap();
     }
-    floor.until(&cx, ["d", "e", "f"], [3, 3, 3]).await;
-    assert!(floor.owners().iter().all(|(partition, owner)| owner == next(&before[partition])));
-    assert_eq!(floor.starts(), 18, "each partition must move once");
+    ledger.until(&cx, ["d", "e", "f"], [3, 3, 3]).await;
+    assert!(ledger.owners().iter().all(|(partition, owner)| owner == next(&before[partition])));
+    assert_eq!(ledger.starts(), 18, "each partition must move once");
     drop(successors);
 }
 
 async fn what_is_kept_is_given_away_when_the_node_stays_away(cx: Context) {
-    let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
-    let _a = work(&floor, &a, 4);
+    let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.node("b").await);
+    let _a = work(&ledger, &a, 4);
     let mut owned = partitions(&b, 4).join().await.unwrap();
     let held: [OwnedPartition; 2] = take(&cx, &mut owned).await;
     let span = Duration::from_millis(300);
@@ -295,24 +295,24 @@ async fn what_is_kept_is_given_away_when_the_node_stays_away(cx: Context) {
     let watch = Stopwatch::start();
     drop((held, owned));
     b.shutdown(Duration::from_secs(5)).await.unwrap();
-    floor.until(&cx, ["a"], [4]).await;
+    ledger.until(&cx, ["a"], [4]).await;
     assert!(watch.elapsed() >= span - Duration::from_millis(50), "{:?}", watch.elapsed());
 }
 
 async fn a_successor_takes_the_place_of_a_node(cx: Context) {
-    let (floor, a, b) = (Floor::new(), cx.node("a").await, cx.node("b").await);
-    let (_a, old) = (work(&floor, &a, 8), work(&floor, &b, 8));
-    floor.until(&cx, ["a", "b"], [4, 4]).await;
-    let (before, starts) = (floor.owners(), floor.starts());
+    let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.node("b").await);
+    let (_a, old) = (work(&ledger, &a, 8), work(&ledger, &b, 8));
+    ledger.until(&cx, ["a", "b"], [4, 4]).await;
+    let (before, starts) = (ledger.owners(), ledger.starts());
     let c = cx.node("c").await;
-    let _c = Worker::start(&floor, &c, partitions(&c, 8).replaces("b").unwrap());
-    floor.until(&cx, ["a", "b", "c"], [4, 0, 4]).await;
+    let _c = Worker::start(&ledger, &c, partitions(&c, 8).replaces("b").unwrap());
+    ledger.until(&cx, ["a", "b", "c"], [4, 0, 4]).await;
     drop(old);
     b.shutdown(Duration::from_secs(5)).await.unwrap();
     tokio::time::sleep(Duration::from_millis(50)).await;
-    let now = floor.owners();
+    let now = ledger.owners();
     assert!(before.iter().all(|(partition, owner)| owner == "b" || now[partition] == "a"));
-    assert_eq!(floor.starts(), starts + 4, "only the partitions of b must move, once each");
+    assert_eq!(ledger.starts(), starts + 4, "only the partitions of b must move, once each");
 }
 
 async fn a_planned_move_leaves_a_short_gap(cx: Context) {

@@ -10,7 +10,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use crate::cases::common::{ENDS_SESSIONS, FAIL_RENEWALS};
 use crate::faults::Fault;
 use crate::fixtures::{
-    Context, Counting, Counts, Protected, candidates, holder_session, leader_entry, name, places,
+    Context, Counting, Counts, Protected, candidates, holder_session, leader_entry, name, queue_entries,
 };
 use crate::verbs::refused;
 
@@ -65,11 +65,13 @@ async fn a_waiting_caller_goes_on_with_the_new_session(cx: Context) {
     let next = waiter.mutex("deploy").unwrap();
     let waiting = tokio::spawn(async move { next.acquire().await.unwrap() });
     for _ in 0..2 {
-        cx.until("the waiter is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
-        let owner = places(&*judge, "deploy").await[1].owner().cloned().unwrap();
+        cx.until("the waiter is queued", 10, async || queue_entries(&*judge, "deploy").await.len() == 2)
+            .await;
+        let owner = queue_entries(&*judge, "deploy").await[1].owner().cloned().unwrap();
         judge.end(&owner).await.unwrap();
     }
-    cx.until("the waiter is queued again", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the waiter is queued again", 10, async || queue_entries(&*judge, "deploy").await.len() == 2)
+        .await;
     assert!(held.is_valid() && !waiting.is_finished());
     held.release().await.unwrap();
     assert!(cx.within("the waiter has the lock", 10, waiting).await.unwrap().is_valid());
@@ -90,7 +92,8 @@ async fn nothing_of_an_old_session_is_taken_for_a_new_grant(cx: Context) {
             used.enter(&guard.grant());
             used.leave(&guard.grant());
         });
-        cx.until("the other node is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+        cx.until("the other node is queued", 10, async || queue_entries(&*judge, "deploy").await.len() == 2)
+            .await;
         cx.inject(Fault::FailRenewals(name("node"))).await;
         cx.within("the loss is reported", 10, old.lost()).await;
         cx.inject(Fault::Heal(name("node"))).await;
@@ -99,7 +102,7 @@ async fn nothing_of_an_old_session_is_taken_for_a_new_grant(cx: Context) {
             .await
             .unwrap();
         protected.enter(&again.grant());
-        let head = places(&*judge, "deploy").await.remove(0);
+        let head = queue_entries(&*judge, "deploy").await.remove(0);
         assert_eq!(
             head.created().as_u64(),
             again.token().as_u64(),
@@ -224,7 +227,7 @@ async fn a_shutdown_gives_everything_back_at_once(cx: Context) {
     });
     cx.within("the shutdown returns", 10, node.shutdown(Duration::from_secs(60))).await.unwrap();
     assert_eq!(holding.await.unwrap(), (LossReason::Shutdown, LossReason::Shutdown));
-    assert_eq!(places(&*judge, "deploy").await, []);
+    assert_eq!(queue_entries(&*judge, "deploy").await, []);
     assert_eq!(leader_entry(&*judge, "timers").await, None);
     assert_eq!(candidates(&*judge, "timers").await, []);
     assert!(other.mutex("deploy").unwrap().try_acquire().await.unwrap().is_some());
@@ -251,13 +254,13 @@ async fn waiting_callers_learn_of_a_shutdown(cx: Context) {
     let acquiring = tokio::spawn(async move { mutex.acquire().await });
     let campaigning = tokio::spawn(async move { election.campaign().await });
     cx.until("both callers wait", 10, async || {
-        places(&*judge, "deploy").await.len() == 2 && candidates(&*judge, "timers").await.len() == 2
+        queue_entries(&*judge, "deploy").await.len() == 2 && candidates(&*judge, "timers").await.len() == 2
     })
     .await;
     cx.within("the shutdown returns", 10, node.shutdown(Duration::from_secs(60))).await.unwrap();
     refused(cx.within("the call returns", 10, acquiring).await.unwrap(), ErrorKind::Closed);
     refused(cx.within("the call returns", 10, campaigning).await.unwrap(), ErrorKind::Closed);
-    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the waiter must have left the queue");
+    assert_eq!(queue_entries(&*judge, "deploy").await.len(), 1, "the waiter must have left the queue");
 }
 
 async fn nothing_works_after_a_shutdown(cx: Context) {

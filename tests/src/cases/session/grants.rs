@@ -9,7 +9,7 @@ use ha_core::{Coordinator, Event, Grant, LossReason, Standing};
 
 use crate::cases::common::{CUT, CUT_REPLIES, ENDS_SESSIONS, FAIL_RENEWALS};
 use crate::faults::Fault;
-use crate::fixtures::{Context, holder_session, leader_entry, name, places, poll_once};
+use crate::fixtures::{Context, holder_session, leader_entry, name, poll_once, queue_entries};
 use crate::verbs::{Verbs, only_stamp};
 
 crate::case::cases! {
@@ -51,7 +51,7 @@ async fn passes_after_loss(cx: &Context, fault: Fault) {
     let guard = held_by(&first).await;
     let next = second.mutex("deploy").unwrap();
     let waiting = tokio::spawn(async move { next.acquire().await.unwrap() });
-    cx.until("the next node is queued", 10, async || places(&*judge, "deploy").await.len() == 2).await;
+    cx.until("the next node is queued", 10, async || queue_entries(&*judge, "deploy").await.len() == 2).await;
     assert!(guard.is_valid());
     cx.inject(fault).await;
     let next = cx.within("the next node has the lock", 10, waiting).await.unwrap();

@@ -8,7 +8,7 @@ use ha_core::store::Written;
 use ha_core::{Effect, ErrorKind};
 
 use super::{entries, key};
-use crate::fixtures::{Context, name, places};
+use crate::fixtures::{Context, name, queue_entries};
 use crate::verbs::{Verbs, names, refused};
 
 crate::case::cases! {
@@ -150,13 +150,13 @@ async fn a_collection_of_the_name_of_a_lock_is_another_one(cx: Context) {
         assert_eq!(all.list(Page::by_name(10)).await.unwrap().entries(), [], "{collection}");
         assert!(all.create("deploy", "mine").await.unwrap().is_done());
     }
-    assert_eq!(places(&*judge, "deploy").await.len(), 1, "the queue of the lock must not change");
+    assert_eq!(queue_entries(&*judge, "deploy").await.len(), 1, "the queue of the lock must not change");
 }
 
 async fn records_of_recipes_are_out_of_reach(cx: Context) {
     let (node, judge) = (cx.node("node").await, cx.session().await);
     let _guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
-    let queue_entry = places(&*judge, "deploy").await.remove(0);
+    let queue_entry = queue_entries(&*judge, "deploy").await.remove(0);
     let queue = queue_entry.key().collection().clone();
     let deeper = Collection::parse(&["store", "c", "d"]).unwrap();
     let bare = Collection::parse(&["store"]).unwrap();
@@ -176,7 +176,7 @@ async fn records_of_recipes_are_out_of_reach(cx: Context) {
     let all = entries(&node);
     refused(all.delete(queue_entry.stamp()).await, ErrorKind::InvalidInput);
     refused(all.update(queue_entry.stamp(), "").await, ErrorKind::InvalidInput);
-    assert_eq!(places(&*judge, "deploy").await, [queue_entry]);
+    assert_eq!(queue_entries(&*judge, "deploy").await, [queue_entry]);
     assert_eq!(all.get("a").await.unwrap(), None);
 }
 
