@@ -1,7 +1,7 @@
 //! Partitions that move: revoked, drained, forced, kept for a restart, or handed to a successor.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership};
@@ -319,11 +319,9 @@ async fn a_planned_move_leaves_a_short_gap(cx: Context) {
     let (a, b) = (cx.node("a").await, cx.node("b").await);
     let mut first = partitions(&a, 1).join().await.unwrap();
     let [held] = take(&cx, &mut first).await;
-    let running = Arc::new(AtomicBool::new(true));
     let mut second = partitions(&b, 1).replaces("a").unwrap().join().await.unwrap();
     cx.within("the partition is revoked", 30, held.revoked()).await;
     let watch = Stopwatch::start();
-    running.store(false, Ordering::SeqCst);
     drop(held);
     let [_moved] = take(&cx, &mut second).await;
     // A move takes two commits and two watch events, which is far less than a ttl on any store.

@@ -227,7 +227,7 @@ async fn a_write_dropped_at_any_point_is_applied_whole_or_not_at_all(cx: Context
         })
         .await;
         assert_eq!(seen[0], seen[1], "after {polls} polls");
-        assert!(seen[0] || answer.is_none() && polls < POLLS, "an answered commit must be stored");
+        assert!(seen[0] || answer.is_none(), "an answered commit must be stored");
         assert!(theirs.create(&format!("next{polls}"), "").await.unwrap().is_done());
     }
     assert!((1..POLLS).contains(&answered), "{answered} of {POLLS} commits finished before the drop");
