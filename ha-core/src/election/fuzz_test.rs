@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::records::{CandidateRecord, LeaderRecord, TenureRecord, decode, encode};
+use super::record::{CandidateRecord, LeaderRecord, TenureRecord, decode, encode};
 use crate::ErrorKind;
 use crate::fuzz::{self, Random, entry};
 

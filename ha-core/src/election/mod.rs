@@ -5,7 +5,7 @@ mod driver;
 mod fuzz_test;
 mod leadership;
 mod observer;
-mod records;
+mod record;
 pub(crate) mod report;
 mod state;
 
@@ -27,7 +27,7 @@ use crate::note::Note;
 use crate::session::{Grant, Heartbeat, Lifetime, Shared, closed};
 use crate::visible::Visible;
 use driver::Ports;
-use records::Keys;
+use record::Keys;
 use state::{Candidacy, Request, State};
 
 /// Elects one node to do a job, and replaces it when it fails. The other nodes know which one leads.

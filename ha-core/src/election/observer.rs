@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
-use super::records::{Keys, LeaderRecord, decode};
+use super::record::{Keys, LeaderRecord, decode};
 use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::names::Name;
 use crate::runtime::Instant;
@@ -221,5 +221,4 @@ impl fmt::Debug for Observer {
 }
 
 #[cfg(test)]
-#[path = "observer_test.rs"]
 mod tests;

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::Predecessor;
-use super::records::{
+use super::record::{
     CandidateRecord, Keys, LeaderRecord, TenureRecord, decode, predecessor, priority_of, rank,
 };
 use crate::error::Error;

@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex};
 
 use tokio::sync::Notify;
 
+use super::observer::{News, Step, Viewing};
 use super::view::{Change, Member, View};
-use super::viewing::{News, Step, Viewing};
 use crate::engine::{Driver, Engine};
 use crate::error::Error;
 use crate::session::Lifetime;

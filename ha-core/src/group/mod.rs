@@ -6,13 +6,13 @@ mod driver;
 #[cfg(test)]
 mod fuzz_test;
 mod membership;
+mod observer;
 mod profile;
 mod record;
 pub(crate) mod report;
 mod state;
 mod status;
 mod view;
-mod viewing;
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -35,9 +35,9 @@ use crate::session::{Shared, closed};
 use crate::spi::Stamp;
 use board::Board;
 use driver::GroupCallers;
+use observer::Viewing;
 use record::Keys;
 use state::{Request, State};
-use viewing::Viewing;
 
 /// Shows which nodes are here, what they can do, and whether they are ready.
 ///

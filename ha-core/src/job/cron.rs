@@ -137,5 +137,4 @@ fn time_zone(zones: &TimeZoneDatabase, name: &str) -> Result<TimeZone, Error> {
 }
 
 #[cfg(test)]
-#[path = "cron_test.rs"]
 mod tests;

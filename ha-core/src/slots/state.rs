@@ -409,5 +409,4 @@ impl Machine for State {
 }
 
 #[cfg(test)]
-#[path = "state_test.rs"]
 mod tests;

@@ -50,9 +50,9 @@
 //!
 //! [`Stamp`]: crate::spi::Stamp
 
+mod buffer;
 mod documents;
 mod entries;
-mod feed;
 mod follow;
 mod watch;
 

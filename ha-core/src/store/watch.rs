@@ -8,7 +8,7 @@ use std::task::{self, Poll, Waker};
 
 use futures_core::Stream;
 
-use super::feed::Feed;
+use super::buffer::Feed;
 use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::names::Name;
 use crate::runtime::Instant;

@@ -8,7 +8,7 @@ use super::{
     State,
 };
 use crate::defects::{Bug, planted};
-use crate::election::records::{
+use crate::election::record::{
     CandidateRecord, LeaderRecord, TenureRecord, decode, encode, predecessor, priority_of, rank,
 };
 use crate::engine::{Context, Output};

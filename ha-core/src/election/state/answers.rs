@@ -3,7 +3,7 @@
 use super::party::{Candidate, Lead};
 use super::{Asked, Delivery, Elected, Heir, Outputs, Predecessor, State, Waiter};
 use crate::defects::{Bug, planted};
-use crate::election::records::{CandidateRecord, decode};
+use crate::election::record::{CandidateRecord, decode};
 use crate::engine::Output;
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;

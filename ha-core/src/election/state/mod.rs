@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::records::Keys;
+use super::record::Keys;
 use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Key, Name};
@@ -373,5 +373,4 @@ impl State {
 }
 
 #[cfg(test)]
-#[path = "../state_test.rs"]
 mod tests;

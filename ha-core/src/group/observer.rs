@@ -244,5 +244,4 @@ impl Machine for Viewing {
 }
 
 #[cfg(test)]
-#[path = "viewing_test.rs"]
 mod tests;

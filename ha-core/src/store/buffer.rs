@@ -129,5 +129,4 @@ impl Feed {
 }
 
 #[cfg(test)]
-#[path = "feed_test.rs"]
 mod tests;

@@ -1,14 +1,11 @@
 //! The state of an election: its rules one by one, and random interleavings of several processes.
 
-#[path = "state_test/forgetting.rs"]
 mod forgetting;
-#[path = "state_test/interleavings.rs"]
 mod interleavings;
-#[path = "state_test/rules.rs"]
 mod rules;
 
 use super::{Candidacy, Delivery, Elected, Request, State};
-use crate::election::records::Keys;
+use crate::election::record::Keys;
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::testing::model_test::{News, Play, Random, Scene};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{State, campaign, scene, standing};
-use crate::election::records::Keys;
+use crate::election::record::Keys;
 use crate::engine::Input;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;

@@ -1,6 +1,5 @@
 //! What is told of a view: one rule after the other, and random histories with gaps.
 
-#[path = "viewing_test/histories.rs"]
 mod histories;
 
 use std::collections::BTreeMap;
