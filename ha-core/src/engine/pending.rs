@@ -55,6 +55,11 @@ impl<T> Pending<T> {
         self.requests.is_empty()
     }
 
+    /// Forgets the requests that `keep` rejects. The machine then ignores their answers.
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&T) -> bool) {
+        self.requests.retain(|(_, purpose)| keep(purpose));
+    }
+
     /// Forgets all requests. The end of a session calls for this, because no answer will come.
     pub(crate) fn clear(&mut self) {
         if planted(Bug::PendingOutlivesSession) {
