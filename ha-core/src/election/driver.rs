@@ -1,170 +1,118 @@
-//! Carries the deliveries of an election to those who wait for them.
+//! Carries the deliveries of an election to its callers.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 use super::leadership::Leadership;
-use super::state::{Delivery, Elected, Predecessor, Request, State};
+use super::record::Predecessor;
+use super::state::{Delivery, Elected, Request, State, Vacancy};
 use crate::defects::{Bug, planted};
-use crate::engine::{Driver, Engine};
-use crate::error::Error;
-use crate::names::Name;
+use crate::engine::{Callers, Driver, Engine};
 use crate::session::commands::Successor;
-use crate::session::{Grant, Lifetime, LossReason};
+use crate::session::{Grant, Lifetime, LossReason, Shared};
 use crate::sync::lock;
 use crate::visible::Visible;
 
-/// Callers of one kind, by number.
-type Callers<T> = Mutex<BTreeMap<u64, oneshot::Sender<T>>>;
-
-/// A leadership that has not ended.
-struct Held {
-    grant: Grant,
-    /// The grant under which the holder works, while a drain and a shutdown are to wait for it.
-    shelter: Option<Grant>,
-}
-
-/// Where callers of one election wait.
-pub(super) struct Ports {
-    /// What its grants are called.
-    office: &'static str,
-    name: Name,
-    next: AtomicU64,
-    campaigns: Callers<Result<Leadership, Error>>,
-    resignations: Callers<()>,
-    transfers: Callers<Result<(), Error>>,
-    /// The grant that is held, to be ended when the state says so.
-    grants: Mutex<BTreeMap<u64, Held>>,
-    /// Fires when the engine is gone; ends the monitors of its heartbeats.
+/// The callers of one election.
+pub(super) struct ElectionCallers {
+    /// The kind of its grants: `election`, `assignor` or `job`.
+    pub(super) office: &'static str,
+    pub(super) campaigns: Callers<Leadership>,
+    /// The callers of resignations and of transfers.
+    pub(super) changes: Callers<()>,
+    /// The grants by leadership. Unlike [`Grants`](crate::engine::Grants), this keeps each shelter
+    /// under the same lock as its grant, so that a drain cannot slip between the two.
+    held: Mutex<BTreeMap<u64, Held>>,
+    /// Fires when the engine is dropped, and ends the monitors of its heartbeats.
     pub(super) gone: CancellationToken,
 }
 
-impl Drop for Ports {
+/// A leadership whose grant has not ended.
+struct Held {
+    grant: Grant,
+    /// A second grant, for work that a drain and a shutdown wait for: see [`Leadership::shelter`].
+    shelter: Option<Grant>,
+}
+
+impl ElectionCallers {
+    pub(super) fn new(office: &'static str) -> Self {
+        Self {
+            office,
+            campaigns: Callers::default(),
+            changes: Callers::default(),
+            held: Mutex::default(),
+            gone: CancellationToken::new(),
+        }
+    }
+
+    /// Ends the grant of `leadership` and reports that. A drain does not end a sheltered one.
+    pub(super) fn end(&self, shared: &Shared, leadership: u64, reason: LossReason) {
+        let mut held = lock(&self.held);
+        if reason == LossReason::Drained && held.get(&leadership).is_some_and(|it| it.shelter.is_some()) {
+            return;
+        }
+        let Some(Held { grant, shelter }) = held.remove(&leadership) else { return };
+        drop(held);
+        grant.end(reason);
+        if let Some(shelter) = shelter {
+            shelter.end(reason);
+        }
+        shared.ended(self.office, &grant);
+    }
+
+    /// Sets or removes the shelter of `leadership`. Returns false if its grant has ended.
+    pub(super) fn set_shelter(&self, leadership: u64, shelter: Option<Grant>) -> bool {
+        lock(&self.held).get_mut(&leadership).map(|held| held.shelter = shelter).is_some()
+    }
+}
+
+impl Drop for ElectionCallers {
     fn drop(&mut self) {
         self.gone.cancel();
     }
 }
 
-impl Ports {
-    pub(super) fn new(office: &'static str, name: Name) -> Self {
-        Self {
-            office,
-            name,
-            next: AtomicU64::new(1),
-            campaigns: Callers::default(),
-            resignations: Callers::default(),
-            transfers: Callers::default(),
-            grants: Mutex::default(),
-            gone: CancellationToken::new(),
-        }
-    }
-
-    pub(super) fn office(&self) -> &'static str {
-        self.office
-    }
-
-    pub(super) fn name(&self) -> &Name {
-        &self.name
-    }
-
-    fn register<T>(&self, callers: &Callers<T>) -> (u64, oneshot::Receiver<T>) {
-        let id = self.next.fetch_add(1, Ordering::Relaxed);
-        let (sender, receiver) = oneshot::channel();
-        lock(callers).insert(id, sender);
-        (id, receiver)
-    }
-
-    pub(super) fn wait_campaign(&self) -> (u64, oneshot::Receiver<Result<Leadership, Error>>) {
-        self.register(&self.campaigns)
-    }
-
-    pub(super) fn cancel_campaign(&self, caller: u64) {
-        lock(&self.campaigns).remove(&caller);
-    }
-
-    pub(super) fn wait_resignation(&self) -> (u64, oneshot::Receiver<()>) {
-        self.register(&self.resignations)
-    }
-
-    pub(super) fn wait_transfer(&self) -> (u64, oneshot::Receiver<Result<(), Error>>) {
-        self.register(&self.transfers)
-    }
-
-    /// Ends the grant `leadership`, if it has not ended before.
-    pub(super) fn end(&self, leadership: u64, reason: LossReason) -> Option<Grant> {
-        let mut grants = lock(&self.grants);
-        if reason == LossReason::Drained && grants.get(&leadership)?.shelter.is_some() {
-            return None;
-        }
-        let Held { grant, shelter } = grants.remove(&leadership)?;
-        drop(grants);
-        grant.end(reason);
-        shelter.inspect(|shelter| shelter.end(reason));
-        Some(grant)
-    }
-
-    /// Sets or removes the shelter of `leadership`. False if that has ended.
-    pub(super) fn shelter(&self, leadership: u64, shelter: Option<Grant>) -> bool {
-        lock(&self.grants).get_mut(&leadership).map(|held| held.shelter = shelter).is_some()
-    }
-}
-
-/// Answers a caller, who may have stopped waiting.
-fn answer<T>(callers: &Callers<T>, caller: u64, value: T) {
-    let sender = lock(callers).remove(&caller);
-    if let Some(sender) = sender {
-        // What comes back undelivered is dropped: a leadership resigns itself.
-        drop(sender.send(value).err());
-    }
-}
-
-fn elect(engine: &Arc<Engine<State>>, life: Option<&Arc<Lifetime>>, elected: Elected) {
-    let Elected { caller, candidacy, leadership, stamp, predecessor, vacant_since } = elected;
-    let Some(life) = life.filter(|life| life.is_valid() || planted(Bug::ExpiredGrantHandedOut)) else {
-        engine.request(Request::Undelivered { leadership, caller, candidacy });
-        return;
-    };
-    let callers = &engine.callers;
-    let grant = Grant::new(callers.office, callers.name.clone(), stamp, Arc::clone(life));
-    let node = Visible(&engine.shared().identity().node);
-    tracing::info!(election = %Visible(&callers.name), %node, term = %grant.token(), ?predecessor, "elected");
-    let shared = engine.shared();
-    shared.granted(callers.office, &grant);
-    if let (Some(since), true) = (vacant_since, predecessor != Predecessor::First) {
-        shared.meters().took_over(callers.office, &grant, shared.runtime().now().saturating_since(since));
-    }
-    lock(&callers.grants).insert(leadership, Held { grant: grant.clone(), shelter: None });
-    let held = Leadership::new(Arc::clone(engine), leadership, grant, predecessor);
-    answer(&callers.campaigns, caller, Ok(held));
-}
-
 impl Driver for State {
-    type Callers = Ports;
+    type Callers = ElectionCallers;
 
-    fn grants(callers: &Ports) -> Vec<(u64, Grant)> {
-        lock(&callers.grants).iter().map(|(id, held)| (*id, held.grant.clone())).collect()
+    fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
+        let callers = &engine.callers;
+        match delivery {
+            Delivery::Elected(elected) => deliver_grant(engine, elected, life),
+            Delivery::Rejected { caller, error } => callers.campaigns.answer(caller, Err(error)),
+            Delivery::Ended { leadership, reason } => callers.end(engine.shared(), leadership, reason),
+            Delivery::Resigned { caller } => callers.changes.answer(caller, Ok(())),
+            Delivery::Transferred { caller, result } => callers.changes.answer(caller, result),
+        }
+    }
+
+    fn grants(callers: &ElectionCallers) -> Vec<(u64, Grant)> {
+        lock(&callers.held).iter().map(|(leadership, held)| (*leadership, held.grant.clone())).collect()
     }
 
     fn give_up(engine: &Arc<Engine<Self>>, leadership: u64, successor: Option<Successor>) {
         engine.request(Request::StepDown { leadership, successor });
     }
+}
 
-    fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let callers = &engine.callers;
-        match delivery {
-            Delivery::Elected(elected) => elect(engine, life, elected),
-            Delivery::Rejected { caller, error } => answer(&callers.campaigns, caller, Err(error)),
-            Delivery::Resigned { caller } => answer(&callers.resignations, caller, ()),
-            Delivery::Transferred { caller, result } => answer(&callers.transfers, caller, result),
-            Delivery::Ended { leadership, reason } => {
-                if let Some(grant) = callers.end(leadership, reason) {
-                    engine.shared().ended(callers.office, &grant);
-                }
-            }
-        }
+/// Hands a leadership to its caller, or back to the machine if the session has run out.
+fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Arc<Lifetime>>) {
+    let Elected { caller, candidacy, leadership, stamp, vacancy: Vacancy { predecessor, since } } = elected;
+    let life = match life {
+        Some(life) if life.is_valid() => life,
+        Some(life) if planted(Bug::ExpiredGrantHandedOut) => life,
+        _ => return engine.request(Request::Undelivered { leadership, caller, candidacy }),
+    };
+    let (callers, shared, name) = (&engine.callers, engine.shared(), engine.name());
+    let grant = Grant::new(callers.office, name.clone(), stamp, Arc::clone(life));
+    let node = Visible(&shared.identity().node);
+    tracing::info!(election = %Visible(name), %node, term = %grant.token(), ?predecessor, "elected");
+    shared.granted(callers.office, &grant);
+    if let Some(since) = since.filter(|_| predecessor != Predecessor::First) {
+        shared.meters().took_over(callers.office, &grant, shared.runtime().now().saturating_since(since));
     }
+    lock(&callers.held).insert(leadership, Held { grant: grant.clone(), shelter: None });
+    callers.campaigns.answer(caller, Ok(Leadership::new(Arc::clone(engine), leadership, grant, predecessor)));
 }

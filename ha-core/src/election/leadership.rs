@@ -1,18 +1,21 @@
-//! Leadership, held.
+//! The guard that the leader of an election holds.
 
 use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use super::state::{Predecessor, Request, State};
+use super::record::Predecessor;
+use super::state::{Request, State, TRANSFER};
 use crate::engine::Engine;
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 use crate::names::Name;
 use crate::session::{Grant, LossReason, closed};
 
-/// Leadership of an election, held. Derefs to [`Grant`]: watch [`lost`](Grant::lost), hand on the [`token`](Grant::token), which is the term.
+/// The leadership of an election, while this node holds it. Derefs to [`Grant`]: watch
+/// [`lost`](Grant::lost), and pass the [`token`](Grant::token) on. The token is the term.
 ///
-/// Dropping it resigns in the background. End the guarded work before, or let [`Election::run`](super::Election::run) see to it.
+/// Dropping it resigns in the background. End the guarded work first, or use
+/// [`Election::run`](super::Election::run), which does that.
 #[must_use = "dropping leadership resigns it"]
 pub struct Leadership {
     engine: Arc<Engine<State>>,
@@ -22,48 +25,27 @@ pub struct Leadership {
     resigned: bool,
 }
 
-/// Why [`Leadership::transfer_to`] failed, and the leadership if it is still held.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct TransferError {
-    /// What went wrong.
-    pub error: Error,
-    /// The leadership, unchanged, when nothing was done. `None` when it was resigned or lost on the way.
-    pub leadership: Option<Leadership>,
-}
-
-impl fmt::Display for TransferError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(&self.error, f)
-    }
-}
-
-impl std::error::Error for TransferError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        Some(&self.error)
-    }
-}
-
 impl Leadership {
     pub(super) fn new(engine: Arc<Engine<State>>, id: u64, grant: Grant, predecessor: Predecessor) -> Self {
         Self { engine, id, grant, predecessor, resigned: false }
     }
 
-    /// A clone of the grant, for work that is spawned.
+    /// A clone of the grant, for spawned tasks.
     #[must_use]
     pub fn grant(&self) -> Grant {
         self.grant.clone()
     }
 
-    /// How the leader before ended: whether its work may be half done.
+    /// How the previous term ended, which shows whether its work may be half done.
     #[must_use]
     pub fn predecessor(&self) -> &Predecessor {
         &self.predecessor
     }
 
-    /// Resigns, and returns once others can be elected. End the guarded work before.
+    /// Resigns, and returns once other nodes can be elected. End the guarded work first.
     ///
-    /// A broken connection does not lose the resignation: it is repeated until it is done or the session is over.
+    /// If the connection breaks, the resignation is retried until it is done or the session has
+    /// ended.
     ///
     /// # Errors
     /// None at present.
@@ -74,77 +56,74 @@ impl Leadership {
         if self.engine.shared().is_forked() {
             return Ok(());
         }
-        let (caller, done) = self.engine.callers.wait_resignation();
-        self.let_go(Some(caller));
-        // An answer that cannot come any more means that the session is over.
+        let (caller, done) = self.engine.callers.changes.register();
+        self.begin_resigning(Some(caller));
+        // If the answer never comes, the session has ended, and the leadership with it.
         drop(done.await);
         Ok(())
     }
 
-    /// Hands leadership over to the candidate of the node `node`. End the guarded work before.
+    /// Hands leadership over to `node`. End the guarded work first.
     ///
-    /// The node is looked up first: if it does not stand as a candidate nothing is changed, and the leadership comes back with the error. Should the
-    /// candidate vanish after that, leadership is resigned, and the next candidate takes over.
+    /// If `node` does not stand as a candidate, nothing changes, and the error returns the
+    /// leadership. If the candidate vanishes after that check, leadership is resigned and the next
+    /// candidate takes over.
     ///
     /// # Errors
-    /// `InvalidInput` when the node does not stand; the errors of a listing; `SessionLost` when leadership was lost meanwhile;
-    /// with effect [`Unknown`](crate::Effect::Unknown) it may have been handed over before.
+    /// * `InvalidInput` if `node` does not stand.
+    /// * The errors of a listing.
+    /// * `SessionLost` if leadership was lost meanwhile.
+    ///
+    /// With the effect [`Unknown`](crate::Effect::Unknown), leadership may have been handed over
+    /// despite the error.
     ///
     /// # Cancel safety
-    /// The transfer may or may not be made; in both cases this node no longer leads.
+    /// The transfer may or may not be made. In both cases this node no longer leads.
     pub async fn transfer_to(self, node: &str) -> Result<(), Box<TransferError>> {
+        let failed = |error, leadership| Box::new(TransferError { error, leadership });
         let target = match Name::parse_user("node", node) {
             Ok(target) => target,
-            Err(error) => return Err(Box::new(TransferError { error, leadership: Some(self) })),
+            Err(error) => return Err(failed(error, Some(self))),
         };
-        if let Err(error) = self.engine.shared().refuse_fork("transfer leadership", self.name()) {
-            return Err(Box::new(TransferError { error, leadership: None }));
-        }
-        let (caller, mut done) = self.engine.callers.wait_transfer();
+        self.engine.shared().refuse_fork(TRANSFER, self.name()).map_err(|error| failed(error, None))?;
+        let (caller, mut done) = self.engine.callers.changes.register();
         self.engine.request(Request::Transfer { target, caller });
         let early = tokio::select! {
             biased;
-            early = &mut done => Some(early),
+            answer = &mut done => Some(answer),
             _ = self.grant.lost() => None,
         };
-        let gone = || closed("transfer leadership", node);
-        if let Some(result) = early {
-            let error = match result {
-                Ok(Ok(())) => return Ok(()),
-                Ok(Err(error)) => error,
-                Err(_gone) => gone(),
-            };
-            let leadership = self.grant.is_valid().then_some(self);
-            return Err(Box::new(TransferError { error, leadership }));
-        }
-        drop(self);
-        match done.await {
-            Ok(Ok(())) => Ok(()),
-            Ok(Err(error)) => Err(Box::new(TransferError { error, leadership: None })),
-            Err(_gone) => Err(Box::new(TransferError { error: gone(), leadership: None })),
-        }
+        let (answer, leadership) = match early {
+            Some(answer) => (answer, Some(self)),
+            None => {
+                // The machine has found the successor and ended the grant, or the grant was lost.
+                // Dropping the leadership resigns it, which completes a hand-over.
+                drop(self);
+                (done.await, None)
+            }
+        };
+        let result = answer.unwrap_or_else(|_gone| Err(closed(TRANSFER, node)));
+        result.map_err(|error| failed(error, leadership.filter(|leadership| leadership.is_valid())))
     }
 
-    /// A grant of this leadership for work that a drain and a shutdown wait for. `None` if the
-    /// leadership is over, or the node is drained already.
+    /// Returns a second grant of this leadership, for work that a drain and a shutdown wait for.
+    /// Returns `None` if the leadership is over, or the node is already drained.
     pub(crate) fn shelter(&self) -> Option<Grant> {
         let grant = self.grant.lasting();
         let is_wanted = self.grant.is_valid() && !self.engine.shared().commands().is_drained;
-        (is_wanted && self.engine.callers.shelter(self.id, Some(grant.clone()))).then_some(grant)
+        (is_wanted && self.engine.callers.set_shelter(self.id, Some(grant.clone()))).then_some(grant)
     }
 
-    /// Lets a drain end this leadership again, also one that has come meanwhile.
+    /// Removes the shelter. A drain then ends this leadership, also one that began meanwhile.
     pub(crate) fn expose(&self) {
-        if !self.engine.shared().is_forked() && self.engine.callers.shelter(self.id, None) {
+        if !self.engine.shared().is_forked() && self.engine.callers.set_shelter(self.id, None) {
             self.engine.request(Request::Exposed);
         }
     }
 
-    fn let_go(&mut self, caller: Option<u64>) {
+    fn begin_resigning(&mut self, caller: Option<u64>) {
         self.resigned = true;
-        if let Some(grant) = self.engine.callers.end(self.id, LossReason::Released) {
-            self.engine.shared().ended(self.engine.callers.office(), &grant);
-        }
+        self.engine.callers.end(self.engine.shared(), self.id, LossReason::Released);
         self.engine.request(Request::Resign { leadership: self.id, caller });
     }
 }
@@ -160,7 +139,7 @@ impl Deref for Leadership {
 impl Drop for Leadership {
     fn drop(&mut self) {
         if !self.resigned && !self.engine.shared().is_forked() {
-            self.let_go(None);
+            self.begin_resigning(None);
         }
     }
 }
@@ -174,9 +153,24 @@ impl fmt::Debug for Leadership {
     }
 }
 
-/// The error of a node that cannot do what the election requires.
-pub(super) fn not_eligible(election: &Name, node: &Name, capability: &Name) -> Error {
-    Error::new(ErrorKind::Unsupported, "campaign").on(format_args!("\"{election}\"")).because(format_args!(
-        "it requires the capability \"{capability}\", which node \"{node}\" was not given"
-    ))
+/// Why [`Leadership::transfer_to`] failed, and the leadership if it is still held.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct TransferError {
+    /// The cause.
+    pub error: Error,
+    /// The leadership, if nothing was changed. `None` if it was resigned or lost on the way.
+    pub leadership: Option<Leadership>,
+}
+
+impl fmt::Display for TransferError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(&self.error, f)
+    }
+}
+
+impl std::error::Error for TransferError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        Some(&self.error)
+    }
 }

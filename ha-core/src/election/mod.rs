@@ -1,4 +1,11 @@
-//! Leader election: which node is active, with which token, and which one is next.
+//! Leader election: one node is active at a time, and the others know which one.
+//!
+//! Nodes stand in an [`Election`], and the winner holds the [`Leadership`]. Each term has a larger
+//! token than all before it. A [`LeaderObserver`] follows the leader without standing.
+
+// `state` is the protocol, and says why it is safe. `driver` carries its results to the callers of
+// `Election` and `leadership`. `observer` is a second machine, which only watches. `record` is the
+// stored format, and `report` reads it for operators. Partitions and jobs use this election too.
 
 mod driver;
 #[cfg(test)]
@@ -16,21 +23,21 @@ use std::sync::Arc;
 use tracing::Instrument;
 
 pub use leadership::{Leadership, TransferError};
-pub use observer::{Leader, Observation, Observer};
-pub use state::Predecessor;
+pub use observer::{Leader, LeaderObserver, Observation, Observer};
+pub use record::Predecessor;
 
 use crate::defects::{Bug, planted};
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Heartbeat, Lifetime, Shared, closed};
+use crate::session::{Grant, Heartbeat, Kind, Lifetime, Shared};
 use crate::visible::Visible;
-use driver::Ports;
+use driver::ElectionCallers;
 use record::Keys;
-use state::{Candidacy, Request, State};
+use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 
-/// Elects one node to do a job, and replaces it when it fails. The other nodes know which one leads.
+/// Elects one node to do a job, and replaces it when it fails.
 ///
 /// Cheap to clone; the options belong to the handle. Get one from
 /// [`Coordinator::election`](crate::Coordinator::election).
@@ -40,11 +47,12 @@ use state::{Candidacy, Request, State};
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// let election = node.election("timers")?.address("10.0.0.1:7000");
 ///
-/// // Calls the work when this node is elected, drops it if leadership is lost, then stands again.
-/// // The clone is for the next call.
+/// // Calls the work when this node is elected. If leadership is lost, it drops the work and stands
+/// // again, so each call needs its own clone.
 /// let timers = Arc::new(vec!["hourly", "daily"]);
 /// let emitted = election
 ///     .run(|grant| {
@@ -58,16 +66,17 @@ use state::{Candidacy, Request, State};
 /// ```
 ///
 /// # Guarantees
-/// * At most one leader is valid at any instant; each term has a larger token than all before it.
-/// * A leader that cannot renew its session learns that it lost before another node is elected.
-/// * A planned hand-over costs at most three round trips. After a crash the next candidate leads within
-///   the granted ttl and the backend's expiry slack.
-/// * Each new leader learns how the one before ended: [`Predecessor`].
+/// * At most one leader is valid at any instant. Each term has a larger token than all before it.
+/// * A leader that cannot renew its session learns of the loss before another node is elected.
+/// * A planned hand-over costs at most three round trips. After a crash the next candidate leads
+///   within the granted ttl and the backend's expiry slack.
+/// * Each new leader learns how the previous term ended: see [`Predecessor`].
 ///
 /// # Ranks
-/// The node that the last leader named comes first, then the higher priority, then the older candidate.
-/// Ranks decide which candidate tries first, not which one may lead. A newcomer can win in the gap, and
-/// hands over to a better candidate if it [may be preempted](Self::preempt).
+/// The successor that the last leader named comes first, then the higher priority, then the older
+/// candidate. Ranks decide which candidate tries first, not which one may lead. A newcomer can win
+/// during a vacancy. It then hands over to a better candidate if it [may be
+/// preempted](Self::preempt).
 #[derive(Clone)]
 pub struct Election {
     engine: Arc<Engine<State>>,
@@ -83,38 +92,45 @@ impl Election {
         Self::of("election", "election", shared, name)
     }
 
-    /// The election in which another recipe, `kind`, elects its leader, called `office`.
+    /// The election inside a recipe. Its keys begin with `kind`, and its grants are called
+    /// `office`.
     pub(crate) fn of(kind: &'static str, office: &'static str, shared: &Arc<Shared>, name: Name) -> Self {
-        let engine = shared.recipe(office, &name, || {
-            let state = State::new(Keys::new(kind, &name), shared.identity().node.clone());
-            Engine::start(shared, name.clone(), state, Ports::new(office, name.clone()))
+        // A drain needs an assignor to move the partitions away, so that office is exempt.
+        let on_drain = if kind == Kind::Partitions.segment() { OnDrain::Ignore } else { OnDrain::StepDown };
+        let engine = Engine::of(shared, office, &name, || {
+            let state = State::new(Keys::new(kind, &name), shared.identity().node.clone(), on_drain);
+            (state, ElectionCallers::new(office))
         });
         Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }
 
-    /// Stands with this priority; the higher one is elected. Default: 0.
+    /// Stands with this priority. The higher one is elected. Default: 0.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.candidacy.priority = priority;
         self
     }
 
-    /// Whether this node, leading, hands over to a candidate of higher priority that has been there for half a second. Default: true; it matters only where priorities
-    /// differ. The grant is then lost with the reason `Transferred`.
+    /// Sets whether this node hands leadership over to a candidate of higher priority that has
+    /// stood for half a second. Its grant is then lost with the reason `Transferred`.
+    ///
+    /// Default: true. It matters only where priorities differ.
     #[must_use]
     pub fn preempt(mut self, preempt: bool) -> Self {
         self.candidacy.preempt = preempt;
         self
     }
 
-    /// Tells observers where this node can be reached when it leads: at most [`ADDRESS_BYTES`](Self::ADDRESS_BYTES), or campaigning fails.
+    /// Sets the address that observers get while this node leads. A campaign fails if it is longer
+    /// than [`ADDRESS_BYTES`](Self::ADDRESS_BYTES).
     #[must_use]
     pub fn address(mut self, address: impl Into<String>) -> Self {
         self.candidacy.address = Some(address.into());
         self
     }
 
-    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect)
+    /// it.
     ///
     /// # Errors
     /// `TooLarge` beyond 1,024 bytes.
@@ -123,7 +139,7 @@ impl Election {
         Ok(self)
     }
 
-    /// Lets only nodes stand that were given `capability` when they connected.
+    /// Lets this node stand only if it was given `capability` when it connected.
     ///
     /// # Errors
     /// `InvalidInput` for a bad name.
@@ -132,8 +148,9 @@ impl Election {
         Ok(self)
     }
 
-    /// Resigns, and does not stand, while `heartbeat` is not fed: a hung service loses leadership though its renewals go on. Applies to all handles of this
-    /// election in this coordinator.
+    /// Resigns and does not stand while `heartbeat` is not fed. A hung service then loses
+    /// leadership, although its renewals go on. This applies to all handles of this election in
+    /// this coordinator.
     #[must_use]
     pub fn heartbeat(self, heartbeat: &Heartbeat) -> Self {
         let engine = Arc::downgrade(&self.engine);
@@ -147,18 +164,23 @@ impl Election {
     /// The name.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.engine.callers.name().as_str()
+        self.engine.name().as_str()
     }
 
-    /// Stands until elected, as long as it takes: through outages of the backend and losses of the session as well.
+    /// Stands until this node is elected. It waits through outages of the backend and losses of the
+    /// session.
     ///
     /// Several callers in one process are elected one after the other.
     ///
     /// # Errors
-    /// `Unsupported` on an observer or a node that lacks a required capability; `TooLarge` for the address; `Closed` after a shutdown; `Denied`, `Corrupt` from the backend.
+    /// * `Unsupported` on an observer, or on a node that lacks a required capability.
+    /// * `TooLarge` if the address is too long.
+    /// * `Closed` after a shutdown.
+    /// * `Denied` or `Corrupt` from the backend.
     ///
     /// # Cancel safety
-    /// Dropping the future withdraws the candidate: no ghost leads, and no candidate waits behind one.
+    /// Dropping the future withdraws the candidate. No abandoned entry leads or delays other
+    /// candidates.
     pub async fn campaign(&self) -> Result<Leadership, Error> {
         self.check()?;
         let shared = self.engine.shared();
@@ -169,59 +191,60 @@ impl Election {
             node = %Visible(&shared.identity().node),
             priority
         );
-        let standing = async {
-            loop {
-                let leadership = self.campaign_once().await?;
-                // A process that was frozen since it was elected goes on standing.
-                if leadership.is_valid() || planted(Bug::ExpiredGrantHandedOut) {
-                    return Ok(leadership);
-                }
-            }
-        };
         let since = shared.runtime().now();
-        let elected = standing.instrument(span).await;
-        if elected.is_ok() {
-            shared
-                .meters()
-                .waited(self.engine.callers.office(), shared.runtime().now().saturating_since(since));
+        let leadership = self.stand().instrument(span).await?;
+        shared.meters().waited(self.engine.callers.office, shared.runtime().now().saturating_since(since));
+        Ok(leadership)
+    }
+
+    async fn stand(&self) -> Result<Leadership, Error> {
+        loop {
+            let campaign = |caller| Request::Campaign { caller, candidacy: self.candidacy.clone() };
+            let cancel = |caller| Request::Cancel { caller };
+            let campaigns = &self.engine.callers.campaigns;
+            let leadership = self.engine.call_or_cancel("campaign", campaigns, campaign, cancel).await?;
+            if planted(Bug::ExpiredGrantHandedOut) {
+                return Ok(leadership);
+            }
+            // The grant may have run out while the process was frozen. Then the node stands again.
+            if leadership.is_valid() {
+                return Ok(leadership);
+            }
         }
-        elected
     }
 
-    async fn campaign_once(&self) -> Result<Leadership, Error> {
-        self.engine.shared().refuse_fork("campaign", self.name())?;
-        let (caller, answer) = self.engine.callers.wait_campaign();
-        let mut cancel = CancelOnDrop { engine: &self.engine, caller: Some(caller) };
-        self.engine.request(Request::Campaign { caller, candidacy: self.candidacy.clone() });
-        let answer = answer.await;
-        cancel.caller = None;
-        answer.unwrap_or_else(|_gone| Err(closed("campaign", self.name())))
-    }
-
-    /// Runs `work` whenever this node leads. Returns its output once it ends by itself, after resigning.
+    /// Runs `work` whenever this node leads. When `work` ends by itself, this resigns and returns
+    /// its output.
     ///
-    /// When leadership is lost the future of `work` is dropped first; then this node resigns if it still can, stands again, and calls `work` again with a new grant.
-    /// What `work` has spawned must watch [`Grant::cancellation`]. Work that keeps its thread busy cannot be dropped: that is
-    /// reported as an overrun. If `work` panics, leadership is resigned and the panic goes on.
+    /// When leadership is lost, the future of `work` is dropped first. This node then resigns if it
+    /// still can, stands again, and calls `work` with a new grant.
+    ///
+    /// Tasks that `work` has spawned must watch [`Grant::cancellation`]. Work that keeps its thread
+    /// busy cannot be dropped, and is reported as an overrun. If `work` panics, this node resigns
+    /// and the panic goes on.
     ///
     /// ```
     /// # use std::sync::Arc;
     /// # use ha_core::{Coordinator, memory::MemoryBackend};
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+    /// # let backend = Arc::new(MemoryBackend::new());
+    /// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
     /// # async fn send(_: Arc<Vec<&str>>, _: ha_core::Grant) {}
     /// let (election, recipients) = (node.election("reports")?, Arc::new(vec!["ops"]));
     ///
     /// // The task owns the election, and each term gets a clone of the state.
-    /// let task = tokio::spawn(async move { election.run(|grant| send(recipients.clone(), grant)).await });
+    /// let task = tokio::spawn(async move {
+    ///     election.run(|grant| send(recipients.clone(), grant)).await
+    /// });
     /// task.await??;
     /// # Ok(())
     /// # }
     /// ```
     ///
     /// # Errors
-    /// As [`campaign`](Self::campaign). After a shutdown: `Closed`, with the work ended.
+    /// As [`campaign`](Self::campaign). After a shutdown it returns `Closed`, and the work has
+    /// ended.
     ///
     /// # Cancel safety
     /// Dropping the future drops the work, then resigns in the background.
@@ -240,50 +263,54 @@ impl Election {
         }
     }
 
-    /// Hands leadership, which this process holds through [`run`](Self::run) or another task's [`Leadership`], over to the node `node`.
+    /// Hands leadership over to `node`. Use it when [`run`](Self::run) or another task of this
+    /// process holds the [`Leadership`].
     ///
-    /// The holder's grant is lost with the reason `Transferred`; once the holder has let go, leadership is handed over, and this call returns. A task that holds the
-    /// [`Leadership`] itself calls [`Leadership::transfer_to`] instead.
+    /// The holder's grant is lost with the reason `Transferred`. Once the holder has resigned,
+    /// leadership is handed over and this call returns. A task that holds the [`Leadership`] itself
+    /// calls [`Leadership::transfer_to`] instead.
     ///
     /// # Errors
-    /// `InvalidInput` when this node does not lead or `node` does not stand as a candidate: nothing was changed. `Unavailable` when the candidate vanished at the
-    /// last moment: leadership was resigned. `SessionLost` when it was lost meanwhile. With effect
-    /// [`Unknown`](crate::Effect::Unknown) leadership may have been handed over all the same.
+    /// * `InvalidInput` if this node does not lead, or `node` does not stand. Nothing was changed.
+    /// * `Unavailable` if the candidate vanished at the last moment. Leadership was resigned.
+    /// * `SessionLost` if leadership was lost meanwhile.
+    ///
+    /// With the effect [`Unknown`](crate::Effect::Unknown), leadership may have been handed over
+    /// despite the error.
     ///
     /// # Cancel safety
     /// The transfer goes on.
     pub async fn transfer_to(&self, node: &str) -> Result<(), Error> {
         let target = Name::parse_user("node", node)?;
-        self.engine.shared().refuse_fork("transfer leadership", self.name())?;
-        let (caller, done) = self.engine.callers.wait_transfer();
-        self.engine.request(Request::Transfer { target, caller });
-        done.await.unwrap_or_else(|_gone| Err(closed("transfer leadership", self.name())))
+        let transfer = |caller| Request::Transfer { target, caller };
+        self.engine.call(TRANSFER, &self.engine.callers.changes, transfer).await
     }
 
-    /// Follows who leads, without standing.
+    /// Returns a [`LeaderObserver`], which follows the leader without standing.
     #[must_use]
     pub fn observe(&self) -> Observer {
-        Observer::new(self.engine.shared(), self.engine.callers.name())
+        Observer::new(self.engine.shared(), self.engine.name())
     }
 
     fn check(&self) -> Result<(), Error> {
         let identity = self.engine.shared().identity();
-        let name = self.engine.callers.name();
+        let error = |kind| Error::new(kind, "campaign").on(format_args!("\"{}\"", self.engine.name()));
         if identity.observer {
-            return Err(Error::new(ErrorKind::Unsupported, "campaign")
-                .on(format_args!("\"{name}\""))
-                .because(
-                    "this coordinator is an observer and can hold nothing; connect without `observer()`",
-                ));
+            let reason = "this coordinator is an observer and can hold nothing; connect without `observer()`";
+            return Err(error(ErrorKind::Unsupported).because(reason));
         }
         if let Some(missing) = self.requires.iter().find(|wanted| !identity.capabilities.contains(*wanted)) {
-            return Err(leadership::not_eligible(name, &identity.node, missing));
+            return Err(error(ErrorKind::Unsupported).because(format_args!(
+                "it requires the capability \"{missing}\", which node \"{}\" was not given",
+                identity.node
+            )));
         }
         let length = self.candidacy.address.as_ref().map_or(0, String::len);
         if length > Self::ADDRESS_BYTES {
-            return Err(Error::new(ErrorKind::TooLarge, "campaign").on(format_args!("\"{name}\"")).because(
-                format_args!("the address has {length} bytes, at most {} are taken", Self::ADDRESS_BYTES),
-            ));
+            return Err(error(ErrorKind::TooLarge).because(format_args!(
+                "the address has {length} bytes, and the limit is {}",
+                Self::ADDRESS_BYTES
+            )));
         }
         Ok(())
     }
@@ -298,24 +325,10 @@ impl fmt::Debug for Election {
     }
 }
 
-/// Withdraws when the future of a campaign is dropped.
-struct CancelOnDrop<'a> {
-    engine: &'a Arc<Engine<State>>,
-    caller: Option<u64>,
-}
-
-impl Drop for CancelOnDrop<'_> {
-    fn drop(&mut self) {
-        if let Some(caller) = self.caller.filter(|_| !self.engine.shared().is_forked()) {
-            self.engine.callers.cancel_campaign(caller);
-            self.engine.request(Request::Cancel { caller });
-        }
-    }
-}
-
-/// Runs `work` until it ends or the grant is lost; in both cases it is dropped before this returns.
+/// Runs `work` until it ends or the grant is lost. In both cases it is dropped before this returns.
 pub(crate) async fn guarded<T>(grant: &Grant, work: impl Future<Output = T> + Send) -> Option<T> {
-    // Declared first, so dropped last: the work is noted as running until it is gone, also in a panic.
+    // Declared first and so dropped last: the work counts as running until it is gone, also in a
+    // panic.
     let _running = Running::start(grant);
     let work = std::pin::pin!(work);
     tokio::select! {
@@ -325,7 +338,7 @@ pub(crate) async fn guarded<T>(grant: &Grant, work: impl Future<Output = T> + Se
     }
 }
 
-/// Notes that guarded work runs, for the watch on overruns.
+/// Registers guarded work while it runs, so that the session can detect an overrun.
 struct Running {
     life: Arc<Lifetime>,
     id: u64,

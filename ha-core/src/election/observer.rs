@@ -1,98 +1,202 @@
-//! Watching who leads, without standing.
+//! Follows the leader of an election without standing in it.
+//!
+//! The machine watches the leader entry. A new session may reach a server that lags, so the machine
+//! remembers the newest term that it has delivered, and treats an older view as unknown.
+
+#[cfg(test)]
+mod tests;
 
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::Notify;
 
 use super::record::{Keys, LeaderRecord, decode};
-use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
-use crate::names::Name;
-use crate::runtime::Instant;
+use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, invariant};
+use crate::names::{Key, Name};
 use crate::session::{Lifetime, Shared};
 use crate::spi::{Entry, Revision, WatchEvent, WatchTarget};
-use crate::sync::lock;
+use crate::time::Instant;
 use crate::token::Token;
 use crate::view::View;
 use crate::visible::Visible;
 
+/// The slot of the only watch.
 const LEADER: u8 = 0;
 
-/// Who leads.
+/// Follows which node leads an election. Get one from
+/// [`Election::observe`](super::Election::observe).
+///
+/// This is [`election::Observer`](Observer), under a name that differs from the
+/// [`Observer`](crate::Observer) of events.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), ha_core::Error> {
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
+/// use ha_core::election::{LeaderObserver, Observation};
+///
+/// let election = node.election("timers")?;
+/// let _leadership = election.campaign().await?;
+///
+/// let mut observer: LeaderObserver = election.observe();
+/// if let Some(Observation::Leader(leader)) = observer.next().await {
+///     println!("{} leads in term {}", leader.node, leader.term);
+/// }
+/// # Ok(())
+/// # }
+/// ```
+pub type LeaderObserver = Observer;
+
+/// Follows which node leads an election. Its clearer name is [`LeaderObserver`]. Get one from
+/// [`Election::observe`](super::Election::observe).
+///
+/// # Guarantees
+/// * The terms never go back, unless the store is rolled back.
+/// * A time without a leader is visible.
+/// * The newest state always arrives in the end. States in between may be skipped.
+/// * An observer watches one key, for any number of candidates.
+///
+/// # Not promised
+/// An observation gives no right to act, because the leader may have changed since. Guard writes
+/// with the leader's fence or token.
+pub struct Observer {
+    engine: Arc<Engine<State>>,
+    /// The number of the observation that `next` returned last.
+    returned: u64,
+}
+
+impl Observer {
+    pub(super) fn new(shared: &Arc<Shared>, name: &Name) -> Self {
+        let engine = Engine::of(shared, "election observer", name, || {
+            let nothing = Numbered { number: 0, observation: Observation::Unknown };
+            (State::new(Keys::new("election", name).leader), Latest::new(nothing))
+        });
+        Self { engine, returned: 0 }
+    }
+
+    /// Returns the latest observation, without waiting.
+    #[must_use]
+    pub fn current(&self) -> Observation {
+        self.engine.callers.read(|latest| latest.observation.clone())
+    }
+
+    /// Waits until the observation has changed since the last call, and returns it. The first call
+    /// returns the present one, once it is known. Returns `None` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost when the future is dropped.
+    pub async fn next(&mut self) -> Option<Observation> {
+        let returned = self.returned;
+        let newer = |latest: &Latest<Numbered>| latest.read(|it| (it.number != returned).then(|| it.clone()));
+        let latest = self.engine.callers.wait_for(self.engine.shared(), newer).await?;
+        self.returned = latest.number;
+        Some(latest.observation)
+    }
+}
+
+impl fmt::Debug for Observer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Observer").field("current", &self.current()).finish_non_exhaustive()
+    }
+}
+
+/// The state of an election, as a [`LeaderObserver`] knows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Observation {
+    /// The state is not known now: there is no session, or the backend cannot be reached.
+    Unknown,
+    /// No node leads.
+    Vacant,
+    /// This node leads.
+    Leader(Leader),
+}
+
+/// The leader of an election.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Leader {
     /// The leading node.
     pub node: String,
-    /// Where it can be reached, if it said so.
+    /// Its [address](super::Election::address), if it has given one.
     pub address: Option<String>,
-    /// Its term: the token that its grant carries.
+    /// Its term, which is the token of its grant.
     pub term: Token,
 }
 
-/// What an observer knows.
+/// An observation, and how many the machine has delivered.
+#[derive(Clone, Debug)]
+struct Numbered {
+    number: u64,
+    observation: Observation,
+}
+
+/// An [`Observation`] whose entry the driver has yet to decode.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Observation {
-    /// Nothing now: no session, or the backend cannot be reached.
+enum Seen {
     Unknown,
-    /// No node leads.
     Vacant,
-    /// This one leads.
-    Leader(Leader),
+    Leader(Entry),
 }
 
-/// The pure state: what the watch on the leader's key has shown.
 #[derive(Debug)]
-pub(super) struct Observing {
-    keys: Keys,
+struct State {
+    key: Key,
     view: View,
-    interrupted: bool,
-    /// The newest term seen in this history: a stale snapshot does not take the observer back.
+    is_interrupted: bool,
+    /// The newest term that the machine has delivered since the last rollback.
     newest: Revision,
-    told: Option<Option<Entry>>,
+    delivered: Seen,
 }
 
-impl Observing {
-    fn tell(&mut self, out: &mut Vec<Output<Option<Option<Entry>>>>) {
-        let seen = self.view.get(&self.keys.leader).cloned();
-        let stale = seen.as_ref().map_or(self.view.revision(), Entry::created) < self.newest;
-        let known = self.view.is_known() && !self.interrupted && !stale;
-        if let (true, Some(leader)) = (known, &seen) {
+impl State {
+    fn new(key: Key) -> Self {
+        let (view, newest) = (View::default(), Revision::default());
+        Self { key, view, is_interrupted: false, newest, delivered: Seen::Unknown }
+    }
+
+    fn deliver_change(&mut self, out: &mut Vec<Output<Seen>>) {
+        let leader = self.view.get(&self.key);
+        let is_stale = leader.map_or(self.view.revision(), Entry::created) < self.newest;
+        let seen = if !self.view.is_known() || self.is_interrupted || is_stale {
+            Seen::Unknown
+        } else if let Some(leader) = leader {
             self.newest = leader.created();
-        }
-        let now = known.then_some(seen);
-        if now != self.told {
-            self.told.clone_from(&now);
-            out.push(Output::Deliver(now));
+            Seen::Leader(leader.clone())
+        } else {
+            Seen::Vacant
+        };
+        if seen != self.delivered {
+            self.delivered = seen.clone();
+            out.push(Output::Deliver(seen));
         }
     }
 }
 
-impl Machine for Observing {
+impl Machine for State {
     type Request = ();
-    type Delivery = Option<Option<Entry>>;
+    type Delivery = Seen;
 
-    fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Self::Delivery>>) {
+    fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Seen>>) {
         match input {
             Input::SessionUp { .. } => {
-                out.push(Output::Watch {
-                    slot: LEADER,
-                    target: WatchTarget::Entry(self.keys.leader.clone()),
-                });
+                out.push(Output::Watch { slot: LEADER, target: WatchTarget::Entry(self.key.clone()) });
             }
             Input::SessionDown => self.view.reset(),
             Input::Watched { event, .. } => {
-                self.interrupted = match event {
+                self.is_interrupted = match event {
                     WatchEvent::Interrupted => true,
                     WatchEvent::Snapshot { .. } => false,
-                    WatchEvent::Changed { .. } | WatchEvent::Discontinuity(_) => self.interrupted,
+                    WatchEvent::Changed { .. } | WatchEvent::Discontinuity(_) => self.is_interrupted,
                 };
                 self.view.apply(event);
             }
             Input::Rollback { .. } => {
-                // What was seen belongs to a history that is over; the snapshot of the new one follows.
+                // An older term may lead again. The watch sends a snapshot of the new generation.
                 self.view.reset();
                 self.newest = Revision::default();
                 out.push(Output::Reconciled);
@@ -104,7 +208,17 @@ impl Machine for Observing {
             | Input::Closing
             | Input::Request(()) => {}
         }
-        self.tell(out);
+        self.deliver_change(out);
+    }
+
+    fn check_invariants(&self) {
+        invariant(
+            self.delivered == Seen::Unknown || (self.view.is_known() && !self.is_interrupted),
+            "an observer reports a leader or a vacancy only from a watch that runs",
+        );
+        if let Seen::Leader(leader) = &self.delivered {
+            invariant(leader.created() == self.newest, "an observer reports only its newest term");
+        }
     }
 
     fn next_wake(&self) -> Option<Instant> {
@@ -116,109 +230,26 @@ impl Machine for Observing {
     }
 }
 
-/// The latest observation, and how many there were.
-#[derive(Debug)]
-pub(super) struct Board {
-    latest: Mutex<(u64, Observation)>,
-    changed: Notify,
-}
+impl Driver for State {
+    type Callers = Latest<Numbered>;
 
-impl Driver for Observing {
-    type Callers = Board;
-
-    fn deliver(engine: &Arc<Engine<Self>>, seen: Self::Delivery, life: Option<&Arc<Lifetime>>) {
+    fn deliver(engine: &Arc<Engine<Self>>, seen: Seen, life: Option<&Arc<Lifetime>>) {
         let base = life.map_or(0, |life| life.token_base());
         let observation = match seen {
-            None => Observation::Unknown,
-            Some(None) => Observation::Vacant,
-            Some(Some(entry)) => match decode::<LeaderRecord>(&entry) {
-                Ok(record) => Observation::Leader(Leader {
-                    node: record.node,
-                    address: record.address,
-                    term: Token::new(entry.created().as_u64().saturating_add(base)),
-                }),
+            Seen::Unknown => Observation::Unknown,
+            Seen::Vacant => Observation::Vacant,
+            Seen::Leader(entry) => match decode::<LeaderRecord>(&entry) {
+                Ok(LeaderRecord { node, address, .. }) => {
+                    let term = Token::new(entry.created().as_u64().saturating_add(base));
+                    Observation::Leader(Leader { node, address, term })
+                }
                 Err(error) => {
-                    tracing::warn!(%error, "the leader cannot be told");
+                    tracing::warn!(%error, "cannot read the leader entry; reporting the leader as unknown");
                     Observation::Unknown
                 }
             },
         };
         tracing::debug!(node = %Visible(&engine.shared().identity().node), ?observation, "sees who leads");
-        {
-            let mut latest = lock(&engine.callers.latest);
-            *latest = (latest.0 + 1, observation);
-        }
-        engine.callers.changed.notify_waiters();
+        engine.callers.update(|latest| *latest = Numbered { number: latest.number + 1, observation });
     }
 }
-
-/// Follows who leads. Get one from [`Election::observe`](super::Election::observe).
-///
-/// # Guarantees
-/// Within one history of the store the terms seen never go back, a time without a leader is visible, and the newest state is always delivered in the end;
-/// states in between may be skipped. An observer watches one key, for any number of candidates.
-///
-/// # Not promised
-/// An observation is news, not a right: the leader may have changed since. Guard writes by the leader's fence or token.
-pub struct Observer {
-    engine: Arc<Engine<Observing>>,
-    seen: u64,
-}
-
-impl Observer {
-    pub(super) fn new(shared: &Arc<Shared>, name: &Name) -> Self {
-        let engine = shared.recipe("election observer", name, || {
-            let state = Observing {
-                keys: Keys::new("election", name),
-                view: View::default(),
-                interrupted: false,
-                newest: Revision::default(),
-                told: None,
-            };
-            let board = Board { latest: Mutex::new((0, Observation::Unknown)), changed: Notify::new() };
-            Engine::start(shared, name.clone(), state, board)
-        });
-        Self { engine, seen: 0 }
-    }
-
-    /// What is known now.
-    #[must_use]
-    pub fn current(&self) -> Observation {
-        lock(&self.engine.callers.latest).1.clone()
-    }
-
-    /// The next observation that differs from the one returned last; first the present one, once anything is known. `None`
-    /// once the coordinator is shut down.
-    ///
-    /// # Cancel safety
-    /// Nothing is lost when the future is dropped.
-    pub async fn next(&mut self) -> Option<Observation> {
-        while !self.engine.shared().is_forked() {
-            let changed = self.engine.callers.changed.notified();
-            tokio::pin!(changed);
-            changed.as_mut().enable();
-            {
-                let latest = lock(&self.engine.callers.latest);
-                if latest.0 != self.seen {
-                    self.seen = latest.0;
-                    return Some(latest.1.clone());
-                }
-            }
-            tokio::select! {
-                biased;
-                () = changed => {}
-                () = self.engine.shared().until_closed() => return None,
-            }
-        }
-        None
-    }
-}
-
-impl fmt::Debug for Observer {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Observer").field("current", &self.current()).finish_non_exhaustive()
-    }
-}
-
-#[cfg(test)]
-mod tests;

@@ -1,13 +1,17 @@
-//! What an election stores, and where.
+//! The stored format of an election.
 //!
-//! `election/<name>/candidates` has one entry per candidate; `election/<name>/record` has `leader`, owned by the leader's session, and
-//! `tenure`, persistent, which says how the latest term ended and to whom it was handed.
+//! | key below `election/<name>` | lifetime | value |
+//! |---|---|---|
+//! | `candidates/<session>-<n>` | the candidate's session | [`CandidateRecord`] |
+//! | `record/leader` | the leader's session | [`LeaderRecord`] |
+//! | `record/tenure` | persistent | [`TenureRecord`] |
+
+use std::cmp::Reverse;
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::state::Predecessor;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Entry, Revision};
@@ -23,7 +27,7 @@ pub(super) struct Keys {
 }
 
 impl Keys {
-    /// Those of an election of this kind: `election`, or another recipe that elects somebody.
+    /// `kind` is `election`, or the first segment of another recipe that holds an election.
     pub(super) fn new(kind: &'static str, election: &Name) -> Self {
         let record = Collection::of(kind, &[election, &Name::internal("record")]);
         Self {
@@ -40,7 +44,7 @@ impl Keys {
 pub(super) struct CandidateRecord {
     pub(super) node: String,
     pub(super) priority: i32,
-    /// Whether it would give way to a higher priority, if it led.
+    /// Whether the candidate, once it leads, hands over to a higher priority.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) preempt: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -57,28 +61,42 @@ pub(super) struct LeaderRecord {
     pub(super) since: Option<Timestamp>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) note: Option<String>,
-    /// How the term before ended. The tenure says that only until the next term begins.
+    /// How the previous term ended. The tenure has that only until this term begins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) after: Option<Predecessor>,
 }
 
-/// The value of the tenure entry. Each leader writes it with its grant, by the stamp that it saw, so it knows exactly how its
-/// predecessor ended.
+/// The value of the tenure entry. Each grant replaces it by its stamp, so the new leader knows
+/// exactly how the previous term ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct TenureRecord {
-    /// Who led.
+    /// The node of the latest term.
     pub(super) node: String,
-    /// Whether it resigned. Otherwise it leads, or vanished.
+    /// Whether that node resigned. If not, it still leads or has vanished.
     pub(super) released: bool,
-    /// The `created` of the candidate that leadership was handed to. A hint: it changes ranks only, and is void once that candidate is gone.
+    /// The creation revision of the successor's candidate entry. This hint changes only ranks, and
+    /// has no effect once that candidate is gone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) handover: Option<u64>,
 }
 
-impl TenureRecord {
-    pub(super) fn handover(&self) -> Option<Revision> {
-        self.handover.map(Revision::new)
-    }
+/// How the previous term of an election ended.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Predecessor {
+    /// No node has led before.
+    First,
+    /// The leader ended its work, and then resigned or handed over.
+    Released {
+        /// The node that led.
+        node: String,
+    },
+    /// The leader crashed, froze or was cut off. Its work may be half done.
+    Vanished {
+        /// The node that led.
+        node: String,
+    },
 }
 
 pub(super) fn encode(record: &impl Serialize) -> Bytes {
@@ -89,11 +107,12 @@ pub(super) fn decode<T: DeserializeOwned>(entry: &Entry) -> Result<T, Error> {
     serde_json::from_slice(entry.value()).map_err(|error| {
         Error::new(ErrorKind::Corrupt, "read an entry of election")
             .on(entry.key())
-            .because("it is not what an election stores there; delete it, or use another name")
+            .because("its value is not a record of an election; delete it, or use another name")
             .with_source(error)
     })
 }
 
+/// How the term in `tenure` ended, given that its leader entry is gone.
 pub(super) fn predecessor(tenure: &Entry) -> Predecessor {
     match decode::<TenureRecord>(tenure) {
         Ok(TenureRecord { node, released: true, .. }) => Predecessor::Released { node },
@@ -102,12 +121,31 @@ pub(super) fn predecessor(tenure: &Entry) -> Predecessor {
     }
 }
 
+/// The creation revision of the candidate that `tenure` names as the successor.
+pub(super) fn handover(tenure: &Entry) -> Option<Revision> {
+    decode::<TenureRecord>(tenure).ok()?.handover.map(Revision::new)
+}
+
+/// The priority of a candidate. One that cannot be read has the lowest.
 pub(super) fn priority_of(entry: &Entry) -> i32 {
     decode::<CandidateRecord>(entry).map_or(i32::MIN, |record| record.priority)
 }
 
-/// Smaller is better: the one that leadership was handed to, then priority, then age.
-pub(super) fn rank(entry: &Entry, hint: Option<Revision>) -> (bool, std::cmp::Reverse<i32>, Revision, Name) {
-    let hinted = hint == Some(entry.created());
-    (!hinted, std::cmp::Reverse(priority_of(entry)), entry.created(), entry.key().name().clone())
+/// The order in which candidates try. The smallest comes first, and the fields count from the top.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    is_not_successor: bool,
+    priority: Reverse<i32>,
+    created: Revision,
+    name: Name,
+}
+
+/// The rank of a candidate. `hint` is the [`handover`] of the tenure.
+pub(super) fn rank(entry: &Entry, hint: Option<Revision>) -> Rank {
+    Rank {
+        is_not_successor: hint != Some(entry.created()),
+        priority: Reverse(priority_of(entry)),
+        created: entry.created(),
+        name: entry.key().name().clone(),
+    }
 }

@@ -2,9 +2,8 @@
 
 use serde::Serialize;
 
-use super::Predecessor;
 use super::record::{
-    CandidateRecord, Keys, LeaderRecord, TenureRecord, decode, predecessor, priority_of, rank,
+    CandidateRecord, Keys, LeaderRecord, Predecessor, decode, handover, predecessor, priority_of, rank,
 };
 use crate::error::Error;
 use crate::names::Name;
@@ -13,25 +12,27 @@ use crate::session::Kind;
 use crate::spi::Stamp;
 use crate::time::Timestamp;
 
-/// An election.
+/// The leader and the candidates of an election.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ElectionInfo {
     /// The leader, if there is one. Its token is the term.
     pub leader: Option<Holder>,
-    /// Where the leader is reached, if it said so.
+    /// The address of the leader, if it has given one.
     pub address: Option<String>,
     /// The other candidates, in the order in which they will try.
     pub candidates: Vec<Candidate>,
-    /// How the latest term ended that is over. `None` while a release leads that does not record it.
+    /// How the last completed term ended. `None` if the leader runs a release that does not record
+    /// it.
     pub last_term: Option<Predecessor>,
     #[serde(skip)]
     leader_priority: Option<i32>,
 }
 
 impl ElectionInfo {
-    /// The node, and its priority, to which `successor` would hand over again at once, if it led. `None`
-    /// also for a release that does not record whether it [gives way](super::Election::preempt).
+    /// Returns the node, with its priority, that would at once preempt `successor` as the leader.
+    /// Returns `None` also if `successor` runs a release that does not record whether it [gives
+    /// way](super::Election::preempt).
     #[must_use]
     pub fn outranking(&self, successor: &Candidate) -> Option<(&str, i32)> {
         let leader = self.leader.as_ref().map(|leader| leader.node.as_str()).zip(self.leader_priority);
@@ -47,14 +48,14 @@ impl ElectionInfo {
 pub struct Candidate {
     /// The node.
     pub node: String,
-    /// The higher one is elected.
+    /// Its priority. The higher one is elected.
     pub priority: i32,
-    /// Since when it stands. `None` for a release that does not record it.
+    /// When it began to stand. `None` if its release does not record that.
     pub since: Option<Timestamp>,
     #[serde(skip)]
     pub(crate) stamp: Stamp,
-    /// Whether it would [give way](super::Election::preempt) to a higher priority, if it led. `None` for a
-    /// release that does not record it.
+    /// Whether it would [give way](super::Election::preempt) to a higher priority as the leader.
+    /// `None` if its release does not record that.
     #[serde(skip)]
     pub gives_way: Option<bool>,
 }
@@ -82,7 +83,7 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
         info.leader = Some(reading.holder(entry.clone(), node, since, note));
         (info.address, info.last_term) = (address, after);
     }
-    let hint = tenure.and_then(|tenure| decode::<TenureRecord>(tenure).ok()?.handover());
+    let hint = tenure.and_then(handover);
     standing.sort_by_cached_key(|entry| rank(entry, hint));
     for entry in standing {
         let CandidateRecord { node, priority, preempt: gives_way, since } = decode(&entry)?;

@@ -1,4 +1,4 @@
-//! An election in a store that forgets: a failover that lost writes, a restored backup.
+//! An election in a store that rolls back, by a failover that loses writes or by a restored backup.
 
 use std::time::Duration;
 
@@ -40,7 +40,7 @@ fn a_grant_that_was_under_way_when_the_store_forgot_promotes_nobody() {
     scene.call(0, 1, campaign(1));
     scene.settle_but(1);
     assert!(scene.holds(0));
-    // The store forgets that one leads, so the other one's grant, asked for before that, is made.
+    // The store loses the leader entry. It then applies the other grant, which was sent earlier.
     scene.forget(1);
     scene.execute(1, 0);
     scene.answer(1, 0);
@@ -75,8 +75,9 @@ fn a_candidate_that_is_brought_back_is_not_taken_for_gone_because_an_older_view_
     let administrator = scene.store.open(scene.now);
     assert!(scene.store.commit(&administrator, &deletion, scene.now).unwrap().committed().is_some());
     scene.hear_all(1);
-    assert!(scene.holds(1), "who leads needs no candidate");
-    // The grant and the deletion. The candidates are listed first, and the watches say nothing yet.
+    assert!(scene.holds(1), "a leader needs no candidate entry");
+    // The store loses the grant and the deletion. The scan of the candidates is answered first, and
+    // the watches have no event yet.
     scene.forget(2);
     scene.renew(1);
     for nth in [1, 0] {
@@ -93,14 +94,14 @@ fn a_record_that_is_brought_back_while_a_grant_is_under_way_is_deleted() {
     let mut scene = standing(1);
     scene.call(0, 2, campaign(2));
     scene.let_go(0, 3);
-    // Resigns, joins again, and asks to lead.
+    // The process resigns, joins again, and sends a grant.
     for _ in 0..2 {
         scene.execute(0, 0);
         scene.answer(0, 0);
     }
     scene.hear_all(0);
     assert_eq!(scene.in_flight(0), 1);
-    // The record of the term before is back; whether it is the one that the grant makes is not known yet.
+    // The old leader entry is restored. The machine cannot yet tell it from that of the new grant.
     scene.forget(2);
     scene.renew(0);
     scene.settle_behind(0, 1);
@@ -122,7 +123,7 @@ fn a_listing_that_is_older_than_our_grant_does_not_end_it() {
     scene.renew(0);
     scene.settle_behind(0, 1);
     scene.wait(HOLD);
-    // The resignation was answered by the older history, so it looks again, resigns again, and then leads again.
+    // The answer to the resignation is stale. So the machine scans, resigns again, and then leads.
     scene.answer(0, 0);
     assert_eq!(scene.in_flight(0), 3);
     scene.execute(0, 0);
@@ -148,7 +149,7 @@ fn an_answer_of_the_older_history_makes_nobody_a_leader() {
     scene.answer(0, 0);
     assert!(!scene.holds(0));
     scene.settle();
-    assert_eq!(scene.owned(), 0, "what was created all the same is deleted");
+    assert_eq!(scene.owned(), 0, "the entries of the stale grant are deleted");
     scene.wait(HOLD);
     scene.settle();
     assert!(scene.holds(0));
@@ -165,7 +166,7 @@ fn a_refusal_that_says_until_when_does_not_put_off_looking_again() {
     scene.refuse(1, 0, Error::new(ErrorKind::Recovering, "commit").with_until(until));
     assert_eq!(scene.in_flight(1), 0);
     scene.renew(1);
-    assert!(scene.in_flight(1) > 0, "it looks at once");
+    assert!(scene.in_flight(1) > 0, "it scans at once");
 }
 
 #[test]
@@ -195,7 +196,7 @@ fn looking_again_goes_on_after_a_listing_that_failed() {
     assert!(scene.processes[0].is_reconciled() && !scene.holds(0));
 }
 
-/// A coordinator that shuts down before its next session waits for nobody else.
+/// A shutdown between two sessions must not wait for a scan.
 #[test]
 fn without_a_session_there_is_nothing_to_look_at() {
     let mut process = Process::<State>::new(0);

@@ -1,10 +1,10 @@
-//! The state of an election: its rules one by one, and random interleavings of several processes.
+//! Tests the protocol rule by rule, and in random interleavings of several processes.
 
 mod forgetting;
 mod interleavings;
 mod rules;
 
-use super::{Candidacy, Delivery, Elected, Request, State};
+use super::{Candidacy, Delivery, Elected, OnDrain, Request, State};
 use crate::election::record::Keys;
 use crate::names::Name;
 use crate::runtime::Instant;
@@ -18,7 +18,7 @@ fn scene(processes: usize) -> Scene<State> {
     Scene::of(processes)
 }
 
-/// The first of `processes` leads, the others stand in their order.
+/// The first of `processes` leads, and the others stand in their order.
 fn standing(processes: usize) -> Scene<State> {
     let mut scene = scene(processes);
     for at in 0..processes {
@@ -35,7 +35,7 @@ fn campaign(caller: u64) -> Request {
 
 impl Play for State {
     fn create(number: usize) -> Self {
-        Self::new(Keys::new("election", &Name::parse("e").unwrap()), node(number))
+        Self::new(Keys::new("election", &Name::parse("e").unwrap()), node(number), OnDrain::StepDown)
     }
 
     fn want(caller: u64, random: &mut Random, _: Instant) -> Request {

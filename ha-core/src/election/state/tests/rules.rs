@@ -34,7 +34,7 @@ fn a_campaign_dropped_while_the_grant_is_unresolved_withdraws_nothing_before() {
     let mut scene = standing(2);
     scene.let_go(0, 2);
     scene.settle_but(1);
-    // The successor asks for the grant, and its caller goes.
+    // The successor sends its grant, and then its caller stops waiting.
     scene.hear_all(1);
     assert_eq!(scene.in_flight(1), 1);
     scene.give_up(1, 1);
@@ -63,7 +63,7 @@ fn a_leader_record_of_our_own_session_makes_nobody_a_leader() {
 #[test]
 fn a_newcomer_does_not_take_what_was_handed_to_another() {
     let mut scene = scene(3);
-    // The newcomer's view of the candidates is from the beginning, that of the record from the end.
+    // The newcomer has an old view of the candidates and a new view of the record.
     scene.call(2, 1, campaign(1));
     scene.processes[2].overhear_in(CANDIDATES, &scene.store);
     for at in 0..2 {
@@ -79,7 +79,7 @@ fn a_newcomer_does_not_take_what_was_handed_to_another() {
         scene.processes[2].hear();
     }
     assert_eq!(scene.in_flight(2), 1);
-    assert_eq!(scene.txn(2, 0).operations().len(), 1, "it joins, and leaves leadership to the heir");
+    assert_eq!(scene.txn(2, 0).operations().len(), 1, "it joins, and leaves leadership to the successor");
     scene.settle();
     assert!(scene.holds(1));
 }
@@ -119,8 +119,8 @@ fn a_hint_to_a_candidate_that_is_gone_is_ignored() {
     scene.let_go(0, 3);
     scene.execute(0, 0);
     scene.answer(0, 0);
-    let (heir, _) = scene.lose(1);
-    scene.store.end(&heir);
+    let (successor, _) = scene.lose(1);
+    scene.store.end(&successor);
     scene.settle();
     assert!(scene.holds(2));
 }
@@ -130,7 +130,7 @@ fn a_transfer_ends_the_grant_and_is_answered_once_it_is_made() {
     let mut scene = standing(3);
     transfer(&mut scene, 0, 2, 2);
     scene.settle();
-    assert!(!scene.holds(0) && scene.processes[0].waiting.contains(&2), "its holder has to let go first");
+    assert!(!scene.holds(0) && scene.processes[0].waiting.contains(&2), "the holder has to resign first");
     scene.let_go(0, 3);
     scene.settle();
     assert!(scene.holds(2));
@@ -144,13 +144,13 @@ fn a_transfer_whose_answer_is_void_may_have_been_made() {
     scene.settle();
     scene.let_go(0, 3);
     scene.execute(0, 0);
-    // The store fails over and has everything: only its history is another one.
+    // The store fails over without losing a commit. Only its generation changes.
     scene.forget(0);
     scene.renew(0);
     scene.answer(0, 0);
     scene.settle();
     assert_eq!(scene.processes[0].answers.get(&2), Some(&Some(ErrorKind::Recovering)));
-    assert!(scene.processes[0].in_doubt.contains(&2), "it was made");
+    assert!(scene.processes[0].in_doubt.contains(&2), "the transfer was made");
 }
 
 #[test]
@@ -186,7 +186,7 @@ fn a_grant_goes_to_nobody_whose_terms_it_was_not_asked_on() {
     scene.give_up(0, 1);
     scene.execute(0, 0);
     scene.answer(0, 0);
-    assert!(!scene.holds(0), "observers would be told the wrong address");
+    assert!(!scene.holds(0), "observers would get the wrong address");
     scene.settle();
     assert!(scene.holds(0) && leader(&scene).is_some_and(|leader| leader.contains("there")));
 }
@@ -208,7 +208,7 @@ fn the_older_of_two_candidates_follows_and_a_dead_one_is_passed_over() {
     let (dead, _) = scene.lose(1);
     scene.let_go(0, 2);
     scene.settle();
-    assert!(!scene.holds(2), "the older one is to have the first try");
+    assert!(!scene.holds(2), "the older candidate tries first");
     scene.wait(Duration::from_millis(110));
     scene.settle();
     assert!(scene.holds(2));
