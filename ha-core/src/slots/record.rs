@@ -1,30 +1,21 @@
-//! What slots store, and how operators see it: `slot/<name>` has an entry for each slot that is held.
-
-use std::collections::BTreeMap;
+//! The stored format of slots. `slot/<name>/<ordinal>` exists while that slot is held, and belongs
+//! to the session of its holder.
 
 use serde::{Deserialize, Serialize};
 
-use crate::error::Error;
+pub use super::report::SlotsInfo;
+pub(crate) use super::report::read;
 use crate::names::{Collection, Name};
 use crate::note::Note;
-use crate::report::{Holder, Reading};
 use crate::time::Timestamp;
-
-/// The slots of one name. The store does not know how many there are.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct SlotsInfo {
-    /// The holders, by the number of their slot.
-    pub holders: BTreeMap<u32, Holder>,
-}
 
 /// The value of a slot. Only operators read it.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Record {
-    node: String,
-    since: Option<Timestamp>,
+    pub(super) node: String,
+    pub(super) since: Option<Timestamp>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    note: Option<String>,
+    pub(super) note: Option<String>,
 }
 
 impl Record {
@@ -36,8 +27,8 @@ impl Record {
         serde_json::to_vec(self).unwrap_or_default()
     }
 
-    /// The first release stores the bare name of the node.
-    fn decode(value: &[u8]) -> Self {
+    /// Also reads the format of the first release, which is the bare name of the node.
+    pub(super) fn decode(value: &[u8]) -> Self {
         serde_json::from_slice(value).unwrap_or_else(|_bare| Self {
             node: String::from_utf8_lossy(value).into(),
             since: None,
@@ -48,14 +39,4 @@ impl Record {
 
 pub(super) fn collection(name: &Name) -> Collection {
     Collection::of("slot", &[name])
-}
-
-pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<SlotsInfo>, Error> {
-    let mut holders = BTreeMap::new();
-    for entry in reading.all(&collection(name)).await? {
-        let Ok(ordinal) = entry.key().name().as_str().parse() else { continue };
-        let Record { node, since, note } = Record::decode(entry.value());
-        holders.insert(ordinal, reading.holder(entry, node, since, note));
-    }
-    Ok((!holders.is_empty()).then_some(SlotsInfo { holders }))
 }

@@ -1,76 +1,78 @@
-//! The slots of one process, as a state machine. One request at a time; what is free is seen in a watch of all slots.
+//! The protocol of one process for the slots of one name.
+//!
+//! A slot is held by the session that owns the entry with its ordinal as the name. The machine
+//! watches all slots, and creates the entry of the first one that looks free. It sends one commit
+//! at a time, and releases go first.
+//!
+//! A slot never has two holders, because a process holds it only through its own resolved commit
+//! (C2), and that commit needs the entry to be absent. A stale view therefore costs only a
+//! conflict. Each release names an incarnation (C3), so a late one cannot free the slot of a
+//! successor.
+//!
+//! After a rollback the machine opens a new watch, whose first snapshot is the scan that
+//! [`Reconciler`] describes.
+
+#[cfg(test)]
+mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use super::record::{self, Record};
 use crate::defects::{Bug, planted};
-use crate::engine::{Context, Input, Machine, Output};
+use crate::engine::{Context, Input, Machine, Output, Pending, Reconciler, SAMPLE, SessionState, invariant};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::note::Note;
-use crate::runtime::Instant;
 use crate::session::commands::{Commands, Restraint};
 use crate::session::{LossReason, closed};
-use crate::spi::{Naming, Outcome, SessionId, Stamp, Txn, WatchTarget};
-use crate::time::Timestamp;
+use crate::spi::{Entry, Naming, Outcome, Stamp, Txn, WatchTarget};
+use crate::time::{Instant, Timestamp};
 use crate::view::View;
 
-/// How long nothing is asked after an error.
-const PAUSE: Duration = Duration::from_millis(100);
+/// The back-off after a failed commit.
+const BACK_OFF: Duration = Duration::from_millis(100);
+/// The slot of the only watch.
+const WATCH: u8 = 0;
+
+/// The operation that errors name.
+pub(super) const ACQUIRE: &str = "acquire slot";
 
 /// A caller that wants a slot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Want {
     pub(super) caller: u64,
-    count: u32,
-    waits: bool,
-    note: Note,
+    /// The caller takes an ordinal below this.
+    pub(super) count: u32,
+    /// Whether the caller waits when no slot is free.
+    pub(super) waits: bool,
+    pub(super) note: Note,
 }
 
 #[derive(Debug)]
 pub(super) enum Request {
-    Take {
-        caller: u64,
-        count: u32,
-        waits: bool,
-        note: Note,
-    },
-    Cancel {
-        caller: u64,
-    },
-    /// Gives a slot back; `caller` waits until others can have it.
-    Release {
-        number: u64,
-        caller: Option<u64>,
-    },
-    /// The session ran out before the slot reached its caller.
-    Undelivered {
-        want: Want,
-        number: u64,
-    },
+    /// Take a free slot.
+    Take(Want),
+    /// The caller of `Take` has stopped waiting.
+    Cancel { caller: u64 },
+    /// Release the grant `number`, and answer `caller` when others can take its slot.
+    Release { number: u64, caller: Option<u64> },
+    /// The session ran out before the grant `number` reached its caller.
+    Undelivered { want: Want, number: u64 },
 }
 
 #[derive(Debug)]
 pub(super) enum Delivery {
+    /// The caller holds the slot `ordinal` as the grant `number`.
     Taken { want: Want, ordinal: u32, number: u64, stamp: Stamp },
+    /// No slot is free, and `caller` does not wait.
     Nothing { caller: u64 },
+    /// The slot that `caller` released is free.
     Released { caller: u64 },
+    /// `caller` cannot take a slot.
     Rejected { caller: u64, error: Error },
+    /// The grant `number` ends now.
     Lost { number: u64, reason: LossReason },
-}
-
-#[derive(Debug)]
-enum Asked {
-    Take { ordinal: u32, note: Note },
-    Release(Release),
-}
-
-/// A slot on its way back.
-#[derive(Debug)]
-struct Release {
-    stamp: Stamp,
-    caller: Option<u64>,
 }
 
 type Outputs = Vec<Output<Delivery>>;
@@ -80,251 +82,40 @@ pub(super) struct State {
     name: Name,
     node: Name,
     slots: Collection,
-    session: Option<SessionId>,
-    closing: bool,
+    session: SessionState,
     restraint: Restraint,
-    hold_until: Option<Instant>,
-    retry_at: Option<Instant>,
-    view: View,
-    watching: bool,
-    /// A slot is seen again as free only in a view that is newer than what this process knows.
-    taken: Vec<u32>,
+    pending: Pending<Purpose>,
+    reconciler: Reconciler,
     wants: VecDeque<Want>,
+    /// The entries that callers hold, by the number of their grant.
     held: BTreeMap<u64, Stamp>,
-    releasing: VecDeque<Release>,
-    asked: Option<(u64, Asked)>,
-    next: u64,
-    reconciling: bool,
+    last_number: u64,
+    /// The releases that have yet to be sent.
+    releases: VecDeque<Release>,
+    is_watching: bool,
+    view: View,
+    /// Ordinals that had a conflict. They count as taken until the next event of the watch.
+    contested: Vec<u32>,
 }
 
-impl State {
-    pub(super) fn new(name: &Name, node: Name) -> Self {
-        Self {
-            name: name.clone(),
-            node,
-            slots: record::collection(name),
-            session: None,
-            closing: false,
-            restraint: Restraint::Free,
-            hold_until: None,
-            retry_at: None,
-            view: View::default(),
-            watching: false,
-            taken: Vec::new(),
-            wants: VecDeque::new(),
-            held: BTreeMap::new(),
-            releasing: VecDeque::new(),
-            asked: None,
-            next: 0,
-            reconciling: false,
-        }
-    }
+/// An entry to delete, and the caller that waits for that.
+#[derive(Debug)]
+struct Release {
+    stamp: Stamp,
+    caller: Option<u64>,
+}
 
-    fn key(&self, ordinal: u32) -> Key {
-        self.slots.key(Name::internal(ordinal.to_string()))
-    }
-
-    fn ask(&mut self, asked: Asked, txn: Txn, out: &mut Outputs) {
-        self.next += 1;
-        self.asked = Some((self.next, asked));
-        out.push(Output::Commit { tag: self.next, txn });
-    }
-
-    fn request(&mut self, request: Request, out: &mut Outputs) {
-        match request {
-            Request::Take { caller, count, waits, note } => {
-                self.wants.push_back(Want { caller, count, waits, note })
-            }
-            Request::Cancel { caller } => self.wants.retain(|want| want.caller != caller),
-            Request::Release { number, caller } => match self.held.remove(&number) {
-                Some(stamp) => self.releasing.push_back(Release { stamp, caller }),
-                // It was lost before.
-                None => released(caller, out),
-            },
-            Request::Undelivered { want, number } => {
-                let stamp = self.held.remove(&number);
-                self.releasing.extend(stamp.map(|stamp| Release { stamp, caller: None }));
-                self.wants.push_front(want);
-            }
-        }
-        if self.closing {
-            self.turn_away(out);
-        }
-    }
-
-    fn turn_away(&mut self, out: &mut Outputs) {
-        for want in std::mem::take(&mut self.wants) {
-            let error = closed("acquire slot", self.name.as_str());
-            out.push(Output::Deliver(Delivery::Rejected { caller: want.caller, error }));
-        }
-    }
-
-    fn committed(&mut self, asked: Asked, outcome: Result<Outcome, Error>, now: Instant, out: &mut Outputs) {
-        match (asked, outcome) {
-            (Asked::Take { ordinal, note }, Ok(Outcome::Committed(committed))) => {
-                let Some(stamp) = committed.stamps.into_iter().next().flatten() else { return };
-                self.next += 1;
-                let number = self.next;
-                // Taken while the store holds grants back: a holder that it forgot may not know yet.
-                let in_hold = self.hold_until.is_some_and(|until| now < until);
-                let wanted = self.wants.iter().position(|want| want.count > ordinal && want.note == note);
-                let wanted = wanted.filter(|_| !in_hold && self.restraint == Restraint::Free);
-                match wanted.and_then(|at| self.wants.remove(at)) {
-                    Some(want) => {
-                        self.held.insert(number, stamp.clone());
-                        out.push(Output::Deliver(Delivery::Taken { want, ordinal, number, stamp }));
-                    }
-                    // Or whoever wanted it is gone.
-                    None => self.releasing.push_back(Release { stamp, caller: None }),
-                }
-            }
-            // Another has it, or it is not free any more: the next one, until the view is newer.
-            (Asked::Take { ordinal, .. }, Ok(Outcome::Conflict(_))) => self.taken.push(ordinal),
-            (Asked::Take { .. }, Err(error)) => {
-                self.pause(&error, now);
-                self.refuse_impatient(&error, out);
-            }
-            (Asked::Release(release), Err(error)) => {
-                self.pause(&error, now);
-                self.releasing.push_front(release);
-            }
-            // Deleted now, or before by somebody else.
-            (Asked::Release(release), Ok(_)) => released(release.caller, out),
-        }
-    }
-
-    fn pause(&mut self, error: &Error, now: Instant) {
-        match error.until().filter(|until| *until > now) {
-            Some(until) => self.hold_until = self.hold_until.max(Some(until)),
-            None => self.retry_at = Some(now + PAUSE),
-        }
-    }
-
-    fn refuse_impatient(&mut self, error: &Error, out: &mut Outputs) {
-        let (rest, refused): (VecDeque<_>, VecDeque<_>) =
-            std::mem::take(&mut self.wants).into_iter().partition(|want| want.waits);
-        self.wants = rest;
-        for want in refused {
-            let error = error.duplicate();
-            out.push(Output::Deliver(Delivery::Rejected { caller: want.caller, error }));
-        }
-    }
-
-    /// What is held is compared with a view that is not older.
-    fn look(&mut self, out: &mut Outputs) {
-        if !self.view.is_known() {
-            return;
-        }
-        let (view, revision, reconciling) = (&self.view, self.view.revision(), self.reconciling);
-        // Revisions go on above those that were forgotten: a slot that is younger than the view was taken after it.
-        let is_gone = |stamp: &Stamp| {
-            let there = view.get(stamp.key());
-            revision >= stamp.created() && there.is_none_or(|entry| entry.created() != stamp.created())
-        };
-        let reason = if reconciling { LossReason::Forgotten } else { LossReason::Removed };
-        let gone: Vec<_> =
-            self.held.iter().filter(|(_, stamp)| is_gone(stamp)).map(|(number, _)| *number).collect();
-        for number in gone {
-            if planted(Bug::ForgottenSlotsKept) {
-                continue;
-            }
-            self.held.remove(&number);
-            out.push(Output::Deliver(Delivery::Lost { number, reason }));
-        }
-        // One that is being taken is not a stray: it is known once the answer is there.
-        let is_taking = matches!(self.asked, Some((_, Asked::Take { .. })));
-        if self.reconciling && !is_taking {
-            self.reconciling = false;
-            let own = self.view.entries().filter(|entry| entry.owner() == self.session.as_ref());
-            let leaving = self.releasing.iter().map(|release| &release.stamp);
-            let known: Vec<_> = self.held.values().chain(leaving).collect();
-            let is_known = |stamp: &Stamp| known.iter().any(|held| held.is_same_incarnation(stamp));
-            let strays = own.map(|entry| entry.stamp()).filter(|stamp| !is_known(stamp)).cloned();
-            let strays: Vec<_> = strays.map(|stamp| Release { stamp, caller: None }).collect();
-            self.releasing.extend(strays);
-            out.push(Output::Reconciled);
-        }
-    }
-
-    fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
-        let now = context.now;
-        if self.restraint == Restraint::Stopped {
-            // They stay in the store until their holders let go (R4).
-            let lost = |number: &u64| Delivery::Lost { number: *number, reason: LossReason::Drained };
-            out.extend(self.held.keys().map(lost).map(Output::Deliver));
-        }
-        self.retry_at = self.retry_at.filter(|at| now < *at);
-        self.hold_until = self.hold_until.filter(|until| now < *until);
-        let Some(session) = &self.session else {
-            let error = Error::new(ErrorKind::Unavailable, "acquire slot")
-                .on(format_args!("\"{}\"", self.name))
-                .because("there is no session now; one is being opened, try again later");
-            return self.refuse_impatient(&error, out);
-        };
-        if let Some(until) = self.hold_until {
-            let error = Error::new(ErrorKind::Recovering, "acquire slot")
-                .on(format_args!("\"{}\" in session {session}", self.name))
-                .because("the store may have forgotten grants and holds back new ones; try again later")
-                .with_until(until);
-            self.refuse_impatient(&error, out);
-        }
-        self.watch(out);
-        if self.asked.is_some() || self.retry_at.is_some() {
-            return;
-        }
-        if let Some(release) = self.releasing.pop_front() {
-            let txn = Txn::new().delete(release.stamp.clone());
-            self.ask(Asked::Release(release), txn, out);
-            return;
-        }
-        self.take(context, out);
-    }
-
-    /// Watches the slots while one is wanted or held.
-    fn watch(&mut self, out: &mut Outputs) {
-        let wanted = !(self.wants.is_empty() && self.held.is_empty()) || self.reconciling;
-        if wanted != self.watching {
-            self.watching = wanted;
-            self.view.reset();
-            let target = WatchTarget::Collection(self.slots.clone());
-            out.push(if wanted { Output::Watch { slot: 0, target } } else { Output::Unwatch { slot: 0 } });
-        }
-    }
-
-    fn take(&mut self, context: &Context<'_>, out: &mut Outputs) {
-        if self.hold_until.is_some()
-            || self.reconciling
-            || !self.view.is_known()
-            || self.restraint == Restraint::Unknown
-        {
-            return;
-        }
-        let is_free =
-            |ordinal: &u32| self.view.get(&self.key(*ordinal)).is_none() && !self.taken.contains(ordinal);
-        let free = |want: &Want| (0..want.count).find(is_free).filter(|_| self.restraint == Restraint::Free);
-        let (front, rest): (VecDeque<_>, VecDeque<_>) =
-            self.wants.iter().cloned().partition(|want| want.waits || free(want).is_some());
-        // Whoever waits for one of fewer slots is in nobody's way.
-        let next = front.iter().find_map(|want| Some((free(want)?, want.note.clone())));
-        for want in rest {
-            out.push(Output::Deliver(Delivery::Nothing { caller: want.caller }));
-        }
-        self.wants = front;
-        if next.is_none() && !self.taken.is_empty() {
-            // A slot that was taken and given back in between may look as it did before: a watch need not tell. A new one begins with what is there.
-            self.watching = false;
-            self.watch(out);
-        }
-        if let Some((ordinal, note)) = next {
-            let value = Record::new(&self.node, Timestamp::of(context.wall), &note).encode();
-            let txn = Txn::new().create_owned(self.key(ordinal), value, Naming::Reusable);
-            self.ask(Asked::Take { ordinal, note }, txn, out);
-        }
+impl Release {
+    fn unawaited(stamp: Stamp) -> Self {
+        Self { stamp, caller: None }
     }
 }
 
-fn released(caller: Option<u64>, out: &mut Outputs) {
-    out.extend(caller.map(|caller| Output::Deliver(Delivery::Released { caller })));
+/// Why a commit was sent.
+#[derive(Debug)]
+enum Purpose {
+    Take { ordinal: u32, note: Note },
+    Release(Release),
 }
 
 impl Machine for State {
@@ -338,75 +129,334 @@ impl Machine for State {
     }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
+        let retry_at = self.session.retry_at();
+        self.session.apply(&input);
         match input {
-            Input::SessionUp { session, hold_until } => {
-                self.session = Some(session);
-                (self.hold_until, self.retry_at) = (hold_until, None);
-            }
-            Input::SessionDown => {
-                self.session = None;
-                self.view.reset();
-                self.taken.clear();
-                self.held.clear();
-                let under_way = match self.asked.take() {
-                    Some((_, Asked::Release(release))) => Some(release),
-                    _ => None,
-                };
-                // They are free with the end of the session.
-                let releases = std::mem::take(&mut self.releasing).into_iter().chain(under_way);
-                releases.for_each(|release| released(release.caller, out));
-                self.watching = false;
-                if std::mem::take(&mut self.reconciling) {
-                    out.push(Output::Reconciled);
-                }
-            }
-            Input::Committed { tag, outcome } => {
-                if let Some((_, asked)) = self.asked.take_if(|(asked, _)| *asked == tag) {
-                    self.committed(asked, outcome, context.now, out);
-                    self.look(out);
-                }
-            }
-            Input::Stale { tag } => {
-                // What a take did is seen in the view of the new history.
-                if let Some((_, Asked::Release(release))) = self.asked.take_if(|(asked, _)| *asked == tag) {
-                    self.releasing.push_front(release);
-                }
-                self.look(out);
-            }
+            Input::Request(request) => self.on_request(request, out),
+            Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context.now, out),
+            Input::Stale { tag } => self.on_stale(tag, out),
             Input::Watched { event, .. } => {
                 self.view.apply(event);
-                self.taken.clear();
-                self.look(out);
+                self.contested.clear();
+                self.compare_with_view(out);
             }
-            Input::Rollback { hold_until } => {
-                self.hold_until = hold_until;
-                match self.session.is_some() {
-                    true => {
-                        // A new watch shows the new history, whatever the old one is about to say.
-                        (self.reconciling, self.watching) = (true, false);
-                        self.view.reset();
-                    }
-                    false => out.push(Output::Reconciled),
-                }
-            }
-            Input::Listed { .. } | Input::Tick => {}
-            Input::Closing => {
-                self.closing = true;
-                self.turn_away(out);
-            }
-            Input::Request(request) => self.request(request, out),
+            Input::Rollback { .. } => self.on_rollback(retry_at, out),
+            Input::SessionDown => self.on_session_down(out),
+            Input::Closing => self.reject_all(out),
+            Input::SessionUp { .. } | Input::Listed { .. } | Input::Tick => {}
         }
         self.advance(context, out);
     }
 
+    fn check_invariants(&self) {
+        self.session.check_invariants(&self.pending);
+        let is_down = self.session.is_down();
+        invariant(self.pending.iter().count() <= 1, "slots have at most one commit under way");
+        invariant(
+            !is_down || (self.held.is_empty() && self.releases.is_empty() && self.reconciler.is_settled()),
+            "a process holds, releases and reconciles slots only while it has a session",
+        );
+        invariant(
+            is_down || self.is_watching || !self.needs_watch(),
+            "a process watches the slots while it wants, holds or reconciles one",
+        );
+        invariant(
+            is_down || self.releases.is_empty() || !self.pending.is_empty() || self.session.is_backing_off(),
+            "the release of a slot waits only for a commit or a back-off",
+        );
+        invariant(
+            !(is_down || self.session.is_on_hold()) || self.wants.iter().take(SAMPLE).all(|want| want.waits),
+            "a caller that does not wait for a slot waits neither for a session nor for a hold",
+        );
+        invariant(
+            !self.session.is_closing() || self.wants.is_empty(),
+            "no caller waits for a slot during a shutdown",
+        );
+    }
+
     fn next_wake(&self) -> Option<Instant> {
-        [self.retry_at, self.hold_until].into_iter().flatten().min()
+        [self.session.retry_at(), self.session.hold_until()].into_iter().flatten().min()
     }
 
     fn is_idle(&self) -> bool {
-        self.wants.is_empty() && self.held.is_empty() && self.releasing.is_empty() && self.asked.is_none()
+        self.wants.is_empty() && self.held.is_empty() && self.releases.is_empty() && self.pending.is_empty()
     }
 }
 
-#[cfg(test)]
-mod tests;
+impl State {
+    pub(super) fn new(name: &Name, node: Name) -> Self {
+        Self {
+            name: name.clone(),
+            node,
+            slots: record::collection(name),
+            session: SessionState::default(),
+            restraint: Restraint::Free,
+            pending: Pending::default(),
+            reconciler: Reconciler::default(),
+            wants: VecDeque::new(),
+            held: BTreeMap::new(),
+            last_number: 0,
+            releases: VecDeque::new(),
+            is_watching: false,
+            view: View::default(),
+            contested: Vec::new(),
+        }
+    }
+
+    fn key(&self, ordinal: u32) -> Key {
+        self.slots.key(Name::internal(ordinal.to_string()))
+    }
+
+    // Requests of callers -------------------------------------------------------------------------
+
+    fn on_request(&mut self, request: Request, out: &mut Outputs) {
+        match request {
+            Request::Take(want) => self.wants.push_back(want),
+            Request::Cancel { caller } => self.wants.retain(|want| want.caller != caller),
+            Request::Release { number, caller } => match self.held.remove(&number) {
+                Some(stamp) => self.releases.push_back(Release { stamp, caller }),
+                // The slot is already lost.
+                None => out.extend(caller.map(released)),
+            },
+            Request::Undelivered { want, number } => {
+                self.releases.extend(self.held.remove(&number).map(Release::unawaited));
+                self.wants.push_front(want);
+            }
+        }
+        if self.session.is_closing() {
+            self.reject_all(out);
+        }
+    }
+
+    fn reject_all(&mut self, out: &mut Outputs) {
+        for Want { caller, .. } in self.wants.drain(..) {
+            let error = closed(ACQUIRE, self.name.as_str());
+            out.push(Output::Deliver(Delivery::Rejected { caller, error }));
+        }
+    }
+
+    /// Fails the callers that do not wait.
+    fn reject_non_waiting(&mut self, error: &Error, out: &mut Outputs) {
+        for want in self.wants.iter().filter(|want| !want.waits) {
+            out.push(Output::Deliver(Delivery::Rejected { caller: want.caller, error: error.duplicate() }));
+        }
+        self.wants.retain(|want| want.waits);
+    }
+
+    // Decisions, after each input -----------------------------------------------------------------
+
+    fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        if self.restraint == Restraint::Stopped {
+            // The entries stay in the store until their holders release them (R4).
+            out.extend(self.held.keys().map(|number| lost(*number, LossReason::Drained)));
+        }
+        self.session.expire_timers(context.now);
+        let Some(session) = self.session.id() else {
+            let error = Error::new(ErrorKind::Unavailable, ACQUIRE)
+                .on(format_args!("\"{}\"", self.name))
+                .because("there is no session now; one is being opened, try again later");
+            return self.reject_non_waiting(&error, out);
+        };
+        if let Some(until) = self.session.hold_until() {
+            let error = Error::new(ErrorKind::Recovering, ACQUIRE)
+                .on(format_args!("\"{}\" in session {session}", self.name))
+                .because("the store may have forgotten grants and holds back new ones; try again later")
+                .with_until(until);
+            self.reject_non_waiting(&error, out);
+        }
+        self.watch(out);
+        if !self.pending.is_empty() || self.session.is_backing_off() {
+            return;
+        }
+        if let Some(release) = self.releases.pop_front() {
+            let txn = Txn::new().delete(release.stamp.clone());
+            self.pending.commit(Purpose::Release(release), txn, out);
+        } else {
+            self.send_take(context, out);
+        }
+    }
+
+    fn needs_watch(&self) -> bool {
+        !self.wants.is_empty() || !self.held.is_empty() || self.reconciler.is_reconciling()
+    }
+
+    fn watch(&mut self, out: &mut Outputs) {
+        if self.needs_watch() == self.is_watching {
+            return;
+        }
+        self.is_watching = !self.is_watching;
+        self.view.reset();
+        out.push(if self.is_watching {
+            Output::Watch { slot: WATCH, target: WatchTarget::Collection(self.slots.clone()) }
+        } else {
+            Output::Unwatch { slot: WATCH }
+        });
+    }
+
+    /// The first ordinal that `want` can take now.
+    fn free_ordinal(&self, want: &Want) -> Option<u32> {
+        if self.restraint != Restraint::Free {
+            return None;
+        }
+        (0..want.count).find(|it| self.view.get(&self.key(*it)).is_none() && !self.contested.contains(it))
+    }
+
+    fn send_take(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        if self.session.is_on_hold()
+            || self.reconciler.is_reconciling()
+            || !self.view.is_known()
+            || self.restraint == Restraint::Unknown
+        {
+            return;
+        }
+        let (staying, refused): (VecDeque<_>, VecDeque<_>) = std::mem::take(&mut self.wants)
+            .into_iter()
+            .partition(|want| want.waits || self.free_ordinal(want).is_some());
+        self.wants = staying;
+        out.extend(refused.iter().map(|want| Output::Deliver(Delivery::Nothing { caller: want.caller })));
+        // A caller that waits for one of fewer slots does not block the callers behind it.
+        let next = self.wants.iter().find_map(|want| Some((self.free_ordinal(want)?, want.note.clone())));
+        if let Some((ordinal, note)) = next {
+            let value = Record::new(&self.node, Timestamp::of(context.wall), &note).encode();
+            let txn = Txn::new().create_owned(self.key(ordinal), value, Naming::Reusable);
+            self.pending.commit(Purpose::Take { ordinal, note }, txn, out);
+        } else if !self.contested.is_empty() {
+            // A watch need not report a slot that was taken and released between two of its events.
+            // A new watch begins with a snapshot, which clears `contested`.
+            self.is_watching = false;
+            self.watch(out);
+        }
+    }
+
+    // Answers of the store ------------------------------------------------------------------------
+
+    fn on_committed(&mut self, tag: u64, outcome: Result<Outcome, Error>, now: Instant, out: &mut Outputs) {
+        let Some(purpose) = self.pending.take(tag) else { return };
+        match (purpose, outcome) {
+            (Purpose::Take { ordinal, note }, Ok(Outcome::Committed(committed))) => {
+                if let Some(stamp) = committed.stamps.into_iter().next().flatten() {
+                    self.on_taken(ordinal, &note, stamp, now, out);
+                }
+            }
+            (Purpose::Take { ordinal, .. }, Ok(Outcome::Conflict(_))) => self.contested.push(ordinal),
+            (Purpose::Take { .. }, Err(error)) => {
+                self.back_off(&error, now);
+                self.reject_non_waiting(&error, out);
+            }
+            // After a conflict the entry is gone too.
+            (Purpose::Release(release), Ok(_)) => out.extend(release.caller.map(released)),
+            (Purpose::Release(release), Err(error)) => {
+                self.back_off(&error, now);
+                self.releases.push_front(release);
+            }
+        }
+        self.compare_with_view(out);
+    }
+
+    /// Gives a new entry to the first caller that it suits, or releases it.
+    fn on_taken(&mut self, ordinal: u32, note: &Note, stamp: Stamp, now: Instant, out: &mut Outputs) {
+        // During a hold, a holder that the store forgot may still work in this slot.
+        let is_on_hold = self.session.hold_until().is_some_and(|until| now < until);
+        let may_grant = !is_on_hold && self.restraint == Restraint::Free;
+        let at = self.wants.iter().position(|want| want.count > ordinal && want.note == *note);
+        let Some(want) = at.filter(|_| may_grant).and_then(|at| self.wants.remove(at)) else {
+            return self.releases.push_back(Release::unawaited(stamp));
+        };
+        self.last_number += 1;
+        self.held.insert(self.last_number, stamp.clone());
+        out.push(Output::Deliver(Delivery::Taken { want, ordinal, number: self.last_number, stamp }));
+    }
+
+    fn back_off(&mut self, error: &Error, now: Instant) {
+        match error.until().filter(|until| *until > now) {
+            Some(until) => self.session.extend_hold(until),
+            None => self.session.back_off_until(now + BACK_OFF),
+        }
+    }
+
+    fn on_stale(&mut self, tag: u64, out: &mut Outputs) {
+        // A stale take needs no retry here. The scan finds its entry if the rollback has kept it.
+        if let Some(Purpose::Release(release)) = self.pending.take(tag) {
+            self.releases.push_front(release);
+        }
+        self.compare_with_view(out);
+    }
+
+    /// The entries have ended with the session, which completes all releases.
+    fn on_session_down(&mut self, out: &mut Outputs) {
+        let under_way = self.pending.iter().filter_map(|purpose| match purpose {
+            Purpose::Release(release) => release.caller,
+            Purpose::Take { .. } => None,
+        });
+        out.extend(self.releases.drain(..).filter_map(|it| it.caller).chain(under_way).map(released));
+        self.pending.clear();
+        self.held.clear();
+        self.contested.clear();
+        self.view.reset();
+        self.is_watching = false;
+        self.reconciler.on_session_down(out);
+    }
+
+    // The scan: see `Reconciler` ------------------------------------------------------------------
+
+    /// Makes `advance` replace the watch, because the old one may still send events of the old
+    /// generation. A back-off does not delay a watch, so the one until `retry_at` goes on.
+    fn on_rollback(&mut self, retry_at: Option<Instant>, out: &mut Outputs) {
+        if let Some(at) = retry_at {
+            self.session.back_off_until(at);
+        }
+        self.is_watching = false;
+        self.view.reset();
+        self.reconciler.begin(self.session.id(), out);
+        self.reconciler.scan_sent();
+    }
+
+    fn compare_with_view(&mut self, out: &mut Outputs) {
+        if !self.view.is_known() {
+            return;
+        }
+        self.end_missing_grants(out);
+        // The entry of a take that is under way would look like an orphan.
+        let is_taking = self.pending.iter().any(|purpose| matches!(purpose, Purpose::Take { .. }));
+        if self.reconciler.is_reconciling() && !is_taking {
+            self.release_orphans();
+            self.reconciler.finish(out);
+        }
+    }
+
+    fn end_missing_grants(&mut self, out: &mut Outputs) {
+        if planted(Bug::ForgottenSlotsKept) {
+            return;
+        }
+        let reason =
+            if self.reconciler.is_reconciling() { LossReason::Forgotten } else { LossReason::Removed };
+        self.held.retain(|number, stamp| {
+            // Revisions grow across a rollback too, so a slot that is younger than the view was
+            // taken after it.
+            let survives = stamp.created() > self.view.revision()
+                || self.view.get(stamp.key()).is_some_and(|entry| entry.created() == stamp.created());
+            if !survives {
+                out.push(lost(*number, reason));
+            }
+            survives
+        });
+    }
+
+    fn release_orphans(&mut self) {
+        let is_known = |stamp: &Stamp| {
+            let mut known = self.held.values().chain(self.releases.iter().map(|release| &release.stamp));
+            known.any(|known| known.is_same_incarnation(stamp))
+        };
+        let own = self.view.entries().filter(|entry| self.session.owns(entry)).map(Entry::stamp);
+        let orphans: Vec<Stamp> = own.filter(|stamp| !is_known(stamp)).cloned().collect();
+        self.releases.extend(orphans.into_iter().map(Release::unawaited));
+    }
+}
+
+fn released(caller: u64) -> Output<Delivery> {
+    Output::Deliver(Delivery::Released { caller })
+}
+
+fn lost(number: u64, reason: LossReason) -> Output<Delivery> {
+    Output::Deliver(Delivery::Lost { number, reason })
+}

@@ -1,4 +1,4 @@
-//! Random histories of several processes that share one slot: it is then as exclusive as a lock.
+//! Random histories of several processes that share one slot, which is then as exclusive as a lock.
 
 use super::{Delivery, Request, State, Want};
 use crate::error::ErrorKind;
@@ -7,13 +7,17 @@ use crate::note::Note;
 use crate::runtime::Instant;
 use crate::testing::model_test::{Faults, News, Play, Random, Scene, World};
 
+fn take(caller: u64, waits: bool) -> Request {
+    Request::Take(Want { caller, count: 1, waits, note: Note::default() })
+}
+
 impl Play for State {
     fn create(node: usize) -> Self {
         Self::new(&Name::parse("s").unwrap(), Name::parse(&format!("node-{node}")).unwrap())
     }
 
     fn want(caller: u64, _: &mut Random, _: Instant) -> Request {
-        Request::Take { caller, count: 1, waits: true, note: Note::default() }
+        take(caller, true)
     }
 
     fn give_up(caller: u64) -> Request {
@@ -25,7 +29,7 @@ impl Play for State {
     }
 
     fn meddle(caller: u64, _: &mut Random) -> Option<(Request, bool)> {
-        Some((Request::Take { caller, count: 1, waits: false, note: Note::default() }, false))
+        Some((take(caller, false), false))
     }
 
     fn soothe() -> Option<Request> {
@@ -77,6 +81,6 @@ fn one_holder_at_a_time_and_nothing_left_in_a_store_that_forgets() {
 fn whoever_does_not_wait_is_told_that_there_is_no_session() {
     let mut scene = Scene::<State>::of(1);
     let _gone = scene.lose(0);
-    scene.call(0, 1, Request::Take { caller: 1, count: 1, waits: false, note: Note::default() });
+    scene.call(0, 1, take(1, false));
     assert_eq!(scene.processes[0].answers.get(&1), Some(&Some(ErrorKind::Unavailable)));
 }
