@@ -1,4 +1,4 @@
-//! Waiting until the members of a group have a version.
+//! Waits until the members of a group have reached a version.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,8 @@ const FIRST_ANSWER: Duration = Duration::from_secs(1);
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// let api = node.group("api")?;
 ///
 /// // Each member, once it has loaded version 7:
@@ -39,15 +40,15 @@ const FIRST_ANSWER: Duration = Duration::from_secs(1);
 /// | joins during the wait | waited for, unless [`without_latecomers`](Self::without_latecomers) |
 /// | is drained | not waited for, unless [`with_drained`](Self::with_drained) |
 /// | is not ready | waited for |
-/// | cannot be reached, or has died | waited for until its session is over; by then it knows that it is no member |
+/// | cannot be reached, or has died | waited for until its session has ended; by then it knows that it is not a member |
 ///
 /// # Guarantees
-/// A [read](Group::read) during the call has shown the version at every member that counts. By default
-/// an empty group does not open the barrier.
+/// A [read](Group::read) during the call has shown the version at every member that counts. By
+/// default an empty group does not open the barrier.
 ///
 /// # Not promised
 /// A node can join right afterwards with an older version. Let members load the latest one before
-/// they say that they are ready.
+/// they become ready.
 #[derive(Clone, Debug)]
 #[must_use = "a barrier does nothing until `wait`"]
 pub struct Barrier {
@@ -59,12 +60,12 @@ pub struct Barrier {
     counts_latecomers: bool,
 }
 
-/// What one wait knows.
+/// The state of one wait.
 #[derive(Default)]
 struct Progress {
-    /// The nodes that were members when it began.
+    /// The nodes that were members when the wait began.
     first: BTreeSet<String>,
-    /// What was missing at the last look.
+    /// Why the last view did not open the barrier.
     missing: Option<String>,
 }
 
@@ -143,7 +144,7 @@ impl Barrier {
         let mut view = self.begin(progress).await?;
         let mut backoff = Backoff::urgent();
         while !self.is_open(&view, version, progress) {
-            // The watch can be behind the read. Without a pause the two would take turns at full speed.
+            // The watch can lag behind the read. Without a back-off, this loop would then spin.
             self.group.engine.shared().pause(&mut backoff).await;
             self.group.wait_until(|view| self.is_open(view, version, progress)).await?;
             view = self.read().await?;
@@ -180,7 +181,7 @@ impl Barrier {
     }
 }
 
-/// The label in which a member has its version of `subject`.
+/// The name of the label that holds a member's version of `subject`.
 pub(super) fn label(subject: &str) -> Result<Name, Error> {
     Name::parse_user("barrier", &format!("version.{}", Name::parse_user("barrier", subject)?))
 }

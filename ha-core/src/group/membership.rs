@@ -1,4 +1,4 @@
-//! Being a member.
+//! The guard that a member of a group holds.
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -11,7 +11,7 @@ use crate::session::{Heartbeat, closed};
 use crate::sync::lock;
 use crate::token::Token;
 
-/// This node's membership in a group, as long as it is kept: in a new session after a loss as well.
+/// Keeps this node in a group. After the loss of a session, the node joins again in the next one.
 ///
 /// Dropping it leaves in the background.
 #[must_use = "dropping a membership leaves the group"]
@@ -22,7 +22,7 @@ pub struct Membership {
     left: bool,
 }
 
-/// What the member wants to say of itself, and how often it changed its mind.
+/// The latest profile, and how often it has changed.
 struct Wanted {
     profile: Profile,
     version: u64,
@@ -39,53 +39,54 @@ impl Membership {
         self.engine.shared().identity().node.as_str()
     }
 
-    /// As which incarnation it is in the group now. `None` while it is not: between the loss of a session and the next one, or after its
-    /// entry was deleted by hand. Each is larger than all before it.
+    /// The present incarnation of the member. Each is larger than all before it.
+    ///
+    /// It is `None` between the loss of a session and the next join, and after an operator has
+    /// deleted the member's entry until it has joined again.
     #[must_use]
     pub fn incarnation(&self) -> Option<Token> {
         self.engine.callers.incarnation(self.id)
     }
 
-    /// What the member wants to say of itself.
+    /// The latest profile, which may not be stored yet.
     pub fn profile(&self) -> Profile {
         lock(&self.wanted).profile.clone()
     }
 
-    /// Changes what the member says of itself; returns once it is stored.
+    /// Changes the profile, and returns once it is stored.
     ///
     /// # Guarantees
-    /// The latest change wins, and stays: what is stored in between, and after a new session or a store that forgot, is never older than what this
-    /// call returned for.
+    /// The latest change wins and stays. The node never again writes a profile that is older than
+    /// the one of this call, not even in a new session or after a rollback.
     ///
     /// # Errors
-    /// `InvalidInput`, `TooLarge`: beyond the limits of a [`Profile`]; nothing changed. `Closed` after a shutdown. The errors of a commit that trying again
-    /// does not help against, such as `Denied`; it is tried again nevertheless, until it works or another change replaces it.
+    /// * `InvalidInput` or `TooLarge` beyond the limits of a [`Profile`]. Nothing is changed.
+    /// * `Closed` after a shutdown.
+    /// * A lasting error of the commit, such as `Denied`. The change is still retried until it
+    ///   succeeds or another change replaces it.
     ///
     /// # Cancel safety
     /// The change is made.
     pub async fn update(&self, change: impl FnOnce(Profile) -> Profile) -> Result<(), Error> {
-        self.engine.shared().refuse_fork("update membership", self.engine.name().as_str())?;
-        let (caller, done) = {
+        let (shared, operation) = (self.engine.shared(), "update membership");
+        shared.refuse_fork(operation, self.engine.name().as_str())?;
+        let (profile, version) = {
             let mut wanted = lock(&self.wanted);
             let profile = change(wanted.profile.clone());
-            profile.check("update membership", &self.engine.shared().identity().node)?;
+            profile.check(operation, &shared.identity().node)?;
             wanted.profile = profile.clone();
             wanted.version += 1;
-            let version = wanted.version;
-            drop(wanted);
-            let (caller, done) = self.engine.callers.changes.register();
-            let (membership, profile) = (self.id, Box::new(profile));
-            self.engine.request(Request::Update { membership, caller, version, profile });
-            (caller, done)
+            (Box::new(profile), wanted.version)
         };
-        let answer = done.await;
-        answer.unwrap_or_else(|_gone| {
+        let (caller, done) = self.engine.callers.changes.register();
+        self.engine.request(Request::Update { membership: self.id, caller, version, profile });
+        done.await.unwrap_or_else(|_gone| {
             tracing::debug!(caller, "profile update dropped: the coordinator has shut down");
-            Err(closed("update membership", self.engine.name().as_str()))
+            Err(closed(operation, self.engine.name().as_str()))
         })
     }
 
-    /// Says whether it can serve; see [`Profile::ready`] and [`update`](Self::update).
+    /// Sets whether the member can serve. See [`Profile::ready`] and [`update`](Self::update).
     ///
     /// # Errors
     /// As [`update`](Self::update).
@@ -96,7 +97,8 @@ impl Membership {
         self.update(|profile| profile.ready(ready)).await
     }
 
-    /// Says what it is doing; see [`Profile::state`] and [`update`](Self::update).
+    /// Sets the member's description of what it is doing. See [`Profile::state`] and
+    /// [`update`](Self::update).
     ///
     /// # Errors
     /// As [`update`](Self::update).
@@ -107,7 +109,7 @@ impl Membership {
         self.update(|profile| profile.state(state)).await
     }
 
-    /// Says that this member has `version` of `subject`, for processes that wait at a
+    /// Reports that this member has `version` of `subject`, for processes that wait at a
     /// [`Barrier`](super::Barrier). It is stored as the label `version.<subject>`.
     ///
     /// # Errors
@@ -120,8 +122,11 @@ impl Membership {
         self.update(|profile| profile.label(label.as_str(), version.to_string())).await
     }
 
-    /// Shows the member as not ready while `heartbeat` is not fed, even if it says that it is. It stays a member. A health check that is a closure is a
-    /// [`Heartbeat::checked`]. The limit runs from this call on: a service that is not healthy yet joins with [`Profile::ready`] false.
+    /// Shows the member as not ready while `heartbeat` is not fed, even if its profile is ready. It
+    /// stays a member. For a health check that is a closure, use [`Heartbeat::checked`].
+    ///
+    /// The heartbeat's limit runs from this call on. So a service that is not healthy yet should
+    /// join with [`Profile::ready`] set to false.
     pub fn ready_while(&self, heartbeat: &Heartbeat) {
         let engine = Arc::downgrade(&self.engine);
         let (membership, stop) = (self.id, self.engine.callers.gone.clone());
@@ -132,7 +137,7 @@ impl Membership {
 
     /// Leaves, and returns once the member is in no new view.
     ///
-    /// A broken connection does not lose it: it is repeated until it is done or the session is over.
+    /// If the connection breaks, the deletion is retried until it is done or the session has ended.
     ///
     /// # Errors
     /// None at present.
@@ -144,13 +149,13 @@ impl Membership {
             return Ok(());
         }
         let (caller, done) = self.engine.callers.changes.register();
-        self.let_go(Some(caller));
-        // An answer that cannot come any more means that the session is over.
+        self.begin_leaving(Some(caller));
+        // If the answer never comes, the session has ended, and the member with it.
         drop(done.await);
         Ok(())
     }
 
-    fn let_go(&mut self, caller: Option<u64>) {
+    fn begin_leaving(&mut self, caller: Option<u64>) {
         self.left = true;
         self.engine.request(Request::Leave { membership: self.id, caller });
     }
@@ -159,7 +164,7 @@ impl Membership {
 impl Drop for Membership {
     fn drop(&mut self) {
         if !self.left {
-            self.let_go(None);
+            self.begin_leaving(None);
         }
     }
 }

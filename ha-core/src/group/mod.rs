@@ -1,7 +1,15 @@
-//! Group membership: which nodes are here, what can they do, are they ready.
+//! Group membership: which nodes are here, what they can do, and whether they are ready.
+//!
+//! A node joins a [`Group`] with a [`Profile`], and stays a member while it keeps the
+//! [`Membership`]. Any process can read the [`View`], follow its [`Changes`], or wait at a
+//! [`Barrier`]. The [guide](crate::guide::members#groups) has an example with a router.
+
+// A group has two machines. `state` keeps this process a member, and says why that is safe;
+// `driver` carries its results to `membership`. `observer` follows all members, and builds the
+// types of `view`. `status` writes the status that an operator sets. `record` is the stored format,
+// and `report` reads it for operators. Partitions use this group too.
 
 mod barrier;
-mod board;
 mod driver;
 #[cfg(test)]
 mod fuzz_test;
@@ -18,8 +26,8 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 pub use barrier::Barrier;
-pub use board::Changes;
 pub use membership::Membership;
+pub use observer::Changes;
 pub use profile::Profile;
 pub use view::{Change, Member, Status, View};
 
@@ -27,29 +35,29 @@ pub(crate) use driver::Presence;
 pub(crate) use record::MemberRecord;
 pub(crate) use view::is_drained;
 
-use crate::engine::Engine;
+use crate::engine::{Engine, Latest};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::report::Reading;
 use crate::session::{Shared, closed};
 use crate::spi::Stamp;
-use board::Board;
 use driver::GroupCallers;
-use observer::Viewing;
+use observer::{Log, ViewState};
 use record::Keys;
 use state::{Request, State};
 
 /// Shows which nodes are here, what they can do, and whether they are ready.
 ///
-/// Cheap to clone. Get one from [`Coordinator::group`](crate::Coordinator::group). Every node can look at
-/// a group, also an observer. Members join it.
+/// Cheap to clone. Get one from [`Coordinator::group`](crate::Coordinator::group). Every process
+/// can read a group, also an observer. Members join it.
 ///
 /// ```
 /// # use std::sync::Arc;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// use ha_core::group::Profile;
 ///
 /// let api = node.group("api")?;
@@ -66,27 +74,29 @@ use state::{Request, State};
 /// ```
 ///
 /// # Guarantees
-/// * A member is soon in every current view, until it leaves or its process dies; after that it is soon
-///   in none. A member that lost its session, or whose entry was deleted, joins again by itself, as a
+/// * A member soon appears in every current view. After it leaves or its process dies, it soon
+///   appears in none.
+/// * A member that loses its session, or whose entry is deleted, joins again by itself with a
 ///   larger incarnation.
-/// * A member that died is out of every view within its ttl and the expiry slack of the backend. A member
-///   that renews its session in time never is.
-/// * One node is a member once. The next life of a node has a larger incarnation, and the late end of an
-///   earlier life never removes it.
-/// * Views and changes are numbered without a gap; where something may have been missed,
-///   [`Change::Resynced`] says so.
+/// * A member that dies is out of every view within its ttl and the backend's expiry slack. A
+///   member that renews its session in time stays in.
+/// * A node is a member at most once. Its next incarnation is larger, and the late end of an
+///   earlier one never removes it.
+/// * Views and changes are numbered without a gap. [`Change::Resynced`] marks each point where a
+///   change may have been missed.
 ///
 /// # Not promised
-/// A view is news, not a right: a member can have died since. Two processes need not see the same changes
-/// in the same batches, nor number them alike.
+/// A view gives no right to act, because a member may have died since. Two processes need not see
+/// the same changes in the same batches, nor number them alike.
 #[derive(Clone)]
 pub struct Group {
     engine: Arc<Engine<State>>,
-    /// Whose group it is, and under what name its view is shared.
+    /// The first segment of its keys: `group`, or that of the recipe on top.
     kind: &'static str,
-    view_of: &'static str,
-    /// Watching begins with the first look: a member that never looks costs one watched key.
-    viewing: Arc<OnceLock<Arc<Engine<Viewing>>>>,
+    /// The kind under which handles share the observer's engine.
+    observer_kind: &'static str,
+    /// Starts at the first use, so a member that never reads the view watches only one key.
+    observer: Arc<OnceLock<Arc<Engine<ViewState>>>>,
 }
 
 impl Group {
@@ -94,11 +104,14 @@ impl Group {
         Self::of("group", "group view", shared, name, None)
     }
 
-    /// The group that another recipe, `kind`, stands on. A process that acts as a member has another entry in `acts`: the member's own is deleted only while that is there, or once the recipe has said that
-    /// it [ceased](Self::tell_ceased) to act.
+    /// The group inside a recipe, whose keys begin with `kind`.
+    ///
+    /// With `acts`, a process has a second entry there while it works as a member. The member entry
+    /// is then deleted only while that entry exists, or after the work has
+    /// [ceased](Self::tell_ceased).
     pub(crate) fn of(
         kind: &'static str,
-        view: &'static str,
+        observer_kind: &'static str,
         shared: &Arc<Shared>,
         name: Name,
         acts: Option<Collection>,
@@ -108,19 +121,22 @@ impl Group {
             let keys = Keys::of(kind, &name, &node).with_acts(acts);
             (State::new(keys, node, shared.capabilities().expiry_slack), GroupCallers::default())
         });
-        Self { engine, kind, view_of: view, viewing: Arc::new(OnceLock::new()) }
+        Self { engine, kind, observer_kind, observer: Arc::new(OnceLock::new()) }
     }
 
-    /// Tells `follower` of every entry and end of this node's membership from now on.
+    /// Calls `follower` whenever this node enters the group or is gone from it.
     pub(crate) fn follow(&self, follower: impl Fn(Presence) + Send + Sync + 'static) {
         self.engine.callers.follow(Box::new(follower));
     }
 
-    /// Tells the group that this process no longer acts as the member of an entry that [is gone](Presence::Gone).
+    /// Returns a function for the recipe on top. It reports that all work has stopped for a member
+    /// entry that [is gone](Presence::Gone).
     pub(crate) fn tell_ceased(&self) -> impl Fn(Stamp) + Send + Sync + 'static {
         let weak = Arc::downgrade(&self.engine);
         move |member| {
-            weak.upgrade().into_iter().for_each(|engine| engine.request(Request::Ceased(member.clone())))
+            if let Some(engine) = weak.upgrade() {
+                engine.request(Request::Ceased(member));
+            }
         }
     }
 
@@ -130,14 +146,20 @@ impl Group {
         self.engine.name().as_str()
     }
 
-    /// Joins, and stays a member until the membership is left or dropped, in new sessions as well.
+    /// Joins the group. The node stays a member, also in new sessions, until the membership is left
+    /// or dropped.
     ///
-    /// Waits through outages of the backend. Where the node is a member already, of a session that is not over yet, waits until that is gone.
+    /// The call waits through outages of the backend. If the node is still a member through another
+    /// session, it waits until that member is gone.
     ///
     /// # Errors
-    /// `InvalidInput`, `TooLarge` for the profile; `InvalidInput` when this coordinator has joined the group already; `Unsupported` on an observer;
-    /// `DuplicateNode` when another process is a member as the same node, for longer than a dead one could be; `Closed` after a shutdown; `Denied` from the
-    /// backend.
+    /// * `InvalidInput` or `TooLarge` for a profile beyond its limits.
+    /// * `InvalidInput` if this coordinator has already joined the group.
+    /// * `Unsupported` on an observer.
+    /// * `DuplicateNode` if another process stays a member under this name for longer than a dead
+    ///   one could.
+    /// * `Closed` after a shutdown.
+    /// * `Denied` from the backend.
     ///
     /// # Cancel safety
     /// Dropping the future leaves no member behind.
@@ -147,7 +169,7 @@ impl Group {
             return Err(Error::new(ErrorKind::Unsupported, "join group")
                 .on(format_args!("\"{}\"", self.name()))
                 .because(
-                    "this coordinator is an observer and can be no member; connect without `observer()`",
+                    "this coordinator is an observer and cannot be a member; connect without `observer()`",
                 ));
         }
         profile.check("join group", &identity.node)?;
@@ -156,8 +178,11 @@ impl Group {
         self.engine.call_or_cancel("join group", &self.engine.callers.joins, join, cancel).await
     }
 
-    /// The present view; the first time, once anything is known. Later without waiting, as long as this handle, a clone or its [`Changes`] are kept:
-    /// with the last of them the watch ends, and another handle begins anew.
+    /// Returns the present view.
+    ///
+    /// The first call opens a watch and waits for it. Later calls do not wait while this handle, a
+    /// clone or its [`Changes`] are kept. The watch ends with the last of them, and another handle
+    /// opens a new one.
     ///
     /// # Errors
     /// `Closed` after a shutdown.
@@ -165,14 +190,14 @@ impl Group {
     /// # Cancel safety
     /// Reads only.
     pub async fn view(&self) -> Result<View, Error> {
-        self.until("look at group", |view| Some(view.clone())).await
+        self.find_in_view("look at group", |view| Some(view.clone())).await
     }
 
-    /// Asks the store for the members. The view has the number 0, and no watch is opened.
+    /// Reads the members from the store, without opening a watch. The view has the number 0.
     ///
     /// # Guarantees
-    /// It shows every join, update and leave that was complete before the call, where the backend
-    /// has [linearizable reads](crate::spi::Capabilities::linearizable_reads).
+    /// The view shows every join, update and leave that was complete before the call, if the
+    /// backend has [linearizable reads](crate::spi::Capabilities::linearizable_reads).
     ///
     /// # Errors
     /// `Unavailable` while the store cannot be reached; `Closed` after a shutdown.
@@ -194,13 +219,13 @@ impl Group {
         Barrier::new(self.clone(), subject)
     }
 
-    /// What changes from now on, beginning with the present view.
+    /// Follows the changes of the group, beginning with the present view.
     #[must_use]
     pub fn changes(&self) -> Changes {
-        Changes::new(Arc::clone(self.viewing()))
+        Changes::new(Arc::clone(self.observer()))
     }
 
-    /// Waits until the group has `count` members at least, and returns that view.
+    /// Waits until the group has at least `count` members, and returns that view.
     ///
     /// # Errors
     /// `Closed` after a shutdown.
@@ -211,7 +236,7 @@ impl Group {
         self.wait_until(|view| view.len() >= count).await
     }
 
-    /// Waits until a current view is as `wanted` says, and returns it.
+    /// Waits until `wanted` accepts a current view, and returns that view.
     ///
     /// # Errors
     /// `Closed` after a shutdown.
@@ -219,38 +244,43 @@ impl Group {
     /// # Cancel safety
     /// Reads only.
     pub async fn wait_until(&self, mut wanted: impl FnMut(&View) -> bool) -> Result<View, Error> {
-        self.until("wait for group", |view| (view.is_current() && wanted(view)).then(|| view.clone())).await
+        self.find_in_view("wait for group", |view| (view.is_current() && wanted(view)).then(|| view.clone()))
+            .await
     }
 
-    /// Sets what an operator wants of a node, now and in its next lives. The node need not be here. Every
-    /// process that may write to the store can set it for any node.
+    /// Sets the status of `node` in this group. The status outlives restarts, and the node need not
+    /// be a member. Every process that may write to the store can set it for any node.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name; `Unsupported` on an observer; `Unavailable` while there is no session, and the errors of a commit.
+    /// * `InvalidInput` for a bad name.
+    /// * `Unsupported` on an observer.
+    /// * `Unavailable` while there is no session.
+    /// * The errors of a commit.
     ///
     /// # Cancel safety
     /// The status may or may not have been set.
     pub async fn set_status(&self, node: &str, status: Status) -> Result<(), Error> {
         let node = Name::parse_user("node", node)?;
-        status::set(self.engine.shared(), (self.kind, self.engine.name()), node, status).await
+        status::set(self.engine.shared(), self.kind, self.engine.name(), node, status).await
     }
 
-    async fn until<T>(
+    /// Calls `find` with the present view and each later one, until it returns something.
+    async fn find_in_view<T>(
         &self,
         operation: &'static str,
-        mut look: impl FnMut(&View) -> Option<T>,
+        mut find: impl FnMut(&View) -> Option<T>,
     ) -> Result<T, Error> {
-        self.engine.shared().refuse_fork(operation, self.name())?;
-        let closed = || closed(operation, self.name());
-        board::until(self.viewing(), |board| board.view().and_then(|view| look(&view)), closed).await
+        let shared = self.engine.shared();
+        shared.refuse_fork(operation, self.name())?;
+        let found = self.observer().callers.wait_for(shared, |latest| find(&latest.read(Log::view)?)).await;
+        found.ok_or_else(|| closed(operation, self.name()))
     }
 
-    fn viewing(&self) -> &Arc<Engine<Viewing>> {
-        self.viewing.get_or_init(|| {
+    fn observer(&self) -> &Arc<Engine<ViewState>> {
+        self.observer.get_or_init(|| {
             let (shared, name) = (self.engine.shared(), self.engine.name());
-            shared.recipe(self.view_of, name, || {
-                let keys = Keys::of(self.kind, name, &shared.identity().node);
-                Engine::start(shared, name.clone(), Viewing::new(keys), Board::new(self.name()))
+            Engine::of(shared, self.observer_kind, name, || {
+                (ViewState::new(Keys::of(self.kind, name, &shared.identity().node)), Latest::default())
             })
         })
     }

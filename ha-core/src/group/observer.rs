@@ -1,24 +1,96 @@
-//! Who is here, from two watches. Pure: no I/O, no clock.
+//! Follows the members of a group, and serves the readers of that view.
+//!
+//! The machine watches the member entries and the status entries. After each event it builds the
+//! view anew, compares it with the one that it delivered last, and delivers the difference. So a
+//! reader that applies every change has the view, in whichever batches the events arrive. After a
+//! gap the machine delivers a whole view, because members may have come and gone unseen.
+//!
+//! The driver keeps the view and its latest changes in a [`Log`]. [`Changes`] and the waiting
+//! methods of a group read that.
 
-use std::collections::BTreeMap;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt;
+use std::sync::Arc;
 
 use super::record::Keys;
-use super::view::Member;
-use crate::engine::{Context, Input, Machine, Output};
+use super::view::{Change, Member, View};
+use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
 use crate::names::Name;
-use crate::runtime::Instant;
-use crate::spi::{Change, Entry, Revision, WatchEvent, WatchTarget};
+use crate::session::Lifetime;
+use crate::spi::{self, Entry, Revision, WatchEvent, WatchTarget};
+use crate::time::Instant;
 use crate::token::Token;
-use crate::view;
 
-/// The watch on the members, and the one on what operators set.
-pub(super) const MEMBERS: u8 = 0;
-pub(super) const STATUS: u8 = 1;
+/// The slot of the watch on the member entries.
+const MEMBERS: u8 = 0;
+/// The slot of the watch on the status entries, which operators write.
+const STATUS: u8 = 1;
+/// For how many views the machine remembers the incarnation of a node that has left.
+const REMEMBERED_VIEWS: u64 = 1_000;
+/// How many changes the log keeps. A reader that is further behind gets the whole view.
+const LOG_LENGTH: usize = 256;
 
-/// For how many views the life of a node that left is remembered.
-const REMEMBERED: u64 = 1_000;
+/// Yields the changes of a group in order. Get one from [`Group::changes`](super::Group::changes).
+///
+/// Apply each change to have the present view. Insert a member that has joined, restarted or was
+/// updated. Remove one that has left. Replace all members with those of a `Resynced`.
+///
+/// # Guarantees
+/// * The first change is [`Change::Resynced`].
+/// * After a gap, and when the reader is more than 256 changes behind, the next one is `Resynced`
+///   too. No join or leave is ever invented.
+///
+/// # Not promised
+/// A member that joins and leaves at once may not appear. A change does not show why a member left.
+pub struct Changes {
+    engine: Arc<Engine<ViewState>>,
+    /// The number of the view that the reader has.
+    seen: u64,
+}
 
-/// One difference between two views.
+impl Changes {
+    pub(super) fn new(engine: Arc<Engine<ViewState>>) -> Self {
+        Self { engine, seen: 0 }
+    }
+
+    /// Waits for the next change. Returns `None` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost when the future is dropped.
+    pub async fn next(&mut self) -> Option<Change> {
+        let seen = self.seen;
+        let next = |latest: &Latest<Log>| latest.read(|log| log.change_after(seen));
+        let (number, change) = self.engine.callers.wait_for(self.engine.shared(), next).await?;
+        self.seen = number;
+        Some(change)
+    }
+}
+
+impl fmt::Debug for Changes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Changes").field("seen", &self.seen).finish_non_exhaustive()
+    }
+}
+
+// The machine -------------------------------------------------------------------------------------
+
+/// The members by node. Their incarnations are revisions, to which the driver adds the token base.
+type Members = BTreeMap<String, Member>;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Delivery {
+    /// The differences from the previous view, in order.
+    Changed(Vec<Step>),
+    /// The whole view: the first one, or one after a gap.
+    Resynced(Members),
+    /// The view has become current, or has ceased to be.
+    Current(bool),
+}
+
+/// One difference between two views. The driver turns it into a [`Change`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Joined(Member),
@@ -27,201 +99,52 @@ pub(super) enum Step {
     Restarted { member: Member, before: Token },
 }
 
-/// What the process is told.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum News {
-    /// What changed, in order.
-    Changed(Vec<Step>),
-    /// The whole view: the first, or after a gap.
-    Resynced(BTreeMap<String, Member>),
-    /// From now on, or until now, the view may be out of date.
-    Current(bool),
-}
-
-/// One of the two watches.
-#[derive(Debug, Default)]
-struct Source {
-    view: view::View,
-    interrupted: bool,
-    /// A revision that this history of the store had reached when it told the newest state.
-    newest: Revision,
-}
-
-impl Source {
-    /// Takes what the watch delivered; returns whether something may have been missed.
-    fn apply(&mut self, event: WatchEvent) -> bool {
-        let mut gap = false;
-        match &event {
-            WatchEvent::Interrupted => self.interrupted = true,
-            WatchEvent::Snapshot { .. } => {
-                self.interrupted = false;
-                gap = true;
-            }
-            WatchEvent::Changed { changes, .. } => {
-                let removed = |change: &Change| matches!(change, Change::Removed(_));
-                if let (true, WatchEvent::Changed { revision, .. }) = (changes.iter().any(removed), &event) {
-                    self.newest = self.newest.max(*revision);
-                }
-            }
-            WatchEvent::Discontinuity(_) => {}
-        }
-        self.view.apply(event);
-        gap
-    }
-
-    /// Whether it shows the newest state that it ever showed, or a newer one. A new session may reach a server that lags.
-    fn is_known(&mut self) -> bool {
-        let shown = self.view.entries().map(|entry| entry.stamp().modified()).max();
-        let reached = self.view.revision().max(shown.unwrap_or_default());
-        if !self.view.is_known() || self.interrupted || reached < self.newest {
-            return false;
-        }
-        self.newest = self.newest.max(shown.unwrap_or_default());
-        true
-    }
-
-    fn forget(&mut self) {
-        *self = Self::default();
-    }
-}
-
-/// The pure state: what the watches have shown, and what was told of it.
 #[derive(Debug)]
-pub(super) struct Viewing {
+pub(super) struct ViewState {
     keys: Keys,
     members: Source,
     status: Source,
-    /// Something may have been missed since the last view was told.
-    gap: bool,
-    current: bool,
-    told: BTreeMap<String, Member>,
-    /// The youngest life of each node that this history has shown, also of nodes that left, and by which view.
-    lives: BTreeMap<String, (u64, Token)>,
+    /// Events may have been missed since the last delivery.
+    has_gap: bool,
+    is_current: bool,
+    delivered: Members,
+    /// The newest incarnation of each node since the last rollback, also of nodes that have left.
+    newest: BTreeMap<String, Sighting>,
+    /// How many views the machine has built.
     views: u64,
 }
 
-impl Viewing {
-    pub(super) fn new(keys: Keys) -> Self {
-        Self {
-            keys,
-            members: Source::default(),
-            status: Source::default(),
-            gap: true,
-            current: false,
-            told: BTreeMap::new(),
-            lives: BTreeMap::new(),
-            views: 0,
-        }
-    }
-
-    fn tell(&mut self, out: &mut Vec<Output<News>>) {
-        let (members, status) = (self.members.is_known(), self.status.is_known());
-        if !(members && status) {
-            if std::mem::replace(&mut self.current, false) {
-                out.push(Output::Deliver(News::Current(false)));
-            }
-            return;
-        }
-        let now = self.look();
-        if std::mem::replace(&mut self.gap, false) {
-            self.remember(&now);
-            self.told.clone_from(&now);
-            self.current = true;
-            out.push(Output::Deliver(News::Resynced(now)));
-            return;
-        }
-        if !std::mem::replace(&mut self.current, true) {
-            out.push(Output::Deliver(News::Current(true)));
-        }
-        let steps = self.steps(&now);
-        self.remember(&now);
-        self.told = now;
-        if !steps.is_empty() {
-            out.push(Output::Deliver(News::Changed(steps)));
-        }
-    }
-
-    /// The members that the watches show. A life that is older than another one of the same node is over, and only its expiry is late.
-    fn look(&self) -> BTreeMap<String, Member> {
-        let mut members: BTreeMap<String, Member> = BTreeMap::new();
-        for entry in self.members.view.entries() {
-            let Some(member) = self.member(entry) else { continue };
-            let shown = members.get(&member.node).map(|other| other.incarnation);
-            let known = self.lives.get(&member.node).map(|(_, life)| *life);
-            if shown.max(known).is_none_or(|youngest| youngest <= member.incarnation) {
-                members.insert(member.node.clone(), member);
-            }
-        }
-        members
-    }
-
-    fn member(&self, entry: &Entry) -> Option<Member> {
-        let member = Member::of(entry, None)?;
-        let node = Name::parse(&member.node).ok()?;
-        let status = self.status.view.get(&self.keys.status.key(node));
-        Member::of(entry, status)
-    }
-
-    fn steps(&self, now: &BTreeMap<String, Member>) -> Vec<Step> {
-        let mut steps = Vec::new();
-        for (node, before) in &self.told {
-            if !now.contains_key(node) {
-                steps.push(Step::Left(before.clone()));
-            }
-        }
-        for (node, member) in now {
-            let before = match self.told.get(node) {
-                Some(before) if before == member => continue,
-                Some(before) if before.incarnation == member.incarnation => {
-                    steps.push(Step::Updated(member.clone()));
-                    continue;
-                }
-                Some(before) => Some(before.incarnation),
-                None => self.lives.get(node).map(|(_, before)| *before),
-            };
-            let member = member.clone();
-            steps.push(match before.filter(|before| *before != member.incarnation) {
-                Some(before) => Step::Restarted { member, before },
-                None => Step::Joined(member),
-            });
-        }
-        steps
-    }
-
-    /// Remembers the lives that are told of, and for a while those that left.
-    fn remember(&mut self, now: &BTreeMap<String, Member>) {
-        self.views += 1;
-        let views = self.views;
-        for (node, member) in now {
-            self.lives.insert(node.clone(), (views, member.incarnation));
-        }
-        self.lives.retain(|_, (at, _)| views - *at < REMEMBERED);
-    }
+/// An incarnation, and the last view that showed it.
+#[derive(Debug)]
+struct Sighting {
+    incarnation: Token,
+    view: u64,
 }
 
-impl Machine for Viewing {
+impl Machine for ViewState {
     type Request = ();
-    type Delivery = News;
+    type Delivery = Delivery;
 
-    fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<News>>) {
+    fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
         match input {
             Input::SessionUp { .. } => {
-                let members = WatchTarget::Collection(self.keys.members.clone());
-                let status = WatchTarget::Collection(self.keys.status.clone());
-                out.push(Output::Watch { slot: MEMBERS, target: members });
-                out.push(Output::Watch { slot: STATUS, target: status });
+                for (slot, collection) in [(MEMBERS, &self.keys.members), (STATUS, &self.keys.status)] {
+                    out.push(Output::Watch { slot, target: WatchTarget::Collection(collection.clone()) });
+                }
             }
             Input::SessionDown => {
                 self.members.view.reset();
                 self.status.view.reset();
             }
-            Input::Watched { slot: MEMBERS, event } => self.gap |= self.members.apply(event),
-            Input::Watched { slot: _, event } => self.gap |= self.status.apply(event),
+            Input::Watched { slot, event } => {
+                self.has_gap |= matches!(event, WatchEvent::Snapshot { .. });
+                let source = if slot == MEMBERS { &mut self.members } else { &mut self.status };
+                source.apply(event);
+            }
             Input::Rollback { .. } => {
-                // What was seen belongs to a history that is over; the snapshots of the new one follow.
-                self.members.forget();
-                self.status.forget();
-                self.lives.clear();
+                // Older incarnations may be back. The watches send snapshots of the new generation.
+                (self.members, self.status) = (Source::default(), Source::default());
+                self.newest.clear();
                 out.push(Output::Reconciled);
             }
             Input::Committed { .. }
@@ -231,7 +154,22 @@ impl Machine for Viewing {
             | Input::Closing
             | Input::Request(()) => {}
         }
-        self.tell(out);
+        self.deliver_changes(out);
+    }
+
+    fn check_invariants(&self) {
+        if !self.is_current {
+            return;
+        }
+        invariant(
+            self.members.is_running() && self.status.is_running() && !self.has_gap,
+            "the view of a group is current only while both watches run without a gap",
+        );
+        let is_newest = |member: &Member| self.newest_of(&member.node) == Some(member.incarnation);
+        invariant(
+            self.delivered.values().take(SAMPLE).all(is_newest),
+            "a current view shows only the newest known incarnation of a node",
+        );
     }
 
     fn next_wake(&self) -> Option<Instant> {
@@ -243,5 +181,221 @@ impl Machine for Viewing {
     }
 }
 
-#[cfg(test)]
-mod tests;
+impl ViewState {
+    pub(super) fn new(keys: Keys) -> Self {
+        Self {
+            keys,
+            members: Source::default(),
+            status: Source::default(),
+            has_gap: true,
+            is_current: false,
+            delivered: Members::new(),
+            newest: BTreeMap::new(),
+            views: 0,
+        }
+    }
+
+    fn deliver_changes(&mut self, out: &mut Vec<Output<Delivery>>) {
+        let (has_members, has_status) = (self.members.catch_up(), self.status.catch_up());
+        let was_current = std::mem::replace(&mut self.is_current, has_members && has_status);
+        if !self.is_current {
+            if was_current {
+                out.push(Output::Deliver(Delivery::Current(false)));
+            }
+            return;
+        }
+        let members = self.shown_members();
+        if std::mem::take(&mut self.has_gap) {
+            out.push(Output::Deliver(Delivery::Resynced(members.clone())));
+        } else {
+            if !was_current {
+                out.push(Output::Deliver(Delivery::Current(true)));
+            }
+            let steps = self.steps_to(&members);
+            if !steps.is_empty() {
+                out.push(Output::Deliver(Delivery::Changed(steps)));
+            }
+        }
+        self.remember(&members);
+        self.delivered = members;
+    }
+
+    fn newest_of(&self, node: &str) -> Option<Token> {
+        self.newest.get(node).map(|sighting| sighting.incarnation)
+    }
+
+    /// The members that the watches show. This leaves out an incarnation that is older than another
+    /// one of its node: it is over, and only its expiry is late.
+    fn shown_members(&self) -> Members {
+        let mut members = Members::new();
+        for member in self.members.view.entries().filter_map(|entry| self.member(entry)) {
+            let shown = members.get(&member.node).map(|other| other.incarnation);
+            if shown.max(self.newest_of(&member.node)) <= Some(member.incarnation) {
+                members.insert(member.node.clone(), member);
+            }
+        }
+        members
+    }
+
+    fn member(&self, entry: &Entry) -> Option<Member> {
+        let node = Name::parse(&Member::of(entry, None)?.node).ok()?;
+        Member::of(entry, self.status.view.get(&self.keys.status.key(node)))
+    }
+
+    /// The steps from the delivered view to `members`.
+    fn steps_to(&self, members: &Members) -> Vec<Step> {
+        let left = self.delivered.values().filter(|member| !members.contains_key(&member.node));
+        let left = left.cloned().map(Step::Left);
+        left.chain(members.values().filter_map(|member| self.step_to(member))).collect()
+    }
+
+    fn step_to(&self, member: &Member) -> Option<Step> {
+        let before = match self.delivered.get(&member.node) {
+            Some(before) if before == member => return None,
+            Some(before) if before.incarnation == member.incarnation => {
+                return Some(Step::Updated(member.clone()));
+            }
+            Some(before) => Some(before.incarnation),
+            None => self.newest_of(&member.node).filter(|before| *before != member.incarnation),
+        };
+        Some(match before {
+            Some(before) => Step::Restarted { member: member.clone(), before },
+            None => Step::Joined(member.clone()),
+        })
+    }
+
+    /// Records the incarnations of `members`, and forgets those that have long left.
+    fn remember(&mut self, members: &Members) {
+        self.views += 1;
+        for (node, member) in members {
+            self.newest.insert(node.clone(), Sighting { incarnation: member.incarnation, view: self.views });
+        }
+        self.newest.retain(|_, sighting| self.views - sighting.view < REMEMBERED_VIEWS);
+    }
+}
+
+/// One of the two watches.
+#[derive(Debug, Default)]
+struct Source {
+    view: crate::view::View,
+    is_interrupted: bool,
+    /// The revision of the newest write or deletion that it has shown since the last rollback.
+    newest: Revision,
+}
+
+impl Source {
+    fn apply(&mut self, event: WatchEvent) {
+        match &event {
+            WatchEvent::Interrupted => self.is_interrupted = true,
+            WatchEvent::Snapshot { .. } => self.is_interrupted = false,
+            // A deletion leaves no entry whose revision `catch_up` could read.
+            WatchEvent::Changed { changes, revision, .. } => {
+                if changes.iter().any(|change| matches!(change, spi::Change::Removed(_))) {
+                    self.newest = self.newest.max(*revision);
+                }
+            }
+            WatchEvent::Discontinuity(_) => {}
+        }
+        self.view.apply(event);
+    }
+
+    fn is_running(&self) -> bool {
+        self.view.is_known() && !self.is_interrupted
+    }
+
+    /// Raises `newest` to the present state. Returns false if that state is unknown, or older than
+    /// one shown before, as when a new session reaches a server that lags.
+    fn catch_up(&mut self) -> bool {
+        let written = self.view.entries().map(|entry| entry.stamp().modified()).max().unwrap_or_default();
+        if !self.is_running() || self.view.revision().max(written) < self.newest {
+            return false;
+        }
+        self.newest = self.newest.max(written);
+        true
+    }
+}
+
+// The driver --------------------------------------------------------------------------------------
+
+impl Driver for ViewState {
+    type Callers = Latest<Log>;
+
+    fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
+        let base = life.map_or(0, |life| life.token_base());
+        engine.callers.update(|log| {
+            match delivery {
+                Delivery::Changed(steps) => steps.into_iter().for_each(|step| log.apply(step, base)),
+                Delivery::Resynced(members) => log.resync(members, base),
+                Delivery::Current(is_current) => log.is_current = is_current,
+            }
+            engine.shared().meters().members(engine.name().as_str(), log.members.len());
+        });
+    }
+}
+
+/// The present view, and the latest changes that led to it.
+#[derive(Debug, Default)]
+pub(super) struct Log {
+    members: BTreeMap<String, Arc<Member>>,
+    /// The number of the view, which counts the changes. It is 0 until the first view.
+    number: u64,
+    is_current: bool,
+    /// The last of these led to the view `number`.
+    changes: VecDeque<Change>,
+}
+
+impl Log {
+    /// The present view, once there is one.
+    pub(super) fn view(&self) -> Option<View> {
+        let Self { number, is_current, ref members, .. } = *self;
+        (number > 0).then(|| View { number, is_current, members: members.clone() })
+    }
+
+    /// The change that follows the view `seen`, and the number of the view that it leads to.
+    fn change_after(&self, seen: u64) -> Option<(u64, Change)> {
+        if seen == self.number {
+            return None;
+        }
+        let behind = usize::try_from(self.number - seen).unwrap_or(usize::MAX);
+        let at = self.changes.len().checked_sub(behind).filter(|_| seen > 0);
+        match at.and_then(|at| self.changes.get(at)) {
+            Some(change) => Some((seen + 1, change.clone())),
+            None => Some((self.number, Change::Resynced(self.view()?))),
+        }
+    }
+
+    fn apply(&mut self, step: Step, base: u64) {
+        let change = match step {
+            Step::Joined(member) => Change::Joined(self.insert(member, base)),
+            Step::Updated(member) => Change::Updated(self.insert(member, base)),
+            Step::Restarted { member, before } => {
+                let before = Token::new(before.as_u64().saturating_add(base));
+                Change::Restarted { member: self.insert(member, base), before }
+            }
+            Step::Left(member) => {
+                self.members.remove(&member.node);
+                Change::Left(Arc::new(member.with_token_base(base)))
+            }
+        };
+        self.number += 1;
+        self.changes.push_back(change);
+        if self.changes.len() > LOG_LENGTH {
+            self.changes.pop_front();
+        }
+    }
+
+    fn insert(&mut self, member: Member, base: u64) -> Arc<Member> {
+        let member = Arc::new(member.with_token_base(base));
+        self.members.insert(member.node.clone(), Arc::clone(&member));
+        member
+    }
+
+    fn resync(&mut self, members: Members, base: u64) {
+        let share = |(node, member): (String, Member)| (node, Arc::new(member.with_token_base(base)));
+        self.members = members.into_iter().map(share).collect();
+        self.is_current = true;
+        // A reader that is behind gets the whole view, so it needs no change from before the gap.
+        self.changes.clear();
+        self.number += 1;
+    }
+}

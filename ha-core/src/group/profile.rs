@@ -1,4 +1,4 @@
-//! What a member says of itself.
+//! The profile that a member publishes, and its limits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,14 +6,19 @@ use super::record::{MemberRecord, encode};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 
-/// What a member tells the others about itself: where it is, what it can do, and whether it is ready.
+/// Describes a member to the others: its address, its abilities, and whether it is ready.
 ///
-/// Nothing is checked before [`Group::join`](super::Group::join) or [`Membership::update`](super::Membership::update).
+/// [`Group::join`](super::Group::join) and [`Membership::update`](super::Membership::update) check
+/// the limits. The methods here do not.
 ///
 /// # Limits
-/// Roles, label names and the zone are names: 1 to 200 bytes. At most [`ROLES`](Self::ROLES) roles and [`LABELS`](Self::LABELS) labels; a label's
-/// value and the state have at most [`TEXT_BYTES`](Self::TEXT_BYTES), the address at most [`ADDRESS_BYTES`](Self::ADDRESS_BYTES), and all together,
-/// stored, [`STORED_BYTES`](Self::STORED_BYTES).
+/// | part | limit |
+/// |---|---|
+/// | a role, the name of a label, the zone | 1 to 200 bytes |
+/// | the number of roles, of labels | [`ROLES`](Self::ROLES), [`LABELS`](Self::LABELS) |
+/// | the value of a label, the state | [`TEXT_BYTES`](Self::TEXT_BYTES) |
+/// | the address | [`ADDRESS_BYTES`](Self::ADDRESS_BYTES) |
+/// | the whole profile, as stored | [`STORED_BYTES`](Self::STORED_BYTES) |
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "a profile does nothing until a group is joined with it"]
 pub struct Profile {
@@ -38,7 +43,7 @@ impl Profile {
     /// The longest stored form, in bytes. Every observer holds every profile in memory.
     pub const STORED_BYTES: usize = 16 * 1_024;
 
-    /// A member that is ready, of weight 1, without address, zone, roles or labels.
+    /// A profile that is ready and has the weight 1. It has no address, zone, roles or labels.
     pub fn new() -> Self {
         Self {
             address: None,
@@ -51,25 +56,26 @@ impl Profile {
         }
     }
 
-    /// Where others reach it, such as `10.0.0.1:8080`. Not interpreted.
+    /// Sets the address at which others reach the member, such as `10.0.0.1:8080`. The toolkit does
+    /// not interpret it.
     pub fn address(mut self, address: impl Into<String>) -> Self {
         self.address = Some(address.into());
         self
     }
 
-    /// What it fails together with: a rack, a room, an availability zone.
+    /// Sets the failure domain, such as a rack, a room or an availability zone.
     pub fn zone(mut self, zone: impl Into<String>) -> Self {
         self.zone = Some(zone.into());
         self
     }
 
-    /// Adds something that it does, such as `rest-api`.
+    /// Adds a role, such as `rest-api`.
     pub fn role(mut self, role: impl Into<String>) -> Self {
         self.roles.insert(role.into());
         self
     }
 
-    /// Adds a label, such as `version` with the value `1.4`; replaces the label of the same name.
+    /// Adds a label, such as `version` with the value `1.4`. It replaces a label of the same name.
     pub fn label(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
         self.labels.insert(name.into(), value.into());
         self
@@ -81,32 +87,36 @@ impl Profile {
         self
     }
 
-    /// How much of the work it should get, relative to the others: a whole number, so that none is negative, infinite or not a number. Default: 1. With 0 it should get none: it
-    /// owns no [partition](crate::partition), what it has moves to others, and no key is routed to it.
+    /// Sets the share of the work that the member should get, relative to the others. Default: 1.
+    ///
+    /// A member of weight 0 owns no [partition](crate::partition). Its partitions move to others,
+    /// and no key is routed to it. The weight is a whole number, so it cannot be negative, infinite
+    /// or NaN.
     pub fn weight(mut self, weight: u32) -> Self {
         self.weight = weight;
         self
     }
 
-    /// Whether it can serve. Default: true. A health check can hold it back as well: see
+    /// Sets whether the member can serve. Default: true. A failing health check overrides it: see
     /// [`Membership::ready_while`](super::Membership::ready_while).
     pub fn ready(mut self, ready: bool) -> Self {
         self.ready = ready;
         self
     }
 
-    /// The member's own word for what it is doing, such as `warming up`. Not interpreted.
+    /// Sets a text that describes what the member is doing, such as `warming up`. The toolkit does
+    /// not interpret it.
     pub fn state(mut self, state: impl Into<String>) -> Self {
         self.state = state.into();
         self
     }
 
-    /// Whether it keeps the limits.
+    /// Fails if the profile exceeds a limit.
     pub(super) fn check(&self, operation: &'static str, node: &Name) -> Result<(), Error> {
         let too_large = |what: &str, size: usize, limit: usize| {
             Err(Error::new(ErrorKind::TooLarge, operation)
                 .on(what)
-                .because(format_args!("it has {size}, at most {limit} are taken")))
+                .because(format_args!("it has {size}, and the limit is {limit}")))
         };
         for (what, count, limit) in
             [("roles", self.roles.len(), Self::ROLES), ("labels", self.labels.len(), Self::LABELS)]
@@ -127,8 +137,8 @@ impl Profile {
         if let Some(address) = self.address.as_ref().filter(|address| address.len() > Self::ADDRESS_BYTES) {
             return too_large("the address (bytes)", address.len(), Self::ADDRESS_BYTES);
         }
-        let texts = self.labels.values().chain([&self.state]);
-        if let Some(text) = texts.into_iter().find(|text| text.len() > Self::TEXT_BYTES) {
+        let mut texts = self.labels.values().chain([&self.state]);
+        if let Some(text) = texts.find(|text| text.len() > Self::TEXT_BYTES) {
             return too_large("a label or the state (bytes)", text.len(), Self::TEXT_BYTES);
         }
         let stored = encode(&MemberRecord::new(node, self, false)).len();

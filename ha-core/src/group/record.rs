@@ -1,7 +1,10 @@
-//! What a group stores, and where.
+//! The stored format of a group.
 //!
-//! `group/<name>/members` has one entry per incarnation, owned by the member's session; `group/<name>/ids/<node>` has `member` while that node is a
-//! member, which refuses a second one; `group/<name>/status` has one persistent entry per node that an operator drained.
+//! | key below `group/<name>` | lifetime | value |
+//! |---|---|---|
+//! | `members/<session>-<n>` | one incarnation of a member | [`MemberRecord`] |
+//! | `ids/<node>/member` | the same | [`IdRecord`] |
+//! | `status/<node>` | persistent, while the node is drained | [`StatusRecord`] |
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,16 +22,17 @@ use crate::spi::Entry;
 #[derive(Clone, Debug)]
 pub(super) struct Keys {
     pub(super) members: Collection,
-    /// A collection of its own for each node: it is read by nobody but processes of that node.
+    /// Each node has its own collection, which only the processes of that node read.
     pub(super) ids: Collection,
     pub(super) id: Key,
     pub(super) status: Collection,
-    /// Of a recipe that stands on the group: where a member has another entry, of the same name, for as long as it acts as that member. Without either, others do what it did.
+    /// The collection in which the recipe on top keeps a second entry, with the name of the member
+    /// entry, while it works as that member. Once both are gone, other nodes take its work.
     pub(super) acts: Option<Collection>,
 }
 
 impl Keys {
-    /// Those of a group of this kind: `group`, or another recipe that stands on one.
+    /// `kind` is `group`, or the first segment of another recipe that has a group.
     pub(super) fn of(kind: &'static str, group: &Name, node: &Name) -> Self {
         let ids = Collection::of(kind, &[group, &Name::internal("ids"), node]);
         Self {
@@ -40,7 +44,6 @@ impl Keys {
         }
     }
 
-    /// Those of a group whose members have another entry in `acts`.
     pub(super) fn with_acts(self, acts: Option<Collection>) -> Self {
         Self { acts, ..self }
     }
@@ -62,13 +65,13 @@ pub(crate) struct MemberRecord {
     pub(super) ready: bool,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(super) state: String,
-    /// The node is drained as a whole. It also says that it is not ready, which every release obeys.
+    /// The node is drained as a whole. `ready` is then false too, for releases without this field.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) drained: bool,
 }
 
 impl MemberRecord {
-    /// What `node` says of itself; `healthy` is what its health check says.
+    /// `healthy` is the result of the member's health check.
     pub(super) fn new(node: &Name, profile: &Profile, healthy: bool) -> Self {
         Self {
             node: node.as_str().into(),
@@ -82,9 +85,7 @@ impl MemberRecord {
             drained: false,
         }
     }
-}
 
-impl MemberRecord {
     pub(crate) fn node(&self) -> &str {
         &self.node
     }
@@ -98,12 +99,12 @@ impl MemberRecord {
     }
 }
 
-/// The value of the entry that refuses a second member of the same node.
+/// The value of the id entry, which keeps a second process of the node from joining.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct IdRecord {
     /// The name of the member's entry.
     pub(super) member: String,
-    /// The ttl of the session that owns it: for how long it can outlive its process.
+    /// The ttl of the owning session, which limits how long the entry can outlive its process.
     pub(super) ttl_ms: u64,
 }
 
@@ -118,11 +119,11 @@ impl IdRecord {
     }
 }
 
-/// The value of an operator's entry. No entry: active.
+/// The value of a status entry. A node without one is active.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StatusRecord {
     pub(super) drained: bool,
-    /// The node from which it was set.
+    /// The node that wrote it.
     pub(super) by: String,
 }
 
@@ -134,7 +135,7 @@ pub(super) fn decode<T: DeserializeOwned>(entry: &Entry) -> Result<T, Error> {
     serde_json::from_slice(entry.value()).map_err(|error| {
         Error::new(ErrorKind::Corrupt, "read an entry of group")
             .on(entry.key())
-            .because("it is not what a group stores there; delete it, or use another name")
+            .because("its value is not a record of a group; delete it, or use another name")
             .with_source(error)
     })
 }

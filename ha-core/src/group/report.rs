@@ -11,13 +11,14 @@ use crate::names::Name;
 use crate::report::Reading;
 use crate::spi::Entry;
 
-/// A group.
+/// The members of a group, and its drained nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct GroupInfo {
     /// The members, by name.
     pub members: Vec<Member>,
-    /// The nodes that [`set_status`](crate::group::Group::set_status) drained here, also absent ones.
+    /// The nodes that [`set_status`](crate::group::Group::set_status) has drained in this group,
+    /// also those that are not members.
     pub drained: Vec<String>,
 }
 
@@ -31,7 +32,7 @@ pub(crate) async fn read(
     let (mut entries, status) = (reading.all(&keys.members).await?, reading.all(&keys.status).await?);
     let drained = status.iter().filter(|entry| is_drained(entry));
     let drained: Vec<String> = drained.map(|entry| entry.key().name().to_string()).collect();
-    // Of two lives of one node the younger one counts.
+    // Of two incarnations of one node, the newer one counts.
     entries.sort_by_key(Entry::created);
     let mut members = BTreeMap::new();
     for mut member in entries.iter().filter_map(|entry| Member::of(entry, None)) {

@@ -4,14 +4,15 @@
 //! unique name and carries the profile. The *id entry* has the name of the node, so its creation
 //! fails while another process is a member under that name.
 //!
-//! The machine is level-triggered (R9). It compares the caller's [`Intent`] with its [`Own`] entries
-//! after each input, and sends what is missing. So it joins again in each new session and after a
-//! deletion by an operator, and it writes the profile until the store has the latest one.
+//! The machine is level-triggered (R9). It compares the caller's [`Intent`] with its [`Own`]
+//! entries after each input, and sends what is missing. So it joins again in each new session and
+//! after a deletion by an operator, and it writes the profile until the store has the latest one.
 //!
 //! A node is never a member twice, because the process counts as a member only through its own
 //! resolved commit (C2), and that commit needs the id entry to be absent. Each deletion names an
 //! incarnation (C3), so a late one cannot remove a successor.
 
+mod defects;
 #[cfg(test)]
 mod tests;
 
@@ -620,14 +621,12 @@ impl State {
     }
 
     fn on_updated(&mut self, created: Revision, committed: Committed) {
-        let overtaken = planted(Bug::UpdateOvertaken).then(|| self.wanted_record()).flatten();
         let Some(joined) = self.joined_at(created) else { return };
-        if let (Some(written), Some(stamp)) =
-            (joined.writing.take(), committed.stamps.into_iter().flatten().next())
-        {
-            joined.member = stamp;
-            joined.stored = overtaken.unwrap_or(written);
-            joined.revision = committed.revision;
+        let stamp = committed.stamps.into_iter().flatten().next();
+        let (Some(written), Some(stamp)) = (joined.writing.take(), stamp) else { return };
+        (joined.member, joined.stored, joined.revision) = (stamp, written, committed.revision);
+        if planted(Bug::UpdateOvertaken) {
+            defects::count_latest_as_stored(self);
         }
     }
 
@@ -641,7 +640,8 @@ impl State {
                 self.session.back_off_until(now + BACK_OFF);
             }
             (Purpose::Update(_), _) => {
-                // An operator has changed or deleted the entry, or the stamp is from before a rollback.
+                // An operator has changed or deleted the entry, or the stamp is from before a
+                // rollback.
                 self.undo(purpose);
                 self.reconciler.request_scan();
             }
@@ -654,7 +654,7 @@ impl State {
             }
             (Purpose::DeleteOrphan(stamp), _) if is_gone(stamp) => self.orphans.remove(stamp),
             (Purpose::Leave | Purpose::DeleteOrphan(_), _) => {
-                // The guard of `guard_for_deleting` failed. Retry at once if the work has ended since.
+                // The guard of `guard_for_deleting` failed. Retry at once if the work has ended.
                 self.undo(purpose);
                 if self.acting.is_empty() {
                     self.session.end_back_off();

@@ -1,4 +1,5 @@
-//! What an operator wants of a node: one small persistent entry, written by whoever may.
+//! Writes the status of a node. This needs no machine: it reads one persistent entry and replaces
+//! it.
 
 use std::sync::Arc;
 
@@ -12,12 +13,14 @@ use crate::session::{Shared, closed};
 use crate::spi::{Entry, Naming, Outcome, Session, Txn, WatchEvent, WatchTarget};
 
 const OPERATION: &str = "set status";
-/// Each round of reading and writing can be overtaken by another operator once in a while, not many times.
+/// How often a write is tried. Another operator may get in between now and then, but not this
+/// often.
 const ROUNDS: usize = 16;
 
 pub(super) async fn set(
     shared: &Arc<Shared>,
-    (kind, group): (&'static str, &Name),
+    kind: &'static str,
+    group: &Name,
     node: Name,
     status: Status,
 ) -> Result<(), Error> {
@@ -35,7 +38,7 @@ pub(super) async fn set(
     let (answer, result) = oneshot::channel();
     let task = async move {
         let written = write(&**life.session(), &key, &record).await;
-        // Whoever asked may have stopped waiting.
+        // The caller may have stopped waiting.
         drop(answer.send(written));
     };
     shared.runtime().spawn("status", Box::pin(task));
@@ -46,7 +49,7 @@ async fn write(session: &dyn Session, key: &Key, record: &StatusRecord) -> Resul
     for _ in 0..ROUNDS {
         let txn = match (read(session, key).await?, record.drained) {
             (None, false) => return Ok(()),
-            // Active is the default: nothing has to stay for it.
+            // A node without an entry is active.
             (Some(entry), false) => Txn::new().delete(entry.stamp().clone()),
             (Some(entry), true) => Txn::new().update(entry.stamp().clone(), encode(record)),
             (None, true) => Txn::new().create_persistent(key.clone(), encode(record), Naming::Reusable),
@@ -55,10 +58,12 @@ async fn write(session: &dyn Session, key: &Key, record: &StatusRecord) -> Resul
             return Ok(());
         }
     }
-    Err(Error::new(ErrorKind::Unavailable, OPERATION).on(key).because("others keep changing it; try again"))
+    Err(Error::new(ErrorKind::Unavailable, OPERATION)
+        .on(key)
+        .because("other processes keep changing it; try again"))
 }
 
-/// The entry at `key`, as a watch shows it first.
+/// Reads the entry at `key` from the first snapshot of a watch.
 async fn read(session: &dyn Session, key: &Key) -> Result<Option<Entry>, Error> {
     let mut watch = session.watch(WatchTarget::Entry(key.clone()));
     while let Some(event) = watch.next().await {
@@ -66,5 +71,5 @@ async fn read(session: &dyn Session, key: &Key) -> Result<Option<Entry>, Error> 
             return Ok(entries.into_iter().next());
         }
     }
-    Err(Error::new(ErrorKind::SessionLost, OPERATION).on(key).because("try again with the next session"))
+    Err(Error::new(ErrorKind::SessionLost, OPERATION).on(key).because("the session has ended; try again"))
 }

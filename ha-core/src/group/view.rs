@@ -1,4 +1,4 @@
-//! Which nodes are here, as one process sees it.
+//! The members of a group as one process sees them, and the changes between two views.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,14 +9,14 @@ use super::record::{MemberRecord, StatusRecord, decode};
 use crate::spi::Entry;
 use crate::token::Token;
 
-/// What an operator wants of a node, beside the node's own state.
+/// The status that an operator gives a node. It is independent of the node's own readiness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Status {
-    /// It may get work. The default.
+    /// The node may get work. This is the default.
     Active,
-    /// It should get no new work.
+    /// The node should get no new work.
     Drained,
 }
 
@@ -26,28 +26,28 @@ pub enum Status {
 pub struct Member {
     /// The stable name of the node.
     pub node: String,
-    /// Which life of the node: larger than that of every earlier life in this group.
+    /// Identifies this stay of the node in the group. It is larger than all earlier ones.
     pub incarnation: Token,
-    /// Where it is reached, if it said so.
+    /// Its address, if it has given one.
     pub address: Option<String>,
-    /// What it fails together with, if it said so.
+    /// Its failure domain, if it has given one.
     pub zone: Option<String>,
-    /// What it does.
+    /// Its roles.
     pub roles: BTreeSet<String>,
     /// Its labels.
     pub labels: BTreeMap<String, String>,
-    /// How much of the work it should get, relative to the others.
+    /// The share of the work that it should get, relative to the others.
     pub weight: u32,
-    /// Whether it says that it can serve, and its health check agrees.
+    /// Whether its profile is ready and its health check passes.
     pub ready: bool,
-    /// Its own word for what it is doing.
+    /// Its own description of what it is doing.
     pub state: String,
-    /// What an operator wants of it.
+    /// The status that an operator has given it.
     pub status: Status,
 }
 
 impl Member {
-    /// The member of this entry; `None` for an entry that no member wrote.
+    /// Reads a member entry and the status entry of its node. `None` if the former is unreadable.
     pub(super) fn of(entry: &Entry, status: Option<&Entry>) -> Option<Self> {
         let record: MemberRecord = decode(entry).ok()?;
         Some(Self {
@@ -70,19 +70,20 @@ impl Member {
         self.ready && self.status == Status::Active
     }
 
-    /// The same, with the base of the namespace's tokens added.
-    pub(super) fn lifted(mut self, base: u64) -> Self {
+    /// Adds the token base of the namespace to the incarnation.
+    pub(super) fn with_token_base(mut self, base: u64) -> Self {
         self.incarnation = Token::new(self.incarnation.as_u64().saturating_add(base));
         self
     }
 }
 
-/// Whether an operator's entry says that its node is to get no work.
+/// Whether a status entry drains its node.
 pub(crate) fn is_drained(entry: &Entry) -> bool {
     status_of(entry) == Status::Drained
 }
 
-/// An entry that cannot be read was put there by an operator's newer tool, or by mistake: the node gets no work until an operator looks.
+/// An unreadable entry comes from a newer tool or a mistake. It counts as drained, so the node gets
+/// no work until an operator corrects it.
 fn status_of(entry: &Entry) -> Status {
     match decode::<StatusRecord>(entry) {
         Ok(StatusRecord { drained: false, .. }) => Status::Active,
@@ -90,7 +91,7 @@ fn status_of(entry: &Entry) -> Status {
     }
 }
 
-/// The members of a group as one process knows them. A snapshot: it does not change.
+/// A snapshot of the members of a group, as one process knows them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct View {
     pub(super) number: u64,
@@ -99,20 +100,21 @@ pub struct View {
 }
 
 impl View {
-    /// Its number: one more for each [`Change`] that this process was told of. Other processes count differently.
+    /// The number of the view. It grows by one with each [`Change`] in this process. Other
+    /// processes count differently.
     #[must_use]
     pub fn number(&self) -> u64 {
         self.number
     }
 
-    /// Whether the process heard from the store when it asked for the view. Otherwise this is what it knew last: it has no session, or the
-    /// store cannot be reached.
+    /// Whether the watch on the store was running when the view was taken. If not, this is the last
+    /// known state: there is no session, or the store cannot be reached.
     #[must_use]
     pub fn is_current(&self) -> bool {
         self.is_current
     }
 
-    /// The members, by node.
+    /// The members, ordered by node name.
     pub fn members(&self) -> impl Iterator<Item = &Member> {
         self.members.values().map(|member| &**member)
     }
@@ -122,7 +124,7 @@ impl View {
         self.members().filter(|member| member.is_available())
     }
 
-    /// The member of this node.
+    /// The member with the name `node`.
     #[must_use]
     pub fn get(&self, node: &str) -> Option<&Member> {
         self.members.get(node).map(|member| &**member)
@@ -141,24 +143,24 @@ impl View {
     }
 }
 
-/// How a view came about from the one before.
+/// The step from one view to the next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Change {
-    /// A node is here that was not.
+    /// A node has become a member.
     Joined(Arc<Member>),
     /// This member is gone: it left, its process died, or its session was lost.
     Left(Arc<Member>),
-    /// A member changed what it says of itself, or its status was changed.
+    /// The profile or the status of a member has changed.
     Updated(Arc<Member>),
-    /// A node is here in a new life: its process was restarted, or lost its session and has another one. Told in place of `Joined` when the earlier
-    /// life was in a view before, whether that has been told to have left or not.
+    /// A node has a new incarnation, because its process was restarted or has a new session. This
+    /// replaces `Joined` if an earlier view showed the node, with or without a `Left` in between.
     Restarted {
-        /// The new life.
+        /// The new incarnation.
         member: Arc<Member>,
-        /// The incarnation of the life before.
+        /// The previous incarnation.
         before: Token,
     },
-    /// Everything: this is the whole view. Told first, and after each gap, in which members may have come and gone.
+    /// The whole view. It comes first, and after each gap in which members may have come and gone.
     Resynced(View),
 }

@@ -1,6 +1,7 @@
-//! Random histories with gaps: whoever applies every change has what the watches show.
+//! Random histories with gaps. A reader that applies every change has the view that the watches
+//! show.
 
-use super::super::{MEMBERS, News, STATUS};
+use super::super::{Delivery, MEMBERS, STATUS};
 use super::Client;
 use crate::engine::Input;
 use crate::group::view::Member;
@@ -18,7 +19,7 @@ fn whoever_applies_all_changes_has_the_view_whatever_happens() {
                 assert_eq!(client.folded, client.truth(), "seed {seed}");
             }
         }
-        steps += client.news.iter().filter(|news| matches!(news, News::Changed(_))).count();
+        steps += client.deliveries.iter().filter(|delivery| matches!(delivery, Delivery::Changed(_))).count();
         client.snapshots();
         assert!(client.current);
         assert_eq!(client.folded, client.truth(), "seed {seed}");
@@ -43,19 +44,23 @@ fn random_step(client: &mut Client, random: &mut Random) {
             }
         }
         9..=12 => {
-            // Of a node with two lives the older one ends first.
-            let lives =
+            // Of two incarnations of a node, the older one ends first.
+            let incarnations =
                 client.tables[0].values().filter(|entry| Member::of(entry, None).unwrap().node == node);
-            let oldest = lives.min_by_key(|entry| entry.created()).map(|entry| entry.key().name().clone());
-            oldest.into_iter().for_each(|oldest| client.leave(oldest.as_str()));
+            let oldest =
+                incarnations.min_by_key(|entry| entry.created()).map(|entry| entry.key().name().clone());
+            if let Some(oldest) = oldest {
+                client.leave(oldest.as_str());
+            }
         }
         13 | 14 => client.drain(node, random.one_in(2)),
         15..=20 => {
-            // A watch that has not begun yet, or is interrupted, says nothing but a snapshot.
-            let source = [&client.viewing.members, &client.viewing.status][usize::from(slot)];
-            match source.view.is_known() && !source.interrupted {
-                true => client.say(slot),
-                false => client.snapshot(slot),
+            // A watch that is new or interrupted sends a snapshot first.
+            let source = [&client.machine.members, &client.machine.status][usize::from(slot)];
+            if source.is_running() {
+                client.send_changes(slot);
+            } else {
+                client.snapshot(slot);
             }
         }
         21 => client.interrupt(slot),

@@ -1,4 +1,4 @@
-//! What is told of a view: one rule after the other, and random histories with gaps.
+//! Tests the deliveries of a view rule by rule, and in random histories with gaps.
 
 mod histories;
 
@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{MEMBERS, News, STATUS, Step, Viewing};
+use super::{Delivery, MEMBERS, STATUS, Step, ViewState};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::group::profile::Profile;
 use crate::group::record::{Keys, MemberRecord, StatusRecord, encode};
@@ -25,28 +25,28 @@ fn keys() -> Keys {
     Keys::of("group", &name("g"), &name("me"))
 }
 
-/// A store that remembers what each of the two watches has been shown.
+/// The machine, a store that feeds its two watches, and a reader.
 struct Client {
-    viewing: Viewing,
+    machine: ViewState,
     revision: u64,
     tables: [BTreeMap<Key, Entry>; 2],
     shown: [BTreeMap<Key, Entry>; 2],
-    /// What a reader who applies every change has now.
+    /// The view of a reader that applies every change.
     folded: BTreeMap<String, Member>,
     current: bool,
-    news: Vec<News>,
+    deliveries: Vec<Delivery>,
 }
 
 impl Client {
     fn new() -> Self {
         let mut client = Self {
-            viewing: Viewing::new(keys()),
+            machine: ViewState::new(keys()),
             revision: 0,
             tables: [BTreeMap::new(), BTreeMap::new()],
             shown: [BTreeMap::new(), BTreeMap::new()],
             folded: BTreeMap::new(),
             current: false,
-            news: Vec::new(),
+            deliveries: Vec::new(),
         };
         client.open();
         client
@@ -60,36 +60,36 @@ impl Client {
     fn feed(&mut self, input: Input<()>) {
         let mut out = Vec::new();
         let now = Instant::from_start(Duration::ZERO);
-        self.viewing.step(
+        self.machine.step(
             input,
             &Context { now, wall: now.since_start(), numbers: &AtomicU64::new(1), ttl: None },
             &mut out,
         );
         for output in out {
-            if let Output::Deliver(news) = output {
-                self.fold(news);
+            if let Output::Deliver(delivery) = output {
+                self.fold(delivery);
             }
         }
     }
 
-    fn fold(&mut self, news: News) {
-        match &news {
-            News::Current(current) => self.current = *current,
-            News::Resynced(members) => {
+    fn fold(&mut self, delivery: Delivery) {
+        match &delivery {
+            Delivery::Current(current) => self.current = *current,
+            Delivery::Resynced(members) => {
                 self.folded.clone_from(members);
                 self.current = true;
             }
-            News::Changed(steps) => steps.iter().for_each(|step| self.step(step)),
+            Delivery::Changed(steps) => steps.iter().for_each(|step| self.step(step)),
         }
-        self.news.push(news);
+        self.deliveries.push(delivery);
     }
 
     fn step(&mut self, step: &Step) {
-        assert!(self.current, "a change is told by a view that is not current");
+        assert!(self.current, "only a current view has changes");
         let (member, before) = match step {
             Step::Left(member) => {
                 let gone = self.folded.remove(&member.node);
-                assert_eq!(gone.as_ref(), Some(member), "whoever leaves was there");
+                assert_eq!(gone.as_ref(), Some(member), "a member that leaves was in the view");
                 return;
             }
             Step::Joined(member) => (member, None),
@@ -100,10 +100,10 @@ impl Client {
             }
         };
         let replaced = self.folded.insert(member.node.clone(), member.clone());
-        assert_eq!(replaced.map(|member| member.incarnation), before, "{step:?} fits what was known");
+        assert_eq!(replaced.map(|member| member.incarnation), before, "{step:?} fits the previous view");
     }
 
-    // The store ---------------------------------------------------------------------------------------------------
+    // The store -----------------------------------------------------------------------------------
 
     fn put(&mut self, slot: u8, key: Key, created: Option<u64>, value: Bytes) {
         self.revision += 1;
@@ -117,7 +117,7 @@ impl Client {
         self.tables[usize::from(slot)].remove(key);
     }
 
-    /// A member of `node` under the name `entry`, new or with another weight.
+    /// Creates or updates the member entry `entry` of `node`.
     fn member(&mut self, entry: &str, node: &str, weight: u32) {
         let key = keys().members.key(name(entry));
         let created = self.tables[0].get(&key).map(|entry| entry.created().as_u64());
@@ -131,13 +131,14 @@ impl Client {
 
     fn drain(&mut self, node: &str, drained: bool) {
         let key = keys().status.key(name(node));
-        match drained {
-            true => self.put(STATUS, key, None, encode(&StatusRecord { drained, by: "op".into() })),
-            false => self.remove(STATUS, &key),
+        if drained {
+            self.put(STATUS, key, None, encode(&StatusRecord { drained, by: "op".into() }));
+        } else {
+            self.remove(STATUS, &key);
         }
     }
 
-    // The watches -------------------------------------------------------------------------------------------------
+    // The watches ---------------------------------------------------------------------------------
 
     fn snapshot(&mut self, slot: u8) {
         let at = usize::from(slot);
@@ -153,8 +154,8 @@ impl Client {
         self.snapshot(STATUS);
     }
 
-    /// Tells all that has changed since the watch spoke last, in one item.
-    fn say(&mut self, slot: u8) {
+    /// Sends all changes since the last event of the watch, as one event.
+    fn send_changes(&mut self, slot: u8) {
         let at = usize::from(slot);
         let (shown, table) = (self.shown[at].clone(), self.tables[at].clone());
         let gone = shown.iter().filter(|(key, _)| !table.contains_key(*key));
@@ -172,7 +173,7 @@ impl Client {
         self.feed(Input::Watched { slot, event: WatchEvent::Interrupted });
     }
 
-    /// What the watches have shown, as a view.
+    /// The view that follows from the events so far.
     fn truth(&self) -> BTreeMap<String, Member> {
         let mut members: BTreeMap<String, Member> = BTreeMap::new();
         for entry in self.shown[0].values() {
@@ -180,19 +181,19 @@ impl Client {
             if self.shown[1].contains_key(&keys().status.key(name(&member.node))) {
                 member.status = Status::Drained;
             }
-            let place = members.entry(member.node.clone()).or_insert_with(|| member.clone());
-            if place.incarnation < member.incarnation {
-                *place = member;
+            let newest = members.entry(member.node.clone()).or_insert_with(|| member.clone());
+            if newest.incarnation < member.incarnation {
+                *newest = member;
             }
         }
         members
     }
 
     fn last(&self) -> String {
-        match self.news.last().unwrap() {
-            News::Changed(steps) => steps.iter().map(text).collect::<Vec<_>>().join(" "),
-            News::Resynced(members) => format!("resynced {:?}", members.keys().collect::<Vec<_>>()),
-            News::Current(current) => format!("current {current}"),
+        match self.deliveries.last().unwrap() {
+            Delivery::Changed(steps) => steps.iter().map(text).collect::<Vec<_>>().join(" "),
+            Delivery::Resynced(members) => format!("resynced {:?}", members.keys().collect::<Vec<_>>()),
+            Delivery::Current(current) => format!("current {current}"),
         }
     }
 }
@@ -218,7 +219,7 @@ fn nothing_is_told_before_both_watches_have_spoken() {
     let mut client = Client::new();
     client.member("1", "a", 1);
     client.snapshot(MEMBERS);
-    assert_eq!(client.news, []);
+    assert_eq!(client.deliveries, []);
     client.snapshot(STATUS);
     assert_eq!(client.last(), "resynced [\"a\"]");
 }
@@ -227,31 +228,31 @@ fn nothing_is_told_before_both_watches_have_spoken() {
 fn joining_leaving_updating_and_draining_are_told() {
     let mut client = known();
     client.member("2", "b", 1);
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "+b");
     client.member("2", "b", 7);
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "~b");
     client.drain("b", true);
-    client.say(STATUS);
+    client.send_changes(STATUS);
     assert_eq!((client.last().as_str(), client.folded["b"].status), ("~b", Status::Drained));
     client.drain("b", false);
-    client.say(STATUS);
+    client.send_changes(STATUS);
     assert_eq!((client.last().as_str(), client.folded["b"].status), ("~b", Status::Active));
     client.leave("1");
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "-a");
 }
 
 #[test]
 fn the_status_of_a_node_that_is_not_there_is_told_with_the_node() {
     let mut client = known();
-    let told = client.news.len();
+    let before = client.deliveries.len();
     client.drain("b", true);
-    client.say(STATUS);
-    assert_eq!(client.news.len(), told);
+    client.send_changes(STATUS);
+    assert_eq!(client.deliveries.len(), before);
     client.member("2", "b", 1);
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!((client.last().as_str(), client.folded["b"].status), ("+b", Status::Drained));
 }
 
@@ -260,13 +261,13 @@ fn a_node_that_comes_back_in_one_step_or_in_two_is_told_as_restarted() {
     let mut client = known();
     client.leave("1");
     client.member("2", "a", 1);
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "^a");
     client.leave("2");
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "-a");
     client.member("3", "a", 1);
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "^a");
 }
 
@@ -274,21 +275,21 @@ fn a_node_that_comes_back_in_one_step_or_in_two_is_told_as_restarted() {
 fn the_late_end_of_an_earlier_life_removes_nobody() {
     let mut client = known();
     client.member("2", "a", 1);
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "^a");
-    let told = client.news.len();
+    let before = client.deliveries.len();
     client.leave("1");
-    client.say(MEMBERS);
-    assert_eq!((client.news.len(), client.folded.len()), (told, 1));
+    client.send_changes(MEMBERS);
+    assert_eq!((client.deliveries.len(), client.folded.len()), (before, 1));
 }
 
 #[test]
 fn an_earlier_life_that_outlives_a_later_one_does_not_come_back() {
     let mut client = known();
     client.member("2", "a", 1);
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     client.leave("2");
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!((client.last().as_str(), client.folded.len()), ("-a", 0));
     client.interrupt(MEMBERS);
     client.snapshot(MEMBERS);
@@ -305,7 +306,7 @@ fn after_a_gap_comes_the_whole_view_and_no_invented_join_or_leave() {
     client.snapshot(MEMBERS);
     assert_eq!(client.last(), "resynced [\"b\"]");
     client.member("3", "c", 1);
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "+c");
 }
 
@@ -324,7 +325,7 @@ fn a_snapshot_older_than_what_was_seen_is_not_told() {
     let mut client = known();
     let old = (client.tables.clone(), client.revision);
     client.leave("1");
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "-a");
     let new = (client.tables.clone(), client.revision);
     client.feed(Input::SessionDown);
@@ -333,7 +334,7 @@ fn a_snapshot_older_than_what_was_seen_is_not_told() {
     client.snapshots();
     assert!(client.folded.is_empty() && !client.current, "a dead member does not come back");
     (client.tables, client.revision) = new;
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     assert_eq!(client.last(), "resynced []");
 }
 
@@ -342,7 +343,7 @@ fn after_a_discontinuity_an_older_view_is_the_right_one() {
     let mut client = known();
     let old = client.tables.clone();
     client.leave("1");
-    client.say(MEMBERS);
+    client.send_changes(MEMBERS);
     client.tables = old;
     client.revision = 1;
     client.feed(Input::Rollback { hold_until: None });
@@ -354,16 +355,16 @@ fn after_a_discontinuity_an_older_view_is_the_right_one() {
 #[test]
 fn an_entry_that_no_member_wrote_is_nobody() {
     let mut client = known();
-    let told = client.news.len();
+    let before = client.deliveries.len();
     client.put(MEMBERS, keys().members.key(name("junk")), None, Bytes::from_static(b"junk"));
-    client.say(MEMBERS);
-    assert_eq!(client.news.len(), told);
+    client.send_changes(MEMBERS);
+    assert_eq!(client.deliveries.len(), before);
 }
 
 #[test]
 fn a_status_that_cannot_be_read_gives_the_node_no_work() {
     let mut client = known();
     client.put(STATUS, keys().status.key(name("a")), None, Bytes::from_static(b"?"));
-    client.say(STATUS);
+    client.send_changes(STATUS);
     assert!(!client.folded["a"].is_available());
 }

@@ -1,4 +1,5 @@
-//! Members that another recipe stands on: their entries do not go before nobody acts as them, or another entry says so.
+//! Members with a recipe on top. Their entries are deleted only after the work has ceased, or while
+//! the entry in `acts` exists.
 
 use std::time::Duration;
 
@@ -32,7 +33,7 @@ fn member(scene: &Scene<State>) -> Option<Stamp> {
     scene.store.entries().find(is_member).map(|entry| entry.stamp().clone())
 }
 
-/// The process says that it acts as the member.
+/// Creates the entry in `acts` that shows that the process works as `member`.
 fn act(scene: &mut Scene<State>, member: &Stamp) {
     let session = scene.processes[0].session.clone().unwrap();
     let key = acts().key(member.key().name().clone());
@@ -58,7 +59,7 @@ fn a_member_that_acts_and_does_not_say_so_leaves_once_it_does() {
     let (mut scene, stamp) = joined();
     scene.let_go(0, 2);
     scene.settle();
-    assert!(!is_left(&scene) && member(&scene).is_some(), "somebody deleted what says that it acts");
+    assert!(!is_left(&scene) && member(&scene).is_some(), "its entry in `acts` is missing");
     act(&mut scene, &stamp);
     scene.wait(Duration::from_secs(1));
     scene.settle();
@@ -83,7 +84,7 @@ fn a_member_that_ceases_to_act_while_it_leaves_does_not_wait() {
     scene.execute(0, 0);
     scene.say(0, Request::Ceased(stamp));
     scene.answer(0, 0);
-    assert_eq!(scene.in_flight(0), 1, "it is asked for again without a pause");
+    assert_eq!(scene.in_flight(0), 1, "the leave is retried without a back-off");
     scene.settle();
     assert!(is_left(&scene) && member(&scene).is_none());
 }
@@ -100,7 +101,7 @@ fn what_has_ceased_is_not_taken_for_a_later_member() {
     scene.say(0, Request::Ceased(earlier));
     scene.let_go(0, 4);
     scene.settle();
-    assert!(member(&scene).is_some(), "nobody said that the later one acts, or has ceased to");
+    assert!(member(&scene).is_some(), "the later member has no entry in `acts` and has not ceased");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The membership of one process: its rules one by one, and random interleavings of several processes of one node.
+//! Tests the protocol rule by rule, and in random interleavings of several processes of one node.
 
 mod acting;
 mod interleavings;
@@ -13,8 +13,8 @@ use crate::names::Name;
 use crate::runtime::Instant;
 use crate::testing::model_test::{News, Play, Random};
 
-/// A delivery that answers nobody.
-const NOBODY: u64 = u64::MAX;
+/// Marks a delivery that answers no caller.
+const NO_CALLER: u64 = u64::MAX;
 
 fn join(caller: u64) -> Request {
     Request::Join { caller, profile: Box::new(Profile::new()) }
@@ -25,7 +25,7 @@ fn update(membership: u64, caller: u64, weight: u32) -> Request {
     Request::Update { membership, caller, version: caller, profile }
 }
 
-/// All processes are of one node, so that one of them at most is a member: membership is then as exclusive as a grant.
+/// All processes have the same node name, so membership is as exclusive as a grant.
 impl Play for State {
     fn create(_: usize) -> Self {
         let name = |text| Name::parse(text).unwrap();
@@ -63,7 +63,7 @@ impl Play for State {
                 let undelivered = Request::Leave { membership, caller: Some(caller) };
                 News::Granted { caller, grant: membership, stamp, weight: 1, undelivered }
             }
-            Delivery::Entered { caller: None, .. } => News::Answered { caller: NOBODY, error: None },
+            Delivery::Entered { caller: None, .. } => News::Answered { caller: NO_CALLER, error: None },
             Delivery::Gone { membership, .. } => News::Ended { grant: membership },
             Delivery::Rejected { caller, error } => News::Answered { caller, error: Some(error) },
             Delivery::Updated { caller, result } => News::Answered { caller, error: result.err() },

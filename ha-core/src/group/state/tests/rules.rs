@@ -282,7 +282,7 @@ fn an_old_answer_of_an_update_is_not_taken_for_that_of_a_later_incarnation() {
     let other = scene.store.open(scene.now);
     let deleted = crate::spi::Txn::new().delete(members(&scene)[0].stamp().clone());
     drop(scene.store.commit(&other, &deleted, scene.now).unwrap());
-    // The member hears of it, cleans up and joins again, all before its first update is answered.
+    // The member notices the deletion, cleans up and joins again before its update is answered.
     scene.settle_behind(0, 1);
     assert!(matches!(scene.txn(0, 0).operations()[0], Operation::Update { .. }));
     scene.execute(0, 0);
@@ -312,7 +312,7 @@ fn everything_is_answered_when_the_coordinator_closes() {
     assert_eq!(answer(&scene, 0, 2), Some(Some(ErrorKind::Closed)));
 }
 
-/// A coordinator that shuts down before its next session waits for nobody else.
+/// A shutdown between two sessions must not wait for a scan.
 #[test]
 fn without_a_session_there_is_nothing_to_look_at() {
     let mut process = Process::<State>::new(0);
@@ -323,7 +323,7 @@ fn without_a_session_there_is_nothing_to_look_at() {
 #[test]
 fn whoever_gave_up_as_it_joined_can_join_at_once() {
     let mut scene = joined();
-    // The caller did not get the membership: it gave up when that was on its way.
+    // The caller stopped waiting while the membership was on its way to it.
     scene.say(0, Request::Cancel { membership: 1 });
     scene.call(0, 2, join(2));
     scene.settle();
