@@ -1,53 +1,58 @@
-//! What a watch has to tell its reader. Pure: no I/O, no clock.
+//! The events that wait for the reader of a watch.
+//!
+//! The buffer keeps a view beside its queue. So it can replace any number of unread changes with
+//! one snapshot, and hold back a state that is older than one the reader may have seen.
 
 use std::collections::VecDeque;
 
 use crate::spi::{Lineage, Revision, WatchEvent};
 use crate::view::View;
 
-/// How many changes wait for a slow reader before a snapshot takes their place.
+/// How many changes wait for a slow reader before a snapshot replaces them.
 const WAITING_MAX: usize = 1_000;
 
-/// Joins the watches of one session after another into one that never goes back, in bounded memory.
+/// Joins the watches of successive sessions into one stream that never goes back, in bounded
+/// memory.
 #[derive(Debug, Default)]
-pub(super) struct Feed {
+pub(super) struct Buffer {
     view: View,
     lineage: Lineage,
-    /// The newest revision told in this history.
+    /// The newest revision that was queued for the reader since the last rollback.
     newest: Revision,
-    /// The view is older than what was told: another session reads from a server that lags.
+    /// The view is older than `newest`, because a new session reads from a server that lags.
     is_behind: bool,
-    /// The reader knows that it cannot know.
+    /// `Interrupted` was queued, and no snapshot since.
     is_interrupted: bool,
     waiting: VecDeque<WatchEvent>,
+    /// How many changes the events in `waiting` have.
     changes: usize,
-    /// The view itself is the next to be told, once nothing waits any more.
+    /// The reader gets a snapshot of the view once `waiting` is empty.
     owes_snapshot: bool,
 }
 
-impl Feed {
-    /// Takes what the watch of the present session delivered.
-    pub(super) fn take(&mut self, event: WatchEvent) {
+impl Buffer {
+    /// Adds an event of the watch of the present session.
+    pub(super) fn push(&mut self, event: WatchEvent) {
         match event {
             WatchEvent::Interrupted => self.interrupt(),
             WatchEvent::Discontinuity(lineage) => {
                 self.view.apply(event);
-                self.enter(lineage);
-                // What still waits belongs to a history that is over.
+                self.set_lineage(lineage);
+                // The waiting events are from before the rollback.
                 self.forget_waiting();
                 self.waiting.push_back(WatchEvent::Discontinuity(lineage));
             }
             WatchEvent::Snapshot { revision, lineage, .. } => {
-                self.enter(lineage);
+                self.set_lineage(lineage);
                 self.view.apply(event);
-                self.show(revision);
+                self.replace_with_snapshot(revision);
             }
             WatchEvent::Changed { ref changes, revision, lineage } => {
-                self.enter(lineage);
+                self.set_lineage(lineage);
                 let count = changes.len();
                 self.view.apply(event.clone());
                 if self.is_behind {
-                    self.show(revision);
+                    self.replace_with_snapshot(revision);
                 } else {
                     self.newest = revision;
                     self.push_change(event, count);
@@ -56,7 +61,8 @@ impl Feed {
         }
     }
 
-    /// The session is over, or something is known to have happened that the watch does not show yet.
+    /// Queues `Interrupted`: the session has ended, or the watch does not show a known rollback
+    /// yet.
     pub(super) fn interrupt(&mut self) {
         if self.is_interrupted {
             return;
@@ -69,7 +75,7 @@ impl Feed {
         self.waiting.push_back(WatchEvent::Interrupted);
     }
 
-    /// The next item for the reader.
+    /// The next event for the reader.
     pub(super) fn pop(&mut self) -> Option<WatchEvent> {
         let Some(event) = self.waiting.pop_front() else {
             return std::mem::take(&mut self.owes_snapshot).then(|| self.snapshot());
@@ -80,15 +86,16 @@ impl Feed {
         Some(event)
     }
 
-    fn enter(&mut self, lineage: Lineage) {
+    fn set_lineage(&mut self, lineage: Lineage) {
         if lineage.generation() > self.lineage.generation() {
             self.newest = Revision::default();
         }
         self.lineage = lineage;
     }
 
-    /// Tells the whole view, as of `revision`, unless the reader has seen newer.
-    fn show(&mut self, revision: Revision) {
+    /// Replaces the waiting events with a snapshot at `revision`, unless that would take the reader
+    /// back.
+    fn replace_with_snapshot(&mut self, revision: Revision) {
         self.is_behind = revision < self.newest;
         if self.is_behind {
             self.interrupt();
@@ -96,11 +103,11 @@ impl Feed {
         }
         self.newest = revision;
         self.is_interrupted = false;
-        // It replaces whatever waits, but not the news that the store forgot something.
-        let told =
+        // The reader must still learn of a rollback.
+        let rollback =
             self.waiting.iter().rev().find(|event| matches!(event, WatchEvent::Discontinuity(_))).cloned();
         self.forget_waiting();
-        self.waiting.extend(told);
+        self.waiting.extend(rollback);
         self.owes_snapshot = true;
     }
 
@@ -110,7 +117,7 @@ impl Feed {
         }
         self.changes += count;
         if self.changes > WAITING_MAX && !self.waiting.is_empty() {
-            self.show(self.newest);
+            self.replace_with_snapshot(self.newest);
         } else {
             self.waiting.push_back(event);
         }

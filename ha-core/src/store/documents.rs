@@ -12,29 +12,33 @@ use super::follow::Follow;
 use crate::error::{Error, ErrorKind};
 use crate::spi::{Entry, Stamp};
 
-/// How often [`Documents::modify`] begins anew. Each time another process succeeded, so this is reached in a crowd only.
+/// How often [`Documents::modify`] tries. Each conflict means that another process succeeded, so
+/// only heavy contention reaches this limit.
 const ROUNDS: usize = 100;
 
-/// The entries of one collection, with values of type `T` as JSON. Get them from [`Store::documents`](super::Store::documents).
+/// The entries of one collection, with values of type `T` stored as JSON. Get them from
+/// [`Store::documents`](super::Store::documents).
 ///
 /// ```
 /// # use std::sync::Arc;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// #[derive(serde::Serialize, serde::Deserialize)]
 /// struct Rule { limit: u32 }
 ///
 /// let rules = node.store().documents::<Rule>("rules")?;
 /// let raised = rules.modify("cpu", |rule| Rule { limit: rule.map_or(80, |rule| rule.limit + 5) });
 /// assert_eq!(raised.await?.value().limit, 80);
-/// assert_eq!(rules.get("cpu").await?.ok_or("it is there")?.value().limit, 80);
+/// assert_eq!(rules.get("cpu").await?.ok_or("it is missing")?.value().limit, 80);
 /// # Ok(())
 /// # }
 /// ```
 ///
-/// A field that a release adds should have a `#[serde(default)]`, so that nodes of both releases can read what either has written.
+/// Give each new field a `#[serde(default)]`, so that old and new releases of the service can read
+/// each other's documents.
 pub struct Documents<T> {
     entries: Entries,
     values: PhantomData<fn() -> T>,
@@ -45,7 +49,7 @@ impl<T> Documents<T> {
         Self { entries, values: PhantomData }
     }
 
-    /// The entries themselves: to list, watch, delete, and for transactions.
+    /// The underlying entries, for listings, watches, deletions and transactions.
     #[must_use]
     pub fn entries(&self) -> &Entries {
         &self.entries
@@ -53,10 +57,10 @@ impl<T> Documents<T> {
 }
 
 impl<T: DeserializeOwned> Documents<T> {
-    /// Reads one document; `None` if there is none.
+    /// Reads one document. Returns `None` if there is none.
     ///
     /// # Errors
-    /// `Corrupt` for a value that is no `T`; otherwise as [`Entries::get`].
+    /// `Corrupt` if the value is not a `T`. Otherwise as [`Entries::get`].
     ///
     /// # Cancel safety
     /// Reads only.
@@ -75,7 +79,7 @@ impl<T: DeserializeOwned> Documents<T> {
     /// Reads the value of an entry that a listing or a watch has shown.
     ///
     /// # Errors
-    /// `Corrupt` for a value that is no `T`.
+    /// `Corrupt` if the value is not a `T`.
     pub fn decode(&self, entry: &Entry) -> Result<Document<T>, Error> {
         match serde_json::from_slice(entry.value()) {
             Ok(value) => Ok(Document { stamp: entry.stamp().clone(), value }),
@@ -88,10 +92,11 @@ impl<T: DeserializeOwned> Documents<T> {
 }
 
 impl<T: Serialize> Documents<T> {
-    /// A value as it is stored, for a transaction.
+    /// Encodes a value as it is stored, for use in a transaction.
     ///
     /// # Errors
-    /// `InvalidInput` for a value that has no JSON form, such as NaN, or a map whose keys are no text.
+    /// `InvalidInput` for a value without a JSON form, such as NaN or a map whose keys are not
+    /// text.
     pub fn encode(&self, value: &T) -> Result<Bytes, Error> {
         let mut json = BytesMut::new();
         match crate::json::write(&mut json, value) {
@@ -103,7 +108,7 @@ impl<T: Serialize> Documents<T> {
         }
     }
 
-    /// Creates the document `name`. A conflict: there is one already.
+    /// Creates the document `name`. The result is a conflict if it already exists.
     ///
     /// # Errors
     /// As [`encode`](Self::encode) and [`Entries::create`].
@@ -114,7 +119,8 @@ impl<T: Serialize> Documents<T> {
         self.entries.create(name, self.encode(value)?).await
     }
 
-    /// Replaces the document in the very state of `stamp`. A conflict: it was changed or deleted since.
+    /// Replaces the document of `stamp`. The result is a conflict if it was changed or deleted
+    /// since.
     ///
     /// # Errors
     /// As [`encode`](Self::encode) and [`Entries::update`].
@@ -127,15 +133,18 @@ impl<T: Serialize> Documents<T> {
 }
 
 impl<T: Serialize + DeserializeOwned> Documents<T> {
-    /// Puts what `change` makes of the document in its place, and again from the new state if another process was faster; `None` stands for
-    /// "there is none yet". Returns what is stored now.
+    /// Replaces the document with the result of `change`, and returns the stored document.
+    ///
+    /// `change` gets `None` if there is no document yet. If another process writes first, `change`
+    /// is called again with the new value.
     ///
     /// # Errors
-    /// `Unavailable` when others keep changing it; otherwise as [`get`](Self::get), [`create`](Self::create) and
-    /// [`update`](Self::update). With effect `Unknown` the last change may have been applied, once.
+    /// `Unavailable` if other processes keep changing the document. Otherwise as
+    /// [`get`](Self::get), [`create`](Self::create) and [`update`](Self::update). With the effect
+    /// `Unknown`, the last change may have been applied once.
     ///
     /// # Cancel safety
-    /// The change under way is applied or not; no further one is begun.
+    /// The change under way may or may not be applied. No further one begins.
     pub async fn modify(
         &self,
         name: &str,
@@ -157,7 +166,7 @@ impl<T: Serialize + DeserializeOwned> Documents<T> {
         }
         Err(Error::new(ErrorKind::Unavailable, "modify document")
             .on(format_args!("{}/{name}", self.entries.collection()))
-            .because(format_args!("others changed it {ROUNDS} times meanwhile; try again")))
+            .because(format_args!("other processes changed it {ROUNDS} times meanwhile; try again")))
     }
 }
 
@@ -187,13 +196,13 @@ impl<T> Document<T> {
         &self.value
     }
 
-    /// The value, by itself.
+    /// Returns the value without the stamp.
     #[must_use]
     pub fn into_value(self) -> T {
         self.value
     }
 
-    /// What identifies this state: for the next update, and for guards.
+    /// The stamp of this state, for the next update and for guards.
     #[must_use]
     pub fn stamp(&self) -> &Stamp {
         &self.stamp

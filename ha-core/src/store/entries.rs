@@ -1,30 +1,28 @@
-//! The entries of one collection of users.
+//! Reads and writes the entries of one collection of the service.
 
 use std::fmt;
 
 use bytes::Bytes;
 
-use super::Store;
 use super::watch::Watch;
+use super::{LAYOUT, Store};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Committed, Entry, Listing, Outcome, Page, Stamp, Txn, WatchTarget};
 
-use super::LAYOUT;
-
-/// What became of a write that the store has decided on.
+/// The outcome of a write that the store has decided.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "a conflict has changed nothing"]
 #[non_exhaustive]
 pub enum Written<T = Stamp> {
-    /// It was applied, once.
+    /// The write was applied, once.
     Done(T),
-    /// The entry was not in the state that the write needs; nothing was changed. Read it again.
+    /// The entry was not in the state that the write needs, so nothing was changed. Read it again.
     Conflict,
 }
 
 impl<T> Written<T> {
-    /// What the write gives, unless it met a conflict.
+    /// The result of the write, or `None` after a conflict.
     #[must_use]
     pub fn done(self) -> Option<T> {
         match self {
@@ -33,7 +31,7 @@ impl<T> Written<T> {
         }
     }
 
-    /// Whether it was applied.
+    /// Whether the write was applied.
     #[must_use]
     pub fn is_done(&self) -> bool {
         matches!(self, Self::Done(_))
@@ -74,7 +72,7 @@ impl Entries {
         Ok(self.collection.key(Name::parse(name)?))
     }
 
-    /// Reads one entry; `None` if there is none.
+    /// Reads one entry. Returns `None` if there is none.
     ///
     /// # Guarantees
     /// Those of [`list`](Self::list).
@@ -93,11 +91,15 @@ impl Entries {
     /// Reads a page of the collection.
     ///
     /// # Guarantees
-    /// Linearizable where the capabilities say so, and never older than what this session has committed or shown. A page is of one instant;
-    /// several together need not be. Following pages [by name](Page::after) shows each entry that stays exactly once.
+    /// * The read is linearizable if the backend has that capability. It is never older than a
+    ///   state that this session has committed or read.
+    /// * A page shows one instant. Several pages may show different instants.
+    /// * Paging [by name](Page::after) shows each entry that stays exactly once.
     ///
     /// # Errors
-    /// `Unavailable` while the backend cannot be reached or there is no session; `Denied`; `Closed` after a shutdown.
+    /// * `Unavailable` while the backend cannot be reached or there is no session.
+    /// * `Denied` from the backend.
+    /// * `Closed` after a shutdown.
     ///
     /// # Cancel safety
     /// Reads only.
@@ -105,7 +107,7 @@ impl Entries {
         self.store.client().list(self.collection.clone(), page).await
     }
 
-    /// Creates the entry `name`. A conflict: there is one already.
+    /// Creates the entry `name`. The result is a conflict if it already exists.
     ///
     /// # Errors
     /// As [`Store::commit`]; `InvalidInput` for a bad name.
@@ -117,7 +119,8 @@ impl Entries {
         self.write(txn).await
     }
 
-    /// Replaces the value of the entry in the very state of `stamp`. A conflict: it was changed or deleted since.
+    /// Replaces the value of the entry of `stamp`. The result is a conflict if the entry was
+    /// changed or deleted since.
     ///
     /// # Errors
     /// As [`Store::commit`]; `InvalidInput` for a stamp of another collection.
@@ -129,8 +132,11 @@ impl Entries {
         self.write(Txn::new().update(stamp.clone(), value)).await
     }
 
-    /// Deletes the incarnation of `stamp`, with any value; guard a transaction by [`unchanged`](Txn::unchanged) to delete only what
-    /// you have read. A conflict: it was deleted, and perhaps created anew, since.
+    /// Deletes the incarnation of `stamp`, even if its value has changed. The result is a conflict
+    /// if the entry was deleted since, even if it was created again.
+    ///
+    /// To delete only the state that you have read, commit a transaction with the guard
+    /// [`unchanged`](Txn::unchanged).
     ///
     /// # Errors
     /// As [`Store::commit`]; `InvalidInput` for a stamp of another collection.
@@ -165,7 +171,7 @@ impl Entries {
                 Some(stamp) => Ok(Written::Done(stamp)),
                 None => Err(Error::new(ErrorKind::Corrupt, "commit")
                     .on(&self.collection)
-                    .because("the backend gave no stamp for what it wrote; it does not keep its contract")),
+                    .because("the backend returned no stamp for the write, which breaks its contract")),
             },
             Outcome::Conflict(_) => Ok(Written::Conflict),
         }
@@ -177,7 +183,7 @@ impl Entries {
         }
         Err(Error::new(ErrorKind::InvalidInput, operation)
             .on(stamp.key())
-            .because(format_args!("the stamp is not of an entry in {}", self.collection)))
+            .because(format_args!("the stamp does not belong to an entry in {}", self.collection)))
     }
 }
 

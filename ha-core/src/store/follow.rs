@@ -1,4 +1,4 @@
-//! Following the value of one document.
+//! Follows the value of one document.
 
 use std::fmt;
 
@@ -16,7 +16,8 @@ use crate::view::View;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// let limits = node.store().documents::<u32>("limits")?;
 /// let mut cpu = limits.follow("cpu")?;
 /// assert_eq!(cpu.next().await.transpose()?, Some(None));
@@ -28,7 +29,7 @@ use crate::view::View;
 /// ```
 ///
 /// # Guarantees
-/// The latest value always comes; values in between may be left out. An outage of the store yields
+/// The latest value always arrives. Values in between may be skipped. An outage of the store yields
 /// nothing, so it never looks like a deletion.
 pub struct Follow<T> {
     documents: Documents<T>,
@@ -43,10 +44,11 @@ impl<T: DeserializeOwned> Follow<T> {
         Self { documents, watch, view: View::default(), has_begun: false, yielded: None }
     }
 
-    /// The next value, which is `Ok(None)` if there is no document. Ends when the coordinator shuts down.
+    /// Waits for the next value, which is `Ok(None)` if there is no document. Returns `None` after
+    /// a shutdown.
     ///
     /// # Errors
-    /// `Corrupt` for a value that is no `T`. Later values still come.
+    /// `Corrupt` if the value is not a `T`. Later values still arrive.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.

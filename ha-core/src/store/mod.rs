@@ -1,24 +1,25 @@
-//! A small store for the service itself: entries in collections of its own, guarded by what the service holds.
+//! A small store for the service's own data, with writes that a lock or leadership can guard.
 //!
-//! For the little that has to agree with who leads or who holds a lock: a cursor, a configuration, the name of the latest snapshot. It is
-//! the same store, the same session and the same transactions that the recipes use; it is no database.
+//! Use it for the few values that have to agree with the present leader or holder: a cursor, a
+//! configuration, the name of the latest snapshot. It shares the store, the session and the
+//! transactions with the recipes. It is not a database.
 //!
 //! ```
 //! use std::sync::Arc;
-//! use ha_core::{Coordinator, memory::MemoryBackend, spi::{Outcome, Txn}, store::Written};
+//! use ha_core::{Coordinator, memory::MemoryBackend, store::{Txn, Written}};
 //!
 //! # #[tokio::main(flavor = "current_thread")]
 //! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
 //! let cursors = node.store().collection("cursors")?;
 //!
-//! let Written::Done(stamp) = cursors.create("timers", "0").await? else { panic!("it is there already") };
-//! let Written::Done(_) = cursors.update(&stamp, "17").await? else { panic!("another process changed it") };
-//! assert_eq!(cursors.update(&stamp, "3").await?, Written::Conflict, "the stamp is of a state that is over");
+//! let stamp = cursors.create("timers", "0").await?.done().ok_or("it exists already")?;
+//! assert!(cursors.update(&stamp, "17").await?.is_done());
+//! assert_eq!(cursors.update(&stamp, "3").await?, Written::Conflict, "the stamp is outdated");
 //!
 //! // Written only if this node still leads.
 //! let leadership = node.election("timers")?.campaign().await?;
-//! let entry = cursors.get("timers").await?.ok_or("it is there")?;
+//! let entry = cursors.get("timers").await?.ok_or("it is missing")?;
 //! let txn = leadership.fence(Txn::new().update(entry.stamp().clone(), "18"));
 //! assert!(node.store().commit(txn).await?.is_committed());
 //! # Ok(())
@@ -27,28 +28,34 @@
 //!
 //! # Writing
 //!
-//! There is no blind write. A creation needs that there is no entry, an update the [`Stamp`] of the state that it replaces, a deletion the stamp of
-//! the incarnation that it deletes; anything else is a conflict, which changes nothing. [`Store::commit`] applies several of them, with guards, at one
-//! instant. Entries stay until they are deleted: they outlive the session, the process and the lock that guarded them.
+//! Every write has a condition. A creation needs the entry to be absent. An update needs the
+//! [`Stamp`] of the state that it replaces. A deletion needs a stamp of the incarnation that it
+//! deletes. If the condition fails, the result is a conflict, which changes nothing.
+//!
+//! [`Store::commit`] applies several writes and guards at one instant. Entries stay until they are
+//! deleted: they outlive the session, the process and the lock that guarded them.
 //!
 //! # What a failed write has done
 //!
-//! | error | effect | |
+//! | error | effect | what to do |
 //! |---|---|---|
-//! | `Unavailable`, `Recovering` | nothing, also not later | try again |
-//! | `SessionLost` with [`Effect::NotApplied`](crate::Effect::NotApplied) | nothing | try again: there will be a new session |
-//! | `SessionLost` with [`Effect::Unknown`](crate::Effect::Unknown) | applied once or never, and it is decided by now | read the entry again: its stamp tells |
-//! | any other | nothing | it fails again |
+//! | `Unavailable`, `Recovering` | none, not even later | try again |
+//! | `SessionLost` with [`Effect::NotApplied`](crate::Effect::NotApplied) | none | try again, in the next session |
+//! | `SessionLost` with [`Effect::Unknown`](crate::Effect::Unknown) | applied once or never; the store has decided by now | read the entry again, and compare its stamp |
+//! | any other | none | do not retry: it would fail again |
 //!
-//! `Unknown` is rare: the reply was lost *and* the session ended before the backend could find out. A write by stamp can always be looked at
-//! afterwards, because its stamp does not fit twice. A creation that is deleted again by others needs a mark of its own in the value.
+//! `Unknown` is rare: the reply was lost, *and* the session ended before the backend could check. A
+//! write by stamp can always be checked afterwards, because a stamp never fits twice. If other
+//! processes may delete a created entry, put a mark of your own into its value.
 //!
 //! # What is not here
 //!
-//! Entries that vanish with the session are the business of recipes, which know how to bring them back. What others do in the store is
-//! seen by [`Watch`], not asked for in a loop.
-//!
-//! [`Stamp`]: crate::spi::Stamp
+//! The store has no entries that vanish with the session. Those belong to the recipes, which know
+//! how to restore them. To learn of writes by other processes, use a [`Watch`] instead of polling.
+
+// `Store` checks each transaction, and the session's `Client` commits it. `entries` and `documents`
+// build transactions for one collection. `watch` is the only machine here: it opens a watch in each
+// session, and `buffer` joins those into one stream. `follow` reads that stream for one document.
 
 mod buffer;
 mod documents;
@@ -64,27 +71,30 @@ pub use entries::{Entries, Written};
 pub use follow::Follow;
 pub use watch::Watch;
 
+pub use crate::spi::{Entry, Outcome, Page, Stamp, Txn};
+
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::session::{Client, Shared};
-use crate::spi::{Operation, Outcome, Txn};
+use crate::spi::Operation;
 
-/// The first segment of all collections of users; no recipe uses it.
+/// The first segment of all collections of services. No recipe uses it.
 const LAYOUT: &str = "store";
 
-/// Keeps small data of the service itself, such as a cursor or a setting, which can be written on condition
-/// that a lock or leadership is still held.
+/// Keeps small data of the service, such as a cursor or a setting. A write can require that a lock
+/// or leadership is still held.
 ///
-/// Get one from [`Coordinator::store`](crate::Coordinator::store). Cheap to clone. It does not keep the
-/// coordinator: dropping the last clone of that ends the session under it.
+/// Cheap to clone. Get one from [`Coordinator::store`](crate::Coordinator::store). It does not keep
+/// the coordinator alive: dropping the last clone of the coordinator ends the session.
 ///
 /// ```
 /// # use std::sync::Arc;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
-/// use ha_core::spi::Txn;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
+/// use ha_core::store::Txn;
 ///
 /// let cursors = node.store().collection("cursors")?;
 /// cursors.create("timers", "17").await?;
@@ -100,14 +110,15 @@ const LAYOUT: &str = "store";
 /// ```
 ///
 /// # Guarantees
-/// * The collections are apart from those of recipes, and those of another namespace are others.
-/// * A write is applied at one instant, once or never, and the answer says which: see
+/// * The collections are separate from those of recipes and of other namespaces.
+/// * A write is applied at one instant, once or never, and the answer shows which. See
 ///   [what a failed write has done](self#what-a-failed-write-has-done).
-/// * A write behind a [`fence`](crate::Grant::fence) is refused once another holder may have the same thing.
+/// * A write behind a [`fence`](crate::Grant::fence) is refused once another process may hold the
+///   same thing.
 ///
 /// # Not promised
-/// That it is fast or large: an entry has at most 64 KiB on every backend, and a write costs a round trip
-/// to all replicas.
+/// The store is neither fast nor large. An entry has at most 64 KiB on every backend, and a write
+/// costs a round trip to all replicas.
 #[derive(Clone)]
 pub struct Store {
     client: Arc<Client>,
@@ -134,26 +145,35 @@ impl Store {
         Ok(Documents::new(self.collection(name)?))
     }
 
-    /// Commits a transaction on collections of users: all of it at one instant at which all its guards hold, or nothing.
+    /// Commits a transaction on the service's collections. The store applies all of it at one
+    /// instant at which all its guards hold, or none of it.
     ///
-    /// Guards may look at anything: [`fence`](crate::Grant::fence) adds one on the entry behind a grant. Without an operation it only asks whether
-    /// the guards hold.
+    /// Guards may name any key. [`fence`](crate::Grant::fence) adds a guard on the entry behind a
+    /// grant. A transaction without operations only checks its guards.
     ///
     /// # Guarantees
-    /// Applied once or never, also if requests or answers are lost. A conflict names at least one key whose guard did not hold.
+    /// The transaction is applied once or never, even if requests or answers are lost. A conflict
+    /// names at least one key whose guard did not hold.
     ///
     /// # Errors
-    /// `Unavailable` while the backend cannot be reached or there is no session; `Recovering`, for a transaction marked as
-    /// [granting](Txn::granting), while the store holds back grants; `SessionLost`, alone with an effect that may be
-    /// [`Unknown`](crate::Effect::Unknown). `InvalidInput` for a collection of a recipe, `Unsupported` for an entry that would vanish with the
-    /// session and on an observer, `TooLarge` beyond the capabilities, `Denied`, `Closed` after a shutdown.
+    /// * `Unavailable` while the backend cannot be reached or there is no session.
+    /// * `Recovering` for a [granting](Txn::granting) transaction while the store holds back
+    ///   grants.
+    /// * `SessionLost`. Only this error can have the effect [`Unknown`](crate::Effect::Unknown).
+    /// * `InvalidInput` for a collection of a recipe.
+    /// * `Unsupported` for an entry that would vanish with the session, and on an observer.
+    /// * `TooLarge` beyond the capabilities of the backend.
+    /// * `Denied` from the backend.
+    /// * `Closed` after a shutdown.
     ///
     /// # Cancel safety
-    /// Nothing is sent before the first poll. Dropping the future after that leaves the commit under way: it is applied as a whole or not at
-    /// all, soon, and what it wrote stays. A shutdown waits for it.
+    /// Nothing is sent before the first poll. If the future is dropped after that, the commit goes
+    /// on. It is soon applied as a whole or not at all, and its writes stay. A shutdown waits for
+    /// it.
     ///
     /// # Not promised
-    /// An end by itself while the node is cut off: it waits until the backend knows what became of the commit. Put a timeout around it.
+    /// The call may not return while the node is cut off. It waits until the backend knows the
+    /// outcome of the commit, so put a timeout around it.
     pub async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
         check(&txn)?;
         self.client.commit(txn).await
@@ -170,13 +190,15 @@ impl fmt::Debug for Store {
     }
 }
 
-/// Refuses what would touch the records of a recipe, or would be left behind.
+/// Refuses a transaction that writes or reads the entries of a recipe, or creates a session-owned
+/// entry.
 fn check(txn: &Txn) -> Result<(), Error> {
     for operation in txn.operations() {
         check_collection(operation.key().collection(), operation.key())?;
         if matches!(operation, Operation::Create { owned: true, .. }) {
             return Err(Error::new(ErrorKind::Unsupported, "commit").on(operation.key()).because(
-                "entries of the store outlive the session; use `create`, or a recipe for what shall vanish with this node",
+                "entries of the store outlive the session; use `create`, \
+                 or use a recipe for data that should vanish with this node",
             ));
         }
     }
@@ -188,6 +210,6 @@ fn check_collection(collection: &Collection, subject: impl fmt::Display) -> Resu
         [layout, _] if layout.as_str() == LAYOUT => Ok(()),
         _ => Err(Error::new(ErrorKind::InvalidInput, "commit")
             .on(subject)
-            .because("it is not a collection of `store().collection(..)`: only guards may look elsewhere")),
+            .because("it is not a collection of `store().collection(..)`; only guards may name other keys")),
     }
 }

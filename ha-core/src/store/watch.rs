@@ -1,4 +1,4 @@
-//! Following entries, through losses of the session.
+//! Follows entries through losses of the session.
 
 use std::fmt;
 use std::future::poll_fn;
@@ -8,38 +8,105 @@ use std::task::{self, Poll, Waker};
 
 use futures_core::Stream;
 
-use super::buffer::Feed;
+use super::buffer::Buffer;
 use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::names::Name;
-use crate::runtime::Instant;
 use crate::session::{Lifetime, Shared};
 use crate::spi::{WatchEvent, WatchTarget};
 use crate::sync::lock;
+use crate::time::Instant;
 
-/// What the engine hands to the reader.
-pub(super) enum Told {
+/// Yields the changes of an entry or a collection of the [store](super). Get one from
+/// [`Entries::watch`](super::Entries::watch).
+///
+/// # Guarantees
+/// * The first item is a `Snapshot`, perhaps after `Interrupted`.
+/// * The watch goes on through outages and losses of the session. It then yields `Interrupted`, and
+///   a new `Snapshot` once it knows the state again.
+/// * `Discontinuity` reports a rollback. A `Snapshot` of the new generation follows.
+/// * Every committed state is delivered, or a later state of the same entry is. An entry that was
+///   deleted and created again has a greater [`created`](super::Entry::created).
+/// * The watch never goes back, unless the store is rolled back.
+/// * A slow or idle reader costs memory for the collection and a thousand changes. It then gets a
+///   `Snapshot` instead of the changes.
+///
+/// # Not promised
+/// States in between may be skipped, and a watch does not show why an entry vanished. An event
+/// gives no right to act, so guard a write that depends on it with the entry's stamp.
+pub struct Watch {
+    engine: Arc<Engine<State>>,
+}
+
+impl Watch {
+    pub(crate) fn open(shared: &Arc<Shared>, target: WatchTarget) -> Self {
+        Self { engine: Engine::start(shared, Name::internal("store"), State(target), Mutex::default()) }
+    }
+
+    /// Waits for the next item. Returns `None` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost when the future is dropped.
+    pub async fn next(&mut self) -> Option<WatchEvent> {
+        poll_fn(|cx| self.poll(cx)).await
+    }
+
+    fn poll(&self, cx: &task::Context<'_>) -> Poll<Option<WatchEvent>> {
+        if self.engine.shared().is_forked() {
+            return Poll::Ready(None);
+        }
+        let mut reader = lock(&self.engine.callers);
+        if let Some(event) = reader.buffer.pop() {
+            return Poll::Ready(Some(event));
+        }
+        if reader.has_ended {
+            return Poll::Ready(None);
+        }
+        let replaced = reader.waker.replace(cx.waker().clone());
+        drop(reader);
+        // Dropping a waker can run code of its executor.
+        drop(replaced);
+        Poll::Pending
+    }
+}
+
+impl Stream for Watch {
+    type Item = WatchEvent;
+
+    fn poll_next(self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<WatchEvent>> {
+        self.poll(cx)
+    }
+}
+
+impl fmt::Debug for Watch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Watch").finish_non_exhaustive()
+    }
+}
+
+enum Delivery {
     Event(WatchEvent),
     Interrupted,
     Ended,
 }
 
-/// Watches one target in each session.
-struct Watching(WatchTarget);
+/// Opens a watch on one target in each session. It has no other state: the [`Buffer`] has the rest.
+struct State(WatchTarget);
 
-impl Machine for Watching {
+impl Machine for State {
     type Request = ();
-    type Delivery = Told;
+    type Delivery = Delivery;
 
-    fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Told>>) {
+    fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
         match input {
             Input::SessionUp { .. } => out.push(Output::Watch { slot: 0, target: self.0.clone() }),
-            Input::SessionDown => out.push(Output::Deliver(Told::Interrupted)),
-            Input::Watched { event, .. } => out.push(Output::Deliver(Told::Event(event))),
+            Input::SessionDown => out.push(Output::Deliver(Delivery::Interrupted)),
+            Input::Watched { event, .. } => out.push(Output::Deliver(Delivery::Event(event))),
             Input::Rollback { .. } => {
-                // Somebody has heard of it; the watch will say so itself, and what is known until then may be wrong.
-                out.extend([Output::Deliver(Told::Interrupted), Output::Reconciled]);
+                // Another answer has revealed the rollback. The view may be wrong until the watch
+                // reports it too.
+                out.extend([Output::Deliver(Delivery::Interrupted), Output::Reconciled]);
             }
-            Input::Closing => out.push(Output::Deliver(Told::Ended)),
+            Input::Closing => out.push(Output::Deliver(Delivery::Ended)),
             Input::Committed { .. }
             | Input::Listed { .. }
             | Input::Stale { .. }
@@ -57,88 +124,30 @@ impl Machine for Watching {
     }
 }
 
-/// Where the reader waits.
+/// The only reader of a watch. It consumes events and is polled as a `Stream`, so it keeps a waker
+/// instead of using [`Latest`](crate::engine::Latest).
 #[derive(Default)]
-struct Post {
-    feed: Feed,
+struct Reader {
+    buffer: Buffer,
     has_ended: bool,
-    reader: Option<Waker>,
+    waker: Option<Waker>,
 }
 
-impl Driver for Watching {
-    type Callers = Mutex<Post>;
+impl Driver for State {
+    type Callers = Mutex<Reader>;
 
-    fn deliver(engine: &Arc<Engine<Self>>, told: Told, _: Option<&Arc<Lifetime>>) {
-        let reader = {
-            let mut post = lock(&engine.callers);
-            match told {
-                Told::Event(event) => post.feed.take(event),
-                Told::Interrupted => post.feed.interrupt(),
-                Told::Ended => post.has_ended = true,
+    fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, _: Option<&Arc<Lifetime>>) {
+        let waker = {
+            let mut reader = lock(&engine.callers);
+            match delivery {
+                Delivery::Event(event) => reader.buffer.push(event),
+                Delivery::Interrupted => reader.buffer.interrupt(),
+                Delivery::Ended => reader.has_ended = true,
             }
-            post.reader.take()
+            reader.waker.take()
         };
-        reader.into_iter().for_each(Waker::wake);
-    }
-}
-
-/// What happens to an entry or to a collection of the [store](super). Get one from [`Entries::watch`](super::Entries::watch).
-///
-/// # Guarantees
-/// * The first item is a `Snapshot`, perhaps after `Interrupted`. It goes on through outages and losses of the session: then it says
-///   `Interrupted`, and sends a new `Snapshot` once it knows again. After `Discontinuity` comes a `Snapshot` of the new history.
-/// * Every committed state is delivered, or a later one of the same entry is; an entry that was deleted and created anew shows a greater
-///   [`created`](crate::spi::Entry::created). Within one history of the store it never goes back.
-/// * A reader that is late, or never reads, costs memory for the collection and a thousand changes, and gets a `Snapshot` in their place.
-///
-/// # Not promised
-/// Each state in between, and why an entry vanished. It is news, not a right: guard what depends on it by its stamp.
-pub struct Watch {
-    engine: Arc<Engine<Watching>>,
-}
-
-impl Watch {
-    pub(crate) fn open(shared: &Arc<Shared>, target: WatchTarget) -> Self {
-        Self { engine: Engine::start(shared, Name::internal("store"), Watching(target), Mutex::default()) }
-    }
-
-    /// The next item; `None` once the coordinator shuts down.
-    ///
-    /// # Cancel safety
-    /// Nothing is lost when the future is dropped.
-    pub async fn next(&mut self) -> Option<WatchEvent> {
-        poll_fn(|cx| self.poll(cx)).await
-    }
-
-    fn poll(&self, cx: &task::Context<'_>) -> Poll<Option<WatchEvent>> {
-        if self.engine.shared().is_forked() {
-            return Poll::Ready(None);
+        if let Some(waker) = waker {
+            waker.wake();
         }
-        let mut post = lock(&self.engine.callers);
-        if let Some(event) = post.feed.pop() {
-            return Poll::Ready(Some(event));
-        }
-        if post.has_ended {
-            return Poll::Ready(None);
-        }
-        let waiting = post.reader.replace(cx.waker().clone());
-        drop(post);
-        // Dropping a waker can run code of its executor.
-        drop(waiting);
-        Poll::Pending
-    }
-}
-
-impl Stream for Watch {
-    type Item = WatchEvent;
-
-    fn poll_next(self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<WatchEvent>> {
-        self.poll(cx)
-    }
-}
-
-impl fmt::Debug for Watch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Watch").finish_non_exhaustive()
     }
 }

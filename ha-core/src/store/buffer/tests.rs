@@ -1,6 +1,6 @@
 use bytes::Bytes;
 
-use super::{Feed, WAITING_MAX};
+use super::{Buffer, WAITING_MAX};
 use crate::names::{Collection, Name};
 use crate::spi::{Change, Entry, Lineage, Revision, Stamp, WatchEvent};
 
@@ -23,9 +23,9 @@ fn changed(revision: u64, name: &str) -> WatchEvent {
     }
 }
 
-/// What the reader is told, in short: the revision of a snapshot and how many entries it has, the revision of a change.
-fn told(feed: &mut Feed) -> Vec<String> {
-    std::iter::from_fn(|| feed.pop())
+/// Reads all events, each as a short text with its revision.
+fn read_all(buffer: &mut Buffer) -> Vec<String> {
+    std::iter::from_fn(|| buffer.pop())
         .map(|event| match event {
             WatchEvent::Snapshot { entries, revision, .. } => format!("all {} at {revision}", entries.len()),
             WatchEvent::Changed { revision, .. } => format!("change {revision}"),
@@ -37,97 +37,97 @@ fn told(feed: &mut Feed) -> Vec<String> {
 
 #[test]
 fn what_a_watch_delivers_is_told_in_order() {
-    let mut feed = Feed::default();
-    assert_eq!(told(&mut feed), [] as [&str; 0]);
-    feed.take(snapshot(0, 3, &["a"]));
-    assert_eq!(told(&mut feed), ["all 1 at 3"]);
-    feed.take(changed(4, "b"));
-    feed.take(changed(5, "c"));
-    feed.interrupt();
-    assert_eq!(told(&mut feed), ["change 4", "change 5", "interrupted"]);
-    feed.take(snapshot(0, 7, &["a", "b"]));
-    assert_eq!(told(&mut feed), ["all 2 at 7"]);
+    let mut buffer = Buffer::default();
+    assert_eq!(read_all(&mut buffer), [] as [&str; 0]);
+    buffer.push(snapshot(0, 3, &["a"]));
+    assert_eq!(read_all(&mut buffer), ["all 1 at 3"]);
+    buffer.push(changed(4, "b"));
+    buffer.push(changed(5, "c"));
+    buffer.interrupt();
+    assert_eq!(read_all(&mut buffer), ["change 4", "change 5", "interrupted"]);
+    buffer.push(snapshot(0, 7, &["a", "b"]));
+    assert_eq!(read_all(&mut buffer), ["all 2 at 7"]);
 }
 
 #[test]
 fn a_snapshot_takes_the_place_of_what_was_not_read() {
-    let mut feed = Feed::default();
-    feed.take(snapshot(0, 3, &["a"]));
-    feed.take(changed(4, "b"));
-    feed.interrupt();
-    feed.interrupt();
-    feed.take(snapshot(0, 9, &["c"]));
-    assert_eq!(told(&mut feed), ["all 1 at 9"]);
+    let mut buffer = Buffer::default();
+    buffer.push(snapshot(0, 3, &["a"]));
+    buffer.push(changed(4, "b"));
+    buffer.interrupt();
+    buffer.interrupt();
+    buffer.push(snapshot(0, 9, &["c"]));
+    assert_eq!(read_all(&mut buffer), ["all 1 at 9"]);
 }
 
 #[test]
 fn an_interruption_is_told_once_and_does_not_hide_what_was_seen_before() {
-    let mut feed = Feed::default();
-    feed.take(snapshot(0, 3, &["a"]));
-    feed.interrupt();
-    feed.take(WatchEvent::Interrupted);
-    assert_eq!(told(&mut feed), ["all 1 at 3", "interrupted"]);
-    feed.interrupt();
-    assert_eq!(told(&mut feed), [] as [&str; 0]);
+    let mut buffer = Buffer::default();
+    buffer.push(snapshot(0, 3, &["a"]));
+    buffer.interrupt();
+    buffer.push(WatchEvent::Interrupted);
+    assert_eq!(read_all(&mut buffer), ["all 1 at 3", "interrupted"]);
+    buffer.interrupt();
+    assert_eq!(read_all(&mut buffer), [] as [&str; 0]);
 }
 
 #[test]
 fn a_session_that_reads_from_a_server_that_lags_takes_nobody_back() {
-    let mut feed = Feed::default();
-    feed.take(snapshot(0, 10, &["a", "b"]));
-    assert_eq!(told(&mut feed), ["all 2 at 10"]);
-    feed.take(snapshot(0, 8, &["a"]));
-    feed.take(changed(9, "x"));
-    assert_eq!(told(&mut feed), ["interrupted"]);
-    feed.take(changed(10, "b"));
+    let mut buffer = Buffer::default();
+    buffer.push(snapshot(0, 10, &["a", "b"]));
+    assert_eq!(read_all(&mut buffer), ["all 2 at 10"]);
+    buffer.push(snapshot(0, 8, &["a"]));
+    buffer.push(changed(9, "x"));
+    assert_eq!(read_all(&mut buffer), ["interrupted"]);
+    buffer.push(changed(10, "b"));
     assert_eq!(
-        told(&mut feed),
+        read_all(&mut buffer),
         ["all 3 at 10"],
-        "now it has caught up, with all that it was shown meanwhile"
+        "the view has caught up, and has the changes from meanwhile"
     );
-    feed.take(changed(11, "c"));
-    assert_eq!(told(&mut feed), ["change 11"]);
+    buffer.push(changed(11, "c"));
+    assert_eq!(read_all(&mut buffer), ["change 11"]);
 }
 
 #[test]
 fn a_new_history_may_begin_before_what_was_seen() {
-    let mut feed = Feed::default();
-    feed.take(snapshot(0, 10, &["a", "b"]));
-    feed.take(changed(11, "c"));
-    feed.interrupt();
-    feed.take(WatchEvent::Discontinuity(Lineage::new(1)));
-    feed.take(snapshot(1, 4, &["a"]));
+    let mut buffer = Buffer::default();
+    buffer.push(snapshot(0, 10, &["a", "b"]));
+    buffer.push(changed(11, "c"));
+    buffer.interrupt();
+    buffer.push(WatchEvent::Discontinuity(Lineage::new(1)));
+    buffer.push(snapshot(1, 4, &["a"]));
     assert_eq!(
-        told(&mut feed),
+        read_all(&mut buffer),
         ["generation 1", "all 1 at 4"],
-        "what waits belongs to a history that is over"
+        "the events from before the rollback are dropped"
     );
-    feed.take(snapshot(2, 2, &[]));
-    assert_eq!(told(&mut feed), ["all 0 at 2"], "a new session may tell of a new history by itself");
+    buffer.push(snapshot(2, 2, &[]));
+    assert_eq!(read_all(&mut buffer), ["all 0 at 2"], "a snapshot alone may begin a new generation");
 }
 
 #[test]
 fn a_reader_that_never_reads_costs_bounded_memory_and_ends_at_the_last_state() {
-    let mut feed = Feed::default();
-    feed.take(snapshot(0, 1, &[]));
-    assert_eq!(told(&mut feed), ["all 0 at 1"]);
+    let mut buffer = Buffer::default();
+    buffer.push(snapshot(0, 1, &[]));
+    assert_eq!(read_all(&mut buffer), ["all 0 at 1"]);
     for revision in 2..=(10 * WAITING_MAX as u64) {
-        feed.take(changed(revision, &format!("n{}", revision % 7)));
-        assert!(feed.waiting.len() <= WAITING_MAX);
+        buffer.push(changed(revision, &format!("n{}", revision % 7)));
+        assert!(buffer.waiting.len() <= WAITING_MAX);
     }
-    let told = told(&mut feed);
-    assert_eq!(told, ["all 7 at 10000"]);
+    let events = read_all(&mut buffer);
+    assert_eq!(events, ["all 7 at 10000"]);
 }
 
 #[test]
 fn a_reader_that_keeps_up_is_never_shown_the_whole_again() {
-    let mut feed = Feed::default();
-    feed.take(snapshot(0, 1, &[]));
-    feed.pop();
-    feed.take(changed(2, "a"));
+    let mut buffer = Buffer::default();
+    buffer.push(snapshot(0, 1, &[]));
+    buffer.pop();
+    buffer.push(changed(2, "a"));
     for revision in 3..=(3 * WAITING_MAX as u64) {
-        feed.take(changed(revision, "a"));
-        assert!(matches!(feed.pop(), Some(WatchEvent::Changed { .. })), "it is late by one, never by more");
+        buffer.push(changed(revision, "a"));
+        assert!(matches!(buffer.pop(), Some(WatchEvent::Changed { .. })), "the reader is one change behind");
     }
-    assert_eq!(told(&mut feed).len(), 1);
+    assert_eq!(read_all(&mut buffer).len(), 1);
 }
