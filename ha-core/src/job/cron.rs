@@ -14,7 +14,7 @@ use crate::time::Timestamp;
 pub(super) struct Cron {
     pattern: croner::Cron,
     zone: TimeZone,
-    /// With single spaces.
+    /// The expression, with single spaces between its fields.
     expression: String,
 }
 
@@ -30,7 +30,7 @@ impl Cron {
                 .because(why)
         };
         if written.contains("TZ=") {
-            return Err(refuse(&"give the zone apart from it: as the second argument, or by --time-zone"));
+            return Err(refuse(&"give the zone separately, as the second argument or by --time-zone"));
         }
         // A space after a comma would shift all later fields.
         let joined = trimmed(written).split(',').map(str::trim).collect::<Vec<_>>().join(",");
@@ -85,8 +85,9 @@ fn split<'a>(fields: &'a [&'a str]) -> (&'a [&'a str], &'a [&'a str]) {
     fields.split_at(if fields.len() > 5 { 3 } else { fields.len().min(2) })
 }
 
-/// Vixie cron decides two things by whether the first character of a field is `*`. croner looks at
-/// all of the field, so it is told both.
+/// Vixie cron decides two things by whether a field begins with `*`: how a change of the clocks is
+/// treated, and whether both day fields must match. croner checks the whole field instead, so this
+/// sets both options for it.
 fn parser(fields: &[&str]) -> CronParser {
     let (time, date) = split(fields);
     let is_fixed_time = !time.iter().any(|field| field.starts_with(['*', '@']));
@@ -110,7 +111,8 @@ fn doubt(fields: &[&str]) -> Option<&'static str> {
             .any(|(one, other)| one.starts_with("*/") && !["*", "?"].contains(other))
     {
         return Some(
-            "a field that begins with * makes both the day and the weekday count; write a range if one is enough",
+            "a field that begins with * makes both the day and the weekday count; \
+             write a range if one is enough",
         );
     }
     let has_numbered_weekday = date.get(2).is_some_and(|day| day.starts_with(|it: char| it.is_ascii_digit()));
@@ -118,7 +120,7 @@ fn doubt(fields: &[&str]) -> Option<&'static str> {
         .then_some("weekday 1 is Monday here, but Sunday in Quartz; write the name of the day")
 }
 
-/// Small images have no zone files, and UTC needs none.
+/// Finds a zone by name. UTC needs no zone files, which small container images lack.
 fn time_zone(zones: &TimeZoneDatabase, name: &str) -> Result<TimeZone, Error> {
     if ["UTC", "Etc/UTC"].iter().any(|utc| name.eq_ignore_ascii_case(utc)) {
         return Ok(TimeZone::UTC);
@@ -127,7 +129,7 @@ fn time_zone(zones: &TimeZoneDatabase, name: &str) -> Result<TimeZone, Error> {
         let advice = if zones.available().next().is_none() {
             "this machine has no zone files; install the package tzdata, or use \"UTC\""
         } else {
-            "there is none of this name; name a zone like \"UTC\" or \"Europe/Berlin\""
+            "no zone has this name; name a zone like \"UTC\" or \"Europe/Berlin\""
         };
         Error::new(ErrorKind::InvalidInput, "find time zone")
             .on(format_args!("{name:?}"))

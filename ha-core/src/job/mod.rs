@@ -1,24 +1,31 @@
 //! Jobs that run once in the whole platform for each interval or cron time.
 //!
-//! The nodes elect one of them. It waits for the next time, records the run under its fence, and
-//! only then begins. Recorded times only grow, so no fail-over and no wrong clock repeats one.
+//! The nodes elect one of them. That node waits for the next time, records the run under its fence,
+//! and only then begins. Recorded times only grow, so neither a failover nor a wrong clock repeats
+//! one.
 //!
-//! The [guide](crate::guide::jobs) says what schedules mean, and which times are made up for.
+//! The [guide](crate::guide::jobs) explains schedules, and which missed times are made up for.
+
+// A job has no machine of its own: `Job` is a loop on top of an election, and decides which time is
+// due. `run` records the end of a run. `schedule` and `cron` compute the times. `record` is the
+// stored format, and `report` reads it for operators.
 
 #[cfg(feature = "cron")]
 mod cron;
 pub(crate) mod record;
+pub(crate) mod report;
+mod run;
 mod schedule;
 
 use std::convert::Infallible;
 use std::fmt;
-use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
 
 pub use record::LastRun;
+pub use run::Run;
 pub use schedule::Schedule;
 
 use crate::defects::{Bug, planted};
@@ -28,21 +35,20 @@ use crate::names::{Key, Name};
 use crate::report::Reading;
 use crate::runtime::{Backoff, within};
 use crate::session::{Client, Grant, Kind, Shared};
-use crate::spi::{Stamp, Txn, WatchTarget};
+use crate::spi::{Txn, WatchTarget};
 use crate::store::Watch;
 use crate::time::Timestamp;
 use crate::view::View;
 use crate::visible::Visible;
 use record::{InForce, Record};
+use run::{Begun, reason_of};
 
-/// A waiting node looks at the wall clock and the record this often, because both can be reset.
-const LOOK_EVERY: Duration = Duration::from_secs(30);
-/// A schedule counts from so long before a node has put it in force: the node may have been starting.
+/// A waiting node reads the wall clock and the record this often, because both can be reset.
+const CHECK_EVERY: Duration = Duration::from_secs(30);
+/// A schedule counts from this long before it comes into force, to cover the start of the node.
 const STARTING: Duration = Duration::from_secs(60);
 /// How long `begin_if_due` stands for the job only to record an edited schedule.
 const RECORDING: Duration = Duration::from_secs(2);
-/// How much of the reason of a failure is kept.
-const REASON_CHARS: usize = 500;
 
 /// Runs something once in the whole platform for each time of a [`Schedule`].
 ///
@@ -54,7 +60,8 @@ const REASON_CHARS: usize = 500;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// use std::time::Duration;
 /// use ha_core::job::Schedule;
 ///
@@ -70,15 +77,14 @@ const REASON_CHARS: usize = 500;
 ///
 /// # Guarantees
 /// * Each time is begun at most once, and two valid runs never overlap.
-/// * Of the times that were missed under the schedule in force, the latest one is run as soon as a
-///   node can. An edited schedule, and a cron job that has never run, make up for no time that is
-///   over a minute ago.
+/// * If times were missed under the schedule in force, the latest one runs as soon as a node can
+///   begin it. An edited schedule and a new cron job make up for no time that is over a minute ago.
 /// * A drain and a shutdown wait for a run.
-/// * A run that was cut short is not repeated. The next one learns of it by [`Run::previous`].
+/// * A run that was cut short is not repeated. The next one learns of it through [`Run::previous`].
 ///
 /// # Not promised
-/// A store that forgets commits can forget a run, which then happens again. For work that must be
-/// retried until it is done, let the run add an item to a work-set.
+/// A rollback of the store can lose the record of a run, which then happens again. For work that
+/// must be retried until it is done, let the run add an item to a work-set.
 #[derive(Clone, Debug)]
 #[must_use = "a job does nothing until it is run"]
 pub struct Job {
@@ -92,26 +98,16 @@ pub struct Job {
 /// How a program asks for runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Caller {
-    /// It stays, and waits for the times.
+    /// The program keeps running, and waits for the times.
     Service,
-    /// It was started for this time.
+    /// A crontab has started the program for this time.
     Crontab,
 }
 
-/// What a node found when it tried to begin a run.
+/// The result of an attempt to begin a run.
 enum Attempt {
     Begun(Box<Begun>),
     NotDue,
-}
-
-/// A run that is recorded.
-#[derive(Debug)]
-struct Begun {
-    stamp: Stamp,
-    record: Record,
-    previous: Option<LastRun>,
-    /// A drain and a shutdown do not end it.
-    grant: Grant,
 }
 
 impl Job {
@@ -124,14 +120,14 @@ impl Job {
         Self { shared: Arc::clone(shared), election, key, schedule, lateness: Duration::MAX }
     }
 
-    /// Leaves out a time that cannot be begun within `lateness`. Default: it is begun however late.
+    /// Skips a time that cannot be begun within `lateness`. By default no time is too late.
     ///
     /// The node decides before it records the run. A slow answer of the store adds to the lateness.
     /// A node needs some milliseconds to begin, so with zero the job hardly ever runs.
     pub fn skip_if_late(self, lateness: Duration) -> Self {
         if lateness < Duration::from_millis(10) {
             let job = Visible(self.name());
-            tracing::warn!(%job, ?lateness, "hardly any run can begin so punctually; allow some seconds");
+            tracing::warn!(%job, ?lateness, "almost no run can begin within this time; allow some seconds");
         }
         Self { lateness, ..self }
     }
@@ -142,8 +138,8 @@ impl Job {
         self.election.name()
     }
 
-    /// Calls `work` for each run that falls to this node, and drops it if the grant is lost.
-    /// Returns after a shutdown, which lets the work go on until shortly before its deadline.
+    /// Calls `work` for each run that this node gets, and drops it if the grant is lost. Returns
+    /// after a shutdown, which lets the work go on until shortly before its deadline.
     ///
     /// The future cannot borrow the run, so take what it needs first:
     ///
@@ -171,8 +167,8 @@ impl Job {
         self.try_run(|run| work(run).map(Ok::<(), Infallible>)).await
     }
 
-    /// The same as [`run`](Self::run), for work that can fail. An error is [recorded](Run::fail), and
-    /// the job goes on with its next time.
+    /// Like [`run`](Self::run), for work that can fail. An error is [recorded](Run::fail), and the
+    /// job goes on with its next time.
     ///
     /// # Errors
     /// As [`run`](Self::run).
@@ -205,7 +201,7 @@ impl Job {
         }
     }
 
-    /// Waits until a run falls to this node, also through outages.
+    /// Waits until this node gets a run, also through outages.
     ///
     /// # Errors
     /// `Closed` after a shutdown; `Denied` or `Corrupt` from the backend.
@@ -216,24 +212,26 @@ impl Job {
         loop {
             let leadership = self.election.campaign().await?;
             while leadership.is_valid() {
-                // Read before the attempt: a time that comes during it must not be slept over.
+                // Computed first, so that the node does not sleep through a time that comes during
+                // the attempt.
                 let next = self.schedule.next_after(self.shared.timestamp());
                 match self.attempt(&leadership, Caller::Service).await? {
                     Some(Attempt::Begun(begun)) => {
-                        return Ok(Run { shared: Arc::clone(&self.shared), leadership, begun });
+                        return Ok(Run::new(&self.shared, leadership, begun));
                     }
                     Some(Attempt::NotDue) => {}
                     None => break,
                 }
-                let pause = next.map_or(LOOK_EVERY, |next| next.saturating_since(self.shared.timestamp()));
-                within(&**self.shared.runtime(), pause.min(LOOK_EVERY), leadership.lost()).await;
+                let pause = next.map_or(CHECK_EVERY, |next| next.saturating_since(self.shared.timestamp()));
+                within(&**self.shared.runtime(), pause.min(CHECK_EVERY), leadership.lost()).await;
             }
         }
     }
 
-    /// Begins the run that is due now; `None` if none is, or another node begins it. For programs
-    /// that a crontab starts on several machines. It waits while an earlier run goes on. A drained
-    /// node begins none.
+    /// Begins the run that is due now, for programs that a crontab starts on several machines.
+    ///
+    /// Returns `None` if no run is due, another node begins it, or this node is drained. It waits
+    /// while an earlier run goes on.
     ///
     /// # Errors
     /// As [`next`](Self::next).
@@ -249,7 +247,7 @@ impl Job {
             };
             match self.attempt(&leadership, Caller::Crontab).await? {
                 Some(Attempt::Begun(begun)) => {
-                    return Ok(Some(Run { shared: Arc::clone(&self.shared), leadership, begun }));
+                    return Ok(Some(Run::new(&self.shared, leadership, begun)));
                 }
                 Some(Attempt::NotDue) => return leadership.resign().await.map(|()| None),
                 None => {}
@@ -257,32 +255,33 @@ impl Job {
         }
     }
 
-    /// Forgets the last run, as if the job were new. Needed after a node with a clock far ahead has
-    /// recorded a run, because no earlier time is begun after that.
+    /// Forgets the last run, as if the job were new. Call it after a node with a clock far ahead
+    /// has recorded a run, because no earlier time is begun after that.
     ///
     /// # Errors
     /// As [`Store::commit`](crate::store::Store::commit).
     ///
     /// # Cancel safety
-    /// It may or may not be forgotten.
+    /// The run may or may not be forgotten.
     pub async fn forget_last_run(&self) -> Result<(), Error> {
         while let Some(entry) = Reading::begin(&self.shared).one(&self.key).await? {
-            if Client::of(&self.shared).commit(Txn::new().delete(entry.stamp().clone())).await?.is_committed()
-            {
+            let txn = Txn::new().delete(entry.stamp().clone());
+            if Client::of(&self.shared).commit(txn).await?.is_committed() {
                 break;
             }
         }
         Ok(())
     }
 
-    /// Waits until nothing is due, or this node is drained. False if that cannot be known.
+    /// Waits until no run is due, or this node is drained. Returns false if that stays unknown.
     async fn becomes_needless(&self) -> bool {
-        let (mut watch, mut view) =
-            (Watch::open(&self.shared, WatchTarget::Entry(self.key.clone())), View::default());
-        // The node that records an edit has to have the job, which a service may keep until its next run.
+        let mut watch = Watch::open(&self.shared, WatchTarget::Entry(self.key.clone()));
+        let mut view = View::default();
+        // Only the leader records an edited schedule, and a service may lead until its next run.
         let records_edit_until = self.shared.runtime().now() + RECORDING;
         while !self.shared.commands().is_drained {
-            // A drain, or a time that becomes too late, changes no record.
+            // The loop also polls, because a drain or a time that becomes too late changes no
+            // record.
             match within(&**self.shared.runtime(), Duration::from_millis(250), watch.next()).await {
                 Some(Some(event)) => view.apply(event),
                 Some(None) => break,
@@ -301,7 +300,7 @@ impl Job {
     /// Records a run if one is due. `None` if the grant was lost first, or the node is drained.
     async fn attempt(&self, leadership: &Leadership, caller: Caller) -> Result<Option<Attempt>, Error> {
         let mut backoff = Backoff::urgent();
-        // Before the run is recorded, so that no drain falls between the record and the work.
+        // The shelter comes first, so that no drain falls between the record and the work.
         while let Some(grant) = leadership.shelter() {
             let attempt = self.attempt_once(&grant, caller).await;
             if !matches!(attempt, Ok(Some(Attempt::Begun(_)))) {
@@ -318,7 +317,7 @@ impl Job {
         Ok(None)
     }
 
-    /// `None` after a conflict.
+    /// Records the run that is due, or else an edited schedule. Returns `None` after a conflict.
     async fn attempt_once(&self, grant: &Grant, caller: Caller) -> Result<Option<Attempt>, Error> {
         let entry = Reading::begin(&self.shared).one(&self.key).await?;
         let last = entry.as_ref().map(Record::decode).transpose()?;
@@ -339,7 +338,9 @@ impl Job {
         let run = LastRun { due, node, token: grant.token(), began, finished: None, failure: None };
         let record = Record { run, schedule: Some(self.in_force(last.as_ref())) };
         let Some(stamp) = write(&record).await? else { return Ok(None) };
-        last.iter().for_each(|last| self.tell_skipped(last, due));
+        if let Some(last) = &last {
+            self.warn_of_skipped(last, due);
+        }
         let previous = last.map(|last| last.run);
         Ok(Some(Attempt::Begun(Box::new(Begun { stamp, record, previous, grant: grant.clone() }))))
     }
@@ -350,7 +351,7 @@ impl Job {
         let due = self.schedule.latest(now)?;
         let late = now.saturating_since(due);
         let is_new = match last.map(|last| &last.run) {
-            Some(last) if last.due.saturating_since(now) > LOOK_EVERY => {
+            Some(last) if last.due.saturating_since(now) > CHECK_EVERY => {
                 tracing::warn!(
                     job = %Visible(self.name()),
                     due = %last.due,
@@ -364,7 +365,7 @@ impl Job {
             Some(last) => due > last.due,
             None => late <= STARTING || self.schedule.is_interval(),
         };
-        // An interval that a crontab asks for is in force whenever it is asked for.
+        // For a program that a crontab starts, an interval is always in force.
         let is_asked_for = caller == Caller::Crontab && self.schedule.is_interval();
         let is_in_force = is_asked_for || self.in_force(last).since.saturating_since(due) <= STARTING;
         (is_new && is_in_force && late <= self.lateness).then_some(due)
@@ -376,116 +377,28 @@ impl Job {
         known.unwrap_or_else(|| InForce { text: self.schedule.to_string(), since: Timestamp::default() })
     }
 
-    /// What the record has to say from now on, if it was written under another schedule.
+    /// The schedule to record from now on, if `last` was written under another one.
     fn edit(&self, last: &Record) -> Option<InForce> {
         let text = self.schedule.to_string();
         let is_same = match &last.schedule {
-            // A wrong clock has written that, and it would keep all times out.
+            // A wrong clock has written this date, which would exclude all times.
             Some(recorded) if recorded.since.saturating_since(self.shared.timestamp()) > STARTING => false,
             Some(recorded) => recorded.text.eq_ignore_ascii_case(&text),
-            // The record does not say, but its time is none of most other schedules.
+            // An old record has no schedule. Its time is unlikely to fit another one.
             None => self.schedule.latest(last.run.due) == Some(last.run.due),
         };
         (!is_same).then(|| InForce { text, since: self.shared.timestamp() })
     }
 
     /// Warns if times of this schedule lie between the last run and the one that begins.
-    fn tell_skipped(&self, last: &Record, due: Timestamp) {
+    fn warn_of_skipped(&self, last: &Record, due: Timestamp) {
         let from = last.run.due.max(self.in_force(Some(last)).since);
         if let Some(first) = self.schedule.next_after(from).filter(|first| *first < due) {
             tracing::warn!(
                 job = %Visible(self.name()),
-                "the times from {first} until {due} are left out: a run took too long, or no node could begin"
+                "the times from {first} until {due} are left out: a run took too long, \
+                 or no node could begin one"
             );
         }
-    }
-}
-
-/// What is kept of an error.
-fn reason_of(error: impl fmt::Display) -> String {
-    format!("{error:#}").chars().take(REASON_CHARS).collect()
-}
-
-/// One run of a [`Job`]. Derefs to [`Grant`]. Dropped without [`finish`](Self::finish), it counts as
-/// cut short.
-///
-/// Its grant stays valid during a drain, and in a shutdown until shortly before the deadline.
-#[derive(Debug)]
-#[must_use = "a run that is dropped counts as cut short"]
-pub struct Run {
-    shared: Arc<Shared>,
-    leadership: Leadership,
-    begun: Box<Begun>,
-}
-
-impl Run {
-    /// The time of the schedule that it is for.
-    #[must_use]
-    pub fn due(&self) -> Timestamp {
-        self.begun.record.run.due
-    }
-
-    /// The run before, on any node.
-    #[must_use]
-    pub fn previous(&self) -> Option<&LastRun> {
-        self.begun.previous.as_ref()
-    }
-
-    /// A clone of the grant, for work that is spawned.
-    #[must_use]
-    pub fn grant(&self) -> Grant {
-        self.begun.grant.clone()
-    }
-
-    /// Records that the run is finished, and leaves the next one to any node.
-    ///
-    /// # Errors
-    /// `SessionLost` if another node may have the job by now; the errors of a commit once the grant
-    /// is lost. The run then counts as cut short.
-    ///
-    /// # Cancel safety
-    /// The end may or may not be recorded.
-    pub async fn finish(self) -> Result<(), Error> {
-        self.end(None).await
-    }
-
-    /// Records that the run has failed, with `reason` as `{:#}` shows it. It is not repeated.
-    ///
-    /// # Errors
-    /// As [`finish`](Self::finish).
-    ///
-    /// # Cancel safety
-    /// As [`finish`](Self::finish).
-    pub async fn fail(self, reason: impl fmt::Display) -> Result<(), Error> {
-        self.end(Some(reason_of(reason))).await
-    }
-
-    async fn end(self, failure: Option<String>) -> Result<(), Error> {
-        let mut record = self.begun.record.clone();
-        (record.run.finished, record.run.failure) = (Some(self.shared.timestamp()), failure);
-        let txn = self.fence(Txn::new().update(self.begun.stamp.clone(), record.encode()));
-        let mut backoff = Backoff::urgent();
-        let outcome = loop {
-            match Client::of(&self.shared).commit(txn.clone()).await {
-                Err(error) if error.is_transient() && self.is_valid() => {
-                    self.shared.pause(&mut backoff).await
-                }
-                outcome => break outcome?,
-            }
-        };
-        if !outcome.is_committed() {
-            return Err(Error::new(ErrorKind::SessionLost, "finish the run of job")
-                .on(format_args!("{:?}", self.name()))
-                .because("its grant or its record is gone; it counts as cut short"));
-        }
-        self.leadership.resign().await
-    }
-}
-
-impl Deref for Run {
-    type Target = Grant;
-
-    fn deref(&self) -> &Grant {
-        &self.begun.grant
     }
 }

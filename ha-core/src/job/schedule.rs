@@ -10,7 +10,8 @@ use crate::time::Timestamp;
 
 /// When a [`Job`](super::Job) is due. Use the same schedule on every node.
 ///
-/// The [guide](crate::guide::jobs#schedules) has the syntax, and what happens when the clocks change.
+/// The [guide](crate::guide::jobs#schedules) has the syntax, and explains what happens when the
+/// clocks change.
 #[derive(Clone, Debug)]
 pub struct Schedule(Times);
 
@@ -24,8 +25,8 @@ enum Times {
 }
 
 impl Schedule {
-    /// Once in each `interval`. Intervals count from 1970 in UTC, so an hour begins on the hour, and
-    /// seven days begin on a Thursday.
+    /// Once in each `interval`. Intervals count from 1970 in UTC, so an hour begins on the hour,
+    /// and seven days begin on a Thursday.
     ///
     /// # Errors
     /// `InvalidInput` for less than a millisecond.
@@ -33,16 +34,16 @@ impl Schedule {
         match Timestamp::of(interval).as_millis() {
             0 => Err(Error::new(ErrorKind::InvalidInput, "schedule a job every")
                 .on(format_args!("{interval:?}"))
-                .because("an interval has a millisecond at least")),
+                .because("the interval must be at least one millisecond")),
             millis => Ok(Self(Times::Every { millis })),
         }
     }
 
-    /// At the times of a cron expression, in a time zone such as `UTC` or `Europe/Berlin`. Needs the
-    /// feature `cron`.
+    /// At the times of a cron expression, in a time zone such as `UTC` or `Europe/Berlin`. Needs
+    /// the feature `cron`.
     ///
     /// It takes the five fields of a crontab (`30 2 * * mon-fri`), six with seconds in front, and
-    /// names such as `@daily`. They mean what they mean in Vixie cron.
+    /// names such as `@daily`. They have the same meaning as in Vixie cron.
     ///
     /// # Errors
     /// `InvalidInput` for a malformed expression, one that never fires, or an unknown zone.
@@ -72,14 +73,14 @@ impl Schedule {
         }
     }
 
-    /// Whether any moment of an interval will do. A time of day must not be run at another one.
+    /// Whether a run may begin at any moment of its interval. A cron time stands for one moment.
     pub(super) fn is_interval(&self) -> bool {
         matches!(self.0, Times::Every { .. })
     }
 }
 
 impl fmt::Display for Schedule {
-    /// Such as `every 3600s` or `30 2 * * * in Europe/Berlin`. Jobs store this text, and compare it.
+    /// Such as `every 3600s` or `30 2 * * * in Europe/Berlin`. Jobs store and compare this text.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             Times::Every { millis } if millis.is_multiple_of(1_000) => write!(f, "every {}s", millis / 1_000),

@@ -1,4 +1,4 @@
-//! Expressions by example, and against a cron daemon that looks at the clock once a minute.
+//! Tests expressions by example, and against a cron daemon that reads the clock once a minute.
 
 use std::collections::BTreeSet;
 
