@@ -24,7 +24,7 @@ use super::profile::Profile;
 use super::record::{IdRecord, Keys, MemberRecord, decode, encode};
 use crate::defects::{Bug, planted};
 use crate::engine::{
-    Context, Input, Machine, Orphans, Output, Pending, Reconciler, SessionState, invariant, scan_page,
+    Context, Input, Machine, Orphans, Output, Pending, Reconciler, SAMPLE, SessionState, invariant, scan_page,
 };
 use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
@@ -228,11 +228,12 @@ impl Machine for State {
                 joined.writing.is_some() == is_sent(Purpose::Update(joined.member.created())),
                 "a member is writing exactly while its update is under way",
             );
+            let is_unstored = |(_, version): &(u64, u64)| *version > joined.stored.version;
+            invariant(
+                !self.is_wanted(joined.membership) || self.updaters.iter().take(SAMPLE).all(is_unstored),
+                "no caller waits for a profile that is already stored",
+            );
         }
-        invariant(
-            self.intent.is_some() || self.updaters.is_empty(),
-            "no caller waits for an update of a membership that has ended",
-        );
         invariant(
             !self.session.is_closing() || self.intent.is_none(),
             "a member does not join during a shutdown",
