@@ -40,6 +40,16 @@ impl<T> Pending<T> {
         self.last_tag
     }
 
+    /// The tag that the next request gets. All requests under way have smaller ones.
+    pub(crate) fn next_tag(&self) -> u64 {
+        self.last_tag + 1
+    }
+
+    /// The tag of the oldest request under way.
+    pub(crate) fn oldest_tag(&self) -> Option<u64> {
+        self.requests.iter().map(|(tag, _)| *tag).min()
+    }
+
     /// Takes the purpose of the request that an answer belongs to.
     pub(crate) fn take(&mut self, tag: u64) -> Option<T> {
         let at = self.requests.iter().position(|(other, _)| *other == tag)?;
