@@ -13,6 +13,8 @@ mod record;
 pub(crate) mod report;
 mod rw_lock;
 mod semaphore;
+#[cfg(test)]
+mod tests;
 
 pub use lock_all::{LockAll, LockAllGuard};
 pub use mutex::{Mutex, MutexGuard};

@@ -368,7 +368,3 @@ impl Queue {
         });
     }
 }
-
-#[cfg(test)]
-#[path = "../queue_test.rs"]
-mod tests;

@@ -1,25 +1,17 @@
 //! The queue of a lock: its rules one by one, and random interleavings of several processes.
 
-#[path = "queue_test/downgrades.rs"]
 mod downgrades;
-#[path = "queue_test/expected.rs"]
-mod expected;
-#[path = "queue_test/forgetting.rs"]
-mod forgetting;
-#[path = "queue_test/interleavings.rs"]
 mod interleavings;
-#[path = "queue_test/last_words.rs"]
-mod last_words;
-#[path = "queue_test/permits.rs"]
 mod permits;
-#[path = "queue_test/readers.rs"]
+mod queueing_ahead;
 mod readers;
-#[path = "queue_test/rules.rs"]
+mod release_notices;
+mod rollbacks;
 mod rules;
 
 use std::time::Duration;
 
-use super::{Delivery, Patience, Queue, Request};
+use super::queue::{Delivery, Patience, Queue, Request};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::lock::record::{Kind, Share, queue, share_of};
 use crate::names::Name;
