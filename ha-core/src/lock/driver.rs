@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex as StdMutex};
 
 use super::held::Held;
 use super::inbox::{Answer, Inbox};
-use super::queue::{Delivery, Patience, Queue, Request};
 use super::record::{Kind, Share};
+use super::state::{Delivery, Patience, Request, State};
 use crate::defects::{Bug, planted};
 use crate::engine::{Driver, Engine};
 use crate::error::{Error, ErrorKind};
@@ -64,8 +64,8 @@ impl Ports {
     }
 
     /// Ends the grant of `place`, if it is still there.
-    pub(super) fn end(&self, place: u64, reason: LossReason) -> Option<Grant> {
-        let grant = lock(&self.grants).remove(&place)?;
+    pub(super) fn end(&self, entry: u64, reason: LossReason) -> Option<Grant> {
+        let grant = lock(&self.grants).remove(&entry)?;
         grant.end(reason);
         Some(grant)
     }
@@ -82,7 +82,7 @@ impl Ports {
 }
 
 /// Makes the guard of a place that is held.
-fn hold(engine: &Arc<Engine<Queue>>, life: &Arc<Lifetime>, place: u64, share: Share, stamp: Stamp) -> Held {
+fn hold(engine: &Arc<Engine<State>>, life: &Arc<Lifetime>, entry: u64, share: Share, stamp: Stamp) -> Held {
     let callers = &engine.callers;
     let (noun, name) = (callers.kind.noun(share), callers.name.clone());
     let grant = match (callers.kind, share) {
@@ -91,37 +91,37 @@ fn hold(engine: &Arc<Engine<Queue>>, life: &Arc<Lifetime>, place: u64, share: Sh
         _ => Grant::new(noun, name, stamp, Arc::clone(life)),
     };
     engine.shared().granted(noun, &grant);
-    lock(&callers.grants).insert(place, grant.clone());
-    Held::new(Arc::clone(engine), place, share, grant)
+    lock(&callers.grants).insert(entry, grant.clone());
+    Held::new(Arc::clone(engine), entry, share, grant)
 }
 
 fn granted(
-    engine: &Arc<Engine<Queue>>,
+    engine: &Arc<Engine<State>>,
     life: Option<&Arc<Lifetime>>,
-    (waiter, place, stamp): (u64, u64, Stamp),
+    (waiter, entry, stamp): (u64, u64, Stamp),
     (share, patience): (Share, Patience),
 ) {
     match life.filter(|life| life.is_valid() || planted(Bug::ExpiredGrantHandedOut)) {
         Some(life) => {
-            let held = hold(engine, life, place, share, stamp);
+            let held = hold(engine, life, entry, share, stamp);
             // If the waiter is gone the guard is dropped, which releases the place.
             engine.callers.answer(waiter, Ok(Some(held)));
         }
-        None => engine.request(Request::Undelivered { place, waiter, share, patience }),
+        None => engine.request(Request::Undelivered { entry, waiter, share, patience }),
     }
 }
 
 fn downgraded(
-    engine: &Arc<Engine<Queue>>,
+    engine: &Arc<Engine<State>>,
     life: Option<&Arc<Lifetime>>,
     caller: u64,
-    place: u64,
+    entry: u64,
     stamp: Stamp,
 ) {
     let answer = match life.filter(|life| life.is_valid()) {
-        Some(life) => Ok(Some(hold(engine, life, place, Share::Read, stamp))),
+        Some(life) => Ok(Some(hold(engine, life, entry, Share::Read, stamp))),
         None => {
-            engine.request(Request::Release { place, caller: None });
+            engine.request(Request::Release { entry, caller: None });
             let error = Error::new(ErrorKind::SessionLost, "downgrade write lock");
             Err(error
                 .on(format_args!("{:?}", engine.callers.name.as_str()))
@@ -131,43 +131,43 @@ fn downgraded(
     engine.callers.answer(caller, answer);
 }
 
-fn void(engine: &Arc<Engine<Queue>>, place: u64, reason: LossReason) {
-    if let Some(grant) = engine.callers.end(place, reason) {
+fn void(engine: &Arc<Engine<State>>, entry: u64, reason: LossReason) {
+    if let Some(grant) = engine.callers.end(entry, reason) {
         engine.shared().ended(grant.kind(), &grant);
     }
 }
 
-impl Driver for Queue {
+impl Driver for State {
     type Callers = Ports;
 
     fn grants(callers: &Ports) -> Vec<(u64, Grant)> {
         lock(&callers.grants).iter().map(|(id, grant)| (*id, grant.clone())).collect()
     }
 
-    fn give_up(engine: &Arc<Engine<Self>>, place: u64, _: Option<Successor>) {
-        void(engine, place, LossReason::Requested);
+    fn give_up(engine: &Arc<Engine<Self>>, entry: u64, _: Option<Successor>) {
+        void(engine, entry, LossReason::Requested);
         if planted(Bug::WishReleasesAtOnce) {
-            engine.request(Request::Release { place, caller: None });
+            engine.request(Request::Release { entry, caller: None });
         }
     }
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         let callers = &engine.callers;
         match delivery {
-            Delivery::Granted { waiter, place, share, stamp, patience } => {
-                granted(engine, life, (waiter, place, stamp), (share, patience));
+            Delivery::Granted { waiter, entry, share, stamp, patience } => {
+                granted(engine, life, (waiter, entry, stamp), (share, patience));
             }
-            Delivery::Downgraded { caller, place, stamp } => downgraded(engine, life, caller, place, stamp),
+            Delivery::Downgraded { caller, entry, stamp } => downgraded(engine, life, caller, entry, stamp),
             Delivery::Contended { waiter } => callers.answer(waiter, Ok(None)),
             Delivery::Rejected { waiter, error } => callers.answer(waiter, Err(error)),
             Delivery::Released { caller } => callers.answer(caller, Ok(None)),
-            Delivery::Over { place } => {
-                if let Some((waiter, patience, held)) = callers.inbox.take_back(place) {
+            Delivery::SessionEnded { entry } => {
+                if let Some((waiter, patience, held)) = callers.inbox.take_back(entry) {
                     held.give_back(waiter, patience);
                 }
             }
-            Delivery::Removed { place } => void(engine, place, LossReason::Removed),
-            Delivery::Forgotten { place } => void(engine, place, LossReason::Forgotten),
+            Delivery::Removed { entry } => void(engine, entry, LossReason::Removed),
+            Delivery::Forgotten { entry } => void(engine, entry, LossReason::Forgotten),
         }
     }
 }

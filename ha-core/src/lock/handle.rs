@@ -8,8 +8,8 @@ use tracing::Instrument;
 
 use super::driver::Ports;
 use super::held::Held;
-use super::queue::{Patience, Queue, Request};
-use super::record::{Kind, Share, queue};
+use super::record::{Kind, Share};
+use super::state::{Patience, Request, State};
 use crate::defects::{Bug, planted};
 use crate::engine::Engine;
 use crate::error::Error;
@@ -17,13 +17,12 @@ use crate::names::Name;
 use crate::note::Note;
 use crate::runtime::Instant;
 use crate::session::{Shared, closed};
-use crate::spi::Capabilities;
 use crate::visible::Visible;
 
 /// One lock in this process; cheap to clone.
 #[derive(Clone)]
 pub(super) struct Handle {
-    engine: Arc<Engine<Queue>>,
+    engine: Arc<Engine<State>>,
     pub(super) note: Note,
 }
 
@@ -36,19 +35,7 @@ impl Handle {
             Kind::Semaphore { permits } => format!("semaphore of {permits}").into(),
         };
         let engine = shared.recipe(id, &name, || {
-            let state = Queue::new(queue(&name), kind, shared.identity().node.clone());
-            let Capabilities {
-                remembers_names,
-                sessions_outlive_discontinuity,
-                watches_tell_values,
-                watches_tell_touches,
-                ..
-            } = *shared.capabilities();
-            // A rollback could bring a place back whose name another one has by then.
-            let state = state.reusing(remembers_names && !sessions_outlive_discontinuity);
-            let state = state
-                .telling(watches_tell_values || watches_tell_touches)
-                .hearing_touches(watches_tell_touches && !watches_tell_values);
+            let state = State::new(&name, kind, shared.identity().node.clone(), shared.capabilities());
             Engine::start(shared, name.clone(), state, Ports::new(name.clone(), kind))
         });
         Self { engine, note: Note::default() }
@@ -139,7 +126,7 @@ impl Handle {
 
 /// Lets the queue know the note of a waiter for as long as its call lasts.
 struct Noted<'a> {
-    engine: &'a Arc<Engine<Queue>>,
+    engine: &'a Arc<Engine<State>>,
     waiter: u64,
 }
 
@@ -158,7 +145,7 @@ impl Drop for Noted<'_> {
 
 /// Takes a waiter out of the queue when its future is dropped.
 struct CancelOnDrop<'a> {
-    engine: &'a Arc<Engine<Queue>>,
+    engine: &'a Arc<Engine<State>>,
     waiter: Option<u64>,
 }
 

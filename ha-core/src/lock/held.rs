@@ -3,8 +3,8 @@
 use std::future::Future;
 use std::sync::Arc;
 
-use super::queue::{Patience, Queue, Request};
 use super::record::Share;
+use super::state::{Patience, Request, State};
 use crate::defects::{Bug, planted};
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
@@ -12,20 +12,20 @@ use crate::session::{Grant, LossReason, closed};
 
 /// A place that is held. Dropping it releases it in the background.
 pub(super) struct Held {
-    engine: Arc<Engine<Queue>>,
-    place: u64,
+    engine: Arc<Engine<State>>,
+    entry: u64,
     share: Share,
     grant: Grant,
     released: bool,
 }
 
 impl Held {
-    pub(super) fn new(engine: Arc<Engine<Queue>>, place: u64, share: Share, grant: Grant) -> Self {
-        Self { engine, place, share, grant, released: false }
+    pub(super) fn new(engine: Arc<Engine<State>>, entry: u64, share: Share, grant: Grant) -> Self {
+        Self { engine, entry, share, grant, released: false }
     }
 
-    pub(super) fn place(&self) -> u64 {
-        self.place
+    pub(super) fn entry(&self) -> u64 {
+        self.entry
     }
 
     pub(super) fn grant(&self) -> &Grant {
@@ -54,11 +54,11 @@ impl Held {
 
     /// What ends the grant without giving the place back: that is left to the guard.
     pub(super) fn ending(&self) -> Ending {
-        Ending { engine: Arc::clone(&self.engine), place: self.place }
+        Ending { engine: Arc::clone(&self.engine), entry: self.entry }
     }
 
     fn end(&self, reason: LossReason) {
-        end(&self.engine, self.place, reason);
+        end(&self.engine, self.entry, reason);
     }
 
     /// Goes on as a reader.
@@ -73,8 +73,8 @@ impl Held {
         self.released = true;
         self.end(LossReason::Downgraded);
         let caller = self.engine.callers.call(None);
-        let mut abandoned = Abandoned { engine: &self.engine, place: self.place, caller: Some(caller) };
-        self.engine.request(Request::Downgrade { place: self.place, caller });
+        let mut abandoned = Abandoned { engine: &self.engine, entry: self.entry, caller: Some(caller) };
+        self.engine.request(Request::Downgrade { entry: self.entry, caller });
         let answer = self.engine.callers.answer_to(caller).await;
         abandoned.caller = None;
         let gone = || closed("downgrade write lock", self.engine.callers.name().as_str());
@@ -89,19 +89,19 @@ impl Held {
     pub(super) fn give_back(mut self, waiter: u64, patience: Patience) {
         self.released = true;
         self.end(LossReason::Released);
-        let (place, share) = (self.place, self.share);
+        let (entry, share) = (self.entry, self.share);
         if self.grant.loss() == Some(LossReason::Requested) {
             // The session is well, so the waiter must not wait for the next one.
-            self.engine.request(Request::Release { place, caller: None });
+            self.engine.request(Request::Release { entry, caller: None });
             return self.engine.request(Request::Acquire { waiter, share, patience });
         }
-        self.engine.request(Request::Undelivered { place, waiter, share, patience });
+        self.engine.request(Request::Undelivered { entry, waiter, share, patience });
     }
 
     fn let_go(&mut self, caller: Option<u64>) {
         self.released = true;
         self.end(LossReason::Released);
-        self.engine.request(Request::Release { place: self.place, caller });
+        self.engine.request(Request::Release { entry: self.entry, caller });
     }
 }
 
@@ -115,28 +115,28 @@ impl Drop for Held {
 
 /// Ends a grant whose guard is somewhere else.
 pub(super) struct Ending {
-    engine: Arc<Engine<Queue>>,
-    place: u64,
+    engine: Arc<Engine<State>>,
+    entry: u64,
 }
 
 impl Ending {
     pub(super) fn end(&self, reason: LossReason) {
-        end(&self.engine, self.place, reason);
+        end(&self.engine, self.entry, reason);
     }
 }
 
-fn end(engine: &Engine<Queue>, place: u64, reason: LossReason) {
+fn end(engine: &Engine<State>, entry: u64, reason: LossReason) {
     if engine.shared().is_forked() {
         return;
     }
-    if let Some(grant) = engine.callers.end(place, reason) {
+    if let Some(grant) = engine.callers.end(entry, reason) {
         engine.shared().ended(grant.kind(), &grant);
     }
 }
 
 /// Whoever waits until others can have it. Not waiting any more changes nothing.
 struct Releasing {
-    engine: Arc<Engine<Queue>>,
+    engine: Arc<Engine<State>>,
     caller: u64,
 }
 
@@ -150,8 +150,8 @@ impl Drop for Releasing {
 
 /// Releases the place when the future of a downgrade is dropped.
 struct Abandoned<'a> {
-    engine: &'a Arc<Engine<Queue>>,
-    place: u64,
+    engine: &'a Arc<Engine<State>>,
+    entry: u64,
     caller: Option<u64>,
 }
 
@@ -159,7 +159,7 @@ impl Drop for Abandoned<'_> {
     fn drop(&mut self) {
         if let Some(caller) = self.caller.filter(|_| !self.engine.shared().is_forked()) {
             self.engine.callers.cancel(caller);
-            self.engine.request(Request::Release { place: self.place, caller: None });
+            self.engine.request(Request::Release { entry: self.entry, caller: None });
         }
     }
 }

@@ -10,7 +10,7 @@ use std::task::{Context, Poll, Waker, ready};
 use tokio::task::coop;
 
 use super::held::Held;
-use super::queue::Patience;
+use super::state::Patience;
 use crate::error::Error;
 use crate::runtime::{wake, wake_others};
 use crate::sync::lock;
@@ -92,10 +92,10 @@ impl Inbox {
     }
 
     /// Takes the grant of `place` back, if whoever has waited for it has not taken it yet. That caller goes on waiting.
-    pub(super) fn take_back(&self, place: u64) -> Option<(u64, Patience, Held)> {
+    pub(super) fn take_back(&self, entry: u64) -> Option<(u64, Patience, Held)> {
         let mut slots = lock(&self.0);
         let untaken = slots.iter_mut().find_map(|(caller, slot)| match &slot.content {
-            Content::Answer(Ok(Some(held))) if held.place() == place => Some((*caller, slot.patience?, slot)),
+            Content::Answer(Ok(Some(held))) if held.entry() == entry => Some((*caller, slot.patience?, slot)),
             _ => None,
         });
         let (caller, patience, slot) = untaken?;

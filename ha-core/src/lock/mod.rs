@@ -1,18 +1,22 @@
 //! Distributed locks: queues of session-owned entries.
 
+mod admission;
+mod defects;
 mod driver;
+mod entry;
 #[cfg(test)]
 mod fuzz_test;
 mod handle;
+mod handover;
 mod held;
 mod inbox;
 mod lock_all;
 mod mutex;
-mod queue;
 mod record;
 pub(crate) mod report;
 mod rw_lock;
 mod semaphore;
+mod state;
 #[cfg(test)]
 mod tests;
 

@@ -26,10 +26,10 @@ fn written(others: &[Share]) -> Lock {
 
 /// The holder asks to go on as a reader, as caller 50.
 fn downgrade(scene: &mut Lock) -> u64 {
-    let place = scene.grant(0);
+    let entry = scene.grant(0);
     scene.processes[0].held.clear();
-    scene.call(0, 50, Request::Downgrade { place, caller: 50 });
-    place
+    scene.call(0, 50, Request::Downgrade { entry, caller: 50 });
+    entry
 }
 
 #[test]
@@ -100,12 +100,12 @@ fn a_change_that_is_denied_leaves_the_place() {
 fn a_caller_that_gives_up_leaves_the_place_before_and_after_the_change() {
     for executed in [false, true] {
         let mut scene = written(&[Share::Whole]);
-        let place = downgrade(&mut scene);
+        let entry = downgrade(&mut scene);
         if executed {
             scene.execute(0, 0);
         }
         scene.processes[0].waiting.remove(&50);
-        scene.say(0, Request::Release { place, caller: None });
+        scene.say(0, Request::Release { entry, caller: None });
         scene.settle();
         assert!(scene.holds(1) && scene.owned() == 1, "executed before: {executed}");
     }
@@ -122,7 +122,7 @@ fn a_lost_session_answers_the_caller() {
     assert!(scene.holds(1));
     // So does one that was lost before.
     scene.reopen(0);
-    scene.call(0, 51, Request::Downgrade { place: 1, caller: 51 });
+    scene.call(0, 51, Request::Downgrade { entry: 1, caller: 51 });
     assert_eq!(scene.processes[0].answers.get(&51), Some(&Some(ErrorKind::SessionLost)));
 }
 

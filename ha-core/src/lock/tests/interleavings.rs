@@ -1,6 +1,6 @@
 //! Random histories of several processes that share a lock.
 
-use super::{MUTEX, Queue, Shared};
+use super::{MUTEX, Shared, State};
 use crate::testing::model_test::{Faults, Play, World};
 
 fn run<M: Play>(seeds: u64, faults: Faults) {
@@ -19,17 +19,17 @@ const FORGETTING: Faults = Faults { losses: true, forgetting: true };
 
 #[test]
 fn one_holder_at_a_time_and_everybody_is_served_whatever_the_order_of_answers() {
-    run::<Queue>(3_000, CALM);
+    run::<State>(3_000, CALM);
 }
 
 #[test]
 fn one_holder_at_a_time_and_no_ghost_through_refusals_and_lost_sessions() {
-    run::<Queue>(5_000, LOSSES);
+    run::<State>(5_000, LOSSES);
 }
 
 #[test]
 fn one_holder_at_a_time_and_no_ghost_in_a_store_that_forgets() {
-    run::<Queue>(6_000, FORGETTING);
+    run::<State>(6_000, FORGETTING);
 }
 
 #[test]

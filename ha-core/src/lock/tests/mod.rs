@@ -11,15 +11,15 @@ mod rules;
 
 use std::time::Duration;
 
-use super::queue::{Delivery, Patience, Queue, Request};
+use super::state::{Delivery, Patience, Request, State};
 use crate::engine::{Context, Input, Machine, Output};
-use crate::lock::record::{Kind, Share, queue, share_of};
+use crate::lock::record::{Kind, Share, share_of};
 use crate::names::Name;
 use crate::runtime::Instant;
-use crate::spi::Entry;
+use crate::spi::{Capabilities, Entry, Scope};
 use crate::testing::model_test::{News, Play, Random, Scene};
 
-fn scene(processes: usize) -> Scene<Queue> {
+fn scene(processes: usize) -> Scene<State> {
     Scene::of(processes)
 }
 
@@ -35,32 +35,38 @@ fn patience(random: &mut Random, now: Instant) -> Patience {
     }
 }
 
-fn create(node: usize, kind: Kind) -> Queue {
-    Queue::new(queue(&Name::parse("l").unwrap()), kind, Name::parse(&format!("n{node}")).unwrap())
+/// The capabilities of a store that allows none of the speed mechanisms.
+fn plain_store() -> Capabilities {
+    Capabilities::new("test", Scope::Threads)
+}
+
+fn create(node: usize, kind: Kind, capabilities: &Capabilities) -> State {
+    let node = Name::parse(&format!("n{node}")).unwrap();
+    State::new(&Name::parse("l").unwrap(), kind, node, capabilities)
 }
 
 fn news(delivery: Delivery, weight: impl Fn(Share) -> u64) -> News<Request> {
     match delivery {
-        Delivery::Granted { waiter, place, share, stamp, patience } => {
-            let undelivered = Request::Undelivered { place, waiter, share, patience };
-            News::Granted { caller: waiter, grant: place, weight: weight(share), stamp, undelivered }
+        Delivery::Granted { waiter, entry, share, stamp, patience } => {
+            let undelivered = Request::Undelivered { entry, waiter, share, patience };
+            News::Granted { caller: waiter, grant: entry, weight: weight(share), stamp, undelivered }
         }
-        Delivery::Downgraded { caller, place, stamp } => {
-            let undelivered = Request::Release { place, caller: None };
-            News::Weakened { caller, grant: place, weight: weight(Share::Read), stamp, undelivered }
+        Delivery::Downgraded { caller, entry, stamp } => {
+            let undelivered = Request::Release { entry, caller: None };
+            News::Weakened { caller, grant: entry, weight: weight(Share::Read), stamp, undelivered }
         }
         Delivery::Contended { waiter } => News::Answered { caller: waiter, error: None },
         Delivery::Rejected { waiter, error } => News::Answered { caller: waiter, error: Some(error) },
         Delivery::Released { caller } => News::Answered { caller, error: None },
-        Delivery::Over { place } | Delivery::Removed { place } | Delivery::Forgotten { place } => {
-            News::Ended { grant: place }
+        Delivery::SessionEnded { entry } | Delivery::Removed { entry } | Delivery::Forgotten { entry } => {
+            News::Ended { grant: entry }
         }
     }
 }
 
-impl Play for Queue {
+impl Play for State {
     fn create(node: usize) -> Self {
-        create(node, Kind::Mutex)
+        create(node, Kind::Mutex, &plain_store())
     }
 
     fn want(waiter: u64, random: &mut Random, now: Instant) -> Request {
@@ -71,8 +77,8 @@ impl Play for Queue {
         Request::Cancel { waiter }
     }
 
-    fn let_go(place: u64, caller: Option<u64>) -> Request {
-        Request::Release { place, caller }
+    fn let_go(entry: u64, caller: Option<u64>) -> Request {
+        Request::Release { entry, caller }
     }
 
     fn takes(entry: &Entry) -> Option<u64> {
@@ -97,7 +103,7 @@ const MUTEX: u32 = u32::MAX;
 
 /// A lock that several can hold: a semaphore with so many permits, or with 0 a read-write lock; or a [`MUTEX`]. It may use the names of its places again.
 #[derive(Debug)]
-struct Shared<const PERMITS: u32, const REUSES: bool = false>(Queue);
+struct Shared<const PERMITS: u32, const REUSES: bool = false>(State);
 
 impl<const PERMITS: u32, const REUSES: bool> Shared<PERMITS, REUSES> {
     const KIND: Kind = match PERMITS {
@@ -124,6 +130,10 @@ impl<const PERMITS: u32, const REUSES: bool> Machine for Shared<PERMITS, REUSES>
         self.0.on_input(input, context, out);
     }
 
+    fn check_invariants(&self) {
+        self.0.check_invariants();
+    }
+
     fn next_wake(&self) -> Option<Instant> {
         self.0.next_wake()
     }
@@ -142,9 +152,16 @@ impl<const PERMITS: u32, const REUSES: bool> Play for Shared<PERMITS, REUSES> {
     };
 
     fn create(node: usize) -> Self {
-        // The third process is of a release that says nothing. The second one hears that a place was written, and does not read it.
-        let queue = create(node, Self::KIND).reusing(REUSES).telling(node < 2);
-        Self(queue.hearing_touches(node == 1 && (PERMITS == MUTEX || REUSES)))
+        // The third process is of a release without notices. The second may see only touches.
+        let sees_touches = node == 1 && (PERMITS == MUTEX || REUSES);
+        let capabilities = Capabilities {
+            watches_tell_values: node < 2 && !sees_touches,
+            watches_tell_touches: sees_touches,
+            remembers_names: REUSES,
+            sessions_outlive_discontinuity: !REUSES,
+            ..plain_store()
+        };
+        Self(create(node, Self::KIND, &capabilities))
     }
 
     fn want(waiter: u64, random: &mut Random, now: Instant) -> Request {
@@ -162,12 +179,12 @@ impl<const PERMITS: u32, const REUSES: bool> Play for Shared<PERMITS, REUSES> {
         Request::Cancel { waiter }
     }
 
-    fn let_go(place: u64, caller: Option<u64>) -> Request {
-        Request::Release { place, caller }
+    fn let_go(entry: u64, caller: Option<u64>) -> Request {
+        Request::Release { entry, caller }
     }
 
-    fn weaken(place: u64, caller: u64) -> Option<Request> {
-        (PERMITS == 0).then_some(Request::Downgrade { place, caller })
+    fn weaken(entry: u64, caller: u64) -> Option<Request> {
+        (PERMITS == 0).then_some(Request::Downgrade { entry, caller })
     }
 
     fn takes(entry: &Entry) -> Option<u64> {

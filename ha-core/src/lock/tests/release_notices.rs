@@ -64,8 +64,8 @@ fn whoever_hears_that_the_place_ahead_was_written_need_not_read_it() {
 #[test]
 fn whoever_takes_a_write_by_hand_for_the_word_loses_the_lock_and_tells_nobody_that_it_had_it() {
     let mut scene = queued(2);
-    let place = scene.store.entries().min_by_key(|entry| entry.created()).unwrap();
-    let txn = Txn::new().update(place.stamp().clone(), place.value().clone());
+    let entry = scene.store.entries().min_by_key(|entry| entry.created()).unwrap();
+    let txn = Txn::new().update(entry.stamp().clone(), entry.value().clone());
     let (session, now) = (scene.processes[0].session.clone().unwrap(), scene.now);
     assert!(scene.holds(0) && scene.store.commit(&session, &txn, now).is_ok());
     scene.hear_all(1);
@@ -163,8 +163,8 @@ fn let_in_without_a_place() -> Scene<Shared<MUTEX>> {
     scene.let_go(0, 2);
     scene.settle();
     assert!(scene.holds(1) && scene.owned() == 2);
-    let place = scene.store.entries().find(|entry| entry.owner() == scene.processes[0].session.as_ref());
-    let txn = Txn::new().delete(place.unwrap().stamp().clone());
+    let entry = scene.store.entries().find(|entry| entry.owner() == scene.processes[0].session.as_ref());
+    let txn = Txn::new().delete(entry.unwrap().stamp().clone());
     let (session, now) = (scene.processes[1].session.clone().unwrap(), scene.now);
     assert!(scene.store.commit(&session, &txn, now).is_ok());
     scene.let_go(1, 3);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Patience, Queue, Request, Share, acquire, scene};
+use super::{Patience, Request, Share, State, acquire, scene};
 use crate::engine::Input;
 use crate::error::{Error, ErrorKind};
 use crate::spi::{Guard, Operation};
@@ -11,7 +11,7 @@ use crate::testing::model_test::{Process, Scene};
 const HOLD: Duration = Duration::from_secs(12);
 
 /// One process holds the lock.
-fn held() -> Scene<Queue> {
+fn held() -> Scene<State> {
     let mut scene = scene(2);
     scene.call(0, 1, acquire(1));
     scene.settle();
@@ -164,9 +164,9 @@ fn a_view_without_our_place_grants_nothing() {
     scene.settle();
     // The place in the queue is deleted by an administrator, and then the holder lets go.
     let (key, stamp) = {
-        let place = scene.store.entries().find(|entry| entry.key().name().as_str().starts_with("s2-"));
-        let place = place.unwrap();
-        (place.key().clone(), place.stamp().clone())
+        let entry = scene.store.entries().find(|entry| entry.key().name().as_str().starts_with("s2-"));
+        let entry = entry.unwrap();
+        (entry.key().clone(), entry.stamp().clone())
     };
     let txn = crate::spi::Txn::new().guard(Guard::Present(key)).delete(stamp);
     let session = scene.processes[0].session.clone().unwrap();
@@ -207,7 +207,7 @@ fn looking_again_is_over_when_the_session_is() {
 /// A coordinator that shuts down before its next session waits for nobody else.
 #[test]
 fn without_a_session_there_is_nothing_to_look_at() {
-    let mut process = Process::<Queue>::new(0);
+    let mut process = Process::<State>::new(0);
     process.feed(Input::Rollback { hold_until: None });
     assert!(process.is_done());
 }

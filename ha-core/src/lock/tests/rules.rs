@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use super::{Patience, Queue, Request, Share, acquire, scene};
+use super::{Patience, Request, Share, State, acquire, scene};
 use crate::error::ErrorKind;
 use crate::spi::WatchTarget;
 use crate::testing::model_test::Scene;
 
 const NOW: Duration = Duration::from_millis(60);
 
-fn token(scene: &Scene<Queue>, at: usize) -> u64 {
+fn token(scene: &Scene<State>, at: usize) -> u64 {
     scene.processes[at].held[0].token
 }
 
@@ -288,10 +288,10 @@ fn a_waiter_whose_grant_was_not_delivered_is_told_when_the_coordinator_shuts_dow
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
     scene.settle();
-    let place = scene.grant(0);
+    let entry = scene.grant(0);
     scene.processes[0].feed(Input::Closing);
     let undelivered =
-        Request::Undelivered { place, waiter: 7, share: Share::Whole, patience: Patience::Forever };
+        Request::Undelivered { entry, waiter: 7, share: Share::Whole, patience: Patience::Forever };
     scene.call(0, 7, undelivered);
     assert_eq!(scene.processes[0].answers.get(&7), Some(&Some(ErrorKind::Closed)));
 }
@@ -301,7 +301,7 @@ fn a_grant_of_the_session_before_that_was_not_delivered_does_not_hold_up_the_new
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
     scene.settle();
-    let place = scene.grant(0);
+    let entry = scene.grant(0);
     scene.processes[0].held.clear();
     let (old, _) = scene.lose(0);
     scene.store.end(&old);
@@ -309,7 +309,7 @@ fn a_grant_of_the_session_before_that_was_not_delivered_does_not_hold_up_the_new
     scene.call(
         0,
         7,
-        Request::Undelivered { place, waiter: 7, share: Share::Whole, patience: Patience::Forever },
+        Request::Undelivered { entry, waiter: 7, share: Share::Whole, patience: Patience::Forever },
     );
     scene.settle();
     assert!(scene.holds(0));
