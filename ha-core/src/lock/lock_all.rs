@@ -7,8 +7,7 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-use super::handle::Handle;
-use super::held::{Ending, Held};
+use super::handle::{GrantEnder, Handle, Held};
 use super::record::{Kind, Share};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
@@ -164,7 +163,7 @@ pub struct LockAllGuard {
 impl LockAllGuard {
     fn new(shared: &Arc<Shared>, held: Vec<Held>) -> Self {
         let lost = first_lost(held.iter().map(Held::grant));
-        let all: Vec<Ending> = held.iter().map(Held::ending).collect();
+        let all: Vec<GrantEnder> = held.iter().map(Held::ender).collect();
         let task = async move {
             // Also when they are released: then there is nothing left to end.
             let reason = lost.await;

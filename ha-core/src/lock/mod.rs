@@ -2,14 +2,11 @@
 
 mod admission;
 mod defects;
-mod driver;
 mod entry;
 #[cfg(test)]
 mod fuzz_test;
 mod handle;
 mod handover;
-mod held;
-mod inbox;
 mod lock_all;
 mod mutex;
 mod record;

@@ -5,8 +5,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::handle::Handle;
-use super::held::Held;
+use super::handle::{Handle, Held};
 use super::record::{Kind, Share};
 use crate::error::Error;
 use crate::names::Name;
