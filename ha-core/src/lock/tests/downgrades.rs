@@ -1,4 +1,4 @@
-//! A writer that goes on as a reader: its rules one by one, and the mistakes that break them.
+//! The rules of a downgrade, one by one.
 
 use super::{Patience, Request, Share, Shared};
 use crate::error::ErrorKind;
@@ -24,7 +24,7 @@ fn written(others: &[Share]) -> Lock {
     scene
 }
 
-/// The holder asks to go on as a reader, as caller 50.
+/// The holder asks for a downgrade, as caller 50.
 fn downgrade(scene: &mut Lock) -> u64 {
     let entry = scene.grant(0);
     scene.processes[0].held.clear();
@@ -33,7 +33,7 @@ fn downgrade(scene: &mut Lock) -> u64 {
 }
 
 #[test]
-fn the_place_is_changed_and_neither_left_nor_made_anew() {
+fn the_entry_is_changed_and_neither_left_nor_made_anew() {
     let mut scene = written(&[Share::Read, Share::Whole, Share::Read]);
     let token = scene.processes[0].held[0].token;
     downgrade(&mut scene);
@@ -45,7 +45,7 @@ fn the_place_is_changed_and_neither_left_nor_made_anew() {
 }
 
 #[test]
-fn a_reader_that_looked_before_the_change_and_watches_after_it_is_woken() {
+fn a_reader_that_listed_before_the_change_and_watches_after_it_is_woken() {
     let mut scene = Lock::of(2);
     scene.call(0, 1, acquire(1, Share::Whole));
     scene.settle();
@@ -55,13 +55,13 @@ fn a_reader_that_looked_before_the_change_and_watches_after_it_is_woken() {
     scene.execute(0, 0);
     scene.answer(0, 0);
     scene.answer(1, 0);
-    assert!(!scene.holds(1), "its view shows a writer, and its watch has yet to begin");
+    assert!(!scene.holds(1), "its listing shows a writer, and its watch has yet to begin");
     scene.settle();
     assert!(scene.holds(1));
 }
 
 #[test]
-fn readers_of_the_same_process_look_again() {
+fn readers_of_the_same_process_list_again() {
     let mut scene = written(&[]);
     for caller in 2..=4 {
         scene.call(0, caller, acquire(caller, Share::Read));
@@ -79,7 +79,7 @@ fn a_change_that_is_refused_is_repeated_until_it_is_made() {
     downgrade(&mut scene);
     for _ in 0..3 {
         scene.refuse_as(0, 0, ErrorKind::Unavailable);
-        assert!(scene.in_flight(0) == 0 && !scene.holds(0) && !scene.holds(1), "nobody believes");
+        assert!(scene.in_flight(0) == 0 && !scene.holds(0) && !scene.holds(1), "no process holds the lock");
         scene.wait(std::time::Duration::from_millis(60));
     }
     scene.settle();
@@ -87,7 +87,7 @@ fn a_change_that_is_refused_is_repeated_until_it_is_made() {
 }
 
 #[test]
-fn a_change_that_is_denied_leaves_the_place() {
+fn a_change_that_is_denied_leaves_the_entry() {
     let mut scene = written(&[Share::Whole]);
     downgrade(&mut scene);
     scene.refuse_as(0, 0, ErrorKind::Denied);
@@ -97,7 +97,7 @@ fn a_change_that_is_denied_leaves_the_place() {
 }
 
 #[test]
-fn a_caller_that_gives_up_leaves_the_place_before_and_after_the_change() {
+fn a_caller_that_gives_up_leaves_the_entry_before_and_after_the_change() {
     for executed in [false, true] {
         let mut scene = written(&[Share::Whole]);
         let entry = downgrade(&mut scene);
@@ -120,14 +120,14 @@ fn a_lost_session_answers_the_caller() {
     scene.store.end(&old);
     scene.settle();
     assert!(scene.holds(1));
-    // So does one that was lost before.
+    // A downgrade of an entry that was lost earlier fails too.
     scene.reopen(0);
     scene.call(0, 51, Request::Downgrade { entry: 1, caller: 51 });
     assert_eq!(scene.processes[0].answers.get(&51), Some(&Some(ErrorKind::SessionLost)));
 }
 
 #[test]
-fn a_place_that_was_deleted_answers_the_caller() {
+fn an_entry_that_was_deleted_answers_the_caller() {
     let mut scene = written(&[]);
     let stamp = scene.store.entries().next().unwrap().stamp().clone();
     let session = scene.processes[0].session.clone().unwrap();
@@ -169,7 +169,7 @@ fn a_change_that_is_forgotten_later_is_made_again() {
     assert_eq!(
         scene.store.entries().next().unwrap().value(),
         &read,
-        "or the fence of the writer would hold again"
+        "otherwise the fence of the writer would hold again"
     );
     assert!(scene.holds(0));
     scene.let_go(0, 3);
@@ -178,7 +178,7 @@ fn a_change_that_is_forgotten_later_is_made_again() {
 }
 
 #[test]
-fn a_place_that_was_forgotten_answers_the_caller() {
+fn an_entry_that_was_forgotten_answers_the_caller() {
     let mut scene = Lock::of(1);
     scene.call(0, 1, acquire(1, Share::Whole));
     scene.settle();

@@ -18,7 +18,7 @@ const LOSSES: Faults = Faults { losses: true, forgetting: false };
 const FORGETTING: Faults = Faults { losses: true, forgetting: true };
 
 #[test]
-fn one_holder_at_a_time_and_everybody_is_served_whatever_the_order_of_answers() {
+fn one_holder_at_a_time_and_every_caller_is_served_in_any_order_of_answers() {
     run::<State>(3_000, CALM);
 }
 
@@ -33,7 +33,7 @@ fn one_holder_at_a_time_and_no_ghost_in_a_store_that_forgets() {
 }
 
 #[test]
-fn one_holder_at_a_time_where_holders_say_that_they_released_it() {
+fn one_holder_at_a_time_with_release_notices() {
     run::<Shared<MUTEX>>(3_000, CALM);
     run::<Shared<MUTEX, true>>(2_000, CALM);
     run::<Shared<MUTEX>>(5_000, LOSSES);
@@ -42,7 +42,7 @@ fn one_holder_at_a_time_where_holders_say_that_they_released_it() {
 }
 
 #[test]
-fn a_writer_alone_and_everybody_is_served_whatever_the_order_of_answers() {
+fn a_writer_alone_and_every_caller_is_served_in_any_order_of_answers() {
     run::<Shared<0>>(3_000, CALM);
 }
 
@@ -64,7 +64,7 @@ fn names_that_are_used_again_change_nothing() {
 }
 
 #[test]
-fn no_more_permits_than_there_are_and_everybody_is_served_whatever_the_order_of_answers() {
+fn no_more_permits_than_there_are_and_every_caller_is_served_in_any_order_of_answers() {
     run::<Shared<1>>(500, CALM);
     run::<Shared<2>>(1_000, CALM);
     run::<Shared<3>>(2_000, CALM);

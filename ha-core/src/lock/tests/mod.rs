@@ -1,4 +1,5 @@
-//! The queue of a lock: its rules one by one, and random interleavings of several processes.
+//! The state machine of a lock: its rules one by one, and random interleavings of several
+//! processes.
 
 mod downgrades;
 mod interleavings;
@@ -98,10 +99,11 @@ impl Play for State {
     }
 }
 
-/// In place of a number of permits: a mutex whose holders say that they released it.
+/// Stands for a mutex with release notices, instead of a number of permits.
 const MUTEX: u32 = u32::MAX;
 
-/// A lock that several can hold: a semaphore with so many permits, or with 0 a read-write lock; or a [`MUTEX`]. It may use the names of its places again.
+/// A semaphore with `PERMITS` permits, a read-write lock if that is 0, or a [`MUTEX`]. With
+/// `REUSES` it reuses the names of its entries.
 #[derive(Debug)]
 struct Shared<const PERMITS: u32, const REUSES: bool = false>(State);
 

@@ -26,11 +26,11 @@ fn permits_of_one_process_are_asked_for_at_once_up_to_their_number() {
     }
     assert_eq!(scene.in_flight(0), 3);
     scene.settle();
-    assert_eq!((held(&scene, 0), scene.owned()), (3, 4), "and one place in the queue for all who wait");
+    assert_eq!((held(&scene, 0), scene.owned()), (3, 4), "the waiters share one more entry");
 }
 
 #[test]
-fn a_waiter_watches_as_many_as_are_too_much_together() {
+fn a_waiter_watches_the_entries_that_together_leave_no_room() {
     let mut scene = Three::of(5);
     for (at, weight) in [1, 1, 1].into_iter().enumerate() {
         scene.call(at, 1, want(1, weight));
@@ -38,14 +38,14 @@ fn a_waiter_watches_as_many_as_are_too_much_together() {
     }
     scene.call(3, 1, want(1, 2));
     scene.settle();
-    assert_eq!(scene.processes[3].watched().len(), 2, "two of the three are too much beside it");
+    assert_eq!(scene.processes[3].watched().len(), 2, "two of the three leave it no room");
     scene.call(4, 1, want(1, 1));
     scene.settle();
-    assert_eq!(scene.processes[4].watched().len(), 2, "the one who waits, and the youngest that holds");
+    assert_eq!(scene.processes[4].watched().len(), 2, "the waiter and the youngest holder");
 }
 
 #[test]
-fn a_waiter_is_woken_by_any_of_those_that_keep_it_out() {
+fn a_waiter_is_woken_by_any_of_its_blockers() {
     for first in 0..3 {
         let mut scene = Three::of(4);
         for at in 0..4 {
@@ -55,12 +55,12 @@ fn a_waiter_is_woken_by_any_of_those_that_keep_it_out() {
         assert_eq!(held(&scene, 3), 0);
         scene.let_go(first, 2);
         scene.settle();
-        assert_eq!(held(&scene, 3), 1, "after {first} let go");
+        assert_eq!(held(&scene, 3), 1, "after {first} released");
     }
 }
 
 #[test]
-fn many_that_keep_a_waiter_out_are_watched_together() {
+fn many_blockers_are_watched_together() {
     let mut scene: Scene<Shared<9>> = Scene::of(10);
     for at in 0..10 {
         scene.call(at, 1, want(1, 1));
@@ -68,7 +68,7 @@ fn many_that_keep_a_waiter_out_are_watched_together() {
     }
     assert!(matches!(scene.processes[9].watched()[..], [WatchTarget::Collection(_)]));
     let asked = scene.in_flight(9);
-    // Whoever comes behind it is told by the same watch, and is nothing to it.
+    // The same watch covers later entries, which cause no request.
     let late = scene.store.open(scene.now);
     scene.store.end(&late);
     scene.hear_all(9);
@@ -80,7 +80,7 @@ fn many_that_keep_a_waiter_out_are_watched_together() {
 }
 
 #[test]
-fn nobody_is_let_past_a_large_weight() {
+fn no_caller_passes_a_large_weight() {
     let mut scene = Three::of(3);
     scene.call(0, 1, want(1, 2));
     scene.settle();
@@ -88,7 +88,7 @@ fn nobody_is_let_past_a_large_weight() {
     scene.settle();
     scene.call(2, 1, want(1, 1));
     scene.settle();
-    assert_eq!(held(&scene, 2), 0, "one is free, but somebody waits");
+    assert_eq!(held(&scene, 2), 0, "one is free, but an earlier caller waits");
     scene.let_go(0, 2);
     scene.settle();
     assert_eq!((held(&scene, 1), held(&scene, 2)), (3, 0));
@@ -108,7 +108,7 @@ fn different_weights_of_one_process_are_not_under_way_at_once() {
 }
 
 #[test]
-fn tries_of_one_process_take_exactly_what_is_free_in_whatever_order_answers_come() {
+fn tries_of_one_process_take_exactly_what_is_free_in_any_order_of_answers() {
     for last in 0..3 {
         let mut scene = Three::of(2);
         scene.call(0, 1, want(1, 1));
@@ -118,7 +118,7 @@ fn tries_of_one_process_take_exactly_what_is_free_in_whatever_order_answers_come
         }
         assert_eq!(scene.in_flight(1), 3);
         (0..3).for_each(|nth| scene.execute(1, nth));
-        // The one that is kept out may be the first to hear.
+        // The answer to the blocked entry may arrive first.
         scene.answer(1, last);
         scene.settle();
         assert_eq!(held(&scene, 1), 2, "two of three were free");
@@ -127,7 +127,7 @@ fn tries_of_one_process_take_exactly_what_is_free_in_whatever_order_answers_come
 }
 
 #[test]
-fn a_try_is_not_kept_out_by_the_place_that_a_try_before_it_leaves() {
+fn a_try_is_not_blocked_by_the_entry_that_a_try_before_it_leaves() {
     for first in 0..2 {
         let mut scene = Three::of(2);
         scene.call(0, 1, want(1, 2));
@@ -137,7 +137,8 @@ fn a_try_is_not_kept_out_by_the_place_that_a_try_before_it_leaves() {
         scene.answer(1, 0);
         assert_eq!(scene.processes[1].answers.get(&1), Some(&None), "one is left");
         scene.call(1, 2, try_for(2, 1));
-        // The place of the first try is still there when that of the second one is made, whichever answer comes first.
+        // The entry of the first try still exists when the second is created. Either answer may
+        // come first.
         scene.execute(1, 1);
         scene.execute(1, 0);
         scene.answer(1, first);
@@ -147,11 +148,11 @@ fn a_try_is_not_kept_out_by_the_place_that_a_try_before_it_leaves() {
 }
 
 #[test]
-fn a_try_behind_one_that_is_kept_out_is_answered_though_a_place_before_it_leaves() {
+fn a_try_behind_one_that_is_blocked_is_answered_though_an_entry_before_it_leaves() {
     let mut scene = Three::of(2);
     scene.call(0, 1, want(1, 2));
     scene.settle();
-    // The first try is kept out, and so are those that are made before its place is gone.
+    // The first try is blocked, and so are the tries that queue before its entry is gone.
     scene.call(1, 1, try_for(1, 2));
     scene.execute(1, 0);
     scene.answer(1, 0);
@@ -164,7 +165,7 @@ fn a_try_behind_one_that_is_kept_out_is_answered_though_a_place_before_it_leaves
 }
 
 #[test]
-fn the_name_of_a_place_is_used_again_once_nothing_can_show_the_place_before() {
+fn the_name_of_an_entry_is_used_again_once_nothing_can_show_the_entry_before() {
     let mut scene: Scene<Shared<1, true>> = Scene::of(2);
     let name = |scene: &Scene<Shared<1, true>>, nth| scene.txn(0, nth).operations()[0].key().clone();
     scene.call(0, 1, want(1, 1));
@@ -175,7 +176,7 @@ fn the_name_of_a_place_is_used_again_once_nothing_can_show_the_place_before() {
     scene.call(0, 3, want(3, 1));
     assert_eq!(name(&scene, 0), first, "nothing else is under way");
     scene.settle();
-    // Its deletion is answered while a creation is under way whose view shows it.
+    // Its deletion is answered while a creation is under way whose listing shows it.
     scene.let_go(0, 4);
     scene.call(0, 5, want(5, 1));
     assert_ne!(name(&scene, 1), first, "it is not gone yet");
@@ -217,7 +218,7 @@ fn waiters_whose_grants_were_not_delivered_keep_their_order() {
 }
 
 #[test]
-fn more_own_places_than_a_page_shows_survive_a_discontinuity() {
+fn more_own_entries_than_a_page_shows_survive_a_rollback() {
     let mut scene: Scene<Shared<40>> = Scene::of(1);
     for caller in 1..=36 {
         scene.call(0, caller, want(caller, 1));

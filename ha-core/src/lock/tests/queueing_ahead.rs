@@ -1,4 +1,4 @@
-//! Callers that come back as soon as they have released a mutex.
+//! Queueing ahead, for callers that ask again right after they release a mutex.
 
 use std::time::Duration;
 
@@ -8,7 +8,8 @@ use crate::error::ErrorKind;
 use crate::spi::Operation;
 use crate::testing::model_test::Scene;
 
-/// Two processes take turns, and come back at once. The second one has the lock, and has come back once; the first one waits.
+/// Two processes take turns, and come back at once. The second one has the lock, and has come back
+/// once; the first one waits.
 fn taking_turns() -> Scene<Shared<MUTEX>> {
     let mut scene = Scene::of(2);
     let mut caller = 0;
@@ -23,7 +24,7 @@ fn taking_turns() -> Scene<Shared<MUTEX>> {
         let at = turn % 2;
         assert!(scene.holds(at), "turn {turn}");
         scene.let_go(at, 100 + turn as u64);
-        assert!(scene.txn(at, 0).operations().len() < 3, "nobody is expected yet");
+        assert!(scene.txn(at, 0).operations().len() < 3, "no caller is expected yet");
         scene.settle();
         want(&mut scene, at);
     }
@@ -34,7 +35,7 @@ fn taking_turns() -> Scene<Shared<MUTEX>> {
     scene
 }
 
-/// What is asked for when the second process releases the lock.
+/// The second process has sent its release, which also creates its next entry.
 fn released() -> Scene<Shared<MUTEX>> {
     let mut scene = taking_turns();
     scene.let_go(1, 120);
@@ -45,19 +46,19 @@ fn released() -> Scene<Shared<MUTEX>> {
 }
 
 #[test]
-fn whoever_comes_back_at_once_finds_its_next_place_in_the_queue() {
+fn a_caller_that_comes_back_at_once_finds_its_next_entry_in_the_queue() {
     let mut scene = released();
     scene.settle();
     assert!(scene.holds(0));
     scene.call(1, 121, acquire(121));
-    assert_eq!(scene.in_flight(1), 0, "nothing has to be asked for");
+    assert_eq!(scene.in_flight(1), 0, "no request is needed");
     scene.let_go(0, 122);
     scene.settle();
     assert!(scene.holds(1));
 }
 
 #[test]
-fn a_place_is_given_up_soon_if_nobody_comes_back() {
+fn an_entry_is_given_up_soon_if_no_caller_comes_back() {
     let mut scene = released();
     scene.settle();
     assert!(scene.holds(0) && scene.owned() > 1);
@@ -75,7 +76,7 @@ fn a_place_is_given_up_soon_if_nobody_comes_back() {
 }
 
 #[test]
-fn nobody_is_expected_while_the_coordinator_shuts_down() {
+fn no_caller_is_expected_while_the_coordinator_shuts_down() {
     let mut scene = released();
     scene.settle();
     scene.processes[1].feed(Input::Closing);
@@ -85,7 +86,7 @@ fn nobody_is_expected_while_the_coordinator_shuts_down() {
 }
 
 #[test]
-fn a_lock_is_not_kept_for_somebody_who_did_not_ask_for_it() {
+fn a_lock_is_not_kept_for_a_caller_that_did_not_ask_for_it() {
     let mut scene = released();
     scene.settle();
     scene.let_go(0, 121);
@@ -97,25 +98,25 @@ fn a_lock_is_not_kept_for_somebody_who_did_not_ask_for_it() {
 }
 
 #[test]
-fn a_try_while_the_lock_is_released_waits_for_that_and_has_it_if_nobody_else_wants_it() {
+fn a_try_while_the_lock_is_released_waits_for_that_and_has_it_if_no_other_caller_wants_it() {
     for answered in [false, true] {
         let mut scene = taking_turns();
         scene.give_up(0, 7);
         scene.settle();
         scene.let_go(1, 120);
-        assert!(scene.txn(1, 0).operations().len() > 1, "somebody is expected");
+        assert!(scene.txn(1, 0).operations().len() > 1, "a caller is expected");
         if answered {
             scene.execute(1, 0);
             scene.answer(1, 0);
         }
         scene.call(1, 121, Request::Acquire { waiter: 121, share: Share::Whole, patience: Patience::None });
         scene.settle();
-        assert!(scene.holds(1), "nobody has it: {answered}");
+        assert!(scene.holds(1), "the lock was free: {answered}");
     }
 }
 
 #[test]
-fn a_lock_is_released_though_no_next_place_can_be_had() {
+fn a_lock_is_released_though_no_next_entry_can_be_had() {
     let mut scene = released();
     scene.refuse_as(1, 0, ErrorKind::Denied);
     scene.wait(Duration::from_millis(60));

@@ -25,7 +25,7 @@ fn readers_of_one_process_are_granted_in_one_round_trip_each_all_at_once() {
     for caller in 1..=5 {
         scene.call(0, caller, read(caller));
     }
-    assert_eq!(scene.in_flight(0), 5, "nobody is known to keep them out");
+    assert_eq!(scene.in_flight(0), 5, "nothing is known to block them");
     for _ in 0..5 {
         scene.execute(0, 0);
         scene.answer(0, 0);
@@ -34,7 +34,7 @@ fn readers_of_one_process_are_granted_in_one_round_trip_each_all_at_once() {
 }
 
 #[test]
-fn a_process_has_one_place_in_the_queue_behind_a_writer_however_many_read() {
+fn a_process_has_one_entry_in_the_queue_behind_a_writer_however_many_read() {
     let mut scene = Lock::of(2);
     scene.call(0, 1, write(1));
     scene.settle();
@@ -87,7 +87,7 @@ fn a_reader_watches_the_nearest_writer_and_not_the_readers_between() {
 }
 
 #[test]
-fn a_reader_between_that_gives_up_wakes_nobody() {
+fn a_reader_between_that_gives_up_wakes_no_waiter() {
     let mut scene = Lock::of(3);
     for (at, request) in [write(1), read(1), read(1)].into_iter().enumerate() {
         scene.call(at, 1, request);
@@ -109,7 +109,7 @@ fn a_writer_behind_readers_waits_for_all_of_them() {
     }
     scene.call(2, 1, write(1));
     scene.settle();
-    // The one right ahead of it lets go first.
+    // The reader right ahead of the writer releases first.
     scene.let_go(1, 2);
     scene.settle();
     assert_eq!(held(&scene, 2), 0);
@@ -136,7 +136,7 @@ fn calls_of_one_process_are_served_in_their_order() {
 }
 
 #[test]
-fn a_place_that_serves_nobody_any_more_is_left_also_when_others_wait_here() {
+fn an_entry_that_serves_no_waiter_any_more_is_left_also_when_others_wait_here() {
     let mut scene = Lock::of(2);
     scene.call(0, 1, write(1));
     scene.settle();
@@ -144,7 +144,7 @@ fn a_place_that_serves_nobody_any_more_is_left_also_when_others_wait_here() {
     scene.call(1, 2, read(2));
     scene.settle();
     scene.give_up(1, 1);
-    // The place of the writer is deleted and one for the reader made, in one step.
+    // One commit deletes the writer's entry and creates one for the reader.
     assert_eq!(scene.txn(1, 0).operations().len(), 2);
     scene.settle();
     scene.let_go(0, 2);
@@ -174,7 +174,7 @@ fn a_try_to_read_is_answered_by_who_writes_and_not_by_who_reads() {
 }
 
 #[test]
-fn whoever_finds_another_kind_ahead_is_refused_and_leaves() {
+fn a_waiter_that_finds_another_kind_ahead_is_refused_and_leaves() {
     let mut scene = Lock::of(1);
     let session = scene.store.open(scene.now);
     let key = crate::lock::record::queue(&crate::names::Name::parse("l").unwrap())

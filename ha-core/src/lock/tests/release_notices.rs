@@ -1,4 +1,4 @@
-//! Holders of a mutex that say that they released it.
+//! Release notices, and the confirmation that follows them.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn queued(processes: usize) -> Scene<Shared<MUTEX>> {
     scene
 }
 
-/// The second process holds it, and was behind another one; others wait behind it.
+/// The second process holds the lock after it has waited. The later processes wait behind it.
 fn passed_on(processes: usize) -> Scene<Shared<MUTEX>> {
     let mut scene = queued(processes);
     scene.let_go(0, 2);
@@ -28,8 +28,8 @@ fn passed_on(processes: usize) -> Scene<Shared<MUTEX>> {
 }
 
 #[test]
-fn whoever_is_next_has_the_lock_as_soon_as_it_hears_that_it_was_released() {
-    // The third process says nothing, and hears nothing by that way.
+fn the_successor_has_the_lock_as_soon_as_its_watch_reports_the_notice() {
+    // A third process would write no notices, so this uses two.
     let mut scene = queued(2);
     scene.call(0, 9, acquire(9));
     scene.let_go(0, 2);
@@ -39,11 +39,11 @@ fn whoever_is_next_has_the_lock_as_soon_as_it_hears_that_it_was_released() {
     assert!(matches!(scene.txn(1, 0).operations(), [Operation::Update { .. }]));
     scene.execute(1, 0);
     scene.hear_all(0);
-    assert!(scene.holds(0) && scene.in_flight(0) == 0, "it need not look");
+    assert!(scene.holds(0) && scene.in_flight(0) == 0, "the successor needs no listing");
 }
 
 #[test]
-fn whoever_hears_that_the_place_ahead_was_written_need_not_read_it() {
+fn a_touch_of_the_entry_ahead_admits_the_successor_without_a_read() {
     let mut scene = queued(2);
     scene.call(0, 9, acquire(9));
     scene.let_go(0, 2);
@@ -62,14 +62,14 @@ fn whoever_hears_that_the_place_ahead_was_written_need_not_read_it() {
 }
 
 #[test]
-fn whoever_takes_a_write_by_hand_for_the_word_loses_the_lock_and_tells_nobody_that_it_had_it() {
+fn a_waiter_that_takes_a_manual_write_for_a_notice_loses_the_lock_and_writes_no_notice() {
     let mut scene = queued(2);
     let entry = scene.store.entries().min_by_key(|entry| entry.created()).unwrap();
     let txn = Txn::new().update(entry.stamp().clone(), entry.value().clone());
     let (session, now) = (scene.processes[0].session.clone().unwrap(), scene.now);
     assert!(scene.holds(0) && scene.store.commit(&session, &txn, now).is_ok());
     scene.hear_all(1);
-    assert!(scene.holds(1), "it cannot know better yet");
+    assert!(scene.holds(1), "the touch counts as a notice until the confirmation");
     scene.wait(Duration::from_millis(10));
     scene.execute(1, 0);
     scene.answer(1, 0);
@@ -78,7 +78,7 @@ fn whoever_takes_a_write_by_hand_for_the_word_loses_the_lock_and_tells_nobody_th
 }
 
 #[test]
-fn a_lock_that_nobody_else_wanted_is_released_without_a_word() {
+fn an_uncontended_lock_is_released_without_a_notice() {
     let mut scene = queued(1);
     scene.let_go(0, 2);
     assert!(matches!(scene.txn(0, 0).operations(), [Operation::Delete { .. }]));
@@ -87,7 +87,7 @@ fn a_lock_that_nobody_else_wanted_is_released_without_a_word() {
 }
 
 #[test]
-fn the_word_goes_with_the_next_place_or_after_a_while() {
+fn a_notice_is_deleted_with_the_next_entry_or_after_a_while() {
     let mut scene = passed_on(2);
     scene.let_go(1, 3);
     scene.execute(1, 0);
@@ -109,7 +109,7 @@ fn the_word_goes_with_the_next_place_or_after_a_while() {
 }
 
 #[test]
-fn a_word_that_cannot_be_said_is_a_deletion() {
+fn a_notice_that_is_refused_becomes_a_deletion() {
     let mut scene = passed_on(2);
     scene.let_go(1, 3);
     scene.refuse_as(1, 0, ErrorKind::Unavailable);
@@ -120,7 +120,7 @@ fn a_word_that_cannot_be_said_is_a_deletion() {
 }
 
 #[test]
-fn a_place_that_somebody_has_changed_is_deleted_all_the_same() {
+fn an_entry_that_an_operator_has_changed_is_deleted_all_the_same() {
     let mut scene = passed_on(2);
     scene.let_go(1, 3);
     let stamp = scene.store.entries().next().unwrap().stamp().clone();
@@ -131,7 +131,7 @@ fn a_place_that_somebody_has_changed_is_deleted_all_the_same() {
 }
 
 #[test]
-fn what_was_to_go_along_and_is_gone_already_keeps_no_other_place() {
+fn a_piggybacked_deletion_that_fails_keeps_no_other_entry() {
     let mut scene = passed_on(2);
     scene.call(1, 4, acquire(4));
     scene.settle();
@@ -139,7 +139,7 @@ fn what_was_to_go_along_and_is_gone_already_keeps_no_other_place() {
     scene.execute(1, 0);
     scene.answer(1, 0);
     scene.settle();
-    assert!(scene.holds(1) && scene.owned() == 2, "the first place says that it was released");
+    assert!(scene.holds(1) && scene.owned() == 2, "the first entry holds a release notice");
     let released = scene.store.entries().min_by_key(|entry| entry.created()).unwrap().stamp().clone();
     let (session, now) = (scene.processes[0].session.clone().unwrap(), scene.now);
     assert!(scene.store.commit(&session, &Txn::new().delete(released), now).is_ok());
@@ -150,14 +150,15 @@ fn what_was_to_go_along_and_is_gone_already_keeps_no_other_place() {
 }
 
 #[test]
-fn whoever_gives_up_waiting_says_nothing() {
+fn a_waiter_that_gives_up_writes_no_notice() {
     let mut scene = queued(2);
     scene.give_up(1, 1);
     assert!(matches!(scene.txn(1, 0).operations(), [Operation::Delete { .. }]));
 }
 
-/// The second process holds the lock, and the first one waits. An administrator deletes the place of that one, and then the lock is released.
-fn let_in_without_a_place() -> Scene<Shared<MUTEX>> {
+/// The second process holds the lock, and the first one waits. An operator deletes the waiter's
+/// entry, and then the holder releases.
+fn admitted_without_an_entry() -> Scene<Shared<MUTEX>> {
     let mut scene = queued(2);
     scene.call(0, 9, acquire(9));
     scene.let_go(0, 2);
@@ -174,18 +175,18 @@ fn let_in_without_a_place() -> Scene<Shared<MUTEX>> {
 }
 
 #[test]
-fn whoever_was_let_in_by_a_word_looks_a_moment_later_whether_its_place_is_there() {
-    let mut scene = let_in_without_a_place();
+fn a_holder_that_a_notice_admitted_confirms_its_entry_a_moment_later() {
+    let mut scene = admitted_without_an_entry();
     scene.wait(Duration::from_millis(10));
     assert_eq!(scene.in_flight(0), 1);
-    assert!(!scene.page(0, 0).is_relaxed(), "an older state shows what is gone");
+    assert!(!scene.page(0, 0).is_relaxed(), "an older state could show the deleted entry");
     scene.settle();
-    assert!(!scene.holds(0), "nobody else is kept out by what is not there");
+    assert!(!scene.holds(0), "a deleted entry blocks no other process");
 }
 
 #[test]
-fn a_look_that_fails_is_made_again() {
-    let mut scene = let_in_without_a_place();
+fn a_confirmation_that_fails_is_retried() {
+    let mut scene = admitted_without_an_entry();
     scene.wait(Duration::from_millis(10));
     scene.refuse_as(0, 0, ErrorKind::Unavailable);
     assert!(scene.holds(0) && scene.in_flight(0) == 0);
@@ -195,7 +196,7 @@ fn a_look_that_fails_is_made_again() {
 }
 
 #[test]
-fn whoever_has_its_place_keeps_the_lock() {
+fn a_holder_whose_entry_exists_keeps_the_lock() {
     let mut scene = passed_on(2);
     scene.call(0, 9, acquire(9));
     scene.settle();

@@ -1,4 +1,4 @@
-//! The queue in a store that forgets: a failover that lost writes, a restored backup.
+//! A lock after a rollback: a failover that lost writes, or a restored backup.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ fn held() -> Scene<State> {
 }
 
 #[test]
-fn a_grant_that_the_store_forgot_is_given_up_at_once_when_a_renewal_tells() {
+fn a_grant_that_the_store_forgot_is_given_up_at_once_when_a_renewal_reveals_the_rollback() {
     let mut scene = held();
     scene.forget(1);
     scene.renew(0);
@@ -39,7 +39,7 @@ fn a_grant_that_the_store_still_knows_stays() {
 }
 
 #[test]
-fn nobody_is_granted_anything_before_the_hold_is_over_even_if_the_store_lets_them_queue() {
+fn nothing_is_granted_before_the_hold_is_over_even_if_the_store_accepts_entries() {
     let mut scene = held();
     scene.store.trusts_clients = true;
     scene.call(1, 1, acquire(1));
@@ -54,7 +54,7 @@ fn nobody_is_granted_anything_before_the_hold_is_over_even_if_the_store_lets_the
 }
 
 #[test]
-fn a_place_that_the_store_brings_back_is_deleted() {
+fn an_entry_that_the_store_brings_back_is_deleted() {
     let mut scene = held();
     scene.let_go(0, 2);
     scene.settle();
@@ -76,7 +76,7 @@ fn an_answer_of_the_older_history_grants_nothing() {
     scene.answer(0, creation);
     assert!(!scene.holds(0));
     scene.settle();
-    // It was created all the same: that place is deleted, and another one is granted when the hold is over.
+    // The store kept the entry. The machine deletes it, and grants a new one after the hold.
     assert_eq!(scene.owned(), 0);
     scene.wait(HOLD);
     scene.settle();
@@ -95,25 +95,25 @@ fn a_release_that_the_older_history_acknowledged_is_made_again() {
 }
 
 #[test]
-fn a_refusal_that_says_until_when_does_not_put_off_looking_again() {
+fn a_refusal_that_says_until_when_does_not_delay_the_scan() {
     let mut scene = held();
     scene.call(1, 1, acquire(1));
     scene.forget(1);
     scene.call(0, 2, acquire(2));
-    // Both were refused before anybody told of the new history.
+    // The store refuses both before either process knows of the rollback.
     for at in 0..2 {
         let until = scene.now + HOLD;
         scene.refuse(at, 0, Error::new(ErrorKind::Recovering, "commit").with_until(until));
         assert_eq!(scene.in_flight(at), 0);
     }
     scene.renew(0);
-    assert_eq!(scene.in_flight(0), 1, "it looks at once");
+    assert_eq!(scene.in_flight(0), 1, "the scan is sent at once");
     scene.settle();
     assert!(!scene.holds(0));
 }
 
 #[test]
-fn a_pause_after_a_failure_does_not_put_off_looking_again() {
+fn a_back_off_after_a_failure_does_not_delay_the_scan() {
     let mut scene = held();
     scene.call(0, 2, acquire(2));
     scene.refuse_as(0, 0, ErrorKind::Unavailable);
@@ -158,11 +158,11 @@ fn a_try_is_refused_during_a_hold() {
 }
 
 #[test]
-fn a_view_without_our_place_grants_nothing() {
+fn a_listing_without_the_own_entry_grants_nothing() {
     let mut scene = held();
     scene.call(1, 1, acquire(1));
     scene.settle();
-    // The place in the queue is deleted by an administrator, and then the holder lets go.
+    // An operator deletes the waiter's entry, and then the holder releases.
     let (key, stamp) = {
         let entry = scene.store.entries().find(|entry| entry.key().name().as_str().starts_with("s2-"));
         let entry = entry.unwrap();
@@ -181,13 +181,13 @@ fn a_view_without_our_place_grants_nothing() {
     }
     scene.execute(1, 0);
     scene.answer(1, 0);
-    assert!(!scene.holds(1), "the view shows an empty queue, and not our place as the oldest");
+    assert!(!scene.holds(1), "the listing is empty, so it does not show the entry as the oldest");
     scene.settle();
     assert!(scene.holds(1) && scene.owned() == 1);
 }
 
 #[test]
-fn whoever_has_no_session_has_nothing_to_look_at() {
+fn a_process_that_has_lost_its_session_reconciles_without_a_scan() {
     let mut scene = held();
     scene.lose(0);
     scene.processes[0].feed(Input::Rollback { hold_until: None });
@@ -195,7 +195,7 @@ fn whoever_has_no_session_has_nothing_to_look_at() {
 }
 
 #[test]
-fn looking_again_is_over_when_the_session_is() {
+fn reconciling_ends_with_the_session() {
     let mut scene = held();
     scene.forget(1);
     scene.renew(0);
@@ -204,9 +204,9 @@ fn looking_again_is_over_when_the_session_is() {
     assert!(scene.processes[0].is_reconciled());
 }
 
-/// A coordinator that shuts down before its next session waits for nobody else.
+/// Otherwise a shutdown between two sessions would wait for this machine.
 #[test]
-fn without_a_session_there_is_nothing_to_look_at() {
+fn a_rollback_without_a_session_leaves_the_machine_idle() {
     let mut process = Process::<State>::new(0);
     process.feed(Input::Rollback { hold_until: None });
     assert!(process.is_done());

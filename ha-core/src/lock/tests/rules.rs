@@ -30,7 +30,7 @@ fn an_uncontended_lock_costs_one_commit_to_take_and_one_to_release() {
 }
 
 #[test]
-fn a_place_whose_creation_is_unresolved_is_not_deleted_before() {
+fn an_entry_whose_creation_is_unresolved_is_not_deleted_before() {
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
     scene.give_up(0, 1);
@@ -39,7 +39,7 @@ fn a_place_whose_creation_is_unresolved_is_not_deleted_before() {
 }
 
 #[test]
-fn a_dropped_future_leaves_no_place_behind() {
+fn a_dropped_future_leaves_no_entry_behind() {
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
     scene.execute(0, 0);
@@ -49,7 +49,7 @@ fn a_dropped_future_leaves_no_place_behind() {
 }
 
 #[test]
-fn a_predecessor_that_vanished_in_mid_queue_makes_nobody_a_holder() {
+fn a_predecessor_that_vanished_in_mid_queue_admits_no_waiter() {
     let mut scene = scene(3);
     for at in 0..3 {
         scene.call(at, 1, acquire(1));
@@ -65,7 +65,7 @@ fn a_predecessor_that_vanished_in_mid_queue_makes_nobody_a_holder() {
 }
 
 #[test]
-fn a_local_hand_over_is_another_place_with_a_larger_token() {
+fn a_local_hand_over_is_another_entry_with_a_larger_token() {
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
     scene.call(0, 2, acquire(2));
@@ -107,7 +107,7 @@ fn a_late_creation_of_the_session_before_grants_nothing() {
 }
 
 #[test]
-fn a_place_is_let_go_by_its_holder_and_not_for_those_who_wait() {
+fn an_entry_is_released_by_its_holder_and_not_for_those_who_wait() {
     let mut scene = scene(2);
     scene.call(0, 1, acquire(1));
     scene.settle();
@@ -134,7 +134,7 @@ fn a_grant_whose_session_has_run_out_is_not_delivered_and_its_waiter_goes_on() {
 }
 
 #[test]
-fn the_next_place_made_by_a_hand_over_waits_its_turn() {
+fn the_next_entry_made_by_a_hand_over_waits_its_turn() {
     let mut scene = scene(2);
     scene.call(0, 1, acquire(1));
     scene.settle();
@@ -143,7 +143,8 @@ fn the_next_place_made_by_a_hand_over_waits_its_turn() {
     scene.call(1, 1, acquire(1));
     scene.call(0, 3, acquire(3));
     scene.settle();
-    // Deletes the place of the first and creates one for the third, behind the other process.
+    // This deletes the first caller's entry, and creates one for the third behind the other
+    // process.
     scene.let_go(0, 4);
     assert_eq!(scene.txn(0, 0).operations().len(), 2);
     scene.settle();
@@ -156,13 +157,14 @@ fn the_next_place_made_by_a_hand_over_waits_its_turn() {
 }
 
 #[test]
-fn the_entry_ahead_of_our_oldest_place_is_watched_in_whatever_order_our_places_were_created() {
+fn the_entry_ahead_of_our_oldest_entry_is_watched_in_whichever_order_our_entries_were_created() {
     let mut scene = scene(2);
     scene.call(0, 1, acquire(1));
     scene.settle();
     scene.call(1, 1, acquire(1));
     scene.settle();
-    // A place is created for the second, and with the release another one for the third; the later one arrives first.
+    // The second caller gets an entry, and the release creates one for the third. The later
+    // creation arrives first.
     scene.call(0, 2, acquire(2));
     scene.call(0, 3, acquire(3));
     scene.let_go(0, 4);
@@ -194,7 +196,7 @@ fn a_release_that_is_refused_is_repeated_until_it_is_done() {
 }
 
 #[test]
-fn a_try_that_waits_for_our_own_release_is_told_when_the_store_cannot_be_reached() {
+fn a_try_that_waits_for_our_own_release_fails_when_the_store_cannot_be_reached() {
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
     scene.settle();
@@ -207,7 +209,7 @@ fn a_try_that_waits_for_our_own_release_is_told_when_the_store_cannot_be_reached
 }
 
 #[test]
-fn a_creation_that_is_denied_does_not_keep_the_place_that_was_to_be_left() {
+fn a_creation_that_is_denied_does_not_keep_the_entry_that_was_to_be_left() {
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
     scene.settle();
@@ -235,7 +237,7 @@ fn a_try_is_answered_at_once_when_others_hold_the_lock() {
 }
 
 #[test]
-fn a_view_from_before_our_own_place_was_deleted_keeps_no_try_out() {
+fn a_listing_from_before_our_own_entry_was_deleted_blocks_no_try() {
     let mut scene = scene(2);
     scene.call(0, 1, acquire(1));
     scene.settle();
@@ -251,11 +253,11 @@ fn a_view_from_before_our_own_place_was_deleted_keeps_no_try_out() {
     scene.execute(1, 0);
     scene.answer(1, 0);
     scene.settle();
-    assert!(scene.holds(1), "nobody else has it");
+    assert!(scene.holds(1), "the lock is free");
 }
 
 #[test]
-fn a_waiter_whose_time_is_over_is_told_and_leaves_no_place() {
+fn a_waiter_whose_time_is_over_fails_and_leaves_no_entry() {
     let mut scene = scene(2);
     scene.call(0, 1, acquire(1));
     scene.settle();
@@ -283,7 +285,7 @@ fn nothing_is_watched_once_the_entry_ahead_has_vanished() {
 }
 
 #[test]
-fn a_waiter_whose_grant_was_not_delivered_is_told_when_the_coordinator_shuts_down() {
+fn a_waiter_whose_grant_was_not_delivered_fails_when_the_coordinator_shuts_down() {
     use crate::engine::Input;
     let mut scene = scene(1);
     scene.call(0, 1, acquire(1));
