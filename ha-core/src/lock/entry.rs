@@ -118,7 +118,7 @@ impl QueueEntry {
         if let Status::Leaving { caller, .. } = self.status { caller } else { None }
     }
 
-    /// Marks the entry as leaving. An entry that is being created stays until that is resolved (C1).
+    /// Marks the entry as leaving. This does nothing while its creation is unresolved (C1).
     pub(super) fn leave(&mut self, releaser: Option<u64>) {
         self.downgrade = None;
         match self.status {
@@ -301,7 +301,7 @@ impl OwnEntries {
         unsent
     }
 
-    /// Removes an entry that the store does not have. It gets a tombstone if requests are under way.
+    /// Removes an entry that the store does not have. Leaves a tombstone if requests are pending.
     pub(super) fn remove<T>(&mut self, id: u64, pending: &Pending<T>) -> Option<QueueEntry> {
         let at = self.entries.iter().position(|entry| entry.id == id)?;
         let entry = self.entries.remove(at);

@@ -39,7 +39,7 @@ pub(super) struct Handle {
 
 impl Handle {
     pub(super) fn new(shared: &Arc<Shared>, name: Name, kind: Kind) -> Self {
-        // Each kind has its own engine for a name. The entries in the queue decide which one is right.
+        // Each kind has its own engine for a name. The entries in the queue reveal a mismatch.
         let id: Cow<'static, str> = match kind {
             Kind::Mutex => "mutex".into(),
             Kind::RwLock => "read-write lock".into(),
@@ -399,8 +399,8 @@ type Answer = Result<Option<Held>, Error>;
 /// Keeps each answer until its caller takes it.
 ///
 /// The channels of [`Callers`](crate::engine::Callers) cannot take an answer back, and this can. If
-/// the session ends before a waiter has taken its grant, the waiter keeps its turn among the callers
-/// of its process.
+/// the session ends before a waiter has taken its grant, the waiter keeps its turn among the
+/// callers of its process.
 ///
 /// A dropped answer may release a lock, which sends a request. So no answer is dropped while the
 /// slots are locked.

@@ -1,7 +1,7 @@
 //! Four mechanisms that make a lock faster. The protocol of `state.rs` is complete without them.
 //!
-//! [`Handover::new`] chooses them once, from the capabilities of the backend. Each gain was measured
-//! when its mechanism was added.
+//! [`Handover::new`] chooses them once, from the capabilities of the backend. Each gain was
+//! measured when its mechanism was added.
 //!
 //! | mechanism | store | gain |
 //! |---|---|---|
@@ -183,7 +183,7 @@ impl Handover {
         txn
     }
 
-    /// Handles the answer to `tag` for the deletions that rode on it. Returns whether there were any.
+    /// Settles the deletions that rode on the commit `tag`. Returns whether there were any.
     pub(super) fn settle_piggyback<T>(
         &mut self,
         entries: &mut OwnEntries,
@@ -237,8 +237,9 @@ impl Handover {
         }
     }
 
-    /// Returns a granted entry whose confirmation is due, and the page that confirms it. The page is
-    /// not relaxed: an older state could show a deleted entry, and there is no second confirmation.
+    /// Returns a granted entry whose confirmation is due, and the page that confirms it. The page
+    /// is not relaxed: an older state could show a deleted entry, and there is no second
+    /// confirmation.
     pub(super) fn take_due_confirmation(
         &self,
         entries: &mut OwnEntries,
@@ -305,9 +306,9 @@ impl Handover {
 
     // Queueing ahead ------------------------------------------------------------------------------
     //
-    // Workers that take turns ask again right after a release, which costs one commit for the release
-    // and one for the next entry. If the latest caller returned at once, the commit of a release
-    // notice therefore creates the next entry too, for a caller that has not asked yet.
+    // Workers that take turns ask again right after a release, which costs one commit for the
+    // release and one for the next entry. If the latest caller returned at once, the commit of a
+    // release notice therefore creates the next entry too, for a caller that has not asked yet.
     //
     // If no caller comes, one commit deletes that entry and the released one. If its turn comes
     // first, it leaves at once. So the lock is never kept for a caller that has not asked.
@@ -343,9 +344,9 @@ impl Handover {
 
     // Reused names --------------------------------------------------------------------------------
     //
-    // On some stores a deleted name slows each read of the queue until the history is compacted. So a
-    // session uses a name again once it has committed the deletion. Such a store tells incarnations
-    // apart by their revisions, so a late deletion cannot remove the newer entry (C3).
+    // On some stores a deleted name slows each read of the queue until the history is compacted. So
+    // a session uses a name again once it has committed the deletion. Such a store tells
+    // incarnations apart by their revisions, so a late deletion cannot remove the newer entry (C3).
 
     pub(super) fn free_name(&mut self, deleted: &Key) {
         if let Some(free_names) = &mut self.free_names {

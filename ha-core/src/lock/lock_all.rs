@@ -20,26 +20,31 @@ const ACQUIRE: &str = "lock all";
 
 /// Several mutexes that are held together or not at all.
 ///
-/// Get one from [`Coordinator::lock_all`](crate::Coordinator::lock_all). They are the mutexes that [`Coordinator::mutex`](crate::Coordinator::mutex) gives: a holder of one of
-/// them keeps callers of this waiting.
+/// Get one from [`Coordinator::lock_all`](crate::Coordinator::lock_all). These are the same mutexes
+/// that [`Coordinator::mutex`](crate::Coordinator::mutex) returns, so the holder of any one of them
+/// blocks this call.
 ///
 /// # Guarantees
-/// * Every node takes them in the same order, by name, so that any number of callers with overlapping names never wait for each other in a circle.
-/// * All or none: a call that fails, or whose future is dropped, releases what it had. If one is lost the others are lost with it.
-/// * One round trip for each name to acquire, uncontended; one for all together to release.
+/// * Every node takes the mutexes in the order of their names. So callers with overlapping names
+///   never deadlock, however many there are.
+/// * A call that fails, or whose future is dropped, releases the mutexes that it had. If one mutex
+///   is lost, the others are lost with it.
+/// * Without contention, acquiring takes one round trip for each name. Releasing takes one for all
+///   names together.
 ///
 /// # Not promised
-/// A task that holds one of these mutexes, or any other lock, while it asks for several can wait in a circle with others: take all that you need in one call. While it waits for a
-/// name the ones before it are held, and others wait for them.
+/// A task can deadlock with others if it already holds any lock when it asks for several. Take all
+/// that you need in one call. While a call waits for one name, it holds the earlier names and
+/// blocks their other callers.
 #[derive(Clone)]
 pub struct LockAll {
     shared: Arc<Shared>,
-    /// By name, each once.
+    /// Ordered by name, without duplicates.
     handles: Vec<Handle>,
 }
 
 impl LockAll {
-    /// The most names that are locked together.
+    /// The most names that one call can lock.
     pub const MAX_NAMES: usize = 64;
 
     pub(crate) fn new(shared: &Arc<Shared>, names: BTreeSet<Name>) -> Result<Self, Error> {
@@ -51,13 +56,15 @@ impl LockAll {
         Ok(Self { shared: Arc::clone(shared), handles })
     }
 
-    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    /// Stores `text` with each grant of this handle. Operators can [inspect](crate::inspect) it.
     ///
     /// # Errors
-    /// `TooLarge` beyond 1,024 bytes.
+    /// `TooLarge` if `text` has more than 1,024 bytes.
     pub fn note(mut self, text: &str) -> Result<Self, Error> {
         let note = Note::parse(text)?;
-        self.handles.iter_mut().for_each(|handle| handle.note = note.clone());
+        for handle in &mut self.handles {
+            handle.note = note.clone();
+        }
         Ok(self)
     }
 
@@ -66,21 +73,24 @@ impl LockAll {
         self.handles.iter().map(Handle::name)
     }
 
-    /// Waits for all of them, as long as it takes: through outages of the backend and losses of the session as well, after which it begins anew.
+    /// Waits for all mutexes without a time limit. The wait outlasts outages of the backend, and it
+    /// begins anew after a loss of the session.
     ///
     /// # Errors
-    /// As [`Mutex::acquire`](super::Mutex::acquire), of any of them.
+    /// As [`Mutex::acquire`](super::Mutex::acquire), for any of the mutexes.
     ///
     /// # Cancel safety
-    /// Dropping the future releases what it has in the background: no lock stays held, and no caller waits behind a ghost.
+    /// Dropping the future releases its mutexes in the background. No lock stays held, and no
+    /// abandoned entry blocks other callers.
     pub async fn acquire(&self) -> Result<LockAllGuard, Error> {
         self.gather(None).await
     }
 
-    /// Waits for all of them, at most for `timeout` together.
+    /// Waits for all mutexes, at most for `timeout` in total.
     ///
     /// # Errors
-    /// `Timeout`, which names the lock that was waited for: what it had is released in the background. Otherwise as [`acquire`](Self::acquire).
+    /// `Timeout`, which names the mutex that the call was waiting for. The mutexes that it had are
+    /// released in the background. Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -88,12 +98,13 @@ impl LockAll {
         self.gather(Some(self.shared.runtime().now() + timeout)).await
     }
 
-    /// Takes all of them if all are free and have no waiters; `None` otherwise, without waiting for others.
+    /// Takes all mutexes if all are free and have no waiters. Otherwise returns `None`, without
+    /// waiting for other callers.
     ///
-    /// For a moment it holds those before the one that it cannot have, so of two tries at the same instant both can fail.
+    /// A try that fails briefly holds the earlier names, so two simultaneous tries can both fail.
     ///
     /// # Errors
-    /// As [`Mutex::try_acquire`](super::Mutex::try_acquire), of any of them.
+    /// As [`Mutex::try_acquire`](super::Mutex::try_acquire), for any of the mutexes.
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -105,7 +116,7 @@ impl LockAll {
                 None => return Ok(None),
             }
         }
-        // One that was lost before the last was taken is contended for all that anybody knows.
+        // A mutex that was lost before the last one was taken may have another holder by now.
         Ok(all_valid(&held).then(|| LockAllGuard::new(&self.shared, held)))
     }
 
@@ -137,7 +148,7 @@ fn all_valid(held: &[Held]) -> bool {
     held.iter().all(|held| held.grant().is_valid())
 }
 
-/// Waits until one of the grants is lost, and says why; for ever if there is none.
+/// Waits until one of the grants is lost, and returns the reason. Without grants it waits for ever.
 fn first_lost<'a>(grants: impl Iterator<Item = &'a Grant>) -> BoxFuture<'static, LossReason> {
     let lost =
         |grant: Grant| -> BoxFuture<'static, LossReason> { Box::pin(async move { grant.lost().await }) };
@@ -152,9 +163,10 @@ fn first_lost<'a>(grants: impl Iterator<Item = &'a Grant>) -> BoxFuture<'static,
     }))
 }
 
-/// Several mutexes, held. If one is lost all are.
+/// Several held mutexes. If one is lost, all are.
 ///
-/// It can be moved and released from any task. Dropping it releases them in the background: soon, but not before the next line runs.
+/// Any task can own and release the guard. Dropping it releases the mutexes in the background, so
+/// the release may still be under way when the next line runs.
 #[must_use = "dropping the guard releases the mutexes"]
 pub struct LockAllGuard {
     held: Vec<Held>,
@@ -163,11 +175,13 @@ pub struct LockAllGuard {
 impl LockAllGuard {
     fn new(shared: &Arc<Shared>, held: Vec<Held>) -> Self {
         let lost = first_lost(held.iter().map(Held::grant));
-        let all: Vec<GrantEnder> = held.iter().map(Held::ender).collect();
+        let enders: Vec<GrantEnder> = held.iter().map(Held::ender).collect();
         let task = async move {
-            // Also when they are released: then there is nothing left to end.
+            // A release wakes this task too. The other grants then end with the same reason.
             let reason = lost.await;
-            all.iter().for_each(|one| one.end(reason));
+            for ender in &enders {
+                ender.end(reason);
+            }
         };
         shared.runtime().spawn("lock all", Box::pin(task));
         Self { held }
@@ -184,13 +198,13 @@ impl LockAllGuard {
         self.grants().find(|grant| grant.name() == name)
     }
 
-    /// Whether all of them are valid at this very instant, by the local clock alone.
+    /// Whether all grants are valid at this instant, by the local clock alone.
     #[must_use]
     pub fn is_valid(&self) -> bool {
         all_valid(&self.held)
     }
 
-    /// Waits until one of them is lost, and says why. The others are lost with it.
+    /// Waits until one of the mutexes is lost, and returns the reason. The others are lost with it.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
@@ -198,20 +212,22 @@ impl LockAllGuard {
         first_lost(self.grants()).await
     }
 
-    /// Adds the guards that all of them are still held; see [`Grant::fence`].
+    /// Makes `txn` require that all mutexes are still held. See [`Grant::fence`].
     pub fn fence(&self, txn: Txn) -> Txn {
         self.grants().fold(txn, |txn, grant| grant.fence(txn))
     }
 
-    /// Releases all of them, and returns once others can have them. End the guarded work before.
+    /// Releases all mutexes, and returns once other callers can have them.
+    /// End the guarded work first.
     ///
-    /// A broken connection does not lose the release: it is repeated until it is done or the session, and the locks with it, is over.
+    /// The release survives a broken connection. The coordinator retries it until it succeeds or
+    /// the session ends, which frees the locks too.
     ///
     /// # Errors
     /// None at present.
     ///
     /// # Cancel safety
-    /// The release goes on in the background.
+    /// If the future is dropped, the release goes on in the background.
     pub async fn release(self) -> Result<(), Error> {
         let released: Vec<_> = self.held.into_iter().rev().map(Held::release).collect();
         for released in released {

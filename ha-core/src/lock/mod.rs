@@ -1,4 +1,27 @@
-//! Distributed locks: queues of session-owned entries.
+//! Distributed locks: first come, first served, with a fencing token for each holder.
+//!
+//! | lock | who holds it at one time |
+//! |---|---|
+//! | [`Mutex`] | one holder |
+//! | [`RwLock`] | many readers, or one writer |
+//! | [`Semaphore`] | as many holders as its permits allow |
+//! | [`LockAll`] | one holder of several mutexes |
+//!
+//! Each lock is a queue of entries in the store, and the oldest entries that fit together hold it.
+//! An entry ends with the session of its process, so a process that dies keeps no lock. Each type
+//! lists its guarantees.
+
+// The folder, from the caller down to the store:
+//
+//   mutex, rw_lock, semaphore, lock_all   the public handles and guards
+//   handle      what those share: waiting for an answer, and holding a grant
+//   state       the protocol; begin here
+//   entry       the queue entries of this process
+//   admission   whether the entries ahead block an entry
+//   handover    the mechanisms that exist only for speed
+//   record      the stored format
+//   report      a lock as operators see it
+//   defects     the bodies of planted defects
 
 mod admission;
 mod defects;

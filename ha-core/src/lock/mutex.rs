@@ -12,8 +12,8 @@ use crate::names::Name;
 use crate::note::Note;
 use crate::session::{Grant, Shared};
 
-/// Lets one holder at a time into a critical section, among all nodes of the namespace. First come, first
-/// served.
+/// Lets one holder at a time into a critical section, among all nodes of the namespace. First come,
+/// first served.
 ///
 /// Cheap to clone. Get one from [`Coordinator::mutex`](crate::Coordinator::mutex).
 ///
@@ -29,7 +29,7 @@ use crate::session::{Grant, Shared};
 /// let guard = deploy.acquire_timeout(Duration::from_secs(5)).await?;
 /// assert!(deploy.try_acquire().await?.is_none(), "it is held");
 ///
-/// // Return once others can have it. Dropping the guard releases the lock in the background.
+/// // This waits for the release. Dropping the guard would release the lock in the background.
 /// guard.release().await?;
 /// # Ok(())
 /// # }
@@ -37,17 +37,17 @@ use crate::session::{Grant, Shared};
 ///
 /// # Guarantees
 /// * At most one holder is valid at any instant, each with a larger token than all before it.
-/// * Waiters are served in the order in which their processes queued. All waiters of one process share
-///   one place in the queue, and one more while the process holds the lock. They take turns in the order
-///   of their calls.
-/// * A process that wants a contended lock again within 30 ms of its release may have queued with the
-///   release: workers that take turns keep their order.
-/// * Uncontended: one round trip to acquire, one to release.
+/// * Waiters are served in the order in which their processes queued. All waiters of one process
+///   share one queue entry, and one more while the process holds the lock. They take turns in the
+///   order of their calls.
+/// * A process that wants a contended lock again within 30 ms of its release may have queued
+///   together with that release. So workers that take turns keep their order.
+/// * An uncontended lock takes one round trip to acquire, and one to release.
 ///
 /// # Not promised
-/// It is not re-entrant: a task that asks for a mutex that it holds waits for itself, for ever. If an
-/// administrator deletes the holder's entry, the holder does not notice; its [`fence`](Grant::fence)
-/// does.
+/// The mutex is not re-entrant: a task that asks for a mutex that it holds waits for itself, for
+/// ever. The holder does not notice if an operator deletes its queue entry, but its
+/// [`fence`](Grant::fence) rejects writes from then on.
 #[derive(Clone)]
 pub struct Mutex(Handle);
 
@@ -56,28 +56,31 @@ impl Mutex {
         Self(Handle::new(shared, name, Kind::Mutex))
     }
 
-    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    /// Stores `text` with each grant of this handle. Operators can [inspect](crate::inspect) it.
     ///
     /// # Errors
-    /// `TooLarge` beyond 1,024 bytes.
+    /// `TooLarge` if `text` has more than 1,024 bytes.
     pub fn note(mut self, text: &str) -> Result<Self, Error> {
         self.0.note = Note::parse(text)?;
         Ok(self)
     }
 
-    /// The name.
+    /// The name of the mutex.
     #[must_use]
     pub fn name(&self) -> &str {
         self.0.name()
     }
 
-    /// Waits for the lock, as long as it takes: through outages of the backend and losses of the session as well.
+    /// Waits for the lock without a time limit. The wait outlasts outages of the backend and losses
+    /// of the session.
     ///
     /// # Errors
-    /// `TypeMismatch` when the name is used as another kind of lock; `Closed` after a shutdown; `Denied`, `TooLarge`, `Corrupt` from the backend.
+    /// `TypeMismatch` if the name is used as another kind of lock. `Closed` after a shutdown.
+    /// `Denied`, `TooLarge` or `Corrupt` from the backend.
     ///
     /// # Cancel safety
-    /// Dropping the future gives up the place of this call: no lock stays held, and no caller waits behind a ghost.
+    /// Dropping the future takes this call out of the queue. No lock stays held, and no abandoned
+    /// entry blocks other callers.
     pub async fn acquire(&self) -> Result<MutexGuard, Error> {
         self.0.acquire(Share::Whole).await.map(MutexGuard)
     }
@@ -85,7 +88,8 @@ impl Mutex {
     /// Waits for the lock, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout`: not acquired, and nothing is left behind. Otherwise as [`acquire`](Self::acquire).
+    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
+    /// Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -93,13 +97,14 @@ impl Mutex {
         self.0.acquire_timeout(Share::Whole, timeout).await.map(MutexGuard)
     }
 
-    /// Takes the lock if it is free and has no waiters; `None` otherwise, at once.
+    /// Takes the lock if it is free and has no waiters. Otherwise returns `None` at once.
     ///
-    /// A try that fails is in the queue for the moment that it takes to leave it, so of two tries at the same instant both can fail.
-    /// While this process still releases the lock the try waits for that.
+    /// A try that fails is in the queue for a moment, so two simultaneous tries can both fail.
+    /// If this process is still releasing the lock, the try waits for that release.
     ///
     /// # Errors
-    /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants. Otherwise as [`acquire`](Self::acquire).
+    /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants.
+    /// Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -114,28 +119,31 @@ impl fmt::Debug for Mutex {
     }
 }
 
-/// The lock, held. Derefs to [`Grant`]: watch [`lost`](Grant::lost), hand on the [`token`](Grant::token).
+/// A held mutex. It derefs to [`Grant`]: watch [`lost`](Grant::lost), and pass the
+/// [`token`](Grant::token) to the resources that the mutex protects.
 ///
-/// It can be moved and released from any task. Dropping it releases the lock in the background: soon, but not before the next line runs.
+/// Any task can own and release the guard. Dropping it releases the lock in the background, so the
+/// release may still be under way when the next line runs.
 #[must_use = "dropping the guard releases the mutex"]
 pub struct MutexGuard(pub(super) Held);
 
 impl MutexGuard {
-    /// A clone of the grant, for work that is spawned.
+    /// Returns a clone of the grant, for a spawned task.
     #[must_use]
     pub fn grant(&self) -> Grant {
         self.0.grant().clone()
     }
 
-    /// Releases the lock, and returns once others can have it. End the guarded work before.
+    /// Releases the lock, and returns once other callers can have it. End the guarded work first.
     ///
-    /// A broken connection does not lose the release: it is repeated until it is done or the session, and the lock with it, is over.
+    /// The release survives a broken connection. The coordinator retries it until it succeeds or
+    /// the session ends, which frees the lock too.
     ///
     /// # Errors
     /// None at present.
     ///
     /// # Cancel safety
-    /// The release goes on in the background.
+    /// If the future is dropped, the release goes on in the background.
     pub async fn release(self) -> Result<(), Error> {
         self.0.release().await;
         Ok(())

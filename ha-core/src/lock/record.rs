@@ -1,4 +1,4 @@
-//! What a place in a lock's queue says.
+//! The stored format of a lock: the name of its queue, and the value of a queue entry.
 
 use std::fmt;
 
@@ -21,7 +21,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// What a caller of such a lock does.
+    /// The operation that the errors of an acquire name.
     pub(super) fn acquire(self) -> &'static str {
         match self {
             Self::Mutex => "acquire mutex",
@@ -30,7 +30,7 @@ impl Kind {
         }
     }
 
-    /// How grants and events call what is held.
+    /// The name of a held share in grants and events.
     pub(super) fn noun(self, share: Share) -> &'static str {
         match (self, share) {
             (Self::Mutex, _) => "mutex",
@@ -60,18 +60,18 @@ impl fmt::Display for Kind {
     }
 }
 
-/// How much of the lock a place takes once it is granted.
+/// How much of the lock an entry takes once it is granted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Share {
-    /// All of it: a mutex, or to write.
+    /// The whole lock: a mutex, or a write lock.
     #[default]
     Whole,
-    /// To read, beside others who read.
+    /// A read lock, beside other readers.
     Read,
-    /// So many of a semaphore's permits.
+    /// This many permits of a semaphore.
     Permits(u32),
-    /// Nothing any more: who held the mutex has released it, and the place is about to go.
+    /// The release notice: the holder has released the mutex, and will delete the entry soon.
     Nothing,
 }
 
@@ -80,13 +80,13 @@ impl Share {
         *self == Self::Whole
     }
 
-    /// The permits that it takes.
+    /// The number of permits; 0 for a share of another kind of lock.
     pub(super) fn weight(self) -> u64 {
         if let Self::Permits(weight) = self { weight.into() } else { 0 }
     }
 }
 
-/// The value of a place in a queue.
+/// The value of a queue entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) kind: Kind,
@@ -104,7 +104,7 @@ impl Record {
         Self { kind, node: node.as_str().into(), share, since: None, note: None }
     }
 
-    /// The same with what only operators read.
+    /// Adds the fields that only operators read.
     pub(super) fn described(self, since: Timestamp, note: &Note) -> Self {
         Self { since: Some(since), note: note.to_text(), ..self }
     }
@@ -117,7 +117,7 @@ impl Record {
         let corrupt = || {
             Error::new(ErrorKind::Corrupt, "read the queue of lock")
                 .on(entry.key())
-                .because("an entry there is not a place in a queue; delete it, or use another name")
+                .because("this entry is not a valid queue entry; delete it, or use another name")
         };
         let record: Self =
             serde_json::from_slice(entry.value()).map_err(|error| corrupt().with_source(error))?;
@@ -136,18 +136,20 @@ impl Record {
     }
 }
 
-/// How much the entry takes of a lock of this kind. Refuses a place of another kind, or of a semaphore with other permits.
+/// The share that `entry` takes of a lock of `kind`. Refuses an entry of another kind, or of a
+/// semaphore with another number of permits.
 pub(super) fn share_of(entry: &Entry, kind: Kind) -> Result<Share, Error> {
     Record::decode(entry)?.share_as(kind, entry)
 }
 
-/// The same of an entry that is ahead. One that takes nothing any more is in nobody's way, whatever it was.
+/// Like [`share_of`], for an entry ahead. A release notice blocks no kind of lock, so this accepts
+/// it for all.
 pub(super) fn share_ahead(entry: &Entry, kind: Kind) -> Result<Share, Error> {
     let other = Record::decode(entry)?;
     if other.share == Share::Nothing { Ok(Share::Nothing) } else { other.share_as(kind, entry) }
 }
 
-/// The queue of the lock `name`, whatever its kind.
+/// The queue of the lock `name`. All kinds use the same one.
 pub(super) fn queue(name: &Name) -> Collection {
     Collection::of("lock", &[name])
 }
@@ -167,12 +169,12 @@ mod tests {
         Entry::new(Stamp::new(key, Revision::new(1), Revision::new(1), Bytes::new()), value, None)
     }
 
-    fn place(kind: Kind, share: Share) -> Entry {
+    fn queued(kind: Kind, share: Share) -> Entry {
         entry(Record::new(kind, &Name::parse("box-1").unwrap(), share).encode())
     }
 
     #[test]
-    fn a_place_says_how_much_it_takes() {
+    fn an_entry_stores_its_share() {
         for (kind, share) in [
             (Kind::Mutex, Share::Whole),
             (Kind::Mutex, Share::Nothing),
@@ -180,28 +182,28 @@ mod tests {
             (Kind::RwLock, Share::Read),
             (THREE, Share::Permits(3)),
         ] {
-            assert_eq!(share_of(&place(kind, share), kind).unwrap(), share);
+            assert_eq!(share_of(&queued(kind, share), kind).unwrap(), share);
         }
     }
 
     #[test]
-    fn a_place_of_another_kind_or_with_other_permits_is_a_mismatch_that_names_the_node() {
+    fn an_entry_of_another_kind_or_with_other_permits_is_a_mismatch_that_names_the_node() {
         for (theirs, share) in [
             (Kind::Mutex, Share::Whole),
             (Kind::RwLock, Share::Read),
             (Kind::Semaphore { permits: 4 }, Share::Permits(1)),
         ] {
-            let error = share_of(&place(theirs, share), THREE).unwrap_err();
+            let error = share_of(&queued(theirs, share), THREE).unwrap_err();
             assert_eq!(error.kind(), ErrorKind::TypeMismatch);
             assert!(error.to_string().contains("box-1"), "{error}");
         }
     }
 
     #[test]
-    fn a_mutex_that_was_released_is_in_nobodys_way() {
-        let released = place(Kind::Mutex, Share::Nothing);
+    fn a_release_notice_blocks_no_kind_of_lock() {
+        let released = queued(Kind::Mutex, Share::Nothing);
         assert_eq!(share_ahead(&released, THREE).unwrap(), Share::Nothing);
-        let held = place(Kind::Mutex, Share::Whole);
+        let held = queued(Kind::Mutex, Share::Whole);
         assert_eq!(share_ahead(&held, THREE).unwrap_err().kind(), ErrorKind::TypeMismatch);
     }
 
@@ -215,14 +217,14 @@ mod tests {
             (THREE, Share::Permits(0)),
             (THREE, Share::Permits(4)),
         ] {
-            assert_eq!(share_of(&place(kind, share), kind).unwrap_err().kind(), ErrorKind::Corrupt);
+            assert_eq!(share_of(&queued(kind, share), kind).unwrap_err().kind(), ErrorKind::Corrupt);
         }
         let unknown = r#"{"kind":"barrier","node":"a"}"#;
         assert_eq!(share_of(&entry(unknown.into()), THREE).unwrap_err().kind(), ErrorKind::Corrupt);
     }
 
     #[test]
-    fn the_place_of_a_mutex_says_no_more_than_it_ever_did() {
+    fn the_entry_of_a_mutex_omits_the_optional_fields() {
         let record = Record::new(Kind::Mutex, &Name::parse("box-1").unwrap(), Share::Whole);
         assert_eq!(record.encode(), r#"{"kind":"mutex","node":"box-1"}"#);
     }

@@ -12,12 +12,12 @@ use crate::spi::Entry;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct LockInfo {
-    /// Which of them it is.
+    /// The kind of the lock.
     pub kind: LockKind,
-    /// The places that hold it, oldest first.
+    /// The queue entries that hold the lock, oldest first.
     pub holders: Vec<Place>,
-    /// The places that wait, in the order in which they will be served. Tasks of one process that
-    /// are kept out share a place.
+    /// The queue entries that wait, in the order in which they will be served. The blocked tasks of
+    /// one process share one entry.
     pub waiters: Vec<Place>,
 }
 
@@ -30,31 +30,31 @@ pub enum LockKind {
     Mutex,
     /// Many readers, or one writer.
     RwLock,
-    /// A semaphore with so many permits.
+    /// A semaphore with this many permits.
     Semaphore(u32),
 }
 
-/// How much of a lock a place takes.
+/// How much of a lock a queue entry takes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 #[serde(rename_all = "kebab-case")]
 pub enum Share {
-    /// All of it: a mutex, or to write.
+    /// The whole lock: a mutex, or a write lock.
     Whole,
-    /// To read.
+    /// A read lock.
     Read,
-    /// So many permits.
+    /// This many permits of a semaphore.
     Permits(u32),
 }
 
-/// A place in the queue of a lock.
+/// An entry in the queue of a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Place {
-    /// Whose it is. A waiter shows the token that it will get.
+    /// The owner of the entry. A waiter shows the token that it will get.
     #[serde(flatten)]
     pub holder: Holder,
-    /// How much it takes.
+    /// How much of the lock the entry takes.
     pub share: Share,
 }
 
@@ -71,7 +71,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockIn
             record::Share::Permits(weight) => Share::Permits(weight),
             record::Share::Nothing => continue,
         };
-        // The rule of admission: the holders are the longest prefix whose shares go together.
+        // The rule of admission: the holders are the longest prefix whose shares fit together.
         let kind = *first_kind.get_or_insert(record.kind);
         used += record.share.weight();
         let fits = match kind {

@@ -35,19 +35,20 @@ use crate::session::{Grant, Shared};
 /// ```
 ///
 /// # Guarantees
-/// * While a writer is valid no other reader or writer is. Its token is larger than those of all readers and
-///   writers before it.
-/// * Readers and writers are served in the order in which they queued. A reader that comes after a waiting
-///   writer waits behind it, so readers do not starve writers, nor writers readers. Calls of one process are
-///   served in their order.
-/// * A reader's token is larger than those of all writers before it. Readers that hold at the same time have
-///   different tokens in no particular order: they are not fenced from each other.
-/// * Uncontended: one round trip to acquire, one to release.
+/// * While a writer is valid, no other reader or writer is. Its token is larger than those of all
+///   readers and writers before it.
+/// * Readers and writers are served in the order in which they queued. A reader that comes after a
+///   waiting writer waits behind it, so readers do not starve writers, nor writers readers. Calls
+///   of one process are served in their order.
+/// * A reader's token is larger than those of all writers before it. Readers that hold at the same
+///   time have different tokens in no particular order, so they are not fenced from each other.
+/// * An uncontended lock takes one round trip to acquire, and one to release.
 ///
 /// # Not promised
-/// It is not re-entrant, and a reader cannot become a writer: both wait for themselves, for ever. Release, and
-/// acquire again. (A writer can become a reader: [`WriteGuard::downgrade`].) If an administrator deletes the
-/// holder's entry, the holder does not notice; its [`fence`](Grant::fence) does.
+/// The lock is not re-entrant, and a reader cannot become a writer. A task that tries either waits
+/// for itself for ever, so release the lock and acquire it again. A writer can become a reader, by
+/// [`WriteGuard::downgrade`]. The holder does not notice if an operator deletes its queue entry,
+/// but its [`fence`](Grant::fence) rejects writes from then on.
 #[derive(Clone)]
 pub struct RwLock(Handle);
 
@@ -56,36 +57,40 @@ impl RwLock {
         Self(Handle::new(shared, name, Kind::RwLock))
     }
 
-    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    /// Stores `text` with each grant of this handle. Operators can [inspect](crate::inspect) it.
     ///
     /// # Errors
-    /// `TooLarge` beyond 1,024 bytes.
+    /// `TooLarge` if `text` has more than 1,024 bytes.
     pub fn note(mut self, text: &str) -> Result<Self, Error> {
         self.0.note = Note::parse(text)?;
         Ok(self)
     }
 
-    /// The name.
+    /// The name of the lock.
     #[must_use]
     pub fn name(&self) -> &str {
         self.0.name()
     }
 
-    /// Waits until it can read, as long as it takes: through outages of the backend and losses of the session as well.
+    /// Waits for the read lock without a time limit. The wait outlasts outages of the backend and
+    /// losses of the session.
     ///
     /// # Errors
-    /// `TypeMismatch` when the name is used as another kind of lock; `Closed` after a shutdown; `Denied`, `TooLarge`, `Corrupt` from the backend.
+    /// `TypeMismatch` if the name is used as another kind of lock. `Closed` after a shutdown.
+    /// `Denied`, `TooLarge` or `Corrupt` from the backend.
     ///
     /// # Cancel safety
-    /// Dropping the future gives up the place of this call: no lock stays held, and no caller waits behind a ghost.
+    /// Dropping the future takes this call out of the queue. No lock stays held, and no abandoned
+    /// entry blocks other callers.
     pub async fn read(&self) -> Result<ReadGuard, Error> {
         self.0.acquire(Share::Read).await.map(ReadGuard)
     }
 
-    /// Waits until it can read, at most for `timeout`.
+    /// Waits for the read lock, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout`: not acquired, and nothing is left behind. Otherwise as [`read`](Self::read).
+    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
+    /// Otherwise as [`read`](Self::read).
     ///
     /// # Cancel safety
     /// As [`read`](Self::read).
@@ -93,12 +98,14 @@ impl RwLock {
         self.0.acquire_timeout(Share::Read, timeout).await.map(ReadGuard)
     }
 
-    /// Reads if there is no writer and none waits; `None` otherwise, at once.
+    /// Takes the read lock if no writer holds the lock or waits for it. Otherwise returns `None` at
+    /// once.
     ///
-    /// While this process still releases the lock the try waits for that.
+    /// If this process is still releasing the lock, the try waits for that release.
     ///
     /// # Errors
-    /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants. Otherwise as [`read`](Self::read).
+    /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants.
+    /// Otherwise as [`read`](Self::read).
     ///
     /// # Cancel safety
     /// As [`read`](Self::read).
@@ -106,7 +113,7 @@ impl RwLock {
         Ok(self.0.try_acquire(Share::Read).await?.map(ReadGuard))
     }
 
-    /// Waits until it can write, as long as it takes.
+    /// Waits for the write lock without a time limit.
     ///
     /// # Errors
     /// As [`read`](Self::read).
@@ -117,10 +124,11 @@ impl RwLock {
         self.0.acquire(Share::Whole).await.map(WriteGuard)
     }
 
-    /// Waits until it can write, at most for `timeout`.
+    /// Waits for the write lock, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout`: not acquired, and nothing is left behind. Otherwise as [`read`](Self::read).
+    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
+    /// Otherwise as [`read`](Self::read).
     ///
     /// # Cancel safety
     /// As [`read`](Self::read).
@@ -128,9 +136,10 @@ impl RwLock {
         self.0.acquire_timeout(Share::Whole, timeout).await.map(WriteGuard)
     }
 
-    /// Writes if the lock is free and has no waiters; `None` otherwise, at once.
+    /// Takes the write lock if the lock is free and has no waiters. Otherwise returns `None` at
+    /// once.
     ///
-    /// A try that fails is in the queue for the moment that it takes to leave it, so of two tries at the same instant both can fail.
+    /// A try that fails is in the queue for a moment, so two simultaneous tries can both fail.
     ///
     /// # Errors
     /// As [`try_read`](Self::try_read).
@@ -148,28 +157,30 @@ impl fmt::Debug for RwLock {
     }
 }
 
-/// The lock, held to read. Derefs to [`Grant`].
+/// A held read lock. It derefs to [`Grant`].
 ///
-/// It can be moved and released from any task. Dropping it releases the lock in the background: soon, but not before the next line runs.
+/// Any task can own and release the guard. Dropping it releases the lock in the background, so the
+/// release may still be under way when the next line runs.
 #[must_use = "dropping the guard releases the lock"]
 pub struct ReadGuard(Held);
 
 impl ReadGuard {
-    /// A clone of the grant, for work that is spawned.
+    /// Returns a clone of the grant, for a spawned task.
     #[must_use]
     pub fn grant(&self) -> Grant {
         self.0.grant().clone()
     }
 
-    /// Releases the lock, and returns once others can have it. End the guarded work before.
+    /// Releases the lock, and returns once other callers can have it. End the guarded work first.
     ///
-    /// A broken connection does not lose the release: it is repeated until it is done or the session, and the lock with it, is over.
+    /// The release survives a broken connection. The coordinator retries it until it succeeds or
+    /// the session ends, which frees the lock too.
     ///
     /// # Errors
     /// None at present.
     ///
     /// # Cancel safety
-    /// The release goes on in the background.
+    /// If the future is dropped, the release goes on in the background.
     pub async fn release(self) -> Result<(), Error> {
         self.0.release().await;
         Ok(())
@@ -190,37 +201,41 @@ impl fmt::Debug for ReadGuard {
     }
 }
 
-/// The lock, held to write. Derefs to [`Grant`]; its [`fence`](Grant::fence) lets a write through only while the lock is held to write.
+/// A held write lock. It derefs to [`Grant`], whose [`fence`](Grant::fence) lets a write through
+/// only while the lock is held for writing.
 ///
-/// It can be moved and released from any task. Dropping it releases the lock in the background: soon, but not before the next line runs.
+/// Any task can own and release the guard. Dropping it releases the lock in the background, so the
+/// release may still be under way when the next line runs.
 #[must_use = "dropping the guard releases the lock"]
 pub struct WriteGuard(Held);
 
 impl WriteGuard {
-    /// A clone of the grant, for work that is spawned.
+    /// Returns a clone of the grant, for a spawned task.
     #[must_use]
     pub fn grant(&self) -> Grant {
         self.0.grant().clone()
     }
 
-    /// Goes on as a reader. No other writer comes in between. End the writing work before.
+    /// Turns the write lock into a read lock, with no other writer in between. End the writing work
+    /// first.
     ///
-    /// The grant to write is over before anything is sent, with the reason [`Downgraded`](crate::LossReason::Downgraded); from the instant at which others can read
-    /// its [`fence`](Grant::fence) lets nothing through any more. A broken connection does not lose the request: it is
-    /// repeated until it is done or the session is over.
+    /// The writer's grant ends with the reason [`Downgraded`](crate::LossReason::Downgraded) before
+    /// anything is sent. Its [`fence`](Grant::fence) rejects writes from the instant at which other
+    /// callers can read. The request survives a broken connection: the coordinator retries it until
+    /// it succeeds or the session ends.
     ///
     /// # Guarantees
-    /// There is no other writer between the two grants. Readers that were waiting right behind can read once this returns; those behind a waiting writer
-    /// still wait for it.
+    /// There is no other writer between the two grants. Readers that were waiting right behind can
+    /// read once this returns. Those behind a waiting writer still wait for it.
     ///
     /// # Not promised
-    /// The token does not grow: the reader has the token that it had as a writer, because a larger one could be larger than that of
-    /// a writer who waits already. A resource that knows tokens only cannot tell a late write of the writer from one that the
-    /// reader should not make.
+    /// The token does not grow, because a new one could exceed the token of a writer that already
+    /// waits. So a resource that knows only tokens cannot tell a late write of the writer from a
+    /// write that the reader should not make.
     ///
     /// # Errors
-    /// `SessionLost`: the lock was lost meanwhile, and nothing is held. `Denied` and `TooLarge` from the backend, `Closed` after a shutdown: nothing
-    /// is held either.
+    /// `SessionLost` if the lock was lost meanwhile. `Denied` or `TooLarge` from the backend.
+    /// `Closed` after a shutdown. After any error the caller holds nothing.
     ///
     /// # Cancel safety
     /// Dropping the future releases the lock in the background.
@@ -228,15 +243,16 @@ impl WriteGuard {
         self.0.downgrade().await.map(ReadGuard)
     }
 
-    /// Releases the lock, and returns once others can have it. End the guarded work before.
+    /// Releases the lock, and returns once other callers can have it. End the guarded work first.
     ///
-    /// A broken connection does not lose the release: it is repeated until it is done or the session, and the lock with it, is over.
+    /// The release survives a broken connection. The coordinator retries it until it succeeds or
+    /// the session ends, which frees the lock too.
     ///
     /// # Errors
     /// None at present.
     ///
     /// # Cancel safety
-    /// The release goes on in the background.
+    /// If the future is dropped, the release goes on in the background.
     pub async fn release(self) -> Result<(), Error> {
         self.0.release().await;
         Ok(())

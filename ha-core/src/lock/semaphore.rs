@@ -12,7 +12,8 @@ use crate::names::Name;
 use crate::note::Note;
 use crate::session::{Grant, Shared};
 
-/// Limits how many do something at once, on all nodes of the namespace together. First come, first served.
+/// Limits how many tasks do something at once, across all nodes of the namespace. First come, first
+/// served.
 ///
 /// Cheap to clone. Get one from [`Coordinator::semaphore`](crate::Coordinator::semaphore).
 ///
@@ -36,19 +37,21 @@ use crate::session::{Grant, Shared};
 /// ```
 ///
 /// # Guarantees
-/// * At no instant do valid holders have more permits together than there are. A permit of a holder that
-///   died is free again within its ttl.
-/// * Callers are served in the order in which they queued, and none is let past another. A caller that
-///   wants many permits is not starved by those that want few. Calls of one process are served in their
-///   order.
-/// * Every grant has a token of its own, larger than those of earlier holders beside which there would
-///   have been no room for it. Holders that could hold at the same time are not fenced from each other.
-/// * Uncontended: one round trip to acquire any number of permits, and one to release.
+/// * The valid holders together never have more permits than the semaphore has. A permit of a
+///   holder that died is free again within its ttl.
+/// * Callers are served in the order in which they queued, and none overtakes another. A caller
+///   that wants many permits is not starved by those that want few. Calls of one process are served
+///   in their order.
+/// * Every grant has its own token. The token is larger than those of earlier holders that would
+///   have left no room for this grant. Holders that could hold at the same time are not fenced from
+///   each other.
+/// * An uncontended semaphore takes one round trip to acquire any number of permits, and one to
+///   release.
 ///
 /// # Not promised
-/// It is not re-entrant: a task that holds permits and asks for more can wait for itself, for ever. Ask
-/// for all at once. All users of a name have to agree on the number of permits. To change it, let all of
-/// them release theirs first.
+/// The semaphore is not re-entrant: a task that holds permits and asks for more can wait for
+/// itself, for ever. Ask for all permits in one call. All users of a name have to agree on the
+/// number of permits. To change it, first let all users release their permits.
 #[derive(Clone)]
 pub struct Semaphore {
     handle: Handle,
@@ -56,12 +59,12 @@ pub struct Semaphore {
 }
 
 impl Semaphore {
-    /// The most permits that a semaphore has: 1,000,000.
+    /// The most permits that a semaphore can have: 1,000,000.
     pub const MAX_PERMITS: u32 = 1_000_000;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name, permits: u32) -> Result<Self, Error> {
         if permits == 0 || permits > Self::MAX_PERMITS {
-            let reason = format!("it has 1 to {} permits, not {permits}", Self::MAX_PERMITS);
+            let reason = format!("a semaphore has 1 to {} permits, not {permits}", Self::MAX_PERMITS);
             return Err(Error::new(ErrorKind::InvalidInput, "use semaphore")
                 .on(format_args!("{:?}", name.as_str()))
                 .because(reason));
@@ -69,35 +72,37 @@ impl Semaphore {
         Ok(Self { handle: Handle::new(shared, name, Kind::Semaphore { permits }), permits })
     }
 
-    /// Stores `text` with each grant of this handle, for operators who [inspect](crate::inspect) it.
+    /// Stores `text` with each grant of this handle. Operators can [inspect](crate::inspect) it.
     ///
     /// # Errors
-    /// `TooLarge` beyond 1,024 bytes.
+    /// `TooLarge` if `text` has more than 1,024 bytes.
     pub fn note(mut self, text: &str) -> Result<Self, Error> {
         self.handle.note = Note::parse(text)?;
         Ok(self)
     }
 
-    /// The name.
+    /// The name of the semaphore.
     #[must_use]
     pub fn name(&self) -> &str {
         self.handle.name()
     }
 
-    /// How many permits there are, held or not.
+    /// The number of permits, held or free.
     #[must_use]
     pub fn permits(&self) -> u32 {
         self.permits
     }
 
-    /// Waits for one permit, as long as it takes: through outages of the backend and losses of the session as well.
+    /// Waits for one permit without a time limit. The wait outlasts outages of the backend and
+    /// losses of the session.
     ///
     /// # Errors
-    /// `TypeMismatch` when the name is used with another number of permits, or as another kind of lock; `Closed` after a shutdown; `Denied`, `TooLarge`,
-    /// `Corrupt` from the backend.
+    /// `TypeMismatch` if the name is used with another number of permits, or as another kind of
+    /// lock. `Closed` after a shutdown. `Denied`, `TooLarge` or `Corrupt` from the backend.
     ///
     /// # Cancel safety
-    /// Dropping the future gives up the place of this call: no permit stays held, and no caller waits behind a ghost.
+    /// Dropping the future takes this call out of the queue. No permit stays held, and no abandoned
+    /// entry blocks other callers.
     pub async fn acquire(&self) -> Result<SemaphoreGuard, Error> {
         self.acquire_many(1).await
     }
@@ -105,7 +110,8 @@ impl Semaphore {
     /// Waits for `weight` permits, all at once.
     ///
     /// # Errors
-    /// `InvalidInput` when `weight` is 0, or more than there are permits. Otherwise as [`acquire`](Self::acquire).
+    /// `InvalidInput` if `weight` is 0 or exceeds the number of permits. Otherwise as
+    /// [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -117,7 +123,8 @@ impl Semaphore {
     /// Waits for one permit, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout`: not acquired, and nothing is left behind. Otherwise as [`acquire`](Self::acquire).
+    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
+    /// Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -128,7 +135,8 @@ impl Semaphore {
     /// Waits for `weight` permits, all at once, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout`: not acquired, and nothing is left behind. Otherwise as [`acquire_many`](Self::acquire_many).
+    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
+    /// Otherwise as [`acquire_many`](Self::acquire_many).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -141,13 +149,14 @@ impl Semaphore {
         self.handle.acquire_timeout(share, timeout).await.map(SemaphoreGuard)
     }
 
-    /// Takes one permit if one is free and no caller waits; `None` otherwise, at once.
+    /// Takes one permit if one is free and no caller waits. Otherwise returns `None` at once.
     ///
-    /// A try that fails is in the queue for the moment that it takes to leave it, so of two tries at the same instant for the last permit both can fail.
-    /// While this process still releases permits the try waits for that.
+    /// A try that fails is in the queue for a moment, so two simultaneous tries for the last permit
+    /// can both fail. If this process is still releasing permits, the try waits for that release.
     ///
     /// # Errors
-    /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants. Otherwise as [`acquire`](Self::acquire).
+    /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants.
+    /// Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -155,10 +164,12 @@ impl Semaphore {
         self.try_acquire_many(1).await
     }
 
-    /// Takes `weight` permits if as many are free and no caller waits; `None` otherwise, at once.
+    /// Takes `weight` permits if as many are free and no caller waits. Otherwise returns `None` at
+    /// once.
     ///
     /// # Errors
-    /// `InvalidInput` when `weight` is 0, or more than there are permits. Otherwise as [`try_acquire`](Self::try_acquire).
+    /// `InvalidInput` if `weight` is 0 or exceeds the number of permits. Otherwise as
+    /// [`try_acquire`](Self::try_acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -187,34 +198,37 @@ impl fmt::Debug for Semaphore {
     }
 }
 
-/// Permits, held. Derefs to [`Grant`].
+/// Held permits of a semaphore. The guard derefs to [`Grant`].
 ///
-/// It can be moved and released from any task. Dropping it gives the permits back in the background: soon, but not before the next line runs.
+/// Any task can own and release the guard. Dropping it gives the permits back in the background, so
+/// the release may still be under way when the next line runs.
 #[must_use = "dropping the guard gives the permits back"]
 pub struct SemaphoreGuard(Held);
 
 impl SemaphoreGuard {
-    /// How many permits these are.
+    /// The number of permits that this guard holds.
     #[must_use]
     pub fn weight(&self) -> u32 {
         self.0.weight()
     }
 
-    /// A clone of the grant, for work that is spawned.
+    /// Returns a clone of the grant, for a spawned task.
     #[must_use]
     pub fn grant(&self) -> Grant {
         self.0.grant().clone()
     }
 
-    /// Gives the permits back, and returns once others can have them. End the guarded work before.
+    /// Gives the permits back, and returns once other callers can have them. End the guarded work
+    /// first.
     ///
-    /// A broken connection does not lose the release: it is repeated until it is done or the session, and the permits with it, is over.
+    /// The release survives a broken connection. The coordinator retries it until it succeeds or
+    /// the session ends, which frees the permits too.
     ///
     /// # Errors
     /// None at present.
     ///
     /// # Cancel safety
-    /// The release goes on in the background.
+    /// If the future is dropped, the release goes on in the background.
     pub async fn release(self) -> Result<(), Error> {
         self.0.release().await;
         Ok(())

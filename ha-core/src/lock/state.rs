@@ -508,7 +508,7 @@ impl State {
                 self.entries.mark_queued(id, stamps.into_iter().flatten().next());
                 self.on_ahead_listed(id, reads.first(), out);
             }
-            // A foreign entry has the name, or a piggybacked deletion failed. `advance` starts anew.
+            // A foreign entry has the name, or a piggybacked deletion failed. `advance` retries.
             Ok(Outcome::Conflict(_)) => self.discard(id),
             Err(error) => {
                 self.discard(id);
@@ -587,7 +587,7 @@ impl State {
                 self.entries.set_ahead(id, Ahead::Blockers(blockers));
             }
             Ok(Verdict::Undecided(up_to)) => return Some(up_to),
-            // The entry ahead is corrupt or of another kind. The own entries leave with the waiters.
+            // An entry ahead is corrupt or of another kind. Own entries leave with their waiters.
             Err(error) => self.waiters.reject_all(|| error.duplicate(), out),
         }
         None
@@ -852,7 +852,7 @@ impl State {
             Err(error) => {
                 self.retry_as_deletion(leave);
                 if leave.next.is_some() {
-                    // The store may have refused only the creation. Without waiters the retry has none.
+                    // Perhaps only the creation was refused. A retry without waiters omits it.
                     self.on_create_refused(&error, now, out);
                 } else {
                     self.session.back_off_until(now + BACK_OFF);
@@ -913,8 +913,8 @@ impl State {
     // Downgrades ----------------------------------------------------------------------------------
     //
     // A writer becomes a reader by updating its entry, which stays at the head of the queue. So no
-    // other writer gets in between. The exclusive grant ends before the update is sent, and its fence
-    // requires the state that the update replaces.
+    // other writer gets in between. The exclusive grant ends before the update is sent, and its
+    // fence requires the state that the update replaces.
 
     fn on_downgrade(&mut self, id: u64, caller: u64, out: &mut Outputs) {
         let downgrade = Some(Downgrade { is_sent: false, caller: Some(caller) });
