@@ -1,6 +1,6 @@
 //! Fuzz targets for sets of partitions, and for the records that hold them.
 
-use super::records::{Ack, Assigned, Granted, PlanRecord, Revoked, decode_plan, encode_plan};
+use super::record::{Ack, Assigned, Granted, PlanRecord, Revoked, decode_plan, encode_plan};
 use super::table::Table;
 use crate::codec::{Reader, Writer};
 use crate::fuzz::{self, Random, entry};

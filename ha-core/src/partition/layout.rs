@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use tokio::sync::Notify;
 
-use super::records::{Assigned, Budget, Keys, decode_plan};
+use super::record::{Assigned, Budget, Keys, decode_plan};
 use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::group::MemberRecord;
 use crate::names::Name;
@@ -271,5 +271,4 @@ impl fmt::Debug for Layouts {
 }
 
 #[cfg(test)]
-#[path = "layout_test.rs"]
 mod tests;

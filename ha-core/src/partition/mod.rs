@@ -15,7 +15,7 @@ mod owner;
 mod ownership;
 pub mod planner;
 mod preside;
-mod records;
+mod record;
 pub(crate) mod report;
 mod run;
 mod table;
@@ -38,7 +38,7 @@ use assignor::Policy;
 use driver::Ports;
 use layout::Atlas;
 use planner::{Planner, Sticky};
-use records::{Keys, MAX_PARTITIONS};
+use record::{Keys, MAX_PARTITIONS};
 
 /// Shares a fixed number of partitions (sensors, shards, tenants) among the members of a group. Each runs
 /// on one member at a time.

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::owned::OwnedPartition;
 use super::owner::{Owner, Request};
-use super::records::{Budget, Keys, decode_plan};
+use super::record::{Budget, Keys, decode_plan};
 use super::{Partitions, check_count, preside};
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 use super::assignor::{Assignor, Policy, Request};
-use super::records::Keys;
+use super::record::Keys;
 use crate::election::Election;
 use crate::engine::Engine;
 use crate::error::ErrorKind;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::records::{Budget, Keys, decode_plan};
+use super::record::{Budget, Keys, decode_plan};
 use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member, MemberRecord};

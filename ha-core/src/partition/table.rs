@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::records::{
+use super::record::{
     Assigned, Budget, Granted, Keys, MAX_PARTITIONS, PlanRecord, Revoked, decode_plan, encode_plan,
 };
 use crate::defects::{Bug, planted};
@@ -320,7 +320,7 @@ mod tests {
     use super::{MAX_PARTITIONS, Table};
     use crate::error::ErrorKind;
     use crate::names::{Key, Name};
-    use crate::partition::records::{Assigned, Granted, Keys, PlanRecord, Revoked, encode_plan};
+    use crate::partition::record::{Assigned, Granted, Keys, PlanRecord, Revoked, encode_plan};
     use crate::spi::{Entry, Guard, Operation, Revision, Stamp};
     use bytes::Bytes;
 

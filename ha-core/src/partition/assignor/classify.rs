@@ -7,7 +7,7 @@ use crate::defects::{Bug, planted};
 use crate::group::MemberRecord;
 use crate::names::Name;
 use crate::partition::planner::{Problem, Seat, plan_within_counts};
-use crate::partition::records::Ack;
+use crate::partition::record::Ack;
 use crate::partition::table::{Holder, Table};
 use crate::runtime::Instant;
 

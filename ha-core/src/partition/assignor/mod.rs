@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use super::options::DrainPolicy;
 use super::planner::{Plan, Planner};
-use super::records::Keys;
+use super::record::Keys;
 use super::table::Table;
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output};

@@ -9,7 +9,7 @@ use crate::defects::{Bug, planted};
 use crate::engine::Output;
 use crate::names::Name;
 use crate::partition::options::DrainPolicy;
-use crate::partition::records::{Ack, Budget, Keys, MAX_PARTITIONS};
+use crate::partition::record::{Ack, Budget, Keys, MAX_PARTITIONS};
 use crate::partition::table::{Slot, Table};
 use crate::runtime::Instant;
 use crate::spi::{Stamp, Txn};

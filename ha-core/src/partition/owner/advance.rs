@@ -3,7 +3,7 @@
 use super::{ACK, Asked, Delivery, Outputs, Own, Owner, RECORD, Run};
 use crate::engine::Output;
 use crate::names::Name;
-use crate::partition::records::{Ack, Assigned};
+use crate::partition::record::{Ack, Assigned};
 use crate::runtime::Instant;
 use crate::session::LossReason;
 use crate::spi::{Naming, Page, Stamp, Txn, WatchTarget};

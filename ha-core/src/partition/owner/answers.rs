@@ -4,7 +4,7 @@ use super::advance::OWN_ACKS;
 use super::{Asked, Delivery, Outputs, Own, Owner, PAUSE};
 use crate::engine::Output;
 use crate::error::Error;
-use crate::partition::records::{Ack, Assigned};
+use crate::partition::record::{Ack, Assigned};
 use crate::runtime::Instant;
 use crate::session::LossReason;
 use crate::spi::{Listing, Outcome, Txn};
@@ -174,7 +174,7 @@ impl Owner {
     /// What the store forgot ends at once.
     fn end_forgotten(&mut self, record: &Assigned, out: &mut Outputs) {
         for (partition, run) in &mut self.running {
-            let same = |granted: &crate::partition::records::Granted| {
+            let same = |granted: &crate::partition::record::Granted| {
                 granted.token == run.token && granted.set.binary_search(partition).is_ok()
             };
             if !record.granted.iter().any(same) && !std::mem::replace(&mut run.ended, true) {

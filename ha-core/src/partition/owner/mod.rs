@@ -11,7 +11,7 @@ mod record;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::records::{Ack, Assigned, Keys};
+use super::record::{Ack, Assigned, Keys};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::error::Error;
 use crate::names::Name;
@@ -297,5 +297,4 @@ impl Machine for Owner {
 }
 
 #[cfg(test)]
-#[path = "../owner_test.rs"]
 mod tests;

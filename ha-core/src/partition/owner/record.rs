@@ -4,7 +4,7 @@ use super::advance::granted;
 use super::{Delivery, Outputs, Own, Owner};
 use crate::defects::{Bug, planted};
 use crate::engine::Output;
-use crate::partition::records::Assigned;
+use crate::partition::record::Assigned;
 use crate::spi::{Entry, Revision};
 
 impl Owner {

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use super::Planner;
 use super::problem::{NOBODY, Plan, Problem};
 use crate::error::{Error, ErrorKind};
-use crate::partition::records::MAX_PARTITIONS;
+use crate::partition::record::MAX_PARTITIONS;
 use crate::sync::lock;
 
 /// What each partition costs: shared between the [`ByLoad`] planner and the code that measures. Every partition costs 1 until that code says otherwise.

@@ -56,5 +56,4 @@ impl<F: Fn(&Problem) -> Plan + Send + Sync + 'static> Planner for F {
 }
 
 #[cfg(test)]
-#[path = "../planner_test/mod.rs"]
 mod tests;

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use super::{ASSIGNED, Atlas, Layout, PLAN};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::names::{Key, Name};
-use crate::partition::records::{Assigned, Granted, Keys, PlanRecord, encode_plan};
+use crate::partition::record::{Assigned, Granted, Keys, PlanRecord, encode_plan};
 use crate::runtime::Instant;
 use crate::spi::{Entry, Lineage, Revision, Stamp, WatchEvent};
 use crate::view::View;

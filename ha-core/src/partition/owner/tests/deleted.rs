@@ -3,7 +3,7 @@
 use super::{ACK, Bench, RECORD};
 use crate::engine::Input;
 use crate::partition::owner::{Delivery, Request};
-use crate::partition::records::{Assigned, Granted};
+use crate::partition::record::{Assigned, Granted};
 use crate::spi::{Conflict, Key, Lineage, Operation, Outcome};
 
 impl Bench {

@@ -1,6 +1,5 @@
 //! What an owner does with its record, step by step.
 
-#[path = "owner_test/deleted.rs"]
 mod deleted;
 
 use std::sync::atomic::AtomicU64;
@@ -12,7 +11,7 @@ use super::{ACK, Asked, Delivery, Owner, RECORD, Request};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Key, Name};
-use crate::partition::records::{Ack, Assigned, Granted, Keys, Revoked};
+use crate::partition::record::{Ack, Assigned, Granted, Keys, Revoked};
 use crate::runtime::Instant;
 use crate::spi::{
     Committed, Conflict, Entry, Lineage, Listing, Operation, Outcome, Revision, SessionId, Stamp, Txn,
