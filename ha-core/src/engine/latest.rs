@@ -29,6 +29,11 @@ impl<T> Latest<T> {
         self.changed.notify_waiters();
     }
 
+    /// Changes the value in a way that no reader waits for, and wakes none.
+    pub(crate) fn update_quietly<R>(&self, change: impl FnOnce(&mut T) -> R) -> R {
+        change(&mut lock(&self.value))
+    }
+
     /// Reads the value. `read` runs under a lock, so it must not call code of the service.
     pub(crate) fn read<R>(&self, read: impl FnOnce(&T) -> R) -> R {
         read(&lock(&self.value))
