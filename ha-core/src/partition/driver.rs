@@ -1,209 +1,242 @@
-//! Carries what an owner is told to those who wait for it.
+//! Connects the two machines to the process. The owner hands partitions to the service, and the
+//! assignor runs while this process wins the assignor election.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fmt;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
-use tokio::sync::{Notify, oneshot};
+use tokio_util::sync::CancellationToken;
 
-use super::assignor::{self, Assignor};
-use super::owned::{OwnedPartition, Partition};
-use super::owner::{Delivery, Owner, Request};
-use crate::engine::{Driver, Engine};
+use super::assignor::{self, Assignor, Policy, Term};
+use super::owner::{Delivery, OwnerState, Request};
+use super::ownership::{OwnedPartition, Partition};
+use super::record::Keys;
+use crate::election::Election;
+use crate::engine::{Callers, Driver, Engine, Latest};
+use crate::error::ErrorKind;
 use crate::names::Name;
 use crate::session::{Grant, Lifetime, LossReason, Shared};
-use crate::spi::{Guard, Stamp};
+use crate::spi::{Capabilities, Guard, Stamp, Txn};
 use crate::sync::lock;
 use crate::visible::Visible;
 
-/// A partition that was handed out.
-#[derive(Debug)]
-struct Handed {
-    number: u64,
+/// The back-off after a campaign for assignor has failed.
+const CAMPAIGN_BACK_OFF: Duration = Duration::from_secs(1);
+
+// The owner ---------------------------------------------------------------------------------------
+
+/// The callers of one owner, and the partitions that they hold.
+#[derive(Default)]
+pub(super) struct OwnerCallers {
+    /// The callers of `leave` and of `announce_restart`.
+    pub(super) waiting: Callers<()>,
+    offers: Latest<Offers>,
+    /// The valid grants, by partition. One token covers many partitions, so it is no key.
+    held: Mutex<BTreeMap<u32, Held>>,
+    /// Passes [`Delivery::Ceased`] on to the group.
+    on_ceased: Mutex<Option<OnCeased>>,
+}
+
+type OnCeased = Box<dyn Fn(Stamp) + Send + Sync>;
+
+/// What an [`Ownership`](super::Ownership) reads.
+#[derive(Default)]
+struct Offers {
+    /// The partitions that the service has yet to take. Dropping one sends a request, so that must
+    /// happen outside the lock.
+    untaken: BTreeMap<u32, OwnedPartition>,
+    /// The order in which they were granted. It may name some that have been withdrawn.
+    order: VecDeque<u32>,
+    standby: Vec<u32>,
+}
+
+struct Held {
+    /// The token as the record has it, without the token base.
+    token: u64,
     partition: Partition,
     grant: Grant,
 }
 
-#[derive(Debug, Default)]
-struct Queue {
-    order: VecDeque<u32>,
-    waiting: BTreeMap<u32, OwnedPartition>,
-}
-
-/// Where whoever consumes partitions waits.
-pub(super) struct Ports {
-    name: Name,
-    next: AtomicU64,
-    /// Partitions that nobody has taken yet, and in which order they are taken.
-    queue: Mutex<Queue>,
-    pub(super) changed: Notify,
-    handed: Mutex<BTreeMap<u32, Handed>>,
-    standby: Mutex<Vec<u32>>,
-    callers: Mutex<BTreeMap<u64, oneshot::Sender<()>>>,
-    /// Is told as which members nothing runs here any more.
-    ceased: Mutex<Option<Ceased>>,
-}
-
-type Ceased = Box<dyn Fn(Stamp) + Send + Sync>;
-
-impl fmt::Debug for Ports {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Ports").field("name", &self.name).finish_non_exhaustive()
+impl OwnerCallers {
+    pub(super) fn set_on_ceased(&self, on_ceased: impl Fn(Stamp) + Send + Sync + 'static) {
+        *lock(&self.on_ceased) = Some(Box::new(on_ceased));
     }
-}
 
-impl Ports {
-    pub(super) fn new(name: Name) -> Self {
-        Self {
-            name,
-            next: AtomicU64::new(1),
-            queue: Mutex::default(),
-            changed: Notify::new(),
-            handed: Mutex::default(),
-            standby: Mutex::default(),
-            callers: Mutex::default(),
-            ceased: Mutex::default(),
+    /// Waits for an untaken partition, and takes the oldest. Returns `None` after a shutdown.
+    pub(super) async fn take(&self, shared: &Shared) -> Option<OwnedPartition> {
+        self.offers.wait_for(shared, |offers| offers.update_quietly(Offers::take_oldest)).await
+    }
+
+    /// Drops the untaken partitions, because the service has left.
+    pub(super) fn withdraw_all(&self) {
+        let untaken = self.offers.update_quietly(|offers| {
+            offers.order.clear();
+            std::mem::take(&mut offers.untaken)
+        });
+        drop(untaken);
+    }
+
+    /// Drops `partition` if the service has not taken it.
+    fn withdraw(&self, partition: u32) {
+        drop(self.offers.update_quietly(|offers| offers.untaken.remove(&partition)));
+    }
+
+    pub(super) fn standby(&self) -> Vec<u32> {
+        self.offers.read(|offers| offers.standby.clone())
+    }
+
+    fn revoke(&self, shared: &Shared, partition: u32, token: u64, drain: Duration) {
+        if let Some(held) = lock(&self.held).get(&partition).filter(|held| held.token == token) {
+            held.partition.revoke(shared.runtime().now(), drain);
         }
     }
 
-    /// `ceased` is told from now on.
-    pub(super) fn when_ceased(&self, ceased: impl Fn(Stamp) + Send + Sync + 'static) {
-        *lock(&self.ceased) = Some(Box::new(ceased));
+    /// Ends a grant and reports that, unless it has ended before.
+    pub(super) fn end(&self, shared: &Shared, partition: u32, token: u64, reason: LossReason) {
+        let ended = {
+            let mut held = lock(&self.held);
+            let is_held = held.get(&partition).is_some_and(|held| held.token == token);
+            if is_held { held.remove(&partition) } else { None }
+        };
+        if let Some(Held { grant, .. }) = ended {
+            grant.end(reason);
+            shared.ended("partition", &grant);
+        }
     }
+}
 
-    /// The partition that waits longest for somebody to take it.
-    pub(super) fn take(&self) -> Option<OwnedPartition> {
-        let mut queue = lock(&self.queue);
-        while let Some(partition) = queue.order.pop_front() {
-            // One that was withdrawn is not there any more.
-            if let Some(owned) = queue.waiting.remove(&partition) {
+impl Offers {
+    fn take_oldest(&mut self) -> Option<OwnedPartition> {
+        while let Some(partition) = self.order.pop_front() {
+            if let Some(owned) = self.untaken.remove(&partition) {
                 return Some(owned);
             }
         }
         None
     }
-
-    /// Nobody takes partitions any more.
-    pub(super) fn discard(&self) {
-        let queue = std::mem::take(&mut *lock(&self.queue));
-        drop(queue);
-    }
-
-    pub(super) fn standby(&self) -> Vec<u32> {
-        lock(&self.standby).clone()
-    }
-
-    pub(super) fn wait(&self) -> (u64, oneshot::Receiver<()>) {
-        let (caller, (sender, receiver)) = (self.next.fetch_add(1, Ordering::Relaxed), oneshot::channel());
-        lock(&self.callers).insert(caller, sender);
-        (caller, receiver)
-    }
-
-    fn answer(&self, caller: u64) {
-        if let Some(sender) = lock(&self.callers).remove(&caller) {
-            // Whoever asked may have stopped waiting.
-            sender.send(()).unwrap_or_default();
-        }
-    }
-
-    /// The grant of a partition ends, if it has not ended before.
-    pub(super) fn let_go(&self, shared: &Shared, partition: u32, number: u64, reason: LossReason) {
-        let ended = {
-            let mut handed = lock(&self.handed);
-            let same = handed.get(&partition).is_some_and(|handed| handed.number == number);
-            if same { handed.remove(&partition) } else { None }
-        };
-        if let Some(Handed { grant, .. }) = ended {
-            grant.end(reason);
-            shared.ended("partition", &grant);
-        }
-    }
-
-    fn revoke(&self, shared: &Shared, partition: u32, number: u64, drain: std::time::Duration) {
-        let handed = lock(&self.handed);
-        if let Some(handed) = handed.get(&partition).filter(|handed| handed.number == number) {
-            handed.partition.revoke(shared.runtime().now(), drain);
-        }
-    }
-
-    /// What nobody has taken yet need not be handed out any more.
-    fn withdraw(&self, partition: u32) {
-        let unwanted = lock(&self.queue).waiting.remove(&partition);
-        drop(unwanted);
-    }
 }
 
-fn start(engine: &Arc<Engine<Owner>>, life: Option<&Arc<Lifetime>>, of: (u32, u64), member: Stamp) {
-    let (partition, token) = of;
-    let Some(life) = life.filter(|life| life.is_valid()) else {
-        engine.request(Request::Stopped { partition, token });
-        return;
-    };
-    let (callers, shared) = (&engine.callers, engine.shared());
-    let guard = Guard::Held(member);
-    let grant = Grant::numbered("partition", callers.name.clone(), token, (guard, None), Arc::clone(life));
-    tracing::debug!(partitions = %Visible(&callers.name), partition, token = %grant.token(), "assigned");
-    shared.granted("partition", &grant);
-    let handle = Partition::new(partition);
-    let handed = Handed { number: token, partition: handle.clone(), grant: grant.clone() };
-    lock(&callers.handed).insert(partition, handed);
-    let owned = OwnedPartition::new(Arc::clone(engine), handle, grant, token);
-    let before = {
-        let mut queue = lock(&callers.queue);
-        queue.order.push_back(partition);
-        queue.waiting.insert(partition, owned)
-    };
-    drop(before);
-    callers.changed.notify_waiters();
-}
-
-impl Driver for Owner {
-    type Callers = Ports;
+impl Driver for OwnerState {
+    type Callers = OwnerCallers;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let callers = &engine.callers;
+        let (callers, shared) = (&engine.callers, engine.shared());
         match delivery {
-            Delivery::Start { partition, token, member } => start(engine, life, (partition, token), member),
+            Delivery::Start { partition, token, member } => match life.filter(|life| life.is_valid()) {
+                Some(life) => offer(engine, life, partition, token, member),
+                None => engine.request(Request::Stopped { partition, token }),
+            },
             Delivery::Revoke { partition, token, drain } => {
-                callers.revoke(engine.shared(), partition, token, drain);
+                callers.revoke(shared, partition, token, drain);
                 callers.withdraw(partition);
             }
             Delivery::End { partition, token, reason } => {
-                callers.let_go(engine.shared(), partition, token, reason);
+                callers.end(shared, partition, token, reason);
                 callers.withdraw(partition);
             }
-            Delivery::Standby(partitions) => {
-                *lock(&callers.standby) = partitions;
-                callers.changed.notify_waiters();
+            Delivery::Standby(partitions) => callers.offers.update(|offers| offers.standby = partitions),
+            Delivery::Announced { caller } | Delivery::Left { caller } => {
+                callers.waiting.answer(caller, Ok(()))
             }
-            Delivery::Announced { caller } | Delivery::Left { caller } => callers.answer(caller),
             Delivery::Ceased(member) => {
-                if let Some(ceased) = &*lock(&callers.ceased) {
-                    ceased(member);
+                if let Some(on_ceased) = &*lock(&callers.on_ceased) {
+                    on_ceased(member);
                 }
             }
-            Delivery::Corrupt(error) => tracing::error!(%error, "cannot read what this member is assigned"),
+            Delivery::Corrupt(error) => tracing::error!(%error, "cannot read the partitions of this member"),
         }
     }
 }
 
+/// Makes the grant of a partition, and offers the partition to the service.
+fn offer(engine: &Arc<Engine<OwnerState>>, life: &Arc<Lifetime>, partition: u32, token: u64, member: Stamp) {
+    let (callers, name) = (&engine.callers, engine.name());
+    let grant =
+        Grant::numbered("partition", name.clone(), token, (Guard::Held(member), None), Arc::clone(life));
+    tracing::debug!(partitions = %Visible(name), partition, token = %grant.token(), "assigned");
+    engine.shared().granted("partition", &grant);
+    let handle = Partition::new(partition);
+    lock(&callers.held).insert(partition, Held { token, partition: handle.clone(), grant: grant.clone() });
+    let owned = OwnedPartition::new(Arc::clone(engine), handle, grant, token);
+    let mut replaced = None;
+    callers.offers.update(|offers| {
+        offers.order.push_back(partition);
+        replaced = offers.untaken.insert(partition, owned);
+    });
+    drop(replaced);
+}
+
+// The assignor ------------------------------------------------------------------------------------
+
 impl Driver for Assignor {
-    type Callers = Name;
+    type Callers = ();
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: assignor::Delivery, _: Option<&Arc<Lifetime>>) {
-        let name = engine.callers.as_str();
+        let name = engine.name().as_str();
         match delivery {
             assignor::Delivery::Planned { moves, unplaced, reason } => {
-                tracing::debug!(partitions = name, moves, unplaced, reason, "assigned a step");
+                tracing::debug!(partitions = name, moves, unplaced, reason, "the assignor committed a step");
                 engine.shared().meters().planned(name, moves, unplaced);
             }
-            assignor::Delivery::Forced { member, evicted } => {
-                tracing::warn!(partitions = name, member = %Visible(&member), evicted, "took partitions from a member that did not give them up");
-            }
+            assignor::Delivery::Forced { member, evicted } => tracing::warn!(
+                partitions = name,
+                member = %Visible(&member),
+                evicted,
+                "taking partitions from a member that has not stopped them in time"
+            ),
             assignor::Delivery::Corrupt(error) => {
-                tracing::error!(partitions = name, %error, "nothing is assigned");
+                tracing::error!(partitions = name, %error, "the assignor cannot use the records");
             }
         }
+    }
+}
+
+/// Takes part in the assignor election, until `stop` is cancelled or the coordinator shuts down.
+pub(super) fn run_for_assignor(shared: &Arc<Shared>, name: &Name, policy: Policy, stop: CancellationToken) {
+    let limits = shared.capabilities();
+    let assignor = Engine::of(shared, "partition assignor", name, || {
+        let value_max = limits.value_bytes_max.min(Capabilities::VALUE_BYTES);
+        (Assignor::new(Keys::new(name), limits.operations_max, value_max), ())
+    });
+    let election = Election::of(Keys::KIND, "assignor", shared, name.clone());
+    let task = async move {
+        tokio::select! {
+            biased;
+            () = stop.cancelled() => {}
+            () = campaign_and_assign(&election, &assignor, &policy) => {}
+        }
+    };
+    shared.runtime().spawn("assignor", Box::pin(task));
+}
+
+/// Campaigns again after each term, and lets `assignor` work during the terms.
+async fn campaign_and_assign(election: &Election, assignor: &Arc<Engine<Assignor>>, policy: &Policy) {
+    let runtime = assignor.shared().runtime();
+    loop {
+        let leadership = match election.campaign().await {
+            Ok(leadership) => leadership,
+            Err(error) if error.kind() == ErrorKind::Closed => return,
+            Err(error) => {
+                tracing::warn!(%error, "cannot campaign for assignor; retrying");
+                runtime.sleep_until(runtime.now() + CAMPAIGN_BACK_OFF).await;
+                continue;
+            }
+        };
+        let Some(leader) = leadership.fence(Txn::new()).guards().first().cloned() else { return };
+        let depose = DeposeOnDrop(assignor);
+        assignor.request(assignor::Request::Lead(Term { leader, policy: policy.clone() }));
+        leadership.lost().await;
+        drop(depose);
+        // The result does not matter: a resignation that cannot reach the store goes on by itself.
+        drop(leadership.resign().await);
+    }
+}
+
+/// Stops the assignor. It is declared after the leadership, so it is dropped first (R4).
+struct DeposeOnDrop<'a>(&'a Arc<Engine<Assignor>>);
+
+impl Drop for DeposeOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.request(assignor::Request::Deposed);
     }
 }

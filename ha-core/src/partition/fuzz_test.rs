@@ -6,10 +6,10 @@ use crate::codec::{Reader, Writer};
 use crate::fuzz::{self, Random, entry};
 use crate::spi::Revision;
 
-/// Above each partition of [`set`].
+/// A number above each partition that [`set`] returns.
 const LIMIT: u32 = 20_000;
 
-/// A run, a dense set or a sparse one: each has another shortest form.
+/// Draws a run, a dense set or a sparse set, so that each of the three encodings occurs.
 fn set(random: &mut Random) -> Vec<u32> {
     let (mut last, gap) = (random.below(1_000), random.pick(&[1, 3, 300]));
     random.list(40, |random| {
@@ -40,11 +40,11 @@ fn an_assignment_is_read_back_also_after_a_mutation() {
         let record = Assigned {
             seq: random.number(),
             profile: random.bytes(),
-            hold_ms: random.number(),
+            keep_ms: random.number(),
             drain_ms: random.number(),
             evicted: random.flag(),
             granted: random.list(3, |random| Granted { token: random.number(), set: set(random) }),
-            revoked: random.list(3, |random| Revoked { rseq: random.number(), set: set(random) }),
+            revoked: random.list(3, |random| Revoked { step: random.number(), set: set(random) }),
             standby: set(random),
         };
         let mutated = Assigned::decode(&entry(random.mutate(&record.encode())));
@@ -61,7 +61,7 @@ fn an_acknowledgement_is_read_back_also_after_a_mutation() {
             seq: random.number(),
             except: set(random),
             void: set(random),
-            returns_ms: random.number(),
+            restart_ms: random.number(),
             count: random.number() as u32,
             replaces: random.text(),
             grown: random.number() as u32,
@@ -86,8 +86,8 @@ fn a_plan_is_read_back_and_a_mutated_one_is_refused_or_has_a_larger_next_token()
         let bytes = encode_plan(&plan);
         assert_eq!(decode_plan(&entry(bytes.clone())).unwrap(), plan);
         if let Ok(table) = Table::load(Some(&entry(random.mutate(&bytes))), &[], Revision::new(1)) {
-            assert!(table.next_seq() > table.record.seq);
-            assert_eq!(table.slots().len(), table.record.count as usize);
+            assert!(table.next_seq() > table.plan.seq);
+            assert_eq!(table.slots().len(), table.plan.count as usize);
         }
     });
 }

@@ -1,38 +1,42 @@
-//! Which member owns what, as every process can see it.
+//! The layout, which shows any process the owner of each partition.
+//!
+//! A [`LayoutObserver`] watches the plan entry and all records, and publishes a [`Layout`] after
+//! each change. It writes nothing, so a process can follow the layout without joining.
+
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex};
-
-use tokio::sync::Notify;
+use std::sync::Arc;
 
 use super::record::{Assigned, Budget, Keys, decode_plan};
-use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
+use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
 use crate::group::MemberRecord;
 use crate::names::Name;
-use crate::runtime::Instant;
 use crate::session::{Lifetime, Shared};
-use crate::spi::WatchTarget;
-use crate::sync::lock;
+use crate::spi::{Entry, WatchTarget};
+use crate::time::Instant;
 use crate::token::Token;
 use crate::view::View;
 
+/// The slots of the watches.
 const ASSIGNED: u8 = 0;
 const PLAN: u8 = 1;
 
-/// Who owns a partition.
+/// The owner of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Owner {
-    /// The node.
+    /// The name of the node.
     pub node: String,
-    /// The token of its grant; `None` while it is giving the partition up.
+    /// The token of its grant; `None` while the partition is revoked and drains.
     pub token: Option<Token>,
-    /// Where the node is reached, if it said so.
+    /// The address of the node, if its profile has one.
     pub address: Option<String>,
 }
 
-/// What one member has.
+/// The partitions of one member.
 #[derive(Debug, PartialEq, Eq)]
 struct Share {
     node: String,
@@ -40,7 +44,15 @@ struct Share {
     record: Assigned,
 }
 
-/// Who owns what: a snapshot, which does not change.
+impl Share {
+    /// Returns `None` if the profile in `record` is unreadable.
+    fn new(record: Assigned) -> Option<Self> {
+        let member: MemberRecord = serde_json::from_slice(&record.profile).ok()?;
+        Some(Self { node: member.node().to_owned(), address: member.address().map(str::to_owned), record })
+    }
+}
+
+/// A snapshot of the owners of all partitions. It does not change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Layout {
     number: u64,
@@ -51,33 +63,33 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Its number: larger than that of every layout that this process saw before.
+    /// The number of this layout. It is larger than that of each layout that this process saw
+    /// before.
     #[must_use]
     pub fn number(&self) -> u64 {
         self.number
     }
 
-    /// How many partitions there are. 0 before a member has assigned.
+    /// How many partitions there are; 0 before the first assignment.
     #[must_use]
     pub fn partitions(&self) -> u32 {
         self.count
     }
 
-    /// How many times, since the first plan, a partition has gone from one node to another. What the next life of a node gets back has not moved.
+    /// How many times a partition has moved to another node since the first plan. A partition that
+    /// a node gets back after a restart has not moved.
     #[must_use]
     pub fn moves(&self) -> u64 {
         self.moves
     }
 
-    /// Who owns the partition, or is still giving it up.
+    /// The node that owns `partition`, or that still drains it.
     #[must_use]
     pub fn owner_of(&self, partition: u32) -> Option<Owner> {
         self.shares.values().find_map(|share| {
-            let has = |set: &[u32]| set.binary_search(&partition).is_ok();
-            let granted = share.record.granted.iter().find(|granted| has(&granted.set));
-            let revoked = share.record.revoked.iter().any(|revoked| has(&revoked.set));
-            let token = granted.map(|granted| Token::new(granted.token.saturating_add(self.base)));
-            (token.is_some() || revoked).then(|| Owner {
+            let token =
+                share.record.token_of(partition).map(|token| Token::new(token.saturating_add(self.base)));
+            (token.is_some() || share.record.revokes(partition)).then(|| Owner {
                 node: share.node.clone(),
                 token,
                 address: share.address.clone(),
@@ -96,74 +108,61 @@ impl Layout {
         counts
     }
 
-    /// The partitions without an owner, those included that are being given up.
+    /// The partitions without an owner, including those that are revoked and drain.
     #[must_use]
     pub fn unowned(&self) -> Vec<u32> {
         let mut owned = vec![false; self.count as usize];
-        for granted in self.shares.values().flat_map(|share| &share.record.granted) {
-            for partition in &granted.set {
-                if let Some(owned) = owned.get_mut(*partition as usize) {
-                    *owned = true;
-                }
+        for (partition, _) in self.shares.values().flat_map(|share| share.record.grants()) {
+            if let Some(owned) = owned.get_mut(partition as usize) {
+                *owned = true;
             }
         }
         (0..).zip(owned).filter(|(_, owned)| !owned).map(|(partition, _)| partition).collect()
     }
 }
 
-/// What the watches have shown.
+/// A stream of layouts. It skips those that a newer one replaces before they are read.
+pub struct Layouts {
+    engine: Arc<Engine<LayoutObserver>>,
+    seen: u64,
+}
+
+impl Layouts {
+    pub(super) fn new(shared: &Arc<Shared>, name: &Name) -> Self {
+        let make = || (LayoutObserver::new(Keys::new(name)), Latest::default());
+        Self { engine: Engine::of(shared, "partition layout", name, make), seen: 0 }
+    }
+
+    /// Returns the present layout at the first call, and later waits for one that differs. Returns
+    /// `None` once the coordinator is shut down.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost when the future is dropped.
+    pub async fn next(&mut self) -> Option<Layout> {
+        let newer = |layout: &Layout| (layout.number > self.seen).then(|| layout.clone());
+        let layout = self.engine.callers.wait_for(self.engine.shared(), |latest| latest.read(newer)).await?;
+        self.seen = layout.number;
+        Some(layout)
+    }
+}
+
+impl fmt::Debug for Layouts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Layouts").field("seen", &self.seen).finish_non_exhaustive()
+    }
+}
+
+/// The machine that turns the two watches into layouts.
 #[derive(Debug)]
-pub(super) struct Atlas {
+struct LayoutObserver {
     keys: Keys,
     assigned: View,
     plan: View,
+    /// The decoded records. A layout shares those that have not changed with the layout before it.
     shares: BTreeMap<Name, Arc<Share>>,
 }
 
-impl Atlas {
-    pub(super) fn of(shared: &Arc<Shared>, name: &Name) -> Arc<Engine<Self>> {
-        shared.recipe("partition layout", name, || {
-            let keys = Keys::new(name);
-            let atlas =
-                Self { keys, assigned: View::default(), plan: View::default(), shares: BTreeMap::new() };
-            Engine::start(shared, name.clone(), atlas, Board::default())
-        })
-    }
-
-    fn tell(&mut self, out: &mut Vec<Output<Layout>>) {
-        if !(self.assigned.is_known() && self.plan.is_known()) {
-            return;
-        }
-        let plan = self.plan.get(&self.keys.plan).and_then(|entry| decode_plan(entry).ok());
-        let before = std::mem::take(&mut self.shares);
-        let mut budget = Budget::default();
-        self.shares = self
-            .assigned
-            .entries()
-            .filter_map(|entry| {
-                // What is not written by us is nobody's.
-                let record = budget.assigned(entry).ok()?;
-                let mid = entry.key().name();
-                let known = before.get(mid).filter(|share| share.record == record);
-                let share = known.cloned().or_else(|| {
-                    let member: MemberRecord = serde_json::from_slice(&record.profile).ok()?;
-                    let (node, address) = (member.node().to_owned(), member.address().map(str::to_owned));
-                    Some(Arc::new(Share { node, address, record }))
-                })?;
-                Some((mid.clone(), share))
-            })
-            .collect();
-        let plan = plan.unwrap_or_default();
-        if self.shares.values().any(|share| plan.seq < share.record.seq) {
-            // Written in the same step, and shown by another watch, which is late.
-            return;
-        }
-        let (shares, count, moves) = (self.shares.clone(), plan.count, plan.moves);
-        out.push(Output::Deliver(Layout { number: 0, count, moves, base: 0, shares }));
-    }
-}
-
-impl Machine for Atlas {
+impl Machine for LayoutObserver {
     type Request = ();
     type Delivery = Layout;
 
@@ -177,15 +176,12 @@ impl Machine for Atlas {
             Input::Watched { slot, event } => {
                 let view = if slot == PLAN { &mut self.plan } else { &mut self.assigned };
                 view.apply(event);
-                self.tell(out);
+                self.publish(out);
             }
-            Input::SessionDown | Input::Rollback { .. } => {
-                // What was known last is told until something else is known.
-                self.assigned.reset();
-                self.plan.reset();
-                if matches!(input, Input::Rollback { .. }) {
-                    out.push(Output::Reconciled);
-                }
+            Input::SessionDown => self.reset_views(),
+            Input::Rollback { .. } => {
+                self.reset_views();
+                out.push(Output::Reconciled);
             }
             Input::Committed { .. }
             | Input::Listed { .. }
@@ -194,6 +190,14 @@ impl Machine for Atlas {
             | Input::Closing
             | Input::Request(()) => {}
         }
+    }
+
+    fn check_invariants(&self) {
+        let is_shown = |member: &Name| self.assigned.get(&self.keys.assigned.key(member.clone())).is_some();
+        invariant(
+            !self.is_known() || self.shares.keys().take(SAMPLE).all(is_shown),
+            "a layout has only records that the watch shows",
+        );
     }
 
     fn next_wake(&self) -> Option<Instant> {
@@ -205,70 +209,64 @@ impl Machine for Atlas {
     }
 }
 
-/// Where readers of layouts wait.
-#[derive(Debug, Default)]
-pub(super) struct Board {
-    latest: Mutex<Layout>,
-    changed: Notify,
-}
+impl LayoutObserver {
+    fn new(keys: Keys) -> Self {
+        Self { keys, assigned: View::default(), plan: View::default(), shares: BTreeMap::new() }
+    }
 
-impl Driver for Atlas {
-    type Callers = Board;
+    fn is_known(&self) -> bool {
+        self.assigned.is_known() && self.plan.is_known()
+    }
 
-    fn deliver(engine: &Arc<Engine<Self>>, layout: Layout, life: Option<&Arc<Lifetime>>) {
-        {
-            let mut latest = lock(&engine.callers.latest);
-            let base = life.map_or(latest.base, |life| life.token_base());
-            let layout = Layout { number: latest.number, base, ..layout };
-            if latest.number > 0 && *latest == layout {
-                return;
-            }
-            *latest = Layout { number: latest.number + 1, ..layout };
+    /// Readers keep the last layout until both watches have shown a new snapshot.
+    fn reset_views(&mut self) {
+        self.assigned.reset();
+        self.plan.reset();
+    }
+
+    fn publish(&mut self, out: &mut Vec<Output<Layout>>) {
+        if !self.is_known() {
+            return;
         }
-        engine.callers.changed.notify_waiters();
-    }
-}
-
-/// Layouts, one after the other: those that were not read in time are left out.
-pub struct Layouts {
-    engine: Arc<Engine<Atlas>>,
-    seen: u64,
-}
-
-impl Layouts {
-    pub(super) fn new(engine: Arc<Engine<Atlas>>) -> Self {
-        Self { engine, seen: 0 }
-    }
-
-    /// The present layout at first, then the next one that differs; `None` once the coordinator is shut down.
-    ///
-    /// # Cancel safety
-    /// Nothing is lost when the future is dropped.
-    pub async fn next(&mut self) -> Option<Layout> {
-        while !self.engine.shared().is_forked() {
-            let changed = self.engine.callers.changed.notified();
-            tokio::pin!(changed);
-            changed.as_mut().enable();
-            let latest = lock(&self.engine.callers.latest).clone();
-            if latest.number > self.seen {
-                self.seen = latest.number;
-                return Some(latest);
-            }
-            tokio::select! {
-                biased;
-                () = changed => {}
-                () = self.engine.shared().until_closed() => return None,
-            }
+        self.decode_records();
+        let plan =
+            self.plan.get(&self.keys.plan).and_then(|entry| decode_plan(entry).ok()).unwrap_or_default();
+        if self.shares.values().any(|share| plan.seq < share.record.seq) {
+            // The step of that record also wrote the plan entry, whose watch has yet to show it.
+            return;
         }
-        None
+        let (shares, count, moves) = (self.shares.clone(), plan.count, plan.moves);
+        out.push(Output::Deliver(Layout { number: 0, count, moves, base: 0, shares }));
+    }
+
+    /// Decodes the records of the view. The partitions of an unreadable one count as unowned.
+    fn decode_records(&mut self) {
+        let (before, mut budget) = (std::mem::take(&mut self.shares), Budget::default());
+        let decode = |entry: &Entry| {
+            let (member, record) = (entry.key().name(), budget.assigned(entry).ok()?);
+            let share = match before.get(member) {
+                Some(share) if share.record == record => Arc::clone(share),
+                _ => Arc::new(Share::new(record)?),
+            };
+            Some((member.clone(), share))
+        };
+        self.shares = self.assigned.entries().filter_map(decode).collect();
     }
 }
 
-impl fmt::Debug for Layouts {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Layouts").field("seen", &self.seen).finish_non_exhaustive()
+impl Driver for LayoutObserver {
+    type Callers = Latest<Layout>;
+
+    /// Numbers the layout and publishes it, unless it equals the latest one.
+    fn deliver(engine: &Arc<Engine<Self>>, mut layout: Layout, life: Option<&Arc<Lifetime>>) {
+        let is_new = engine.callers.read(|latest| {
+            layout.number = latest.number;
+            layout.base = life.map_or(latest.base, |life| life.token_base());
+            latest.number == 0 || *latest != layout
+        });
+        if is_new {
+            layout.number += 1;
+            engine.callers.update(|latest| *latest = layout);
+        }
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,20 +1,31 @@
-//! Partition assignment: which of the partitions are mine, and when may I start and must I stop.
+//! Partitions: a fixed number of pieces of work, shared among the members of a group.
 //!
-//! So many partitions are shared among the members of a group, each with one owner at most. Who gets what is decided by a [planner] on one of the members, the assignor, which is
-//! elected; owners go on while there is none. See [`Partitions`].
+//! Each partition has at most one owner. One elected member, the *assignor*, moves partitions to
+//! where a [planner] wants them. A live owner stops a partition before the next one starts it, and
+//! owners go on while there is no assignor. Begin with [`Partitions`].
+
+// The assignor and the owners communicate only through the store. The assignor writes one record
+// for each member, and each member answers in its acknowledgement.
+//
+// | file | its job |
+// |---|---|
+// | `assignor.rs` | decides that a partition moves, and when: see `Step::decide` |
+// | `planner/` | computes where each partition should be |
+// | `table.rs` | the assignor's copy of all records, and the transaction of a step |
+// | `owner.rs` | starts and stops the partitions of this process, and acknowledges that |
+// | `driver.rs` | hands partitions to the service, and runs the assignor election |
+// | `ownership.rs`, `run.rs` | what the service holds: a stream, or a future for each partition |
+// | `layout.rs`, `report.rs` | the owners, as any process and as operators see them |
+// | `record.rs` | the stored format |
 
 mod assignor;
-mod crew;
 mod driver;
 #[cfg(test)]
 mod fuzz_test;
 mod layout;
-mod options;
-mod owned;
 mod owner;
 mod ownership;
 pub mod planner;
-mod preside;
 mod record;
 pub(crate) mod report;
 mod run;
@@ -24,39 +35,42 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio_util::sync::CancellationToken;
+
 pub use layout::{Layout, Layouts, Owner};
-pub use options::DrainPolicy;
-pub use owned::{OwnedPartition, Partition};
-pub use ownership::Ownership;
+pub use ownership::{OwnedPartition, Ownership, Partition};
 
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
-use crate::group::{Group, Profile};
+use crate::group::{Group, Member, Presence, Profile};
 use crate::names::Name;
-use crate::session::Shared;
+use crate::report::Reading;
+use crate::session::{Shared, closed};
+use crate::visible::Visible;
 use assignor::Policy;
-use driver::Ports;
-use layout::Atlas;
+use driver::OwnerCallers;
+use owner::{OwnerState, Request};
 use planner::{Planner, Sticky};
-use record::{Keys, MAX_PARTITIONS};
+use record::{Budget, Keys, MAX_PARTITIONS, decode_plan};
 
-/// Shares a fixed number of partitions (sensors, shards, tenants) among the members of a group. Each runs
-/// on one member at a time.
+/// Shares a fixed number of partitions (sensors, shards, tenants) among the members of a group.
+/// Each partition runs on one member at a time.
 ///
-/// Cheap to clone; the options belong to the handle. Get one from
-/// [`Coordinator::partitions`](crate::Coordinator::partitions). Use the same options on all members: those
-/// of the member that assigns count.
+/// Get one from [`Coordinator::partitions`](crate::Coordinator::partitions). It is cheap to clone,
+/// and each handle has its own options. Use the same options on all members, because those of the
+/// assignor apply.
 ///
 /// ```
 /// # use std::sync::Arc;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// let sensors = node.partitions("sensors", 8)?;
 /// let mut owned = sensors.join().await?;
 ///
-/// // This node is alone, so it gets all of them. Dropping a partition says that its work has ended.
+/// // This node is alone, so it gets them all. Drop a partition when its work has ended.
 /// let mut polled = Vec::new();
 /// while polled.len() < 8 {
 ///     let Some(partition) = owned.next().await else { break };
@@ -69,23 +83,24 @@ use record::{Keys, MAX_PARTITIONS};
 /// # }
 /// ```
 ///
-/// [`run`](Self::run) does the same with a future for each partition, which is what most services want.
+/// [`run`](Self::run) does the same with a future for each partition, which suits most services.
 ///
 /// # Guarantees
-/// * A partition has at most one owner whose grant is valid. The token of each grant is larger than those
-///   of all earlier grants of that partition.
-/// * A partition leaves a live owner only after the owner has ended its work, or has been told to and
-///   holds no valid grant any more.
-/// * Owners go on while no member assigns. Nothing is written while nothing changes.
-/// * A partition whose owner dies has another one within the granted ttl and the backend's expiry slack.
-/// * A member gets only partitions below its count, or below what a member has [grown](Ownership::grow)
-///   them to.
-/// * A partition that cannot be placed is reported, and keeps no other from being placed.
+/// * A partition has at most one owner whose grant is valid. The token of each grant is larger than
+///   those of all earlier grants of that partition.
+/// * A partition leaves a live owner only after the owner has ended its work, or has been asked to
+///   and no longer holds a valid grant.
+/// * Owners go on while there is no assignor. Nothing is written while nothing changes.
+/// * If an owner dies, its partitions have new owners within the granted ttl and the backend's
+///   expiry slack.
+/// * A member gets only partitions below its count, or below the count that a member has passed to
+///   [`grow`](Ownership::grow).
+/// * A partition that cannot be placed is reported, and does not keep others from being placed.
 ///
 /// # Not promised
-/// A [fence](crate::Grant::fence) of a partition's grant holds as long as this life of its member. It
-/// refuses a member that lost its session, but not one that lost one partition of several. Hand the token
-/// to the resource where that matters.
+/// The [fence](crate::Grant::fence) of a partition's grant holds as long as this incarnation of the
+/// member. It refuses a member that has lost its session, but not one that has lost one of its
+/// partitions. Where that matters, pass the token to the resource.
 #[derive(Clone)]
 #[must_use = "partitions are owned by `run`, `each` or `join`"]
 pub struct Partitions {
@@ -98,28 +113,27 @@ pub struct Partitions {
     shrinks: bool,
     policy: Policy,
     group: Group,
-    engine: Arc<Engine<owner::Owner>>,
+    engine: Arc<Engine<OwnerState>>,
 }
 
 impl Partitions {
     /// The most partitions of one group.
     pub const MAX_COUNT: u32 = MAX_PARTITIONS;
-    /// How long a partition may take to end when it is revoked, unless [`drain`](Self::drain) says otherwise.
+    /// The default time that a revoked partition has to stop: see [`drain`](Self::drain).
     pub const DRAIN: Duration = Duration::from_secs(10);
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name, count: u32) -> Result<Self, Error> {
         check_count("use partitions", &name, count)?;
         let keys = Keys::new(&name);
         let acks = Some(keys.acks.clone());
-        let engine = shared.recipe("partition owner", &name, || {
-            Engine::start(shared, name.clone(), owner::Owner::new(keys), Ports::new(name.clone()))
-        });
+        let engine =
+            Engine::of(shared, "partition owner", &name, || (OwnerState::new(keys), OwnerCallers::default()));
         let group = Group::of(Keys::KIND, "partition view", shared, name.clone(), acks);
         let policy = Policy {
             planner: Arc::new(Sticky::new()),
             drain: Self::DRAIN,
             overdue: DrainPolicy::default(),
-            hold: Duration::ZERO,
+            keep_for: Duration::ZERO,
             min_members: 1,
             replan_every: None,
         };
@@ -138,74 +152,137 @@ impl Partitions {
         })
     }
 
-    /// Who should own what. Default: [`Sticky`].
+    /// Sets the planner, which chooses the owner of each partition. Default: [`Sticky`].
     pub fn planner(mut self, planner: impl Planner) -> Self {
         self.policy.planner = Arc::new(planner);
         self
     }
 
-    /// What this member says of itself: planners look at its weight, zone, roles and labels, and a member that is not ready owns nothing.
+    /// Sets the profile of this member. Planners use its weight, zone, roles and labels. A member
+    /// that is not ready owns no partition.
     pub fn profile(mut self, profile: Profile) -> Self {
         self.profile = profile;
         self
     }
 
-    /// How long a partition may take to end when it is revoked, and what happens when it takes longer. Default: [`DRAIN`](Self::DRAIN), then
-    /// [`Wait`](DrainPolicy::Wait).
+    /// Sets how long a revoked partition may take to stop, and what happens if it takes longer.
+    /// Default: [`DRAIN`](Self::DRAIN), then [`Wait`](DrainPolicy::Wait).
     pub fn drain(mut self, within: Duration, overdue: DrainPolicy) -> Self {
         (self.policy.drain, self.policy.overdue) = (within, overdue);
         self
     }
 
-    /// Declares that the resources which the partitions write to refuse smaller tokens than they have seen: see [`FencingGate`](crate::FencingGate). [`Force`](DrainPolicy::Force) needs it.
+    /// Declares that each resource which the partitions write to refuses a token below one that it
+    /// has seen: see [`FencingGate`](crate::FencingGate). [`Force`](DrainPolicy::Force) requires
+    /// this.
     pub fn fenced(mut self) -> Self {
         self.fenced = true;
         self
     }
 
-    /// Lets this member join with fewer partitions than there are, to
-    /// [take a count back](crate::guide::partitions#changing-the-count). The others end once no member is
-    /// left that knows them.
+    /// Lets this member join with fewer partitions than there are, to [lower the
+    /// count](crate::guide::partitions#changing-the-count). The other partitions end when the last
+    /// member that knows them has left.
     pub fn shrinking(mut self) -> Self {
         self.shrinks = true;
         self
     }
 
-    /// Keeps what a member has for the next life of its node, for so long after it is gone: nothing moves when a node is restarted in that time, but what a node had that is really dead is
-    /// without an owner for so long. Default: nothing is kept, unless the member [announced](Ownership::announce_restart) its restart. Each assignor counts from its own first sight.
+    /// Keeps the partitions of a member for its node, for `span` after the member is gone.
+    ///
+    /// If the node restarts in that time, no partition moves. The trade-off: the partitions of a
+    /// dead node have no owner for that long. Each assignor counts from the moment at which it
+    /// first sees that the member is gone.
+    ///
+    /// Default: partitions are kept only for an [announced](Ownership::announce_restart) restart.
     pub fn keep_for(mut self, span: Duration) -> Self {
-        self.policy.hold = span;
+        self.policy.keep_for = span;
         self
     }
 
-    /// Gives away nothing that has never been owned before so many members are here, so that the first one of a cold start does not get it all. Default: 1.
+    /// Assigns no unowned partition until this many members are present. So the first member of a
+    /// cold start does not get them all. Default: 1.
     pub fn min_members(mut self, members: usize) -> Self {
         self.policy.min_members = members;
         self
     }
 
-    /// Plans again after each such span, for planners that look at more than members, such as [`ByLoad`](planner::ByLoad). Default: only when members change.
+    /// Plans again at this interval, for planners that depend on more than the members, such as
+    /// [`ByLoad`](planner::ByLoad). Default: the assignor plans only when the members change.
     pub fn replan_every(mut self, span: Duration) -> Self {
         self.policy.replan_every = Some(span.max(Duration::from_millis(10)));
         self
     }
 
-    /// Takes the place of another node: everything that it has moves here, and nothing else does. For replacing a node by a new one before the old one is stopped.
+    /// Replaces another node: all of its partitions move to this member, and no others move. Use
+    /// this to start a new node before you stop the old one.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name, or the own one.
+    /// `InvalidInput` for an invalid name, or the name of this node.
     pub fn replaces(mut self, node: &str) -> Result<Self, Error> {
         let node = Name::parse_user("node", node)?;
         if node == self.shared.identity().node {
             return Err(Error::new(ErrorKind::InvalidInput, "replace node")
                 .on(format_args!("\"{node}\""))
-                .because("a node does not replace itself; its next life gets what is kept for it"));
+                .because("a node cannot replace itself; name another node"));
         }
         self.replaces = node.as_str().into();
         Ok(self)
     }
 
-    /// The name.
+    /// Joins the group, and returns the stream of the partitions that this process owns. The
+    /// process stays a member, also in new sessions, until the stream is left or dropped.
+    ///
+    /// Most services call [`run`](Self::run) or [`each`](Self::each) instead. A process joins only
+    /// once at a time.
+    ///
+    /// # Errors
+    /// * `Unsupported` on an observer.
+    /// * `InvalidInput` for options that contradict each other, for fewer partitions than all
+    ///   members know (see [`shrinking`](Self::shrinking)), or if this coordinator has already
+    ///   joined.
+    /// * `DuplicateNode` if another process is a member under the name of this node.
+    /// * `TooLarge` for the profile.
+    /// * `Closed` after a shutdown.
+    /// * `Denied` from the backend.
+    ///
+    /// # Cancel safety
+    /// Dropping the future leaves no member behind.
+    pub async fn join(&self) -> Result<Ownership, Error> {
+        self.check_options()?;
+        self.shared.refuse_fork("join partitions", self.name())?;
+        self.refuse_to_shrink().await?;
+        self.follow_membership();
+        let membership = self.group.join(self.profile.clone()).await?;
+        let (count, replaces) = (self.count, self.replaces.clone());
+        self.engine.request(Request::Begin { count, shrinks: self.shrinks, replaces });
+        let stop = CancellationToken::new();
+        driver::run_for_assignor(&self.shared, &self.name, self.policy.clone(), stop.clone());
+        Ok(Ownership::new(Arc::clone(&self.engine), membership, stop))
+    }
+
+    /// Announces that this process is about to restart. Once it is gone, its partitions wait for
+    /// its node for the time `within`.
+    ///
+    /// This returns when the assignor has stored the announcement; shut down after that. It serves
+    /// callers of [`run`](Self::run) and [`each`](Self::each). Others can call
+    /// [`Ownership::announce_restart`].
+    ///
+    /// # Guarantees
+    /// A node that is back in time gets its partitions again, and none has moved. So a rolling
+    /// restart of all members, one after the other, moves no partition.
+    ///
+    /// # Errors
+    /// `InvalidInput` for a duration of zero; `Closed` after a shutdown. The call waits while this
+    /// process has not joined, or while there is no assignor.
+    ///
+    /// # Cancel safety
+    /// The announcement stays in force when the future is dropped.
+    pub async fn announce_restart(&self, within: Duration) -> Result<(), Error> {
+        ownership::announce_restart(&self.engine, within).await
+    }
+
+    /// The name of the partitions.
     #[must_use]
     pub fn name(&self) -> &str {
         self.name.as_str()
@@ -217,13 +294,17 @@ impl Partitions {
         self.count
     }
 
-    /// The members: their view, changes and operators' statuses. A drained member gives up what it has, in good order.
+    /// The group of the members, with its view, its changes and the statuses that operators set.
+    /// The partitions of a drained member are revoked and move.
     #[must_use]
     pub fn group(&self) -> &Group {
         &self.group
     }
 
-    /// Who owns the partition, as far as this process knows: news, not a right. The first time it waits until anything is known. Members and observers may ask.
+    /// The owner of `partition`, as far as this process knows. The answer may be out of date, and
+    /// gives no right to run the partition.
+    ///
+    /// Members and observers may call this. The first call waits for a layout from the store.
     ///
     /// # Errors
     /// `Closed` after a shutdown.
@@ -234,7 +315,8 @@ impl Partitions {
         Ok(self.layout().await?.owner_of(partition))
     }
 
-    /// Who owns what, as far as this process knows. The first time it waits until anything is known.
+    /// The owners of all partitions, as far as this process knows. The first call waits for a
+    /// layout from the store.
     ///
     /// # Errors
     /// `Closed` after a shutdown.
@@ -243,24 +325,27 @@ impl Partitions {
     /// Reads only.
     pub async fn layout(&self) -> Result<Layout, Error> {
         let mut layouts = self.layouts();
-        layouts.next().await.ok_or_else(|| crate::session::closed("look at partitions", self.name()))
+        layouts.next().await.ok_or_else(|| closed("read layout of partitions", self.name()))
     }
 
-    /// Who owns what, from now on.
+    /// Follows the owners of all partitions as they change.
     #[must_use]
     pub fn layouts(&self) -> Layouts {
-        Layouts::new(Atlas::of(&self.shared, &self.name))
+        Layouts::new(&self.shared, &self.name)
     }
 
-    /// The member that ranks highest for a key among those that are available, by [rendezvous](planner::Rendezvous): the same one wherever it is asked, as long as the members are the
-    /// same, and another one only if that member goes or a new one ranks higher. Members and observers may ask. `None` when no member is available.
+    /// The available member that ranks highest for `key` by [rendezvous
+    /// hashing](planner::Rendezvous), or `None` if no member is available.
+    ///
+    /// All processes that see the same members get the same answer. It changes only if that member
+    /// goes or a new one ranks higher. Members and observers may call this.
     ///
     /// # Errors
     /// `Closed` after a shutdown.
     ///
     /// # Cancel safety
     /// Reads only.
-    pub async fn route(&self, key: &[u8]) -> Result<Option<crate::group::Member>, Error> {
+    pub async fn route(&self, key: &[u8]) -> Result<Option<Member>, Error> {
         let view = self.group.view().await?;
         let ranked = view.available().filter(|member| member.weight > 0);
         let ranked = ranked.map(|member| (planner::rank(&member.node, key, member.weight), member));
@@ -269,7 +354,7 @@ impl Partitions {
             .map(|(_, member)| member.clone()))
     }
 
-    fn check(&self) -> Result<(), Error> {
+    fn check_options(&self) -> Result<(), Error> {
         let refused = |kind, reason: &str| {
             Err(Error::new(kind, "join partitions").on(format_args!("\"{}\"", self.name)).because(reason))
         };
@@ -278,18 +363,76 @@ impl Partitions {
             return refused(ErrorKind::Unsupported, reason);
         }
         if self.policy.overdue == DrainPolicy::Force && !self.fenced {
-            let reason = "moving by force needs resources that check tokens; declare them with `fenced()`, or choose another policy";
+            let reason = "`DrainPolicy::Force` needs resources that check tokens; declare them with \
+                          `fenced()`, or choose another policy";
             return refused(ErrorKind::InvalidInput, reason);
         }
         Ok(())
     }
+
+    /// Refuses a count below that of all members, which is probably a mistake. If the store cannot
+    /// be read now, the member may join.
+    async fn refuse_to_shrink(&self) -> Result<(), Error> {
+        let (keys, reading) = (Keys::new(&self.name), Reading::begin(&self.shared));
+        let Ok(Some(entry)) = reading.one(&keys.plan).await else { return Ok(()) };
+        let plan = decode_plan(&entry)?;
+        if self.shrinks || plan.count <= self.count {
+            return Ok(());
+        }
+        let (acks, mut budget) = (reading.all(&keys.acks).await.unwrap_or_default(), Budget::default());
+        let fewest = acks.iter().filter_map(|entry| budget.ack(entry)).map(|ack| ack.count).min();
+        if self.count >= plan.known_to_all().max(fewest.unwrap_or(0)) {
+            let (partitions, there, asked) = (Visible(&self.name), plan.count, self.count);
+            tracing::warn!(%partitions, there, asked, "this member runs fewer partitions than there are");
+            return Ok(());
+        }
+        Err(Error::new(ErrorKind::InvalidInput, "join partitions")
+            .on(format_args!("\"{}\"", self.name))
+            .because(format_args!(
+                "there are {} partitions, but this member has a count of {}; to lower the count, \
+                 join with `shrinking()`",
+                plan.count, self.count
+            )))
+    }
+
+    /// Connects the owner and the group. The owner learns of each change of the member entry, and
+    /// the group learns when no partition runs as a member that is gone.
+    fn follow_membership(&self) {
+        // This comes first, because the owner may answer the first `Gone` at once.
+        self.engine.callers.set_on_ceased(self.group.tell_ceased());
+        let (weak, ceased) = (Arc::downgrade(&self.engine), self.group.tell_ceased());
+        self.group.follow(move |presence| match (weak.upgrade(), presence) {
+            (Some(engine), Presence::Entered(stamp)) => engine.request(Request::Entered(stamp)),
+            (Some(engine), Presence::Gone(stamp)) => engine.request(Request::Gone(stamp)),
+            // The join was cancelled and the owner is dropped, so no partition runs as that member.
+            (None, Presence::Gone(stamp)) => ceased(stamp),
+            (None, Presence::Entered(_)) => {}
+        });
+    }
+}
+
+/// What the assignor does when a member does not stop a revoked partition in time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum DrainPolicy {
+    /// No other member gets the partition until its owner has released it or has lost its session.
+    /// This is the default. No partition ever runs twice, and an owner that hangs blocks only its
+    /// own partitions.
+    #[default]
+    Wait,
+    /// The member loses all of its partitions of this name: its grants end at once, and it joins
+    /// again. The partitions move once the member has seen the eviction or has lost its session.
+    Evict,
+    /// The partition moves at once, also if its owner goes on. This is only for [fenced
+    /// resources](Partitions::fenced), which refuse the smaller token of the old owner.
+    Force,
 }
 
 fn check_count(operation: &'static str, name: &Name, count: u32) -> Result<(), Error> {
     if count == 0 || count > MAX_PARTITIONS {
         return Err(Error::new(ErrorKind::InvalidInput, operation)
             .on(format_args!("\"{name}\""))
-            .because(format_args!("{count} partitions; there are 1 to {MAX_PARTITIONS}")));
+            .because(format_args!("the count is {count}; choose one from 1 to {MAX_PARTITIONS}")));
     }
     Ok(())
 }

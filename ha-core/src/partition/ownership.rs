@@ -1,118 +1,55 @@
-//! Being an owner: joining, taking partitions, announcing a restart, leaving.
+//! What a member holds: the stream of its partitions, and each partition in it.
 
 use std::fmt;
+use std::ops::Deref;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_core::Stream;
+use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
-use super::owned::OwnedPartition;
-use super::owner::{Owner, Request};
-use super::record::{Budget, Keys, decode_plan};
-use super::{Partitions, check_count, preside};
+use super::check_count;
+use super::owner::{OwnerState, Request};
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
-use crate::group::{Membership, Presence};
-use crate::names::Name;
-use crate::report::Reading;
+use crate::group::Membership;
 use crate::runtime::BoxFuture;
-use crate::session::closed;
-use crate::visible::Visible;
+use crate::session::{Grant, LossReason, closed};
+use crate::time::Instant;
 
-impl Partitions {
-    /// Joins the members, and takes partitions from the returned stream until it is left or dropped: in new sessions as well.
-    ///
-    /// [`run`](Self::run) and [`each`](Self::each) do that for most services. The same process joins once.
-    ///
-    /// # Errors
-    /// `Unsupported` on an observer; `InvalidInput` for options that contradict each other, for
-    /// fewer partitions than all members know (see [`shrinking`](Self::shrinking)), or when this
-    /// coordinator has joined already;
-    /// `DuplicateNode` when another process is a member as the same node; `TooLarge` for the profile; `Closed` after a shutdown; `Denied` from the backend.
-    ///
-    /// # Cancel safety
-    /// Dropping the future leaves no member behind.
-    pub async fn join(&self) -> Result<Ownership, Error> {
-        self.check()?;
-        self.shared.refuse_fork("join partitions", self.name())?;
-        self.refuse_to_shrink().await?;
-        // Before anybody can be told that a member is gone.
-        self.engine.callers.when_ceased(self.group.tell_ceased());
-        let (weak, ceased) = (Arc::downgrade(&self.engine), self.group.tell_ceased());
-        self.group.follow(move |presence| match (weak.upgrade(), presence) {
-            (Some(engine), Presence::Entered(stamp)) => engine.request(Request::Entered(stamp)),
-            (Some(engine), Presence::Gone(stamp)) => engine.request(Request::Gone(stamp)),
-            // The join was dropped, and nobody else wants partitions: nothing runs as that member, whose entry waits to hear that.
-            (None, Presence::Gone(stamp)) => ceased(stamp),
-            (None, Presence::Entered(_)) => {}
-        });
-        let membership = self.group.join(self.profile.clone()).await?;
-        let (count, replaces) = (self.count, self.replaces.clone());
-        self.engine.request(Request::Begin { count, shrinks: self.shrinks, replaces });
-        let stop = CancellationToken::new();
-        preside::start(&self.shared, &self.name, self.policy.clone(), stop.clone());
-        let (engine, name) = (Arc::clone(&self.engine), self.name.clone());
-        Ok(Ownership { engine, name, membership: Some(membership), stop, waiting: Mutex::default() })
-    }
+/// The number of a caller that does not wait for its answer. Real numbers begin at 1.
+const NO_CALLER: u64 = 0;
 
-    /// Announces that this process is about to be restarted: what it has is kept for the next life of its node, for so long from when it is gone. Returns once that is written down; shut down
-    /// after that. For services that own partitions by [`run`](Self::run) or [`each`](Self::each), as [`Ownership::announce_restart`] is for others.
-    ///
-    /// # Guarantees
-    /// A node that is back in time has again what it had, and nothing has moved: so a rolling restart of all members, one after the other, moves nothing.
-    ///
-    /// # Errors
-    /// `InvalidInput` for no time; `Closed` after a shutdown. While this process has not joined, or no member assigns, it waits.
-    ///
-    /// # Cancel safety
-    /// The announcement stands.
-    pub async fn announce_restart(&self, within: Duration) -> Result<(), Error> {
-        announce(&self.engine, &self.name, within).await
-    }
-
-    /// Refuses a count below that of all members, which is more likely a slip than a wish. Where the
-    /// store cannot be asked now, the member joins.
-    async fn refuse_to_shrink(&self) -> Result<(), Error> {
-        let (keys, reading) = (Keys::new(&self.name), Reading::begin(&self.shared));
-        let Ok(Some(entry)) = reading.one(&keys.plan).await else { return Ok(()) };
-        let plan = decode_plan(&entry)?;
-        if self.shrinks || plan.count <= self.count {
-            return Ok(());
-        }
-        let (acks, mut budget) = (reading.all(&keys.acks).await.unwrap_or_default(), Budget::default());
-        let fewest = acks.iter().filter_map(|entry| budget.ack(entry)).map(|ack| ack.count).min();
-        if self.count >= plan.known_to_all().max(fewest.unwrap_or(0)) {
-            let (partitions, there, asked) = (Visible(&self.name), plan.count, self.count);
-            tracing::warn!(%partitions, there, asked, "this member runs fewer partitions than there are");
-            return Ok(());
-        }
-        Err(Error::new(ErrorKind::InvalidInput, "join partitions")
-            .on(format_args!("\"{}\"", self.name))
-            .because(format_args!(
-                "there are {} partitions, and {} are asked for; if fewer are meant, join with `shrinking()`",
-                plan.count, self.count
-            )))
-    }
-}
-
-/// The partitions of this process, one after the other, as they are assigned.
+/// The partitions of this process, in the order in which they are assigned.
 ///
-/// A stream of [`OwnedPartition`]s. Dropping it leaves: every partition is revoked, and moves once its holder has dropped it.
+/// This is a stream of [`OwnedPartition`]s. Dropping it leaves the group: each partition is
+/// revoked, and moves once the service has dropped it.
 #[must_use = "dropping an ownership leaves the group"]
 pub struct Ownership {
-    engine: Arc<Engine<Owner>>,
-    name: Name,
+    engine: Arc<Engine<OwnerState>>,
+    /// `None` once the process has left.
     membership: Option<Membership>,
+    /// Takes this process out of the assignor election.
     stop: CancellationToken,
-    /// In a mutex, so that the ownership can be shared; it is never locked.
+    /// The wait for the next partition. The mutex only makes the ownership `Sync`; it is never
+    /// locked.
     waiting: Mutex<Option<BoxFuture<'static, Option<OwnedPartition>>>>,
 }
 
 impl Ownership {
-    /// The next partition that this process owns; `None` once the coordinator is shut down.
+    pub(super) fn new(
+        engine: Arc<Engine<OwnerState>>,
+        membership: Membership,
+        stop: CancellationToken,
+    ) -> Self {
+        Self { engine, membership: Some(membership), stop, waiting: Mutex::default() }
+    }
+
+    /// Waits for the next partition that this process owns. Returns `None` once the coordinator is
+    /// shut down.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
@@ -120,41 +57,47 @@ impl Ownership {
         std::future::poll_fn(|cx| Pin::new(&mut *self).poll_next(cx)).await
     }
 
-    /// What this process is the standby for: it could take over at any time, and may warm up.
+    /// The partitions for which this process is a standby. It could get them at any time, so it may
+    /// warm up for them.
     #[must_use]
     pub fn standbys(&self) -> Vec<u32> {
         self.engine.callers.standby()
     }
 
-    /// The membership that it stands on: what this member says of itself can be changed there. There is one until it is left.
+    /// The membership of this process in the group, through which you can update its profile. It is
+    /// there until the process leaves.
     #[must_use]
     pub fn membership(&self) -> Option<&Membership> {
         self.membership.as_ref()
     }
 
-    /// Announces that this process is about to be restarted: see [`Partitions::announce_restart`].
+    /// Announces that this process is about to restart: see
+    /// [`Partitions::announce_restart`](super::Partitions::announce_restart).
     ///
     /// # Errors
-    /// `InvalidInput` for no time; `Closed` after a shutdown. While no member assigns, it waits.
+    /// `InvalidInput` for a duration of zero; `Closed` after a shutdown. The call waits while there
+    /// is no assignor.
     ///
     /// # Cancel safety
-    /// The announcement stands.
+    /// The announcement stays in force when the future is dropped.
     pub async fn announce_restart(&self, within: Duration) -> Result<(), Error> {
-        announce(&self.engine, &self.name, within).await
+        announce_restart(&self.engine, within).await
     }
 
-    /// Asks for more partitions, and says for all members that they can run them. They are there once the
-    /// assignor has heard of it.
+    /// Raises the number of partitions, and declares that all members can run the new ones. They
+    /// exist once the assignor has seen the request.
     ///
     /// # Errors
-    /// `InvalidInput` beyond [`Partitions::MAX_COUNT`], or for none.
+    /// `InvalidInput` for a count of 0, or above
+    /// [`Partitions::MAX_COUNT`](super::Partitions::MAX_COUNT).
     pub fn grow(&self, count: u32) -> Result<(), Error> {
-        check_count("grow partitions", &self.name, count)?;
+        check_count("grow partitions", self.engine.name(), count)?;
         self.engine.request(Request::Grow { count });
         Ok(())
     }
 
-    /// Leaves: every partition is revoked, and this returns once all have ended, which they have to by themselves.
+    /// Leaves the group. This revokes all partitions, and returns once the service has dropped each
+    /// of them.
     ///
     /// # Errors
     /// `Closed` after a shutdown.
@@ -162,51 +105,24 @@ impl Ownership {
     /// # Cancel safety
     /// Leaving goes on in the background.
     pub async fn leave(mut self) -> Result<(), Error> {
-        self.engine.shared().refuse_fork("leave partitions", self.name.as_str())?;
-        let (caller, done) = self.engine.callers.wait();
-        self.let_go(caller);
-        answered(&self.engine, done, "leave partitions", &self.name).await
+        self.engine.shared().refuse_fork("leave partitions", self.engine.name().as_str())?;
+        let (caller, done) = self.engine.callers.waiting.register();
+        self.begin_leaving(caller);
+        wait_for_answer(&self.engine, "leave partitions", done).await
     }
 
-    fn let_go(&mut self, caller: u64) {
+    fn begin_leaving(&mut self, caller: u64) {
         if self.engine.shared().is_forked() {
             return;
         }
         self.stop.cancel();
         let membership = self.membership.take();
         if membership.is_some() {
-            // First, so that the end of the membership is known to be wanted.
+            // The owner has to get this before the membership ends, or it ends all grants at once.
             self.engine.request(Request::Leave { caller });
-            self.engine.callers.discard();
+            self.engine.callers.withdraw_all();
         }
         drop(membership);
-    }
-}
-
-/// Announces a restart, and waits until that is written down.
-async fn announce(engine: &Arc<Engine<Owner>>, name: &Name, within: Duration) -> Result<(), Error> {
-    if within.is_zero() {
-        return Err(Error::new(ErrorKind::InvalidInput, "announce restart")
-            .on(format_args!("\"{name}\""))
-            .because("say how long the restart may take"));
-    }
-    engine.shared().refuse_fork("announce restart", name.as_str())?;
-    let (caller, done) = engine.callers.wait();
-    engine.request(Request::Announce { caller, within });
-    answered(engine, done, "announce restart", name).await
-}
-
-/// Waits for the answer to a request, or for a shutdown.
-async fn answered(
-    engine: &Engine<Owner>,
-    done: tokio::sync::oneshot::Receiver<()>,
-    operation: &'static str,
-    name: &Name,
-) -> Result<(), Error> {
-    tokio::select! {
-        biased;
-        answer = done => answer.map_err(|_gone| closed(operation, name.as_str())),
-        () = engine.shared().until_closed() => Err(closed(operation, name.as_str())),
     }
 }
 
@@ -216,39 +132,195 @@ impl Stream for Ownership {
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<OwnedPartition>> {
         let engine = Arc::clone(&self.engine);
         let slot = self.waiting.get_mut().unwrap_or_else(PoisonError::into_inner);
-        let waiting = slot.get_or_insert_with(|| Box::pin(taken(engine)));
+        let waiting =
+            slot.get_or_insert_with(|| Box::pin(async move { engine.callers.take(engine.shared()).await }));
         let taken = std::task::ready!(waiting.as_mut().poll(cx));
         *slot = None;
         Poll::Ready(taken)
     }
 }
 
-async fn taken(engine: Arc<Engine<Owner>>) -> Option<OwnedPartition> {
-    while !engine.shared().is_forked() {
-        let changed = engine.callers.changed.notified();
-        tokio::pin!(changed);
-        changed.as_mut().enable();
-        if let Some(owned) = engine.callers.take() {
-            return Some(owned);
-        }
-        tokio::select! {
-            biased;
-            () = changed => {}
-            () = engine.shared().until_closed() => return None,
-        }
-    }
-    None
-}
-
 impl Drop for Ownership {
     fn drop(&mut self) {
-        // Nobody waits for this one's answer.
-        self.let_go(0);
+        self.begin_leaving(NO_CALLER);
     }
 }
 
 impl fmt::Debug for Ownership {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Ownership").field("name", &self.name).finish_non_exhaustive()
+        f.debug_struct("Ownership").field("name", self.engine.name()).finish_non_exhaustive()
+    }
+}
+
+/// Announces a restart, and waits until the assignor has stored that.
+pub(super) async fn announce_restart(
+    engine: &Arc<Engine<OwnerState>>,
+    within: Duration,
+) -> Result<(), Error> {
+    if within.is_zero() {
+        return Err(Error::new(ErrorKind::InvalidInput, "announce restart")
+            .on(format_args!("\"{}\"", engine.name()))
+            .because("the duration is zero; pass the time that the restart may take"));
+    }
+    engine.shared().refuse_fork("announce restart", engine.name().as_str())?;
+    let (caller, done) = engine.callers.waiting.register();
+    engine.request(Request::Announce { caller, within });
+    wait_for_answer(engine, "announce restart", done).await
+}
+
+/// Waits for the answer to a request, or for a shutdown. The owner answers only when the assignor
+/// or the service has done its part, which may never happen.
+async fn wait_for_answer(
+    engine: &Engine<OwnerState>,
+    operation: &'static str,
+    done: oneshot::Receiver<Result<(), Error>>,
+) -> Result<(), Error> {
+    let closed = || Err(closed(operation, engine.name().as_str()));
+    tokio::select! {
+        biased;
+        answer = done => answer.unwrap_or_else(|_gone| closed()),
+        () = engine.shared().until_closed() => closed(),
+    }
+}
+
+/// A partition that this process owns. Derefs to [`Grant`].
+///
+/// When the partition is [revoked](Partition::revoked) or its grant is [lost](Grant::lost), end its
+/// work and drop it. While the session lives, no other member gets the partition before that.
+///
+/// If you drop it earlier, the partition does not run. It gets no other owner, and this process
+/// does not get it again before it has moved.
+#[must_use = "dropping an owned partition says that its work has ended"]
+pub struct OwnedPartition {
+    engine: Arc<Engine<OwnerState>>,
+    partition: Partition,
+    grant: Grant,
+    /// The token as the record has it, without the token base.
+    number: u64,
+}
+
+impl OwnedPartition {
+    pub(super) fn new(
+        engine: Arc<Engine<OwnerState>>,
+        partition: Partition,
+        grant: Grant,
+        number: u64,
+    ) -> Self {
+        Self { engine, partition, grant, number }
+    }
+
+    /// The number of the partition, counted from 0.
+    #[must_use]
+    pub fn id(&self) -> u32 {
+        self.partition.id
+    }
+
+    /// A handle to the partition, for work that is spawned.
+    #[must_use]
+    pub fn partition(&self) -> Partition {
+        self.partition.clone()
+    }
+
+    /// A clone of the grant, for work that is spawned.
+    #[must_use]
+    pub fn grant(&self) -> Grant {
+        self.grant.clone()
+    }
+
+    /// Waits until the partition is revoked: see [`Partition::revoked`].
+    ///
+    /// # Cancel safety
+    /// Nothing is lost when the future is dropped.
+    pub async fn revoked(&self) {
+        self.partition.revoked().await;
+    }
+}
+
+impl Deref for OwnedPartition {
+    type Target = Grant;
+
+    fn deref(&self) -> &Grant {
+        &self.grant
+    }
+}
+
+impl Drop for OwnedPartition {
+    fn drop(&mut self) {
+        if self.engine.shared().is_forked() {
+            return;
+        }
+        let (partition, token) = (self.partition.id, self.number);
+        self.engine.callers.end(self.engine.shared(), partition, token, LossReason::Released);
+        self.engine.request(Request::Stopped { partition, token });
+    }
+}
+
+impl fmt::Debug for OwnedPartition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("OwnedPartition")
+            .field("partition", &self.partition)
+            .field("grant", &self.grant)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The number of a partition, and the signal that it is revoked.
+#[derive(Clone)]
+pub struct Partition {
+    id: u32,
+    revoked: CancellationToken,
+    drain_until: Arc<OnceLock<Instant>>,
+}
+
+impl Partition {
+    pub(super) fn new(id: u32) -> Self {
+        Self { id, revoked: CancellationToken::new(), drain_until: Arc::default() }
+    }
+
+    /// The number of the partition, counted from 0.
+    #[must_use]
+    pub fn id(&self) -> u32 {
+        self.id
+    }
+
+    /// Waits until the partition is revoked. The grant is still valid then: finish the work under
+    /// way, and release the partition. This does not return for a grant that is lost without a
+    /// revocation.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost when the future is dropped.
+    pub async fn revoked(&self) {
+        self.revoked.cancelled().await;
+    }
+
+    /// Whether the partition is revoked.
+    #[must_use]
+    pub fn is_revoked(&self) -> bool {
+        self.revoked.is_cancelled()
+    }
+
+    /// When the drain time ends; `None` until the partition is revoked.
+    pub(super) fn drain_until(&self) -> Option<Instant> {
+        self.drain_until.get().copied()
+    }
+
+    pub(super) fn revoke(&self, now: Instant, drain: Duration) {
+        self.drain_until.get_or_init(|| now + drain);
+        self.revoked.cancel();
+    }
+}
+
+impl fmt::Display for Partition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(&self.id, f)
+    }
+}
+
+impl fmt::Debug for Partition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Partition")
+            .field("id", &self.id)
+            .field("revoked", &self.is_revoked())
+            .finish_non_exhaustive()
     }
 }

@@ -1,8 +1,15 @@
-//! What a partitioned group stores, and where.
+//! The stored format of partitions.
 //!
-//! Under `partition/<name>`: `members`, `ids` and `status` are those of a [group](crate::group); `candidates` and `assignor` those of an
-//! [election](crate::election). `plan/plan` is written by every step of the assignor and never deleted. `assigned/<member>` says what one member has; only the assignor
-//! writes it, and it outlives the member. `acks/<member>` is the member's own, and vanishes with its session.
+//! | under `partition/<name>` | content | writer | lifetime |
+//! |---|---|---|---|
+//! | `plan/plan`, the *plan entry* | [`PlanRecord`] | the assignor, in each step | never deleted |
+//! | `assigned/<member>`, a *record* | [`Assigned`] | the assignor | outlives the member |
+//! | `acks/<member>`, an *acknowledgement* | [`Ack`] | the member | ends with its session |
+//!
+//! The members form a [group](crate::group) under the same prefix, and the candidates for assignor
+//! an [election](crate::election).
+
+use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -12,8 +19,10 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::Entry;
 
-/// The first byte of a record, so that another form can follow.
-const FORM: u64 = 1;
+/// The first byte of a record and of an acknowledgement. A later format can have another one.
+const FORMAT: u64 = 1;
+/// The most partitions of one group.
+pub(super) const MAX_PARTITIONS: u32 = 1 << 20;
 
 /// The collections and keys of one partitioned group.
 #[derive(Clone, Debug)]
@@ -41,18 +50,19 @@ impl Keys {
     }
 }
 
-/// The value of the plan's entry.
+/// The value of the plan entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PlanRecord {
-    /// Larger with every step, also after a store forgot some: the token of what the step grants.
+    /// The number of the latest step, and the token of its grants. It grows with each step, also
+    /// after a rollback.
     pub(super) seq: u64,
     /// How many partitions there are.
     pub(super) count: u32,
-    /// How many of them all members know, because one of them has called `grow`. Earlier releases do
-    /// not write it, and give any number to any member.
+    /// How many partitions all members know, because one of them has called `grow`. Earlier
+    /// releases do not write this, and give any partition to any member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) grown: Option<u32>,
-    /// How many grants there were to another node than before.
+    /// How many grants have moved a partition to another node.
     #[serde(default)]
     pub(super) moves: u64,
 }
@@ -71,37 +81,38 @@ pub(super) struct Granted {
     pub(super) set: Vec<u32>,
 }
 
-/// Partitions that are to be given up.
+/// Partitions that were revoked in one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Revoked {
-    /// The step that revoked them: an acknowledgement of it, or of a later one, is needed before they move.
-    pub(super) rseq: u64,
+    /// The number of that step. They move once the member acknowledges it or a later one.
+    pub(super) step: u64,
     pub(super) set: Vec<u32>,
 }
 
-/// What one member has.
+/// The record of one member: the partitions that it holds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Assigned {
-    /// The step that wrote it.
+    /// The number of the step that wrote it.
     pub(super) seq: u64,
-    /// What the member last said of itself: it names the node, and says how to plan for it while it is away.
+    /// The value of the member entry at the latest grant. It names the node, and lets the assignor
+    /// plan for the node during a restart.
     pub(super) profile: Vec<u8>,
-    /// For how long what it has is kept for the next life of its node, once it is gone.
-    pub(super) hold_ms: u64,
-    /// How long it may take to end what is revoked.
+    /// How long the partitions wait for a restart of the node once the member is gone.
+    pub(super) keep_ms: u64,
+    /// How long the member may take to stop a revoked partition.
     pub(super) drain_ms: u64,
-    /// It was told to stop everything at once.
+    /// The member has to end all of its grants at once.
     pub(super) evicted: bool,
     pub(super) granted: Vec<Granted>,
     pub(super) revoked: Vec<Revoked>,
-    /// What it is the standby for.
+    /// The partitions for which the member is a standby.
     pub(super) standby: Vec<u32>,
 }
 
 impl Assigned {
     pub(super) fn encode(&self) -> Bytes {
         let mut out = Writer::default();
-        for number in [FORM, self.seq, self.hold_ms, self.drain_ms, u64::from(self.evicted)] {
+        for number in [FORMAT, self.seq, self.keep_ms, self.drain_ms, u64::from(self.evicted)] {
             out.number(number);
         }
         out.bytes(&self.profile);
@@ -112,14 +123,31 @@ impl Assigned {
         }
         out.number(self.revoked.len() as u64);
         for revoked in &self.revoked {
-            out.number(revoked.rseq);
+            out.number(revoked.step);
             out.set(&revoked.set);
         }
         out.set(&self.standby);
         out.finish().into()
     }
 
-    /// One more than the largest partition in it.
+    /// Each granted partition, with its token.
+    pub(super) fn grants(&self) -> impl Iterator<Item = (u32, u64)> {
+        self.granted
+            .iter()
+            .flat_map(|granted| granted.set.iter().map(|partition| (*partition, granted.token)))
+    }
+
+    /// The token under which `partition` is granted.
+    pub(super) fn token_of(&self, partition: u32) -> Option<u64> {
+        let granted = self.granted.iter().find(|granted| granted.set.binary_search(&partition).is_ok())?;
+        Some(granted.token)
+    }
+
+    pub(super) fn revokes(&self, partition: u32) -> bool {
+        self.revoked.iter().any(|revoked| revoked.set.binary_search(&partition).is_ok())
+    }
+
+    /// One more than the largest partition that it grants or revokes.
     pub(super) fn count(&self) -> u32 {
         let granted = self.granted.iter().filter_map(|granted| granted.set.last());
         let revoked = self.revoked.iter().filter_map(|revoked| revoked.set.last());
@@ -132,56 +160,55 @@ impl Assigned {
 
     fn read(bytes: &[u8]) -> Option<Self> {
         let mut from = Reader::new(bytes);
-        if from.number()? != FORM {
+        if from.number()? != FORMAT {
             return None;
         }
-        let (seq, hold_ms, drain_ms, evicted) =
+        let (seq, keep_ms, drain_ms, evicted) =
             (from.number()?, from.number()?, from.number()?, from.number()?);
         let profile = from.bytes()?.to_vec();
-        let mut record = Self { seq, profile, hold_ms, drain_ms, evicted: evicted != 0, ..Self::default() };
-        // A set of a few bytes can stand for all partitions, and a record has thousands of sets. But a
-        // partition is in one of them at most, so all together have as many as there are partitions.
+        let mut record = Self { seq, profile, keep_ms, drain_ms, evicted: evicted != 0, ..Self::default() };
+        // A few bytes can stand for all partitions, and a record can have thousands of sets. Each
+        // partition is in at most one of them, so the sets share one limit.
         let mut left = MAX_PARTITIONS as usize;
         for _ in 0..from.number()? {
             record.granted.push(Granted { token: from.number()?, set: from.set(MAX_PARTITIONS, &mut left)? });
         }
         for _ in 0..from.number()? {
-            record.revoked.push(Revoked { rseq: from.number()?, set: from.set(MAX_PARTITIONS, &mut left)? });
+            record.revoked.push(Revoked { step: from.number()?, set: from.set(MAX_PARTITIONS, &mut left)? });
         }
         record.standby = from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize))?;
         Some(record)
     }
 }
 
-/// The most partitions of one group.
-pub(super) const MAX_PARTITIONS: u32 = 1 << 20;
-
-/// What a member says to the assignor.
+/// The acknowledgement of one member: its answer to its record, and its options.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Ack {
-    /// The step whose record the member has seen: whatever that does not grant is stopped, and nothing is started from an older one.
+    /// The step of the record that this answers. The member has stopped each partition that this
+    /// record does not grant, apart from `except`. It starts none by an older record.
     pub(super) seq: u64,
-    /// What of it is not stopped yet.
+    /// The partitions that the member has yet to stop.
     pub(super) except: Vec<u32>,
-    /// What it is granted but will never start, because the grant is from before the store forgot something: it wants a new one.
+    /// The granted partitions that the member will not start, because their grants are from before
+    /// a rollback or a deletion of the record. It asks for new grants.
     pub(super) void: Vec<u32>,
-    /// It announces a restart: what it has is to be kept for its next life for so long.
-    pub(super) returns_ms: u64,
-    /// How many partitions it wants there to be, at least.
+    /// How long its partitions should wait for a restart that the member announces, or 0.
+    pub(super) restart_ms: u64,
+    /// The least number of partitions that the member wants.
     pub(super) count: u32,
-    /// The node whose place it takes.
+    /// The node that the member replaces, or the empty string.
     pub(super) replaces: String,
-    /// How many partitions it has asked all members to know. This and what follows is written last:
-    /// earlier releases read no further.
+    /// The count that the member has passed to `grow`. This field and the next are written last,
+    /// because earlier releases do not read them.
     pub(super) grown: u32,
-    /// It knows no more than `count`, also if other members have asked for more.
+    /// The member knows only `count` partitions, also if other members have grown them.
     pub(super) shrinks: bool,
 }
 
 impl Ack {
     pub(super) fn encode(&self) -> Bytes {
         let mut out = Writer::default();
-        for number in [FORM, self.seq, self.returns_ms, u64::from(self.count)] {
+        for number in [FORMAT, self.seq, self.restart_ms, u64::from(self.count)] {
             out.number(number);
         }
         out.set(&self.except);
@@ -194,7 +221,8 @@ impl Ack {
 
     pub(super) fn decode(entry: &Entry) -> Option<Self> {
         let mut from = Reader::new(entry.value());
-        let (FORM, seq, returns_ms, count) = (from.number()?, from.number()?, from.number()?, from.small()?)
+        let (FORMAT, seq, restart_ms, count) =
+            (from.number()?, from.number()?, from.number()?, from.small()?)
         else {
             return None;
         };
@@ -202,29 +230,29 @@ impl Ack {
         let (except, void) = (set()?, set()?);
         let replaces = String::from_utf8(from.bytes()?.to_vec()).ok()?;
         let (grown, shrinks) = (from.small().unwrap_or(count), from.number() == Some(1));
-        Some(Self { seq, except, void, returns_ms, count, replaces, grown, shrinks })
+        Some(Self { seq, except, void, restart_ms, count, replaces, grown, shrinks })
     }
 
-    /// How many partitions the member can run: those with a lower number.
+    /// How many partitions the member can run, counted from partition 0.
     pub(super) fn knows(&self, plan: &PlanRecord) -> u32 {
         if self.shrinks { self.count } else { self.count.max(plan.known_to_all()) }
     }
 
-    /// Whether the member asks for another grant in place of this one, which it has seen.
+    /// Whether the member has seen this grant and asks for a new one in its place.
     pub(super) fn refuses(&self, partition: u32, token: u64) -> bool {
         self.seq >= token && self.void.binary_search(&partition).is_ok()
     }
 
-    /// Whether the member has stopped the partition since the step `rseq` took it away.
-    pub(super) fn covers(&self, partition: u32, rseq: u64) -> bool {
-        self.seq >= rseq && self.except.binary_search(&partition).is_err()
+    /// Whether the member has stopped `partition` since `step` revoked it.
+    pub(super) fn covers(&self, partition: u32, step: u64) -> bool {
+        self.seq >= step && self.except.binary_search(&partition).is_err()
     }
 }
 
 /// Decodes the records of all members, for a reader that keeps them in memory together.
 ///
-/// A record of twenty bytes can unpack to 8 MiB, and a collection has any number of records. So those
-/// that follow once the budget is used up count as unreadable.
+/// A record of twenty bytes can unpack to 8 MiB, and a collection can have any number of records.
+/// So once the budget is used up, further records count as unreadable.
 #[derive(Debug, Default)]
 pub(super) struct Budget {
     used: usize,
@@ -256,7 +284,7 @@ impl Budget {
 pub(super) fn decode_plan(entry: &Entry) -> Result<PlanRecord, Error> {
     let plan: PlanRecord =
         serde_json::from_slice(entry.value()).map_err(|error| corrupt(entry).with_source(error))?;
-    // No store counts beyond 63 bits. A number that wraps would give a token below all earlier ones.
+    // No store counts beyond 63 bits. A number that wraps would give a token that goes back.
     if plan.seq > u64::MAX >> 1 || plan.count > MAX_PARTITIONS {
         return Err(corrupt(entry));
     }
@@ -267,10 +295,16 @@ pub(super) fn encode_plan(record: &PlanRecord) -> Bytes {
     serde_json::to_vec(record).unwrap_or_default().into()
 }
 
+/// A duration as records store it.
+pub(super) fn millis(span: Duration) -> u64 {
+    u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
+}
+
 fn corrupt(entry: &Entry) -> Error {
-    Error::new(ErrorKind::Corrupt, "read an entry of partitions")
-        .on(entry.key())
-        .because("it is not what is stored there; stop all members, delete the collections of these partitions, and start them again")
+    Error::new(ErrorKind::Corrupt, "read an entry of partitions").on(entry.key()).because(
+        "its value is not a valid record; stop all members, delete the collections of these \
+             partitions, and start the members again",
+    )
 }
 
 #[cfg(test)]
@@ -290,11 +324,11 @@ mod tests {
         Assigned {
             seq: 900,
             profile: b"{}".to_vec(),
-            hold_ms: 1,
+            keep_ms: 1,
             drain_ms: 2,
             evicted: true,
             granted: vec![Granted { token: 7, set: vec![0, 2] }, Granted { token: 900, set: vec![9] }],
-            revoked: vec![Revoked { rseq: 899, set: vec![3] }],
+            revoked: vec![Revoked { step: 899, set: vec![3] }],
             standby: vec![4, 5],
         }
     }
@@ -310,7 +344,7 @@ mod tests {
             seq: 5,
             except: vec![1],
             void: vec![2],
-            returns_ms: 3,
+            restart_ms: 3,
             count: 4,
             replaces: "ä".into(),
             grown: 2,
@@ -345,7 +379,8 @@ mod tests {
         };
         let whole = Assigned::decode(&with_sets(1)).unwrap();
         assert_eq!(whole.granted[0].set.len(), 1 << 20);
-        // The same partition would be granted twice; of 9,000 sets each member would take 39 GB.
+        // These records grant a partition more than once. With 9,000 sets, one would unpack to 39
+        // GB.
         for count in [2, 3, 9_000] {
             assert!(Assigned::decode(&with_sets(count)).is_err(), "{count} sets");
         }
@@ -353,7 +388,7 @@ mod tests {
 
     #[test]
     fn a_hundred_thousand_partitions_of_one_member_fit_into_an_entry() {
-        // As a member has them to whom half of the others' partitions fell, again and again.
+        // This record grows when a member gets half of the remaining partitions again and again.
         let mut left: Vec<u32> = (0..100_000).collect();
         let mut record = Assigned::default();
         let mut token = 1_u32;

@@ -17,13 +17,14 @@ use crate::token::Token;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct PartitionsInfo {
-    /// How many there are; 0 before the first assignment.
+    /// How many partitions there are; 0 before the first assignment.
     pub count: u32,
-    /// The node that assigns, if one does.
+    /// The assignor, if one is elected.
     pub assignor: Option<Holder>,
     /// The members, by name.
     pub members: Vec<Member>,
-    /// What each node has, by name. A node that is no member has died, or is expected back.
+    /// The partitions of each node, ordered by node. A node that is not a member has died, or is
+    /// expected back from a restart.
     pub owners: Vec<Assignment>,
     /// The partitions that no node has.
     pub unassigned: Vec<u32>,
@@ -33,13 +34,13 @@ pub struct PartitionsInfo {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Assignment {
-    /// The node.
+    /// The name of the node.
     pub node: String,
-    /// What it is to run, each with its token, in ascending order.
+    /// The partitions that the node is granted, each with its token, in ascending order.
     pub assigned: Vec<(u32, Token)>,
-    /// What it was told to stop. These move once it has.
+    /// The revoked partitions. They move once the node has stopped them.
     pub revoking: Vec<u32>,
-    /// What it is the standby for.
+    /// The partitions for which the node is a standby.
     pub standby: Vec<u32>,
 }
 
@@ -58,14 +59,11 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
         let member: MemberRecord = serde_json::from_slice(&record.profile).map_err(|error| {
             Error::new(ErrorKind::Corrupt, "inspect partitions")
                 .on(entry.key())
-                .because("it names no node")
+                .because("the profile in this record is unreadable, so its node is unknown")
                 .with_source(error)
         })?;
-        let mut assigned = Vec::new();
-        for granted in record.granted {
-            let token = reading.token(granted.token);
-            assigned.extend(granted.set.into_iter().map(|partition| (partition, token)));
-        }
+        let mut assigned: Vec<_> =
+            record.grants().map(|(partition, token)| (partition, reading.token(token))).collect();
         let mut revoking: Vec<u32> = record.revoked.into_iter().flat_map(|revoked| revoked.set).collect();
         assigned.sort_unstable();
         revoking.sort_unstable();

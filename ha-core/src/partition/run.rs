@@ -1,23 +1,30 @@
-//! Owning partitions by a future or by callbacks.
+//! Runs a future or a pair of callbacks for each owned partition, all in the caller's task.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::pin::{Pin, pin};
-use std::sync::Arc;
-use std::task::Poll;
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Wake, Waker};
+
+use futures_core::Stream;
 
 use super::Partitions;
-use super::crew::Crew;
-use super::owned::{OwnedPartition, Partition};
-use super::ownership::Ownership;
+use super::ownership::{OwnedPartition, Partition};
 use crate::error::Error;
 use crate::session::{Grant, Lifetime, Shared, closed};
+use crate::sync::lock;
 
 impl Partitions {
-    /// Joins, and runs `work` for each partition that this process owns, all in this one task. Never returns but with an error.
+    /// Joins, and runs `work` for each partition that this process owns, all in the calling task.
+    /// It returns only with an error.
     ///
-    /// When a partition is revoked its work may end by itself within [`drain`](Self::drain): it learns by [`Partition::revoked`]. After that, or as soon as the grant is lost, its future is
-    /// dropped; only then can the partition move. What `work` has spawned must watch [`Grant::cancellation`]. Work that ends earlier is not called again before the partition has moved. If
-    /// `work` panics, everything is given up and the panic goes on.
+    /// Work learns of a revocation from [`Partition::revoked`], and may then end by itself within
+    /// the [`drain`](Self::drain) time. Its future is dropped after that time, or as soon as the
+    /// grant is lost. Only then can the partition move. Tasks that `work` spawns must watch
+    /// [`Grant::cancellation`].
+    ///
+    /// If the work ends before a revocation, `work` is not called for that partition again until it
+    /// has moved. If `work` panics, the process gives up all partitions and the panic goes on.
     ///
     /// ```no_run
     /// # async fn example(node: ha_core::Coordinator) -> Result<(), ha_core::Error> {
@@ -33,7 +40,7 @@ impl Partitions {
     /// ```
     ///
     /// # Errors
-    /// As [`join`](Self::join). After a shutdown: `Closed`, with all work ended.
+    /// Those of [`join`](Self::join). `Closed` after a shutdown, once all work has ended.
     ///
     /// # Cancel safety
     /// Dropping the future drops all work, then leaves in the background.
@@ -50,14 +57,16 @@ impl Partitions {
         .await
     }
 
-    /// Joins, and calls `on_assigned` for each partition that this process owns from now on, and `on_revoked` when it is to be given up or its grant is lost; the partition can move once the
-    /// future that this returns has ended. Never returns but with an error.
+    /// Joins, and calls `on_assigned` for each partition that this process gets. It calls
+    /// `on_revoked` when that partition is revoked or its grant is lost. The partition can move
+    /// once the future of `on_revoked` has ended. This returns only with an error.
     ///
     /// # Errors
-    /// As [`join`](Self::join). After a shutdown: `Closed`, with everything given up.
+    /// Those of [`join`](Self::join). `Closed` after a shutdown, once all partitions are released.
     ///
     /// # Cancel safety
-    /// Dropping the future gives everything up without a call of `on_revoked`, and leaves in the background.
+    /// Dropping the future releases all partitions without calling `on_revoked`, and leaves in the
+    /// background.
     pub async fn each<A, R, Fut>(&self, mut on_assigned: A, on_revoked: R) -> Result<(), Error>
     where
         A: FnMut(Partition, Grant) + Send,
@@ -68,40 +77,40 @@ impl Partitions {
         self.drive(|owned| {
             on_assigned(owned.partition(), owned.grant());
             async move {
-                until_over(&owned).await;
+                until_revoked_or_lost(&owned).await;
                 on_revoked(owned.partition()).await;
             }
         })
         .await
     }
 
-    /// Owns partitions, and makes a future of each, until the coordinator is shut down.
+    /// Joins, and runs the future that `begin` makes of each partition, until the coordinator is
+    /// shut down.
     async fn drive<F: Future<Output = ()>>(
         &self,
         mut begin: impl FnMut(OwnedPartition) -> F,
     ) -> Result<(), Error> {
-        // Declared in the order in which they have to be dropped last to first: the work ends before the membership does.
-        let mut ownership: Ownership = self.join().await?;
-        let mut crew = Crew::new();
-        let mut over = false;
+        // `tasks` is declared later, so it is dropped first: the work ends before the membership.
+        let mut ownership = self.join().await?;
+        let mut tasks = TaskSet::new();
+        let mut is_closed = false;
         std::future::poll_fn(|cx| {
-            while !over {
-                match futures_core::Stream::poll_next(Pin::new(&mut ownership), cx) {
-                    Poll::Ready(Some(owned)) => crew.add(begin(owned)),
-                    Poll::Ready(None) => over = true,
+            while !is_closed {
+                match Pin::new(&mut ownership).poll_next(cx) {
+                    Poll::Ready(Some(owned)) => tasks.add(begin(owned)),
+                    Poll::Ready(None) => is_closed = true,
                     Poll::Pending => break,
                 }
             }
-            crew.poll(cx);
-            if over && crew.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+            tasks.poll(cx);
+            if is_closed && tasks.is_empty() { Poll::Ready(()) } else { Poll::Pending }
         })
         .await;
         Err(closed("run partitions", self.name()))
     }
 }
 
-/// Waits until the partition is revoked or its grant is lost.
-async fn until_over(owned: &OwnedPartition) {
+async fn until_revoked_or_lost(owned: &OwnedPartition) {
     tokio::select! {
         biased;
         _ = owned.lost() => {}
@@ -109,15 +118,17 @@ async fn until_over(owned: &OwnedPartition) {
     }
 }
 
-/// Runs `work` until it ends, is overdue, or the grant is lost; in each case it is dropped before the partition is let go.
+/// Runs `work` until it ends, its drain time is over, or the grant is lost. In each case the work
+/// is dropped before the partition is released.
 async fn guarded(shared: Arc<Shared>, owned: OwnedPartition, work: impl Future<Output = ()> + Send) {
     {
-        // Declared first, so dropped last: the work is noted as running until it is gone, also in a panic.
+        // This is dropped after `work`, so the work counts as running until it is gone, also in a
+        // panic.
         let _running = Running::start(&owned);
         let work = pin!(work);
         let overdue = async {
             owned.revoked().await;
-            let until = owned.partition().until().unwrap_or_else(|| shared.runtime().now());
+            let until = owned.partition().drain_until().unwrap_or_else(|| shared.runtime().now());
             shared.runtime().sleep_until(until).await;
         };
         tokio::select! {
@@ -127,10 +138,10 @@ async fn guarded(shared: Arc<Shared>, owned: OwnedPartition, work: impl Future<O
             () = overdue => {}
         }
     }
-    until_over(&owned).await;
+    until_revoked_or_lost(&owned).await;
 }
 
-/// Notes that guarded work runs, for the watch on overruns.
+/// Registers guarded work with the session, which reports work that outlives its grant.
 struct Running {
     life: Arc<Lifetime>,
     id: u64,
@@ -149,5 +160,101 @@ impl Drop for Running {
         if !self.life.is_forked() {
             self.life.work_ended(self.id);
         }
+    }
+}
+
+/// Futures that run in one task. Each is polled only after it was woken.
+struct TaskSet<F> {
+    wakeups: Arc<Wakeups>,
+    next: u64,
+    tasks: BTreeMap<u64, (Waker, Pin<Box<F>>)>,
+}
+
+/// The futures of a [`TaskSet`] that were woken, and the waker of the task that polls them.
+#[derive(Default)]
+struct Wakeups {
+    woken: Mutex<BTreeSet<u64>>,
+    outer: Mutex<Option<Waker>>,
+}
+
+/// The waker of one future in a [`TaskSet`].
+struct TaskWaker {
+    number: u64,
+    wakeups: Arc<Wakeups>,
+}
+
+impl<F: Future<Output = ()>> TaskSet<F> {
+    fn new() -> Self {
+        Self { wakeups: Arc::default(), next: 0, tasks: BTreeMap::new() }
+    }
+
+    fn add(&mut self, future: F) {
+        let number = self.next;
+        self.next += 1;
+        let waker = Waker::from(Arc::new(TaskWaker { number, wakeups: Arc::clone(&self.wakeups) }));
+        self.tasks.insert(number, (waker, Box::pin(future)));
+        lock(&self.wakeups.woken).insert(number);
+    }
+
+    /// Polls the futures that are new or were woken, and drops those that end.
+    fn poll(&mut self, cx: &mut Context<'_>) {
+        *lock(&self.wakeups.outer) = Some(cx.waker().clone());
+        let woken = std::mem::take(&mut *lock(&self.wakeups.woken));
+        for number in woken {
+            let Some((waker, future)) = self.tasks.get_mut(&number) else { continue };
+            if future.as_mut().poll(&mut Context::from_waker(waker)).is_ready() {
+                self.tasks.remove(&number);
+            }
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.tasks.is_empty()
+    }
+}
+
+impl Wake for TaskWaker {
+    fn wake(self: Arc<Self>) {
+        lock(&self.wakeups.woken).insert(self.number);
+        let outer = lock(&self.wakeups.outer).take();
+        if let Some(outer) = outer {
+            outer.wake();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::TaskSet;
+    use std::cell::Cell;
+    use std::future::poll_fn;
+    use std::task::{Context, Poll, Waker};
+
+    #[test]
+    fn only_those_that_were_woken_are_polled() {
+        let (polls, waker) = (Cell::new([0; 2]), Cell::new(None::<Waker>));
+        let member = |at: usize| {
+            let (polls, waker) = (&polls, &waker);
+            poll_fn(move |cx| {
+                let mut counts = polls.get();
+                counts[at] += 1;
+                polls.set(counts);
+                if at == 0 {
+                    waker.set(Some(cx.waker().clone()));
+                }
+                if counts[at] == 2 { Poll::Ready(()) } else { Poll::Pending }
+            })
+        };
+        let mut tasks = TaskSet::new();
+        tasks.add(member(0));
+        tasks.add(member(1));
+        let mut cx = Context::from_waker(Waker::noop());
+        tasks.poll(&mut cx);
+        tasks.poll(&mut cx);
+        assert_eq!(polls.get(), [1, 1], "no future was woken in between");
+        waker.take().unwrap().wake();
+        tasks.poll(&mut cx);
+        assert_eq!(polls.get(), [2, 1]);
+        assert!(!tasks.is_empty());
     }
 }

@@ -1,4 +1,8 @@
-//! What every member has, as the assignor knows it: read once when it begins to lead, and from then on changed by its own steps alone.
+//! The assignor's copy of the plan entry and of all records.
+//!
+//! The assignor loads the table when its term begins. After that only its own steps change it: a
+//! step edits the table, and [`Table::write`] turns the edits into a transaction. If that fails,
+//! the assignor drops the table and loads it again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,86 +10,89 @@ use super::record::{
     Assigned, Budget, Granted, Keys, MAX_PARTITIONS, PlanRecord, Revoked, decode_plan, encode_plan,
 };
 use crate::defects::{Bug, planted};
+use crate::engine::{SAMPLE, invariant};
 use crate::error::{Error, ErrorKind};
 use crate::group::MemberRecord;
 use crate::names::Name;
 use crate::spi::{Entry, Guard, Naming, Page, Revision, Stamp, Txn};
 
-/// The defects in which a step does not compare the plan.
-const PLAN_NOT_COMPARED: [Bug; 3] = [Bug::LeaderNotCompared, Bug::LateStepAssumedLost, Bug::OldTableKept];
-
-/// Where a partition is.
+/// The holder and the grant of one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Slot {
-    /// Who has it.
+    /// An index into [`Table::holders`].
     pub(super) holder: usize,
-    /// By which grant.
+    /// The token of the grant. A record does not store that of a revoked partition, which loads as
+    /// 0.
     pub(super) token: u64,
-    /// Which step took it away, if one did.
-    pub(super) revoked: Option<u64>,
+    /// The step that has revoked the partition.
+    pub(super) revoked_in: Option<u64>,
 }
 
-/// Somebody who has partitions, or had some: one life of a node.
+/// A member that has or had partitions. A node that restarts becomes a new holder. Most fields are
+/// those of its [`Assigned`].
 #[derive(Clone, Debug)]
 pub(super) struct Holder {
     /// The name of its member's entry.
-    pub(super) mid: Name,
+    pub(super) member: Name,
     stamp: Option<Stamp>,
     pub(super) profile: Vec<u8>,
     /// The node that the profile names.
     node: Option<String>,
-    pub(super) hold_ms: u64,
+    pub(super) keep_ms: u64,
     pub(super) drain_ms: u64,
     pub(super) evicted: bool,
     pub(super) standby: Vec<u32>,
-    pub(super) parts: BTreeSet<u32>,
+    /// The partitions in its record, granted or revoked.
+    pub(super) partitions: BTreeSet<u32>,
 }
 
-/// Everything that the assignor has written.
+/// The plan entry and all records, as they are once the latest step is committed.
 #[derive(Debug)]
 pub(super) struct Table {
-    plan: Option<Stamp>,
-    pub(super) record: PlanRecord,
-    /// A revision that the store had reached: the next token lies above it.
+    /// `None` while the store has no plan entry.
+    plan_stamp: Option<Stamp>,
+    pub(super) plan: PlanRecord,
+    /// A revision that the store has reached. The next token is above it.
     reached: Revision,
     pub(super) holders: Vec<Holder>,
-    by_mid: BTreeMap<Name, usize>,
+    by_member: BTreeMap<Name, usize>,
+    /// The slot of each partition; `None` for one without a holder.
     slots: Vec<Option<Slot>>,
-    /// Whose records the step under way writes.
+    /// The holders whose records the next step writes.
     touched: BTreeSet<usize>,
-    resized: bool,
+    /// The step changes the counts in the plan entry, so it is written even without a record.
+    plan_changed: bool,
 }
 
 impl Table {
-    /// What these entries say, read at `reached` or later.
+    /// Builds the table from the plan entry and all records, which were read at the revision
+    /// `reached` or later.
     pub(super) fn load(plan: Option<&Entry>, entries: &[Entry], reached: Revision) -> Result<Self, Error> {
         let record = plan.map(decode_plan).transpose()?.unwrap_or_default();
         let mut table = Self {
-            plan: plan.map(|entry| entry.stamp().clone()),
+            plan_stamp: plan.map(|entry| entry.stamp().clone()),
             slots: vec![None; record.count.min(MAX_PARTITIONS) as usize],
-            record,
+            plan: record,
             reached,
             holders: Vec::new(),
-            by_mid: BTreeMap::new(),
+            by_member: BTreeMap::new(),
             touched: BTreeSet::new(),
-            resized: false,
+            plan_changed: false,
         };
         let mut budget = Budget::default();
         for entry in entries {
             let record = budget.assigned(entry)?;
             if plan.is_none() {
-                // An administrator deleted it: there are as many partitions as somebody has.
-                table.resize(record.count().max(table.record.count));
+                // An operator has deleted the plan entry, so the records determine the count.
+                table.resize(record.count().max(table.plan.count));
             }
             let holder = table.holder(entry.key().name());
-            table.holders[holder].take(&record, entry.stamp().clone());
-            for Granted { token, set } in &record.granted {
-                set.iter().try_for_each(|at| {
-                    table.put(entry, *at, Slot { holder, token: *token, revoked: None })
-                })?;
+            table.holders[holder].load(&record, entry.stamp().clone());
+            for (partition, token) in record.grants() {
+                table.put(entry, partition, Slot { holder, token, revoked_in: None })?;
             }
-            for Revoked { rseq, set } in &record.revoked {
-                let slot = Slot { holder, token: 0, revoked: Some(*rseq) };
+            for Revoked { step, set } in &record.revoked {
+                let slot = Slot { holder, token: 0, revoked_in: Some(*step) };
                 set.iter().try_for_each(|at| table.put(entry, *at, slot))?;
             }
         }
@@ -95,39 +102,39 @@ impl Table {
     fn put(&mut self, entry: &Entry, partition: u32, slot: Slot) -> Result<(), Error> {
         let error = |reason: &str| {
             Error::new(ErrorKind::Corrupt, "read an entry of partitions").on(entry.key()).because(
-                format_args!("partition {partition} {reason}; nothing is assigned until an operator looks"),
+                format_args!("partition {partition} {reason}; assigning stops until this is repaired"),
             )
         };
-        let place = self.slots.get_mut(partition as usize).ok_or_else(|| error("is beyond their number"))?;
-        if place.is_some() {
+        let stored = self.slots.get_mut(partition as usize).ok_or_else(|| error("is beyond the count"))?;
+        if stored.is_some() {
             return Err(error("is in two records"));
         }
-        *place = Some(slot);
-        self.holders[slot.holder].parts.insert(partition);
+        *stored = Some(slot);
+        self.holders[slot.holder].partitions.insert(partition);
         Ok(())
     }
 
-    /// The holder of this name, a new one if there is none.
-    pub(super) fn holder(&mut self, mid: &Name) -> usize {
+    /// The index of the holder for `member`. Adds a holder if there is none.
+    pub(super) fn holder(&mut self, member: &Name) -> usize {
         let next = self.holders.len();
-        let holder = *self.by_mid.entry(mid.clone()).or_insert(next);
+        let holder = *self.by_member.entry(member.clone()).or_insert(next);
         if holder == next {
             self.holders.push(Holder {
-                mid: mid.clone(),
+                member: member.clone(),
                 stamp: None,
                 profile: Vec::new(),
                 node: None,
-                hold_ms: 0,
+                keep_ms: 0,
                 drain_ms: 0,
                 evicted: false,
                 standby: Vec::new(),
-                parts: BTreeSet::new(),
+                partitions: BTreeSet::new(),
             });
         }
         holder
     }
 
-    /// The records as they were last read or written.
+    /// The stamps of the records, as they were last read or written.
     pub(super) fn stamps(&self) -> impl Iterator<Item = &Stamp> {
         self.holders.iter().filter_map(|holder| holder.stamp.as_ref())
     }
@@ -136,12 +143,34 @@ impl Table {
         &self.slots
     }
 
-    /// The number of the step that is written next. Never again the same, also where the store went back to an older plan.
-    pub(super) fn next_seq(&self) -> u64 {
-        self.record.seq.max(self.reached.as_u64()) + 1
+    pub(super) fn slot(&self, partition: u32) -> Option<Slot> {
+        self.slots[partition as usize]
     }
 
-    // One step ----------------------------------------------------------------------------------------------------
+    pub(super) fn check_invariants(&self) {
+        invariant(self.slots.len() == self.plan.count as usize, "a table has one slot for each partition");
+        invariant(self.touched.is_empty(), "an assignor sends each record that it has changed");
+        for (partition, slot) in (0..).zip(&self.slots).take(SAMPLE) {
+            let holders = self.holders.iter().enumerate().take(SAMPLE);
+            let mut listing = holders.filter(|(_, holder)| holder.partitions.contains(&partition));
+            invariant(
+                listing.all(|(index, _)| slot.is_some_and(|slot| slot.holder == index)),
+                "a partition is in at most one record",
+            );
+            invariant(
+                slot.is_none_or(|slot| self.holders[slot.holder].partitions.contains(&partition)),
+                "a partition that has a holder is in the record of that holder",
+            );
+        }
+    }
+
+    /// The number of the next step. It never repeats, also if a rollback restores an older plan
+    /// entry.
+    pub(super) fn next_seq(&self) -> u64 {
+        self.plan.seq.max(self.reached.as_u64()) + 1
+    }
+
+    // One step ------------------------------------------------------------------------------------
 
     pub(super) fn touch(&mut self, holder: usize) {
         self.touched.insert(holder);
@@ -152,143 +181,152 @@ impl Table {
     }
 
     pub(super) fn is_changed(&self) -> bool {
-        self.resized || !self.touched.is_empty()
+        self.plan_changed || !self.touched.is_empty()
     }
 
-    /// Makes it `count` partitions, or as few as it takes for those that some holder still has.
+    /// Sets the number of partitions. It does not shrink below a partition that still has a holder.
     pub(super) fn resize(&mut self, count: u32) {
-        let held = self.holders.iter().filter_map(|holder| holder.parts.last()).max();
+        let held = self.holders.iter().filter_map(|holder| holder.partitions.last()).max();
         let count = count.min(MAX_PARTITIONS).max(held.map_or(0, |last| last + 1));
-        if count != self.record.count {
-            self.record.count = count;
+        if count != self.plan.count {
+            self.plan.count = count;
             self.slots.resize(count as usize, None);
-            self.resized = true;
+            self.plan_changed = true;
         }
     }
 
-    /// All members know so many partitions.
-    pub(super) fn share(&mut self, grown: u32) {
-        self.resized |= grown != self.record.known_to_all();
-        self.record.grown = Some(grown);
+    /// Records that all members know `grown` partitions.
+    pub(super) fn set_known_to_all(&mut self, grown: u32) {
+        self.plan_changed |= grown != self.plan.known_to_all();
+        self.plan.grown = Some(grown);
     }
 
-    /// The partition goes to `holder`, by a new grant.
+    /// Gives `partition` to `holder` under a new token.
     pub(super) fn grant(&mut self, partition: u32, holder: usize) {
         let before = self.slots[partition as usize].map(|slot| slot.holder);
         self.free(partition);
         let moves = |before: usize| !self.holders[before].is_same_node(&self.holders[holder]);
         if before.is_some_and(|before| before != holder && moves(before)) {
-            self.record.moves = self.record.moves.saturating_add(1);
+            self.plan.moves = self.plan.moves.saturating_add(1);
         }
         self.touch(holder);
-        self.holders[holder].parts.insert(partition);
-        self.slots[partition as usize] = Some(Slot { holder, token: self.next_seq(), revoked: None });
+        self.holders[holder].partitions.insert(partition);
+        self.slots[partition as usize] = Some(Slot { holder, token: self.next_seq(), revoked_in: None });
     }
 
-    /// Nobody has the partition any more.
+    /// Takes `partition` out of the record that has it.
     pub(super) fn free(&mut self, partition: u32) {
         if let Some(slot) = self.slots[partition as usize].take() {
-            self.holders[slot.holder].parts.remove(&partition);
+            self.holders[slot.holder].partitions.remove(&partition);
             self.touch(slot.holder);
         }
     }
 
-    /// Whoever has the partition is to give it up.
+    /// Asks the holder of `partition` to stop it.
     pub(super) fn revoke(&mut self, partition: u32) {
         let seq = self.next_seq();
         if let Some(slot) = &mut self.slots[partition as usize] {
-            slot.revoked = Some(seq);
+            slot.revoked_in = Some(seq);
             let holder = slot.holder;
             self.touch(holder);
         }
     }
 
-    /// The transaction of the step, with the guards that every step has.
-    pub(super) fn txn(&mut self, leader: Guard, keys: &Keys, is_dead: impl Fn(&Holder) -> bool) -> Step {
-        let seq = self.next_seq();
-        self.record.seq = seq;
-        let value = encode_plan(&self.record);
-        let mut txn = Txn::new().granting();
-        if !planted(Bug::LeaderNotCompared) {
-            txn = txn.guard(leader);
+    /// Revokes all partitions of `holder`, and makes it end their grants at once.
+    pub(super) fn evict(&mut self, holder: usize) {
+        for partition in self.holders[holder].partitions.clone() {
+            self.revoke(partition);
         }
-        let compared = !PLAN_NOT_COMPARED.into_iter().any(planted);
-        txn = match &self.plan {
-            Some(stamp) if compared => txn.update(stamp.clone(), value),
-            Some(stamp) => txn.read_back(stamp.key().collection().clone(), Page::by_name(1)),
-            None => txn.create_persistent(keys.plan.clone(), value, Naming::Reusable),
-        };
-        let mut written = Vec::new();
-        for holder in std::mem::take(&mut self.touched) {
-            let of = &self.holders[holder];
-            let gone = of.parts.is_empty() && is_dead(of);
-            let mut length = 0;
-            txn = match (&of.stamp, gone) {
-                (None, true) => continue,
-                (Some(stamp), true) => txn.delete(stamp.clone()),
-                (stamp, false) => {
-                    let value = self.encode(holder, seq);
-                    length = value.len();
-                    match stamp {
-                        Some(stamp) => txn.update(stamp.clone(), value),
-                        None => {
-                            txn.create_persistent(keys.assigned.key(of.mid.clone()), value, Naming::Reusable)
-                        }
-                    }
-                }
-            };
-            written.push((holder, length));
-        }
-        self.resized = false;
-        Step { txn, written }
+        self.holders[holder].evicted = true;
     }
 
-    fn encode(&self, holder: usize, seq: u64) -> bytes::Bytes {
-        let of = &self.holders[holder];
+    /// Ends the step, and returns its transaction. That guards `leader`, compares and writes the
+    /// plan entry, and writes the touched records. It deletes the empty records of dead holders.
+    pub(super) fn write(&mut self, leader: Guard, keys: &Keys, is_dead: impl Fn(&Holder) -> bool) -> Write {
+        let seq = self.next_seq();
+        (self.plan.seq, self.plan_changed) = (seq, false);
+        let mut txn = self.write_plan(leader, keys);
+        let mut records = Vec::new();
+        for index in std::mem::take(&mut self.touched) {
+            let holder = &self.holders[index];
+            if holder.partitions.is_empty() && is_dead(holder) {
+                if let Some(stamp) = &holder.stamp {
+                    txn = txn.delete(stamp.clone());
+                    records.push(WrittenRecord { holder: index, bytes: 0 });
+                }
+                continue;
+            }
+            let value = self.encode(holder, seq);
+            records.push(WrittenRecord { holder: index, bytes: value.len() });
+            txn = match &holder.stamp {
+                Some(stamp) => txn.update(stamp.clone(), value),
+                None => {
+                    txn.create_persistent(keys.assigned.key(holder.member.clone()), value, Naming::Reusable)
+                }
+            };
+        }
+        Write { txn, records }
+    }
+
+    fn write_plan(&self, leader: Guard, keys: &Keys) -> Txn {
+        let txn = Txn::new().granting();
+        let txn = if planted(Bug::LeaderNotCompared) { txn } else { txn.guard(leader) };
+        match &self.plan_stamp {
+            Some(stamp) if is_plan_unguarded() => {
+                txn.read_back(stamp.key().collection().clone(), Page::by_name(1))
+            }
+            Some(stamp) => txn.update(stamp.clone(), encode_plan(&self.plan)),
+            None => txn.create_persistent(keys.plan.clone(), encode_plan(&self.plan), Naming::Reusable),
+        }
+    }
+
+    fn encode(&self, holder: &Holder, seq: u64) -> bytes::Bytes {
         let mut granted: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
         let mut revoked: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
-        for partition in &of.parts {
+        for partition in &holder.partitions {
             let Some(slot) = self.slots[*partition as usize] else { continue };
-            match slot.revoked {
+            match slot.revoked_in {
                 None => granted.entry(slot.token).or_default().push(*partition),
-                Some(rseq) => revoked.entry(rseq).or_default().push(*partition),
+                Some(step) => revoked.entry(step).or_default().push(*partition),
             }
         }
         Assigned {
             seq,
-            profile: of.profile.clone(),
-            hold_ms: of.hold_ms,
-            drain_ms: of.drain_ms,
-            evicted: of.evicted,
+            profile: holder.profile.clone(),
+            keep_ms: holder.keep_ms,
+            drain_ms: holder.drain_ms,
+            evicted: holder.evicted,
             granted: granted.into_iter().map(|(token, set)| Granted { token, set }).collect(),
-            revoked: revoked.into_iter().map(|(rseq, set)| Revoked { rseq, set }).collect(),
-            standby: of.standby.clone(),
+            revoked: revoked.into_iter().map(|(step, set)| Revoked { step, set }).collect(),
+            standby: holder.standby.clone(),
         }
         .encode()
     }
 
-    /// The step was committed.
-    pub(super) fn committed(&mut self, written: &[usize], revision: Revision, stamps: Vec<Option<Stamp>>) {
+    /// Takes the new stamps of the plan entry and of the records of `holders`.
+    pub(super) fn on_committed(&mut self, holders: &[usize], revision: Revision, stamps: Vec<Option<Stamp>>) {
         self.reached = self.reached.max(revision);
         let mut stamps = stamps.into_iter();
-        let unwritten = self.plan.is_some() && PLAN_NOT_COMPARED.into_iter().any(planted);
-        self.plan = if unwritten { self.plan.take() } else { stamps.next().flatten() };
-        for (holder, stamp) in written.iter().zip(stamps) {
+        self.plan_stamp = match self.plan_stamp.take() {
+            Some(stamp) if is_plan_unguarded() => Some(stamp),
+            _ => stamps.next().flatten(),
+        };
+        for (holder, stamp) in holders.iter().zip(stamps) {
             self.holders[*holder].stamp = stamp;
         }
     }
 }
 
 impl Holder {
-    fn take(&mut self, record: &Assigned, stamp: Stamp) {
+    fn load(&mut self, record: &Assigned, stamp: Stamp) {
         self.stamp = Some(stamp);
-        self.describe(&record.profile);
-        (self.hold_ms, self.drain_ms, self.evicted) = (record.hold_ms, record.drain_ms, record.evicted);
+        self.set_profile(&record.profile);
+        (self.keep_ms, self.drain_ms, self.evicted) = (record.keep_ms, record.drain_ms, record.evicted);
         self.standby.clone_from(&record.standby);
     }
 
-    /// What the member says of itself.
-    pub(super) fn describe(&mut self, profile: &[u8]) {
+    /// Sets the profile to the value of the member entry.
+    pub(super) fn set_profile(&mut self, profile: &[u8]) {
         if self.profile != profile {
             let record: Option<MemberRecord> = serde_json::from_slice(profile).ok();
             self.node = record.map(|record| record.node().to_owned());
@@ -296,23 +334,35 @@ impl Holder {
         }
     }
 
-    /// Whether both are lives of one node: what goes from one to the other has not moved.
+    /// Whether both are members of one node. A partition that passes between them has not moved.
     fn is_same_node(&self, other: &Self) -> bool {
         self.node.is_some() && self.node == other.node
     }
 
-    /// Whether there is an entry of it.
+    /// Whether the store has its record.
     pub(super) fn is_stored(&self) -> bool {
         self.stamp.is_some()
     }
 }
 
-/// What a step commits.
+/// The writes of one step.
 #[derive(Debug)]
-pub(super) struct Step {
+pub(super) struct Write {
     pub(super) txn: Txn,
-    /// Whose records, in the order of the operations behind the first one, and how many bytes each has.
-    pub(super) written: Vec<(usize, usize)>,
+    /// The records that `txn` writes or deletes after the plan entry, in that order.
+    pub(super) records: Vec<WrittenRecord>,
+}
+
+#[derive(Debug)]
+pub(super) struct WrittenRecord {
+    pub(super) holder: usize,
+    /// The length of the value; 0 for a deletion.
+    pub(super) bytes: usize,
+}
+
+/// Whether a defect is planted whose steps neither compare nor write the plan entry.
+fn is_plan_unguarded() -> bool {
+    [Bug::LeaderNotCompared, Bug::LateStepAssumedLost, Bug::OldTableKept].into_iter().any(planted)
 }
 
 #[cfg(test)]
@@ -337,14 +387,14 @@ mod tests {
         Entry::new(stamp(keys().plan, 9), encode_plan(&record), None)
     }
 
-    fn record(mid: &str, granted: &[u32], revoked: &[u32]) -> Entry {
+    fn record(member: &str, granted: &[u32], revoked: &[u32]) -> Entry {
         let record = Assigned {
             seq: 5,
             granted: vec![Granted { token: 5, set: granted.to_vec() }],
-            revoked: vec![Revoked { rseq: 5, set: revoked.to_vec() }],
+            revoked: vec![Revoked { step: 5, set: revoked.to_vec() }],
             ..Assigned::default()
         };
-        let key = keys().assigned.key(Name::internal(mid));
+        let key = keys().assigned.key(Name::internal(member));
         Entry::new(stamp(key, 8), record.encode(), None)
     }
 
@@ -359,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plan_that_was_deleted_has_as_many_partitions_as_somebody_has() {
+    fn a_plan_that_was_deleted_has_as_many_partitions_as_the_records_name() {
         let table = Table::load(None, &[record("a-1", &[0], &[6])], Revision::new(70)).unwrap();
         assert_eq!((table.slots().len(), table.next_seq()), (7, 71));
     }
@@ -372,7 +422,7 @@ mod tests {
         assert_eq!(table.next_seq(), 101);
         let target = table.holder(&Name::internal("b-1"));
         table.grant(1, target);
-        let step = table.txn(Guard::Held(leader.clone()), &keys(), |_| false);
+        let step = table.write(Guard::Held(leader.clone()), &keys(), |_| false);
         assert_eq!(step.txn.guards(), [Guard::Held(leader)]);
         assert!(step.txn.is_granting());
         let kinds: Vec<bool> = step
@@ -384,27 +434,27 @@ mod tests {
         assert_eq!(
             kinds,
             [true, true, false],
-            "the plan, the one that gives, and a record for the one that takes"
+            "it updates the plan entry and the old holder's record, and creates that of the new holder"
         );
-        let written: Vec<usize> = step.written.iter().map(|(holder, _)| *holder).collect();
-        table.committed(&written, Revision::new(500), vec![Some(stamp(keys().plan, 500)), None, None]);
-        assert_eq!(table.next_seq(), 501, "the number lies above what the store had reached");
-        assert_eq!(table.record.moves, 1);
+        let written: Vec<usize> = step.records.iter().map(|record| record.holder).collect();
+        table.on_committed(&written, Revision::new(500), vec![Some(stamp(keys().plan, 500)), None, None]);
+        assert_eq!(table.next_seq(), 501, "the number is above the revision of the commit");
+        assert_eq!(table.plan.moves, 1);
     }
 
     #[test]
-    fn what_the_next_life_of_a_node_gets_has_not_moved() {
+    fn a_partition_that_returns_to_its_restarted_node_has_not_moved() {
         let entries = [record("a-1", &[0, 1], &[])];
         let mut table = Table::load(Some(&plan(5, 2)), &entries, Revision::new(9)).unwrap();
-        let holders = ["a-1", "a-2", "b-1"].map(|mid| table.holder(&Name::internal(mid)));
+        let holders = ["a-1", "a-2", "b-1"].map(|member| table.holder(&Name::internal(member)));
         for (holder, node) in holders.into_iter().zip(["a", "a", "b"]) {
             let profile = format!(r#"{{"node":"{node}","weight":1,"ready":true}}"#);
-            table.holders[holder].describe(profile.as_bytes());
+            table.holders[holder].set_profile(profile.as_bytes());
         }
         table.grant(0, holders[1]);
-        assert_eq!(table.record.moves, 0);
+        assert_eq!(table.plan.moves, 0);
         table.grant(1, holders[2]);
-        assert_eq!(table.record.moves, 1);
+        assert_eq!(table.plan.moves, 1);
     }
 
     #[test]

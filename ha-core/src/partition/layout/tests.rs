@@ -1,24 +1,24 @@
-use std::collections::BTreeMap;
+//! The layouts that the observer publishes when its two watches are out of step.
+
 use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 
-use super::{ASSIGNED, Atlas, Layout, PLAN};
+use super::{ASSIGNED, Layout, LayoutObserver, PLAN};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::names::{Key, Name};
 use crate::partition::record::{Assigned, Granted, Keys, PlanRecord, encode_plan};
 use crate::runtime::Instant;
 use crate::spi::{Entry, Lineage, Revision, Stamp, WatchEvent};
-use crate::view::View;
 
-/// What a watch shows: one entry.
+/// A snapshot with one entry.
 fn shown(key: Key, revision: u64, value: Bytes) -> WatchEvent {
     let stamp = Stamp::new(key, Revision::new(1), Revision::new(revision), Bytes::new());
     let entries = vec![Entry::new(stamp, value, None)];
     WatchEvent::Snapshot { entries, revision: Revision::new(revision), lineage: Lineage::default() }
 }
 
-fn told(atlas: &mut Atlas, slot: u8, event: WatchEvent) -> Vec<Layout> {
+fn feed(observer: &mut LayoutObserver, slot: u8, event: WatchEvent) -> Vec<Layout> {
     let (numbers, mut out) = (AtomicU64::new(1), Vec::new());
     let context = Context {
         now: Instant::from_nanos(1),
@@ -26,17 +26,12 @@ fn told(atlas: &mut Atlas, slot: u8, event: WatchEvent) -> Vec<Layout> {
         numbers: &numbers,
         ttl: None,
     };
-    atlas.step(Input::Watched { slot, event }, &context, &mut out);
+    observer.step(Input::Watched { slot, event }, &context, &mut out);
     let layouts = out.into_iter().filter_map(|output| match output {
         Output::Deliver(layout) => Some(layout),
         _ => None,
     });
     layouts.collect()
-}
-
-fn atlas(keys: &Keys) -> Atlas {
-    let (assigned, plan) = (View::default(), View::default());
-    Atlas { keys: keys.clone(), assigned, plan, shares: BTreeMap::new() }
 }
 
 fn plan(seq: u64, moves: u64) -> Bytes {
@@ -50,30 +45,30 @@ fn assigned(seq: u64, set: &[u32]) -> Bytes {
 }
 
 #[test]
-fn nobody_is_told_of_owners_of_no_partitions_when_the_first_plan_is_late() {
+fn no_layout_shows_owners_before_the_first_plan_entry_has_arrived() {
     let keys = Keys::new(&Name::parse("p").unwrap());
-    let mut atlas = atlas(&keys);
+    let mut observer = LayoutObserver::new(keys.clone());
     let nothing =
         || WatchEvent::Snapshot { entries: vec![], revision: Revision::new(1), lineage: Lineage::default() };
-    assert!(told(&mut atlas, PLAN, nothing()).is_empty());
-    assert_eq!(told(&mut atlas, ASSIGNED, nothing())[0].partitions(), 0, "nobody has assigned");
+    assert!(feed(&mut observer, PLAN, nothing()).is_empty());
+    assert_eq!(feed(&mut observer, ASSIGNED, nothing())[0].partitions(), 0, "no member has assigned yet");
     let record = keys.assigned.key(Name::internal("s-1"));
-    assert!(told(&mut atlas, ASSIGNED, shown(record, 5, assigned(5, &[0, 1]))).is_empty());
-    let first = told(&mut atlas, PLAN, shown(keys.plan.clone(), 5, plan(5, 0)));
+    assert!(feed(&mut observer, ASSIGNED, shown(record, 5, assigned(5, &[0, 1]))).is_empty());
+    let first = feed(&mut observer, PLAN, shown(keys.plan.clone(), 5, plan(5, 0)));
     assert_eq!((first[0].partitions(), first[0].counts()["a"]), (2, 2));
 }
 
 #[test]
-fn owners_are_told_with_the_moves_of_their_step_whichever_watch_is_late() {
+fn owners_are_published_with_the_moves_of_their_step_whichever_watch_is_late() {
     let keys = Keys::new(&Name::parse("p").unwrap());
-    let mut atlas = atlas(&keys);
+    let mut observer = LayoutObserver::new(keys.clone());
     let record = keys.assigned.key(Name::internal("s-1"));
-    assert!(told(&mut atlas, ASSIGNED, shown(record.clone(), 5, assigned(5, &[0]))).is_empty());
-    let first = told(&mut atlas, PLAN, shown(keys.plan.clone(), 5, plan(5, 0)));
+    assert!(feed(&mut observer, ASSIGNED, shown(record.clone(), 5, assigned(5, &[0]))).is_empty());
+    let first = feed(&mut observer, PLAN, shown(keys.plan.clone(), 5, plan(5, 0)));
     assert_eq!((first[0].moves(), first[0].counts()["a"]), (0, 1));
-    // The next step: its plan is late.
-    assert!(told(&mut atlas, ASSIGNED, shown(record, 6, assigned(6, &[0, 1]))).is_empty());
-    let second = told(&mut atlas, PLAN, shown(keys.plan.clone(), 6, plan(6, 1)));
+    // The watch shows the plan entry of the next step late.
+    assert!(feed(&mut observer, ASSIGNED, shown(record, 6, assigned(6, &[0, 1]))).is_empty());
+    let second = feed(&mut observer, PLAN, shown(keys.plan.clone(), 6, plan(6, 1)));
     assert_eq!((second[0].moves(), second[0].counts()["a"]), (1, 2));
 }
 
@@ -83,14 +78,14 @@ fn many_short_records_do_not_unpack_to_gigabytes_in_an_observer() {
         return;
     }
     let keys = Keys::new(&Name::parse("p").unwrap());
-    let mut atlas = atlas(&keys);
+    let mut observer = LayoutObserver::new(keys.clone());
     let (value, revision) = (assigned(5, &Vec::from_iter(0..1 << 20)), Revision::new(5));
     let record = |member| {
         let key = keys.assigned.key(Name::internal(format!("s-{member}")));
         Entry::new(Stamp::new(key, revision, revision, Bytes::new()), value.clone(), None)
     };
     let entries = (0..1_000).map(record).collect();
-    told(&mut atlas, ASSIGNED, WatchEvent::Snapshot { entries, revision, lineage: Lineage::default() });
-    let layouts = told(&mut atlas, PLAN, shown(keys.plan.clone(), 5, plan(5, 0)));
+    feed(&mut observer, ASSIGNED, WatchEvent::Snapshot { entries, revision, lineage: Lineage::default() });
+    let layouts = feed(&mut observer, PLAN, shown(keys.plan.clone(), 5, plan(5, 0)));
     assert_eq!(layouts[0].counts()["a"], 32 << 20);
 }

@@ -1,4 +1,4 @@
-//! What an administrator deletes.
+//! How the owner handles entries that an operator deletes.
 
 use super::{ACK, Bench, RECORD};
 use crate::engine::Input;
@@ -13,11 +13,11 @@ impl Bench {
         bench.see(20, &[(20, &[0])], &[]);
         bench.feed(Input::Request(Request::Leave { caller: 7 }));
         bench.feed(Input::Request(Request::Gone(bench.entered())));
-        assert_eq!(bench.told(), ["start 0 by 20", "revoke 0"]);
+        assert_eq!(bench.delivered(), ["start 0 by 20", "revoke 0"]);
         bench
     }
 
-    /// The only commit under way meets something else.
+    /// Answers the only commit under way with a conflict on `keys`.
     fn conflict(&mut self, keys: Vec<Key>) {
         let [(tag, _)] = <[_; 1]>::try_from(std::mem::take(&mut self.commits)).unwrap();
         let conflict = Outcome::Conflict(Conflict::new(keys, Lineage::default()));
@@ -29,24 +29,24 @@ impl Bench {
 fn what_a_deleted_record_granted_ends_and_is_asked_for_anew() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0, 1])], &[]);
-    bench.told();
+    bench.delivered();
     bench.see_nothing(RECORD, 40);
-    assert_eq!(bench.told(), ["end 0: Transferred", "end 1: Transferred"]);
+    assert_eq!(bench.delivered(), ["end 0: Transferred", "end 1: Transferred"]);
     bench.stop(0, 20);
     bench.stop(1, 20);
     let says = bench.commit().unwrap();
     assert!(says.refuses(0, 20) && says.refuses(1, 20), "{says:?}");
     bench.see(20, &[(20, &[0, 1])], &[]);
-    assert!(bench.told().is_empty(), "what was taken away is not started by what is shown late");
+    assert!(bench.delivered().is_empty(), "a late copy of the record starts nothing");
     bench.see(50, &[(50, &[1])], &[]);
-    assert_eq!(bench.told(), ["start 1 by 50"]);
+    assert_eq!(bench.delivered(), ["start 1 by 50"]);
 }
 
 #[test]
 fn a_deleted_acknowledgement_is_written_again() {
     let mut bench = Bench::member();
     bench.see_nothing(ACK, 10);
-    assert!(bench.lists.is_empty(), "it was written in a later state than that");
+    assert!(bench.lists.is_empty(), "that snapshot is older than the acknowledgement");
     bench.see_nothing(ACK, 11);
     bench.answer_lists(&[]);
     assert!(matches!(bench.commits[0].1.operations(), [Operation::Create { .. }]), "{:?}", bench.commits);
@@ -64,7 +64,7 @@ fn an_acknowledgement_that_is_deleted_before_its_creation_is_answered_is_written
 }
 
 #[test]
-fn whoever_leaves_and_still_runs_something_writes_a_deleted_acknowledgement_again() {
+fn a_leaving_member_that_still_runs_a_partition_writes_a_deleted_acknowledgement_again() {
     let mut bench = Bench::leaving();
     bench.see_nothing(ACK, 12);
     let record = bench.entry(&Assigned {
@@ -75,34 +75,34 @@ fn whoever_leaves_and_still_runs_something_writes_a_deleted_acknowledgement_agai
     bench.answer(&[], &[record], 20);
     assert!(matches!(bench.commits[0].1.operations(), [Operation::Create { .. }]), "{:?}", bench.commits);
     bench.commit();
-    assert!(bench.told().is_empty(), "it goes on, and the entry of the member may go");
+    assert!(bench.delivered().is_empty(), "the partition goes on draining");
     bench.stop(0, 20);
     bench.commit();
     let ceased = format!("{:?}", Delivery::Ceased(bench.entered()));
-    assert_eq!(bench.told(), [ceased, "Left { caller: 7 }".to_owned()]);
+    assert_eq!(bench.delivered(), [ceased, "Left { caller: 7 }".to_owned()]);
 }
 
 #[test]
-fn whoever_leaves_ends_at_once_when_both_of_its_entries_were_deleted() {
+fn a_leaving_member_ends_at_once_when_both_of_its_entries_were_deleted() {
     let mut bench = Bench::leaving();
     bench.see_nothing(ACK, 90);
     bench.answer_lists(&[]);
     bench.conflict(vec![bench.entered().key().clone()]);
-    assert_eq!(bench.told(), ["end 0: Removed"]);
+    assert_eq!(bench.delivered(), ["end 0: Removed"]);
     bench.wait();
     bench.answer_lists(&[]);
-    assert!(bench.commits.is_empty(), "there is nothing to speak for");
+    assert!(bench.commits.is_empty(), "without a grant no acknowledgement is needed");
     bench.stop(0, 20);
     let ceased = format!("{:?}", Delivery::Ceased(bench.entered()));
-    assert_eq!(bench.told(), [ceased, "Left { caller: 7 }".to_owned()]);
+    assert_eq!(bench.delivered(), [ceased, "Left { caller: 7 }".to_owned()]);
 }
 
 #[test]
-fn a_member_that_never_lived_has_ceased_as_soon_as_it_is_gone() {
+fn a_member_that_was_never_adopted_has_ceased_as_soon_as_it_is_gone() {
     let mut bench = Bench::member();
     let other = super::stamp(bench.keys.members.key(crate::names::Name::internal("s1-2")), 6);
     bench.feed(Input::Request(Request::Gone(other.clone())));
-    assert_eq!(bench.told(), [format!("{:?}", Delivery::Ceased(other))]);
+    assert_eq!(bench.delivered(), [format!("{:?}", Delivery::Ceased(other))]);
 }
 
 #[test]
@@ -113,5 +113,5 @@ fn a_member_that_leaves_ends_at_once_when_the_store_has_lost_its_acknowledgement
     let granted = vec![Granted { token: 20, set: vec![0] }];
     let record = bench.entry(&Assigned { seq: 20, granted, ..Assigned::default() });
     bench.answer(&[], &[record], 90);
-    assert_eq!(bench.told(), ["end 0: Forgotten"]);
+    assert_eq!(bench.delivered(), ["end 0: Forgotten"]);
 }

@@ -1,4 +1,4 @@
-//! What an owner does with its record, step by step.
+//! Tests of the owner, which feed it one input after the other.
 
 mod deleted;
 
@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{ACK, Asked, Delivery, Owner, RECORD, Request};
+use super::{ACK, Delivery, OwnerState, RECORD, Request};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::error::{Effect, Error, ErrorKind};
-use crate::names::{Key, Name};
+use crate::names::{Collection, Key, Name};
 use crate::partition::record::{Ack, Assigned, Granted, Keys, Revoked};
 use crate::runtime::Instant;
 use crate::spi::{
@@ -24,14 +24,14 @@ fn stamp(key: Key, revision: u64) -> Stamp {
     Stamp::new(key, Revision::new(revision), Revision::new(revision), Bytes::new())
 }
 
-/// An owner, and what it has asked for.
+/// An owner, and the outputs that the test has not handled yet.
 struct Bench {
-    owner: Owner,
+    owner: OwnerState,
     keys: Keys,
     revision: u64,
-    told: Vec<Delivery>,
+    delivered: Vec<Delivery>,
     commits: Vec<(u64, Txn)>,
-    lists: Vec<u64>,
+    lists: Vec<(u64, Collection)>,
     reconciled: bool,
     now: u64,
 }
@@ -41,10 +41,10 @@ impl Bench {
     fn member() -> Self {
         let keys = Keys::new(&Name::parse("p").unwrap());
         let mut bench = Self {
-            owner: Owner::new(keys.clone()),
+            owner: OwnerState::new(keys.clone()),
             keys,
             revision: 10,
-            told: Vec::new(),
+            delivered: Vec::new(),
             commits: Vec::new(),
             lists: Vec::new(),
             reconciled: false,
@@ -68,21 +68,21 @@ impl Bench {
         Entry::new(stamp(key, 11), ack.encode(), SessionId::parse("s1").ok())
     }
 
-    /// Answers all listings: these acknowledgements, and no record.
+    /// Answers all listings with these acknowledgements, and with no record.
     fn answer_lists(&mut self, acks: &[Entry]) {
         self.answer(acks, &[], 90);
     }
 
     fn answer(&mut self, acks: &[Entry], records: &[Entry], revision: u64) {
-        for tag in std::mem::take(&mut self.lists) {
-            let is_acks = self.owner.asked.contains(&(tag, Asked::Acks));
+        for (tag, collection) in std::mem::take(&mut self.lists) {
+            let is_acks = collection == self.keys.acks;
             let entries = if is_acks { acks.to_vec() } else { records.to_vec() };
             let listing = Listing::new(entries, false, Revision::new(revision), Lineage::default());
             self.feed(Input::Listed { tag, listing: Ok(listing) });
         }
     }
 
-    /// Lets the pause before the next attempt pass.
+    /// Lets the back-off pass.
     fn wait(&mut self) {
         self.now += 1_000_000_000;
         self.feed(Input::Tick);
@@ -99,16 +99,16 @@ impl Bench {
         self.owner.step(input, &context, &mut out);
         for output in out {
             match output {
-                Output::Deliver(delivery) => self.told.push(delivery),
+                Output::Deliver(delivery) => self.delivered.push(delivery),
                 Output::Commit { tag, txn } => self.commits.push((tag, txn)),
-                Output::List { tag, .. } => self.lists.push(tag),
+                Output::List { tag, collection, .. } => self.lists.push((tag, collection)),
                 Output::Reconciled => self.reconciled = true,
                 Output::Watch { .. } | Output::Unwatch { .. } => {}
             }
         }
     }
 
-    /// The only commit under way succeeds; returns what it writes.
+    /// Lets the only commit under way succeed, and returns the acknowledgement that it writes.
     fn commit(&mut self) -> Option<Ack> {
         let [(tag, txn)] = <[_; 1]>::try_from(std::mem::take(&mut self.commits)).unwrap();
         self.revision += 1;
@@ -135,7 +135,7 @@ impl Bench {
     fn see(&mut self, seq: u64, granted: &[(u64, &[u32])], revoked: &[(u64, &[u32])]) {
         let granted =
             granted.iter().map(|(token, set)| Granted { token: *token, set: set.to_vec() }).collect();
-        let revoked = revoked.iter().map(|(rseq, set)| Revoked { rseq: *rseq, set: set.to_vec() }).collect();
+        let revoked = revoked.iter().map(|(step, set)| Revoked { step: *step, set: set.to_vec() }).collect();
         self.show(&Assigned { seq, granted, revoked, ..Assigned::default() });
     }
 
@@ -157,10 +157,11 @@ impl Bench {
         self.feed(Input::Request(Request::Stopped { partition, token }));
     }
 
-    /// What the process was told since the last look.
-    fn told(&mut self) -> Vec<String> {
-        let told = std::mem::take(&mut self.told);
-        told.iter()
+    /// The deliveries since the last call.
+    fn delivered(&mut self) -> Vec<String> {
+        let delivered = std::mem::take(&mut self.delivered);
+        delivered
+            .iter()
             .map(|delivery| match delivery {
                 Delivery::Start { partition, token, .. } => format!("start {partition} by {token}"),
                 Delivery::Revoke { partition, .. } => format!("revoke {partition}"),
@@ -175,7 +176,7 @@ impl Bench {
 fn what_is_granted_starts_without_a_write() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0, 2])], &[]);
-    assert_eq!(bench.told(), ["start 0 by 20", "start 2 by 20"]);
+    assert_eq!(bench.delivered(), ["start 0 by 20", "start 2 by 20"]);
     assert!(bench.commits.is_empty());
 }
 
@@ -183,73 +184,73 @@ fn what_is_granted_starts_without_a_write() {
 fn what_is_revoked_is_acknowledged_once_it_has_stopped() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0, 1, 2])], &[]);
-    bench.told();
+    bench.delivered();
     bench.see(30, &[(20, &[0])], &[(30, &[1, 2])]);
-    assert_eq!(bench.told(), ["revoke 1", "revoke 2"]);
+    assert_eq!(bench.delivered(), ["revoke 1", "revoke 2"]);
     assert_eq!(bench.commit().unwrap().except, [1, 2], "nothing has stopped yet");
     bench.stop(1, 20);
     let ack = bench.commit().unwrap();
-    assert_eq!((ack.seq, ack.except.as_slice()), (30, [2].as_slice()), "one that hangs holds up no other");
+    assert_eq!((ack.seq, ack.except.as_slice()), (30, [2].as_slice()), "a hanging partition blocks no other");
     bench.stop(2, 20);
     assert!(bench.commit().unwrap().except.is_empty());
-    assert!(bench.told().is_empty());
+    assert!(bench.delivered().is_empty());
 }
 
 #[test]
 fn an_older_record_starts_nothing() {
     let mut bench = Bench::member();
     bench.see(30, &[(20, &[0])], &[]);
-    bench.told();
+    bench.delivered();
     bench.see(20, &[(20, &[0, 1])], &[]);
-    assert!(bench.told().is_empty());
+    assert!(bench.delivered().is_empty());
 }
 
 #[test]
 fn another_token_of_the_same_partition_is_another_start() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0])], &[]);
-    bench.told();
+    bench.delivered();
     bench.see(40, &[(40, &[0])], &[]);
-    assert_eq!(bench.told(), ["revoke 0"], "what runs by the old one ends first");
+    assert_eq!(bench.delivered(), ["revoke 0"], "the work under the old token ends first");
     bench.stop(0, 20);
-    assert_eq!(bench.told(), ["start 0 by 40"]);
+    assert_eq!(bench.delivered(), ["start 0 by 40"]);
 }
 
 #[test]
-fn what_is_taken_without_a_word_ends_at_once() {
+fn a_partition_that_is_taken_without_a_revocation_ends_at_once() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0, 1])], &[]);
-    bench.told();
+    bench.delivered();
     bench.see(30, &[(20, &[1])], &[]);
-    assert_eq!(bench.told(), ["end 0: Transferred"]);
+    assert_eq!(bench.delivered(), ["end 0: Transferred"]);
 }
 
 #[test]
-fn what_is_let_go_of_early_rests_until_it_is_granted_anew() {
+fn a_partition_that_is_released_early_does_not_run_until_it_is_granted_anew() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0])], &[]);
     bench.stop(0, 20);
-    bench.told();
+    bench.delivered();
     bench.see(30, &[(20, &[0]), (30, &[1])], &[]);
-    assert_eq!(bench.told(), ["start 1 by 30"]);
+    assert_eq!(bench.delivered(), ["start 1 by 30"]);
     bench.see(40, &[(30, &[1]), (40, &[0])], &[]);
-    assert_eq!(bench.told(), ["start 0 by 40"]);
+    assert_eq!(bench.delivered(), ["start 0 by 40"]);
 }
 
 #[test]
 fn the_end_of_the_member_ends_all_and_its_acknowledgement_goes_last() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0])], &[]);
-    bench.told();
+    bench.delivered();
     bench.feed(Input::Request(Request::Gone(bench.entered())));
-    assert_eq!(bench.told(), ["end 0: Removed"]);
-    assert!(bench.commits.is_empty(), "it may still run");
+    assert_eq!(bench.delivered(), ["end 0: Removed"]);
+    assert!(bench.commits.is_empty(), "the partition may still run");
     bench.stop(0, 20);
     assert!(matches!(bench.commits[0].1.operations(), [Operation::Delete { .. }]));
-    assert!(bench.told().is_empty(), "the acknowledgement is still there");
+    assert!(bench.delivered().is_empty(), "the acknowledgement is still there");
     bench.commit();
-    assert!(bench.owner.life.is_none());
-    assert_eq!(bench.told(), [format!("{:?}", Delivery::Ceased(bench.entered()))]);
+    assert!(bench.owner.member.is_none());
+    assert_eq!(bench.delivered(), [format!("{:?}", Delivery::Ceased(bench.entered()))]);
 }
 
 #[test]
@@ -261,33 +262,34 @@ fn a_revocation_that_the_store_forgot_is_made_up_for_by_a_new_grant() {
     bench.feed(Input::Rollback { hold_until: None });
     bench.see(20, &[(20, &[0])], &[]);
     bench.stop(0, 20);
-    assert_eq!(bench.owner.void.get(&0), Some(&20));
-    assert!(bench.owner.rested.is_empty());
+    assert_eq!(bench.owner.record.void.get(&0), Some(&20));
+    assert!(bench.owner.record.released.is_empty());
 }
 
 #[test]
-fn a_lost_session_ends_all_without_a_word() {
+fn a_lost_session_ends_all_without_a_write() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0])], &[]);
-    bench.told();
+    bench.delivered();
     bench.feed(Input::SessionDown);
-    assert_eq!(bench.told(), ["end 0: SessionLost"]);
+    assert_eq!(bench.delivered(), ["end 0: SessionLost"]);
     assert!(bench.commits.is_empty());
 }
 
-/// A member that was granted 0 and 1 and has given up 1, which the store has forgotten; it brings back `ack`.
-fn brought_back(ack: &Ack) -> Bench {
+/// A member that was granted 0 and 1, and has stopped 1 after a revocation. Then a rollback loses
+/// the revocation and restores `ack`.
+fn after_a_rollback(ack: &Ack) -> Bench {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0, 1])], &[]);
-    bench.told();
+    bench.delivered();
     bench.see(30, &[(20, &[0])], &[(30, &[1])]);
     bench.stop(1, 20);
     bench.commit();
     bench.commit();
-    bench.told();
+    bench.delivered();
     bench.feed(Input::Rollback { hold_until: None });
-    let [acks, records] = <[u64; 2]>::try_from(std::mem::take(&mut bench.lists)).unwrap();
-    // The store went back to before the revocation: another member may have run 1 by a larger token since.
+    let [(acks, _), (records, _)] = <[_; 2]>::try_from(std::mem::take(&mut bench.lists)).unwrap();
+    // The store is back before the revocation. Another member may have run 1 with a larger token.
     let record =
         Assigned { seq: 20, granted: vec![Granted { token: 20, set: vec![0, 1] }], ..Assigned::default() };
     let listing = |entries| Ok(Listing::new(entries, false, Revision::new(90), Lineage::default()));
@@ -297,30 +299,30 @@ fn brought_back(ack: &Ack) -> Bench {
     let entry = bench.entry(&record);
     bench.feed(Input::Listed { tag: records, listing: listing(vec![entry]) });
     assert!(bench.reconciled);
-    assert!(bench.told().is_empty(), "0 goes on, and 1 is not started");
+    assert!(bench.delivered().is_empty(), "0 goes on, and 1 is not started");
     bench
 }
 
 #[test]
-fn grants_of_a_history_that_is_over_are_asked_for_anew() {
-    let mut bench = brought_back(&Ack::default());
+fn grants_that_a_rollback_restores_are_asked_for_anew() {
+    let mut bench = after_a_rollback(&Ack::default());
     assert_eq!(bench.commit().unwrap().void, [1]);
     bench.see(95, &[(20, &[0]), (95, &[1])], &[]);
-    assert_eq!(bench.told(), ["start 1 by 95"]);
+    assert_eq!(bench.delivered(), ["start 1 by 95"]);
 }
 
 #[test]
-fn what_was_asked_for_anew_before_is_asked_for_again() {
-    let mut bench = brought_back(&Ack { seq: 15, void: vec![1], ..Ack::default() });
+fn a_grant_is_declared_void_although_an_older_one_of_its_partition_was() {
+    let mut bench = after_a_rollback(&Ack { seq: 15, void: vec![1], ..Ack::default() });
     let says = bench.commit().unwrap();
-    assert!(says.refuses(1, 20), "{says:?} speaks of an older grant");
+    assert!(says.refuses(1, 20), "{says:?} refuses only an older grant");
 }
 
 #[test]
-fn an_entry_that_is_brought_back_while_it_is_written_is_deleted_with_the_life() {
+fn an_acknowledgement_that_is_restored_during_its_write_is_deleted_when_the_member_ends() {
     let mut bench = Bench::member();
     let member = stamp(bench.keys.members.key(Name::internal(MEMBER)), 5);
-    // Deleted by hand, and written again.
+    // An operator has deleted the acknowledgement, and the owner writes it again.
     bench.see(20, &[(20, &[0])], &[]);
     bench.see(30, &[], &[(30, &[0])]);
     let [(tag, _)] = <[_; 1]>::try_from(std::mem::take(&mut bench.commits)).unwrap();
@@ -329,7 +331,7 @@ fn an_entry_that_is_brought_back_while_it_is_written_is_deleted_with_the_life() 
     bench.wait();
     bench.answer_lists(&[]);
     let [(create, _)] = <[_; 1]>::try_from(std::mem::take(&mut bench.commits)).unwrap();
-    // Meanwhile the store goes back, and refuses.
+    // Meanwhile the store rolls back, and refuses the write.
     bench.stop(0, 20);
     bench.feed(Input::Request(Request::Gone(member)));
     bench.feed(Input::Rollback { hold_until: None });
@@ -346,26 +348,27 @@ fn an_entry_that_is_brought_back_while_it_is_written_is_deleted_with_the_life() 
 fn a_view_from_before_the_record_takes_nothing_away() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0])], &[]);
-    bench.told();
+    bench.delivered();
     bench.see_nothing(RECORD, 19);
-    assert!(bench.told().is_empty() && bench.commits.is_empty());
+    assert!(bench.delivered().is_empty() && bench.commits.is_empty());
 }
 
 #[test]
-fn a_life_that_is_taken_up_once_more_starts_nothing_by_a_view_from_before_its_eviction() {
+fn a_member_that_is_adopted_again_starts_nothing_by_a_view_from_before_its_eviction() {
     let mut bench = Bench::member();
     bench.see(20, &[(20, &[0])], &[]);
-    // Its acknowledgement is gone; when it looks what there is, it is evicted, which the watch does not show yet.
+    // The acknowledgement is gone. The scan then finds an eviction that the watch does not show
+    // yet.
     bench.see_nothing(ACK, 25);
     let evicted = bench.entry(&Assigned { seq: 30, evicted: true, ..Assigned::default() });
     bench.answer(&[], &[evicted], 31);
     bench.stop(0, 20);
-    // It had begun to write it again, and deletes that.
+    // The owner had begun to write the acknowledgement again, and now deletes it.
     bench.commit();
     bench.commit();
-    assert_eq!(bench.told(), ["start 0 by 20", "end 0: Removed"]);
+    assert_eq!(bench.delivered(), ["start 0 by 20", "end 0: Removed"]);
     bench.see(20, &[(20, &[0])], &[]);
-    assert!(bench.told().is_empty(), "it is over");
+    assert!(bench.delivered().is_empty(), "the member is evicted");
 }
 
 #[test]

@@ -1,0 +1,1024 @@
+//! The protocol that decides when a partition moves, and writes that down.
+//!
+//! One elected member is the *assignor*. It reads all records into a [`Table`], watches the
+//! members, and asks the [`Planner`] where each partition should be. Then it moves the table
+//! towards that plan in *steps*, of one transaction each. [`Step::decide`] makes the decision for
+//! one partition: revoke it, wait for the acknowledgement of its owner, or grant it to the next
+//! member.
+//!
+//! Four rules keep a partition from running twice (protocol F, `docs/adr/0012-partitions.md`):
+//!
+//! * The assignor acts only on what it has read or written in its present term. Each step guards
+//!   the leader's entry, and compares and writes the plan entry. So no step of another assignor,
+//!   and no late step of this one, can land in between.
+//! * A partition is in at most one record. One step takes it out and puts it into the next record.
+//! * A partition leaves a live member only after that member has acknowledged the step that revoked
+//!   it, or a later one. [`DrainPolicy::Force`] is the exception, and relies on tokens.
+//! * A partition leaves a dead member only in a step that guards the absence of both entries of its
+//!   session: the member entry and the acknowledgement.
+
+mod defects;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::DrainPolicy;
+use super::planner::{Plan, Planner, Problem, Seat, plan_within_counts};
+use super::record::{Ack, Budget, Keys, MAX_PARTITIONS, millis};
+use super::table::{Holder, Slot, Table, Write};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
+use crate::error::Error;
+use crate::group::{MemberRecord, is_drained};
+use crate::names::Name;
+use crate::spi::{Entry, Guard, Listing, Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::time::Instant;
+use crate::view::View;
+
+/// The back-off after a failed request, or after a record has turned out to be full.
+const BACK_OFF: Duration = Duration::from_millis(50);
+/// The back-off after a step that had a conflict.
+const CONFLICT_BACK_OFF: Duration = Duration::from_millis(10);
+/// How often the assignor reads corrupt records again. An operator may have repaired them.
+const CORRUPT_BACK_OFF: Duration = Duration::from_secs(1);
+/// How long the assignor waits beyond the drain time, so that an acknowledgement can arrive.
+const DRAIN_GRACE: Duration = Duration::from_millis(50);
+
+/// A step takes no further partition beyond this size. Each server accepts larger requests.
+const STEP_BYTES: usize = 400 * 1024;
+/// The most that a record takes for each partition.
+const PARTITION_BYTES: usize = 3;
+/// The allowance for the rest of a record.
+const RECORD_BYTES: usize = 512;
+
+/// The slots of the watches.
+const MEMBERS: u8 = 0;
+const STATUS: u8 = 1;
+const ACKS: u8 = 2;
+const RECORDS: u8 = 3;
+
+/// The options by which a process assigns. [`Partitions`](super::Partitions) explains each.
+#[derive(Clone)]
+pub(super) struct Policy {
+    pub(super) planner: Arc<dyn Planner>,
+    pub(super) drain: Duration,
+    pub(super) overdue: DrainPolicy,
+    pub(super) keep_for: Duration,
+    pub(super) min_members: usize,
+    pub(super) replan_every: Option<Duration>,
+}
+
+impl fmt::Debug for Policy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Policy")
+            .field("drain", &self.drain)
+            .field("overdue", &self.overdue)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The time in which this process is the assignor.
+#[derive(Debug)]
+pub(super) struct Term {
+    /// Fails once this process no longer leads the election.
+    pub(super) leader: Guard,
+    pub(super) policy: Policy,
+}
+
+#[derive(Debug)]
+pub(super) enum Request {
+    /// This process has won the election.
+    Lead(Term),
+    /// This process no longer leads.
+    Deposed,
+}
+
+#[derive(Debug)]
+pub(super) enum Delivery {
+    /// A step is committed. `reason` explains the first of the partitions that are unplaced.
+    Planned { moves: u64, unplaced: usize, reason: Option<&'static str> },
+    /// A step evicts `member`, or takes a partition from it by force.
+    Forced { member: Name, evicted: bool },
+    /// The records cannot be decoded or contradict each other, so the assignor writes no step.
+    Corrupt(Error),
+}
+
+type Outputs = Vec<Output<Delivery>>;
+
+#[derive(Debug)]
+pub(super) struct Assignor {
+    /// The most records that one step writes.
+    records_max: usize,
+    /// The most bytes of one record.
+    value_max: usize,
+    session: SessionState,
+    pending: Pending<Purpose>,
+    term: Option<Term>,
+    watches: Watches,
+    records: Records,
+    target: Option<Target>,
+    waits: Waits,
+    /// The members whose record has no room for more partitions.
+    full: Vec<Name>,
+    /// When a decision changes by the passing of time alone.
+    wake_at: Option<Instant>,
+}
+
+/// How much the assignor knows of the plan entry and the records.
+#[derive(Debug, Default)]
+enum Records {
+    /// It has to read them before its next step.
+    #[default]
+    Unread,
+    /// It reads the plan entry, and then the records page by page.
+    Loading { plan: Option<Entry>, entries: Vec<Entry> },
+    /// It knows them all. The table includes a step that is under way.
+    Loaded(Table),
+}
+
+/// Why a request was sent.
+#[derive(Debug)]
+enum Purpose {
+    ReadPlan,
+    ReadRecords,
+    /// `holders` are those whose records the step writes, in the order of its operations.
+    Step {
+        holders: Vec<usize>,
+        sent_at: Instant,
+    },
+}
+
+impl Machine for Assignor {
+    type Request = Request;
+    type Delivery = Delivery;
+
+    fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
+        let (now, retry_at) = (context.now, self.session.retry_at());
+        self.session.apply(&input);
+        match input {
+            Input::Request(Request::Lead(term)) => {
+                self.step_down();
+                self.term = Some(term);
+            }
+            Input::Request(Request::Deposed) if planted(Bug::LeaderNotCompared) => {}
+            Input::Request(Request::Deposed) | Input::Closing => self.step_down(),
+            Input::Committed { tag, outcome } => self.on_committed(tag, outcome, now, out),
+            Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
+            Input::Stale { .. } => {
+                self.pending.clear();
+                self.forget();
+            }
+            Input::Watched { slot, event } => self.watches.on_event(slot, event),
+            Input::Rollback { .. } => self.on_rollback(retry_at, out),
+            Input::SessionDown => self.on_session_down(),
+            Input::SessionUp { .. } | Input::Tick => {}
+        }
+        self.advance(now, out);
+    }
+
+    fn check_invariants(&self) {
+        self.session.check_invariants(&self.pending);
+        invariant(self.pending.iter().count() <= 1, "an assignor has at most one request under way");
+        invariant(
+            self.watches.are_running == self.is_leading(),
+            "an assignor watches the members exactly while it leads and has a session",
+        );
+        invariant(
+            !matches!(self.records, Records::Loading { .. })
+                || !self.pending.iter().any(|purpose| matches!(purpose, Purpose::Step { .. })),
+            "an assignor does not read the records while its step is under way",
+        );
+        invariant(
+            self.target.as_ref().is_none_or(|target| target.plan.owners().len() == target.count as usize),
+            "a plan covers each partition",
+        );
+        if let Records::Loaded(table) = &self.records {
+            table.check_invariants();
+        }
+    }
+
+    fn next_wake(&self) -> Option<Instant> {
+        self.term.as_ref()?;
+        // The assignor sends nothing during a back-off, so no earlier timer matters.
+        self.session.retry_at().or_else(|| earliest(self.session.hold_until(), self.wake_at))
+    }
+
+    fn is_idle(&self) -> bool {
+        self.term.is_none() && self.pending.is_empty()
+    }
+}
+
+impl Assignor {
+    /// Makes an assignor for a store with these limits on a transaction and on a value.
+    pub(super) fn new(keys: Keys, operations_max: usize, value_max: usize) -> Self {
+        Self {
+            // Each record takes a write and a guard. The rest is for the step itself.
+            records_max: (operations_max.saturating_sub(4) / 2).max(2),
+            value_max,
+            session: SessionState::default(),
+            pending: Pending::default(),
+            term: None,
+            watches: Watches::new(keys),
+            records: Records::Unread,
+            target: None,
+            waits: Waits::default(),
+            full: Vec::new(),
+            wake_at: None,
+        }
+    }
+
+    fn is_leading(&self) -> bool {
+        self.term.is_some() && !self.session.is_down()
+    }
+
+    // Decisions, after each input -----------------------------------------------------------------
+
+    fn advance(&mut self, now: Instant, out: &mut Outputs) {
+        self.session.expire_timers(now);
+        self.wake_at = None;
+        self.watches.run(self.is_leading(), out);
+        if planted(Bug::LateStepAssumedLost) {
+            defects::assume_step_lost(self, now);
+        }
+        let is_paused = self.session.is_backing_off() || self.session.is_on_hold();
+        if !self.is_leading() || is_paused || !self.pending.is_empty() {
+            return;
+        }
+        self.notice_deleted_record();
+        match &self.records {
+            Records::Unread => self.read_plan(out),
+            Records::Loading { entries, .. } => {
+                let page = match entries.last() {
+                    Some(last) => Page::after(last.key().name().clone(), Page::MAX_LIMIT),
+                    None => Page::by_name(Page::MAX_LIMIT),
+                };
+                self.pending.list(Purpose::ReadRecords, &self.watches.keys.assigned, page, out);
+            }
+            Records::Loaded(_) if self.watches.know_members() => self.take_step(now, out),
+            Records::Loaded(_) => {}
+        }
+    }
+
+    /// Reads everything again if an operator has deleted a record. Otherwise only its owner would
+    /// notice, and only if it had seen the record before.
+    fn notice_deleted_record(&mut self) {
+        if std::mem::take(&mut self.watches.records_changed)
+            && let Records::Loaded(table) = &self.records
+            && table.stamps().any(|stamp| self.watches.is_record_deleted(stamp))
+        {
+            self.forget();
+        }
+    }
+
+    /// Begins to load the table. The plan entry comes first: if another assignor writes a step
+    /// during the later reads, the first step of this one has a conflict.
+    fn read_plan(&mut self, out: &mut Outputs) {
+        self.records = Records::Loading { plan: None, entries: Vec::new() };
+        let plan = &self.watches.keys.plan;
+        self.pending.list(Purpose::ReadPlan, plan.collection(), Page::only(plan.name().clone()), out);
+    }
+
+    /// Plans if that is due, applies the next step to the table, and sends it.
+    fn take_step(&mut self, now: Instant, out: &mut Outputs) {
+        let (Some(term), Records::Loaded(table)) = (&self.term, &mut self.records) else { return };
+        let (policy, watches) = (&term.policy, &self.watches);
+        self.waits.update(table, watches, now);
+        let replan_at = self.target.as_ref().and_then(|target| Some(target.made_at + policy.replan_every?));
+        let wake_at = earliest(self.waits.next_end_of_keeping(table, now), replan_at);
+        watches.follow_counts(table);
+
+        let candidates = Candidate::all(table, watches, &self.waits, now);
+        let is_due = replan_at.is_some_and(|at| now >= at);
+        self.target.take_if(|it| is_due || it.candidates != candidates || it.count != table.plan.count);
+        let target = self.target.get_or_insert_with(|| Target::new(&*policy.planner, table, candidates, now));
+
+        let mut step = Step {
+            holders: watches.holder_states(table),
+            table,
+            policy,
+            target,
+            watches,
+            waits: &self.waits,
+            full: &self.full,
+            records_max: self.records_max,
+            now,
+            wake_at,
+            effects: Effects::default(),
+        };
+        step.move_partitions();
+        step.update_records();
+        self.wake_at = step.wake_at;
+        if step.table.is_changed() {
+            let is_dead = |holder: &Holder| watches.presence(&holder.member) == Presence::Gone;
+            let write = step.table.write(term.leader.clone(), &watches.keys, is_dead);
+            let effects = step.effects;
+            self.send_step(write, effects, now, out);
+        }
+    }
+
+    fn send_step(&mut self, write: Write, effects: Effects, now: Instant, out: &mut Outputs) {
+        let Records::Loaded(table) = &self.records else { return };
+        let too_large = write.records.iter().filter(|record| record.bytes > self.value_max);
+        let full: Vec<Name> = too_large.map(|record| table.holders[record.holder].member.clone()).collect();
+        if !full.is_empty() {
+            tracing::warn!(members = ?full, "members with full records get no more partitions");
+            self.full.extend(full);
+            self.session.back_off_until(now + BACK_OFF);
+            // The table contains the step, but the store will not.
+            self.records = Records::Unread;
+            return;
+        }
+        let txn = effects.add_to(write.txn, &self.watches.keys);
+        out.extend(effects.warnings.into_iter().map(Output::Deliver));
+        let holders = write.records.iter().map(|record| record.holder).collect();
+        self.pending.commit(Purpose::Step { holders, sent_at: now }, txn, out);
+    }
+
+    // Answers of the store ------------------------------------------------------------------------
+
+    fn on_listed(&mut self, tag: u64, listing: Result<Listing, Error>, now: Instant, out: &mut Outputs) {
+        let Some(purpose) = self.pending.take(tag) else { return };
+        let listing = match listing {
+            Ok(listing) => listing,
+            Err(error) => {
+                tracing::debug!(%error, "cannot read the assignment of partitions; retrying");
+                self.forget();
+                self.session.back_off_until(now + BACK_OFF);
+                return;
+            }
+        };
+        let Records::Loading { plan, entries } = &mut self.records else { return };
+        if matches!(purpose, Purpose::ReadPlan) {
+            *plan = listing.into_entries().into_iter().find(|entry| *entry.key() == self.watches.keys.plan);
+            return;
+        }
+        let (has_more, revision) = (listing.has_more(), listing.revision());
+        entries.extend(listing.into_entries());
+        if has_more {
+            return;
+        }
+        match Table::load(plan.as_ref(), entries, revision) {
+            Ok(table) => self.records = Records::Loaded(table),
+            Err(error) => {
+                self.records = Records::Unread;
+                self.session.back_off_until(now + CORRUPT_BACK_OFF);
+                out.push(Output::Deliver(Delivery::Corrupt(error)));
+            }
+        }
+    }
+
+    fn on_committed(&mut self, tag: u64, outcome: Result<Outcome, Error>, now: Instant, out: &mut Outputs) {
+        let Some(Purpose::Step { holders, .. }) = self.pending.take(tag) else { return };
+        match outcome {
+            Ok(Outcome::Committed(committed)) => {
+                let Records::Loaded(table) = &mut self.records else { return };
+                table.on_committed(&holders, committed.revision, committed.stamps);
+                let unplaced = self.target.as_ref().map(|target| target.plan.unplaced()).unwrap_or_default();
+                out.push(Output::Deliver(Delivery::Planned {
+                    moves: table.plan.moves,
+                    unplaced: unplaced.len(),
+                    reason: unplaced.first().map(|first| first.reason),
+                }));
+            }
+            Ok(Outcome::Conflict(_)) => {
+                // A member has joined or left, or another process leads.
+                self.forget();
+                self.session.back_off_until(now + CONFLICT_BACK_OFF);
+            }
+            Err(error) => {
+                self.forget();
+                tracing::debug!(%error, "cannot write the assignment of partitions; retrying");
+                match error.until().filter(|until| *until > now) {
+                    Some(until) => self.session.extend_hold(until),
+                    None => self.session.back_off_until(now + BACK_OFF),
+                }
+            }
+        }
+    }
+
+    // Starting over -------------------------------------------------------------------------------
+
+    /// The assignor holds no grant that a rollback could lose. So it is reconciled at once, and has
+    /// no reason to cut short a back-off that lasts until `retry_at`.
+    fn on_rollback(&mut self, retry_at: Option<Instant>, out: &mut Outputs) {
+        if let Some(at) = retry_at {
+            self.session.back_off_until(at);
+        }
+        self.forget();
+        self.watches.reset();
+        out.push(Output::Reconciled);
+    }
+
+    fn on_session_down(&mut self) {
+        self.pending.clear();
+        self.watches.are_running = false;
+        self.watches.reset();
+        if planted(Bug::LeaderNotCompared) {
+            return;
+        }
+        self.step_down();
+    }
+
+    fn step_down(&mut self) {
+        self.term = None;
+        if planted(Bug::OldTableKept) {
+            return;
+        }
+        self.forget();
+        self.full.clear();
+        self.waits = Waits::default();
+    }
+
+    /// Makes the assignor read everything again before its next step.
+    fn forget(&mut self) {
+        (self.records, self.target) = (Records::Unread, None);
+    }
+}
+
+fn earliest(one: Option<Instant>, other: Option<Instant>) -> Option<Instant> {
+    one.into_iter().chain(other).min()
+}
+
+// One step: which partitions move now -------------------------------------------------------------
+
+/// The next step, while the assignor applies it to the table.
+struct Step<'a> {
+    table: &'a mut Table,
+    policy: &'a Policy,
+    target: &'a Target,
+    watches: &'a Watches,
+    waits: &'a Waits,
+    full: &'a [Name],
+    records_max: usize,
+    now: Instant,
+    /// The state of each holder that the table had before this step.
+    holders: Vec<HolderState>,
+    wake_at: Option<Instant>,
+    effects: Effects,
+}
+
+/// What a step does with one partition.
+enum Action {
+    /// Gives it to this member under a new token. The member may be its present holder.
+    Grant(Name),
+    /// Leaves it without an owner.
+    Free,
+    /// Asks its holder to stop it.
+    Revoke,
+    /// Ends all grants of the holder at this index, which has not stopped the partition in time.
+    Evict(usize),
+}
+
+impl Step<'_> {
+    /// Decides for one partition after the other, until the transaction is full.
+    fn move_partitions(&mut self) {
+        let mut bytes = 0;
+        for partition in 0..self.table.plan.count {
+            // One partition can change two records.
+            let touched = self.table.touched().len();
+            if touched + 2 > self.records_max || bytes > STEP_BYTES {
+                return;
+            }
+            let Some(action) = self.decide(partition) else { continue };
+            self.apply(partition, action);
+            if self.table.touched().len() > touched {
+                let holders = self.table.touched().iter().map(|holder| &self.table.holders[*holder]);
+                bytes = holders.map(|holder| holder.partitions.len() * PARTITION_BYTES + RECORD_BYTES).sum();
+            }
+        }
+    }
+
+    /// Decides whether `partition` moves now. `None` leaves it as it is.
+    fn decide(&mut self, partition: u32) -> Option<Action> {
+        let goal = self.goal(partition);
+        let Some(slot) = self.table.slot(partition) else {
+            let Goal::Member(member) = goal else { return None };
+            // Otherwise the first member of a cold start would get all partitions.
+            let has_enough_members = self.target.candidates.len() >= self.policy.min_members;
+            return has_enough_members.then_some(Action::Grant(member));
+        };
+        let (holder, state) = (&self.table.holders[slot.holder], &self.holders[slot.holder]);
+        let stays = matches!(&goal, Goal::Member(member) if *member == holder.member);
+        match (state.presence, slot.revoked_in) {
+            // The partitions of a dead member wait for its restart, unless a member is to get them.
+            (Presence::Gone, _) if goal == Goal::Unplaced && self.waits.is_kept(holder, self.now) => None,
+            (Presence::Gone, _) => goal.into_move(),
+
+            // The holder has the grant. If it refuses that as void, it gets a new one.
+            (_, None) if stays => {
+                state.refuses(partition, slot).then(|| Action::Grant(holder.member.clone()))
+            }
+            // The holder may be shutting down for a restart.
+            (Presence::Partial, None) if holder.keep_ms > 0 => None,
+            (_, None) if goal == Goal::Wait => None,
+            (_, None) => Some(Action::Revoke),
+
+            // The partition is revoked. A new grant follows once it stops or the plan changes back.
+            (Presence::Here, Some(_)) if stays && !holder.evicted => goal.into_move(),
+            (_, Some(step)) if state.has_stopped(partition, step) => goal.into_move(),
+            (_, Some(step)) => self.decide_unstopped(slot.holder, step, goal),
+        }
+    }
+
+    /// Decides for a partition that `step` has revoked and that its holder has not stopped.
+    fn decide_unstopped(&mut self, index: usize, step: u64, goal: Goal) -> Option<Action> {
+        let holder = &self.table.holders[index];
+        let since = self.waits.draining_since(holder, step).unwrap_or(self.now);
+        let overdue_at = since + Duration::from_millis(holder.drain_ms) + DRAIN_GRACE;
+        if self.now < overdue_at {
+            self.wake_at = earliest(self.wake_at, Some(overdue_at));
+            return None;
+        }
+        match (self.policy.overdue, goal) {
+            (DrainPolicy::Evict, _) if holder.evicted => None,
+            (DrainPolicy::Evict, _) if planted(Bug::EvictedUnheard) => Some(Action::Evict(index)),
+            // An eviction deletes the member entry. Without an acknowledgement, no entry would then
+            // show that the member may still work.
+            (DrainPolicy::Evict, _) => {
+                (self.holders[index].presence == Presence::Here).then_some(Action::Evict(index))
+            }
+            (DrainPolicy::Force, Goal::Member(member)) => Some(Action::Grant(member)),
+            (DrainPolicy::Force | DrainPolicy::Wait, _) => None,
+        }
+    }
+
+    /// Where the plan wants `partition`. A member with a full record gets no further partition.
+    fn goal(&self, partition: u32) -> Goal {
+        let Some(candidate) = self.target.owner_of(partition) else { return Goal::Unplaced };
+        let holder = self.table.slot(partition).map(|slot| &self.table.holders[slot.holder].member);
+        match &candidate.member {
+            Some(member) if holder == Some(member) || !self.full.contains(member) => {
+                Goal::Member(member.clone())
+            }
+            _ => Goal::Wait,
+        }
+    }
+
+    fn apply(&mut self, partition: u32, action: Action) {
+        match action {
+            Action::Grant(member) => {
+                self.note_departure(partition, Some(&member));
+                let index = self.table.holder(&member);
+                let holder = &mut self.table.holders[index];
+                if let Some(entry) = self.watches.member(&member) {
+                    holder.set_profile(entry.value());
+                }
+                holder.drain_ms = millis(self.policy.drain);
+                holder.keep_ms = holder.keep_ms.max(millis(self.policy.keep_for));
+                self.table.grant(partition, index);
+                self.effects.receivers.insert(member);
+            }
+            Action::Free => {
+                self.note_departure(partition, None);
+                self.table.free(partition);
+            }
+            Action::Revoke => self.table.revoke(partition),
+            Action::Evict(index) => {
+                self.table.evict(index);
+                let member = self.table.holders[index].member.clone();
+                self.effects.evicted.extend(self.watches.member(&member).map(|entry| entry.stamp().clone()));
+                self.effects.warnings.push(Delivery::Forced { member, evicted: true });
+            }
+        }
+    }
+
+    /// Records that the step takes `partition` from a dead holder, or by force from a live one.
+    fn note_departure(&mut self, partition: u32, receiver: Option<&Name>) {
+        let Some(slot) = self.table.slot(partition) else { return };
+        let (member, state) = (&self.table.holders[slot.holder].member, &self.holders[slot.holder]);
+        let has_stopped = slot.revoked_in.is_some_and(|step| state.has_stopped(partition, step));
+        if state.presence == Presence::Gone {
+            self.effects.dead.insert(member.clone());
+        } else if !has_stopped && receiver != Some(member) {
+            self.effects.warnings.push(Delivery::Forced { member: member.clone(), evicted: false });
+        }
+    }
+
+    /// Stores the standbys and announced restarts of members, and deletes the empty records of dead
+    /// ones, as far as the transaction has room.
+    fn update_records(&mut self) {
+        let mut standbys = self.target.standbys_by_member();
+        for (index, state) in self.holders.iter().enumerate() {
+            if self.table.touched().len() >= self.records_max {
+                return;
+            }
+            let holder = &mut self.table.holders[index];
+            match state.presence {
+                Presence::Here => {
+                    let standby = standbys.remove(&holder.member).unwrap_or_default();
+                    let keep_ms = match &state.ack {
+                        Some(ack) if holder.is_stored() => ack.restart_ms.max(millis(self.policy.keep_for)),
+                        _ => holder.keep_ms,
+                    };
+                    if holder.standby != standby || holder.keep_ms != keep_ms {
+                        (holder.standby, holder.keep_ms) = (standby, keep_ms);
+                        self.table.touch(index);
+                    }
+                }
+                Presence::Gone if holder.partitions.is_empty() && holder.is_stored() => {
+                    self.table.touch(index)
+                }
+                Presence::Gone | Presence::Partial => {}
+            }
+        }
+    }
+}
+
+/// Where the plan wants a partition.
+#[derive(Debug, PartialEq, Eq)]
+enum Goal {
+    /// On the member with this entry.
+    Member(Name),
+    /// On a node that cannot take it now, because it restarts or its record is full.
+    Wait,
+    /// On no member.
+    Unplaced,
+}
+
+impl Goal {
+    /// The action for a partition that may leave its holder.
+    fn into_move(self) -> Option<Action> {
+        match self {
+            Self::Member(member) => Some(Action::Grant(member)),
+            Self::Wait => None,
+            Self::Unplaced => Some(Action::Free),
+        }
+    }
+}
+
+/// What a step needs besides its writes of the plan entry and the records.
+#[derive(Default)]
+struct Effects {
+    /// The members that get a partition.
+    receivers: BTreeSet<Name>,
+    /// The members that lose a partition because they are dead.
+    dead: BTreeSet<Name>,
+    /// The member entries that the step deletes.
+    evicted: Vec<Stamp>,
+    warnings: Vec<Delivery>,
+}
+
+impl Effects {
+    /// Adds the evictions to `txn`, and guards that fail if the watches were out of date.
+    fn add_to(&self, mut txn: Txn, keys: &Keys) -> Txn {
+        for member in &self.receivers {
+            txn = txn.present(keys.members.key(member.clone()));
+        }
+        for member in &self.evicted {
+            if planted(Bug::EvictedUnheard) {
+                continue;
+            }
+            // The acknowledgement has to outlast the member entry: without both, it counts as dead.
+            txn = txn.present(keys.acks.key(member.key().name().clone()));
+        }
+        for member in &self.dead {
+            txn = txn.absent(keys.members.key(member.clone()));
+            if planted(Bug::EvictedAtOnce) {
+                continue;
+            }
+            txn = txn.absent(keys.acks.key(member.clone()));
+        }
+        self.evicted.iter().cloned().fold(txn, Txn::delete)
+    }
+}
+
+// The plan: where the partitions should be --------------------------------------------------------
+
+/// The latest answer of the planner, and the inputs that it was made from.
+#[derive(Debug)]
+struct Target {
+    plan: Plan,
+    /// The candidate in each seat of the plan.
+    candidates: Vec<Candidate>,
+    count: u32,
+    made_at: Instant,
+}
+
+impl Target {
+    fn new(planner: &dyn Planner, table: &Table, candidates: Vec<Candidate>, now: Instant) -> Self {
+        let seats = candidates.iter().map(|candidate| candidate.seat.clone()).collect();
+        let holder_seats = seats_of_holders(table, &candidates);
+        let problem = Problem::new(seats, present_owners(table, &holder_seats))
+            .with_standbys(present_standbys(table, &holder_seats));
+        let plan = plan_within_counts(planner, &problem);
+        if let Some(first) = plan.unplaced().first() {
+            let (count, reason) = (plan.unplaced().len(), first.reason);
+            tracing::warn!(count, partition = first.partition, reason, "the plan leaves partitions unplaced");
+        }
+        Self { plan, candidates, count: table.plan.count, made_at: now }
+    }
+
+    fn owner_of(&self, partition: u32) -> Option<&Candidate> {
+        let seat = self.plan.owners().get(partition as usize).copied().flatten()?;
+        self.candidates.get(seat as usize)
+    }
+
+    /// The partitions for which each member should be a standby.
+    fn standbys_by_member(&self) -> BTreeMap<&Name, Vec<u32>> {
+        let mut by_member: BTreeMap<&Name, Vec<u32>> = BTreeMap::new();
+        for (partition, seats) in (0_u32..).zip(&self.plan.standbys) {
+            for member in seats.iter().filter_map(|seat| self.candidates.get(*seat as usize)?.member.as_ref())
+            {
+                by_member.entry(member).or_default().push(partition);
+            }
+        }
+        by_member
+    }
+}
+
+/// A node that the planner may give partitions to.
+#[derive(Debug, PartialEq, Eq)]
+struct Candidate {
+    /// The name of its member entry. `None` for a node that is expected back from a restart.
+    member: Option<Name>,
+    /// Its encoded [`MemberRecord`]. Any change of it causes a new plan.
+    profile: Vec<u8>,
+    seat: Seat,
+    /// The node that it replaces, or the empty string.
+    replaces: String,
+}
+
+impl Candidate {
+    /// The members that may get partitions and the nodes that are expected back, ordered by node.
+    fn all(table: &Table, watches: &Watches, waits: &Waits, now: Instant) -> Vec<Self> {
+        let mut all: Vec<Self> =
+            watches.members.entries().filter_map(|entry| Self::of_member(entry, table, watches)).collect();
+        let replaced: Vec<String> = all.iter().map(|candidate| candidate.replaces.clone()).collect();
+        all.retain(|candidate| !replaced.iter().any(|node| node == candidate.seat.node()));
+        for holder in table.holders.iter().filter(|it| !it.partitions.is_empty() && waits.is_kept(it, now)) {
+            let Some(seat) = seat_of(holder) else { continue };
+            let is_successor =
+                |other: &Self| other.seat.node() == seat.node() || other.replaces == seat.node();
+            if !all.iter().any(is_successor) {
+                all.push(Self {
+                    member: None,
+                    profile: holder.profile.clone(),
+                    seat,
+                    replaces: String::new(),
+                });
+            }
+        }
+        all.sort_by(|one, other| one.seat.node().cmp(other.seat.node()));
+        all
+    }
+
+    /// The member of `entry`, if it has an acknowledgement, is ready and is not drained.
+    fn of_member(entry: &Entry, table: &Table, watches: &Watches) -> Option<Self> {
+        let member = entry.key().name();
+        let ack = Ack::decode(watches.ack(member)?)?;
+        let record: MemberRecord = serde_json::from_slice(entry.value()).ok()?;
+        (record.is_ready() && !watches.is_drained(record.node())).then(|| Self {
+            member: Some(member.clone()),
+            profile: entry.value().to_vec(),
+            seat: Seat::of(&record).partitions(ack.knows(&table.plan)),
+            replaces: ack.replaces,
+        })
+    }
+}
+
+fn seat_of(holder: &Holder) -> Option<Seat> {
+    let record: MemberRecord = serde_json::from_slice(&holder.profile).ok()?;
+    Some(Seat::of(&record))
+}
+
+/// For each holder, the seat that counts as the present owner of its partitions. That is the seat
+/// of its member, else that of its restarted node, else that of the node that replaces it.
+fn seats_of_holders(table: &Table, candidates: &[Candidate]) -> Vec<Option<u32>> {
+    let mut by_member: BTreeMap<&Name, u32> = BTreeMap::new();
+    let mut by_node: BTreeMap<&str, u32> = BTreeMap::new();
+    for (seat, candidate) in (0_u32..).zip(candidates) {
+        if let Some(member) = &candidate.member {
+            by_member.insert(member, seat);
+        }
+        by_node.insert(candidate.seat.node(), seat);
+        by_node.entry(candidate.replaces.as_str()).or_insert(seat);
+    }
+    let find_seat = |holder: &Holder| {
+        by_member.get(&holder.member).or_else(|| by_node.get(seat_of(holder)?.node())).copied()
+    };
+    table.holders.iter().map(find_seat).collect()
+}
+
+fn present_owners(table: &Table, holder_seats: &[Option<u32>]) -> Vec<Option<u32>> {
+    if planted(Bug::OwnersForgotten) {
+        return vec![None; table.slots().len()];
+    }
+    table.slots().iter().map(|slot| slot.and_then(|slot| holder_seats[slot.holder])).collect()
+}
+
+fn present_standbys(table: &Table, holder_seats: &[Option<u32>]) -> Vec<Vec<u32>> {
+    if table.holders.iter().all(|holder| holder.standby.is_empty()) {
+        return Vec::new();
+    }
+    let mut standbys = vec![Vec::new(); table.slots().len()];
+    for (holder, seat) in table.holders.iter().zip(holder_seats) {
+        let Some(seat) = *seat else { continue };
+        for partition in holder.standby.iter().filter(|partition| **partition < table.plan.count) {
+            standbys[*partition as usize].push(seat);
+        }
+    }
+    standbys
+}
+
+// The members, as the watches show them -----------------------------------------------------------
+
+/// The four collections that the assignor watches while it leads.
+#[derive(Debug)]
+struct Watches {
+    keys: Keys,
+    are_running: bool,
+    members: View,
+    /// The drains that operators have set.
+    status: View,
+    acks: View,
+    /// The records. Only the assignor should change them, so this view only reveals deletions.
+    records: View,
+    /// The records have had an event since the assignor last compared them with its table.
+    records_changed: bool,
+}
+
+/// Which of its two session-owned entries a member has: the member entry and the acknowledgement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Presence {
+    /// Both. It can get partitions.
+    Here,
+    /// One. It is joining or leaving, and may still run partitions.
+    Partial,
+    /// Neither. Its session has ended, or it has stopped all partitions and left.
+    Gone,
+}
+
+/// The entries of one holder, decoded once for each step.
+struct HolderState {
+    presence: Presence,
+    ack: Option<Ack>,
+}
+
+impl HolderState {
+    /// Whether the holder has stopped `partition` since `step` revoked it.
+    fn has_stopped(&self, partition: u32, step: u64) -> bool {
+        match &self.ack {
+            None => false,
+            Some(ack) if planted(Bug::BareAck) => ack.seq > 0,
+            Some(ack) if planted(Bug::SilenceIsRelease) => {
+                ack.except.is_empty() || ack.covers(partition, step)
+            }
+            Some(ack) => ack.covers(partition, step),
+        }
+    }
+
+    /// Whether the holder has declared the grant in `slot` void.
+    fn refuses(&self, partition: u32, slot: Slot) -> bool {
+        self.ack.as_ref().is_some_and(|ack| ack.refuses(partition, slot.token))
+    }
+}
+
+impl Watches {
+    fn new(keys: Keys) -> Self {
+        Self {
+            keys,
+            are_running: false,
+            members: View::default(),
+            status: View::default(),
+            acks: View::default(),
+            records: View::default(),
+            records_changed: false,
+        }
+    }
+
+    /// Starts or stops the watches.
+    fn run(&mut self, are_wanted: bool, out: &mut Outputs) {
+        if are_wanted == self.are_running {
+            return;
+        }
+        self.are_running = are_wanted;
+        let Keys { members, status, acks, assigned, .. } = &self.keys;
+        for (slot, collection) in [(MEMBERS, members), (STATUS, status), (ACKS, acks), (RECORDS, assigned)] {
+            out.push(if are_wanted {
+                Output::Watch { slot, target: WatchTarget::Collection(collection.clone()) }
+            } else {
+                Output::Unwatch { slot }
+            });
+        }
+        self.reset();
+    }
+
+    fn reset(&mut self) {
+        for view in [&mut self.members, &mut self.status, &mut self.acks, &mut self.records] {
+            view.reset();
+        }
+    }
+
+    fn on_event(&mut self, slot: u8, event: WatchEvent) {
+        match slot {
+            MEMBERS => self.members.apply(event),
+            STATUS => self.status.apply(event),
+            ACKS => self.acks.apply(event),
+            _ => {
+                self.records.apply(event);
+                self.records_changed = true;
+            }
+        }
+    }
+
+    fn know_members(&self) -> bool {
+        self.members.is_known() && self.status.is_known() && self.acks.is_known()
+    }
+
+    fn member(&self, member: &Name) -> Option<&Entry> {
+        self.members.get(&self.keys.members.key(member.clone()))
+    }
+
+    fn ack(&self, member: &Name) -> Option<&Entry> {
+        self.acks.get(&self.keys.acks.key(member.clone()))
+    }
+
+    fn is_drained(&self, node: &str) -> bool {
+        self.status.entries().find(|entry| entry.key().name().as_str() == node).is_some_and(is_drained)
+    }
+
+    fn presence(&self, member: &Name) -> Presence {
+        match (self.member(member), self.ack(member)) {
+            (Some(_), Some(_)) => Presence::Here,
+            (None, None) => Presence::Gone,
+            (None, Some(_)) if planted(Bug::EvictedAtOnce) => Presence::Gone,
+            _ => Presence::Partial,
+        }
+    }
+
+    fn holder_states(&self, table: &Table) -> Vec<HolderState> {
+        let mut budget = Budget::default();
+        let state = |holder: &Holder| HolderState {
+            presence: self.presence(&holder.member),
+            ack: self.ack(&holder.member).and_then(|entry| budget.ack(entry)),
+        };
+        table.holders.iter().map(state).collect()
+    }
+
+    /// Whether the watch has passed the write of `stamp` and does not show that record.
+    fn is_record_deleted(&self, stamp: &Stamp) -> bool {
+        let view = &self.records;
+        let is_there = view.get(stamp.key()).is_some_and(|entry| entry.stamp().is_same_incarnation(stamp));
+        view.is_known() && stamp.modified() <= view.revision() && !is_there
+    }
+
+    /// Sets the number of partitions to the largest count that a member knows.
+    fn follow_counts(&self, table: &mut Table) {
+        let mut budget = Budget::default();
+        let acks: Vec<Ack> = self.acks.entries().filter_map(|entry| budget.ack(entry)).collect();
+        let Some(largest) = acks.iter().map(|ack| ack.knows(&table.plan)).max() else { return };
+        let grown = acks.iter().map(|ack| ack.grown).fold(table.plan.known_to_all(), u32::max);
+        table.set_known_to_all(grown.min(largest).min(MAX_PARTITIONS));
+        table.resize(largest);
+    }
+}
+
+// The time that members get -----------------------------------------------------------------------
+
+/// Since when the assignor waits for restarts and for drains. The store holds no times, so each
+/// assignor counts from the moment at which it first sees a wait.
+#[derive(Debug, Default)]
+struct Waits {
+    /// Since when each member that has partitions is gone.
+    gone: BTreeMap<Name, Instant>,
+    /// Since when each member drains the partitions that one step has revoked.
+    draining: BTreeMap<(Name, u64), Instant>,
+}
+
+impl Waits {
+    /// Begins the waits that are new, and drops those that are over.
+    fn update(&mut self, table: &Table, watches: &Watches, now: Instant) {
+        let before = std::mem::take(self);
+        for Holder { member, .. } in table.holders.iter().filter(|holder| !holder.partitions.is_empty()) {
+            if watches.presence(member) == Presence::Gone {
+                self.gone.insert(member.clone(), before.gone.get(member).copied().unwrap_or(now));
+            }
+        }
+        for slot in table.slots().iter().flatten() {
+            let Some(step) = slot.revoked_in else { continue };
+            let key = (table.holders[slot.holder].member.clone(), step);
+            let since = before.draining.get(&key).copied().unwrap_or(now);
+            self.draining.entry(key).or_insert(since);
+        }
+    }
+
+    fn draining_since(&self, holder: &Holder, step: u64) -> Option<Instant> {
+        self.draining.get(&(holder.member.clone(), step)).copied()
+    }
+
+    /// Until when the partitions of a dead holder are kept for the restart of its node.
+    fn kept_until(&self, holder: &Holder) -> Option<Instant> {
+        let since = self.gone.get(&holder.member)?;
+        (holder.keep_ms > 0).then(|| *since + Duration::from_millis(holder.keep_ms))
+    }
+
+    fn is_kept(&self, holder: &Holder, now: Instant) -> bool {
+        self.kept_until(holder).is_some_and(|until| now < until)
+    }
+
+    fn next_end_of_keeping(&self, table: &Table, now: Instant) -> Option<Instant> {
+        table.holders.iter().filter_map(|holder| self.kept_until(holder)).filter(|until| now < *until).min()
+    }
+}

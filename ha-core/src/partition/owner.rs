@@ -1,0 +1,917 @@
+//! The protocol by which one process starts and stops the partitions that are assigned to it.
+//!
+//! The owner watches one *record*, in which the assignor grants and revokes its partitions. It
+//! answers in one session-owned entry, its *acknowledgement*. After each input it compares the
+//! record with the partitions that run, and then writes what has changed (R9).
+//!
+//! Three rules keep a partition from running twice:
+//!
+//! * The owner starts a partition only by the newest record that it has seen for its present member
+//!   entry. It stops each partition that this record does not grant with the same token.
+//! * An acknowledgement carries the step number of the record that it answers. So it cannot release
+//!   a partition that a later step revokes.
+//! * The owner deletes its acknowledgement only when no partition runs. The assignor takes
+//!   partitions without asking only when that entry and the member entry are both gone.
+//!
+//! A rollback can restore a grant although another member has had a larger token since. So the
+//! owner starts no restored grant. It declares the grant *void*, and the assignor issues a new one.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::record::{Ack, Assigned, Keys, millis};
+use crate::defects::{Bug, planted};
+use crate::engine::{
+    Context, Input, Machine, Output, Pending, Reconciler, SAMPLE, SessionState, invariant, scan_page,
+};
+use crate::error::Error;
+use crate::names::Name;
+use crate::session::LossReason;
+use crate::spi::{Entry, Listing, Naming, Outcome, Page, Revision, SessionId, Stamp, Txn, WatchTarget};
+use crate::time::Instant;
+use crate::view::View;
+
+/// The back-off after a failed request.
+const BACK_OFF: Duration = Duration::from_millis(50);
+/// The slot of the watch on the own record.
+const RECORD: u8 = 0;
+/// The slot of the watch on the own acknowledgement.
+const ACK: u8 = 1;
+/// The page size of a scan. A process rarely has more acknowledgements, restored ones included. A
+/// full page causes another scan.
+const SCAN_LIMIT: usize = 16;
+
+#[derive(Debug)]
+pub(super) enum Request {
+    /// The service has joined with these options, and takes partitions from now on.
+    Begin { count: u32, shrinks: bool, replaces: String },
+    /// The process has become a member by this entry.
+    Entered(Stamp),
+    /// This member entry is gone, or about to be deleted.
+    Gone(Stamp),
+    /// The service has stopped its work under this grant.
+    Stopped { partition: u32, token: u64 },
+    /// Revoke all partitions, and answer `caller` when they have stopped.
+    Leave { caller: u64 },
+    /// Ask the assignor to keep the partitions for so long while the node restarts.
+    Announce { caller: u64, within: Duration },
+    /// Raise the number of partitions for all members.
+    Grow { count: u32 },
+}
+
+#[derive(Debug)]
+pub(super) enum Delivery {
+    /// The partition may run under `token`. The fence of the grant checks the entry `member`.
+    Start { partition: u32, token: u64, member: Stamp },
+    /// The service has to stop the partition within `drain`. The grant stays valid.
+    Revoke { partition: u32, token: u64, drain: Duration },
+    /// The grant ends now.
+    End { partition: u32, token: u64, reason: LossReason },
+    /// The process is the standby for these partitions.
+    Standby(Vec<u32>),
+    /// The assignor has stored the restart that `caller` announced.
+    Announced { caller: u64 },
+    /// All partitions have stopped, and the acknowledgement is gone.
+    Left { caller: u64 },
+    /// No partition runs as this member any more, so the group may delete its entry.
+    Ceased(Stamp),
+    /// The record cannot be decoded.
+    Corrupt(Error),
+}
+
+type Outputs = Vec<Output<Delivery>>;
+
+#[derive(Debug)]
+pub(super) struct OwnerState {
+    keys: Keys,
+    session: SessionState,
+    pending: Pending<Purpose>,
+    reconciler: Reconciler,
+    intent: Intent,
+    /// The fields of the acknowledgement that the service sets. The others have their defaults.
+    settings: Ack,
+    /// The callers of `Leave`.
+    leavers: Vec<u64>,
+    announcement: Option<Announcement>,
+    /// The latest member entry of this process, until the group reports it as gone.
+    entered: Option<Stamp>,
+    /// The member entry as which the owner acts. It follows `entered` once its partitions have
+    /// stopped and its acknowledgement is gone.
+    member: Option<Stamp>,
+    /// Member entries that are gone, and for which the group waits for [`Delivery::Ceased`].
+    gone: Vec<Stamp>,
+    /// The name of the member whose record and acknowledgement are watched.
+    watched: Option<Name>,
+    record_view: View,
+    ack_view: View,
+    record: OwnRecord,
+    ack: OwnAck,
+    runs: Runs,
+}
+
+/// What the service wants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Intent {
+    /// It has not joined, or the coordinator shuts down.
+    None,
+    /// It takes the partitions that it is granted.
+    Own,
+    /// It has left. Its partitions are revoked, and may drain although the member entry is gone.
+    Leave,
+}
+
+/// A restart that the assignor has yet to store.
+#[derive(Debug)]
+struct Announcement {
+    caller: u64,
+    within_ms: u64,
+}
+
+/// The entry of the acknowledgement.
+#[derive(Debug, PartialEq, Eq)]
+enum OwnAck {
+    Absent,
+    Stored {
+        ack: Ack,
+        stamp: Stamp,
+    },
+    /// A write or the deletion is under way.
+    Changing,
+}
+
+/// Why a request was sent.
+#[derive(Debug)]
+enum Purpose {
+    /// Updates the acknowledgement `before`, or creates one if that is `None`.
+    WriteAck {
+        ack: Ack,
+        before: Option<Stamp>,
+    },
+    DeleteAck(Stamp),
+    /// Deletes a restored acknowledgement of an earlier member entry of this session.
+    DeleteOrphan,
+    ScanAcks,
+    ScanRecord,
+}
+
+impl Purpose {
+    fn is_scan(&self) -> bool {
+        matches!(self, Self::ScanAcks | Self::ScanRecord)
+    }
+
+    fn changes_ack(&self) -> bool {
+        matches!(self, Self::WriteAck { .. } | Self::DeleteAck(_))
+    }
+}
+
+impl Machine for OwnerState {
+    type Request = Request;
+    type Delivery = Delivery;
+
+    fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
+        let (now, must_compare) = (context.now, self.needs_comparison(&input));
+        self.session.apply(&input);
+        match input {
+            Input::Request(request) => self.on_request(request, out),
+            Input::Committed { tag, outcome } => self.on_committed(tag, outcome, now, out),
+            Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
+            Input::Stale { tag } => self.on_stale(tag),
+            Input::Watched { slot: RECORD, event } => {
+                self.record_view.apply(event);
+                self.read_record_view(out);
+            }
+            Input::Watched { event, .. } => {
+                self.ack_view.apply(event);
+                self.notice_deleted_ack();
+            }
+            Input::Rollback { .. } => self.on_rollback(out),
+            Input::SessionDown => self.on_session_down(out),
+            Input::Closing if self.intent == Intent::Own => self.intent = Intent::None,
+            Input::Closing | Input::SessionUp { .. } | Input::Tick => {}
+        }
+        self.advance(now, must_compare, out);
+    }
+
+    fn check_invariants(&self) {
+        self.session.check_invariants(&self.pending);
+        invariant(
+            !self.session.is_down() || (self.member.is_none() && self.ack == OwnAck::Absent),
+            "an owner is a member and has an acknowledgement only while it has a session",
+        );
+        invariant(
+            self.pending.iter().filter(|purpose| purpose.changes_ack()).count()
+                == usize::from(self.ack == OwnAck::Changing),
+            "an acknowledgement is changing exactly while one commit of it is under way",
+        );
+        invariant(
+            self.member.is_some() || self.record.latest.is_none(),
+            "an owner keeps no record of a member that it no longer acts as",
+        );
+        invariant(
+            !self.session.is_closing() || self.intent != Intent::Own,
+            "an owner wants no partitions during a shutdown",
+        );
+        let may_work = self.member.is_some() && !self.must_stop();
+        for (partition, run) in self.runs.0.iter().take(SAMPLE) {
+            invariant(
+                may_work || run.phase == Phase::Ended,
+                "an owner holds no grant after an eviction, a shutdown or the loss of its membership",
+            );
+            invariant(
+                run.phase != Phase::Granted || self.record.token_of(*partition) == Some(run.token),
+                "a partition is revoked or ended unless the newest record grants it with its token",
+            );
+            invariant(
+                !self.record.released.contains_key(partition),
+                "a partition that the service has released does not run under that grant again",
+            );
+        }
+    }
+
+    fn next_wake(&self) -> Option<Instant> {
+        self.session.retry_at().or(self.session.hold_until().filter(|_| self.member.is_some()))
+    }
+
+    fn is_idle(&self) -> bool {
+        self.intent != Intent::Own
+            && self.runs.is_empty()
+            && self.ack == OwnAck::Absent
+            && self.leavers.is_empty()
+            && self.reconciler.is_settled()
+    }
+}
+
+impl OwnerState {
+    pub(super) fn new(keys: Keys) -> Self {
+        Self {
+            keys,
+            session: SessionState::default(),
+            pending: Pending::default(),
+            reconciler: Reconciler::default(),
+            intent: Intent::None,
+            settings: Ack::default(),
+            leavers: Vec::new(),
+            announcement: None,
+            entered: None,
+            member: None,
+            gone: Vec::new(),
+            watched: None,
+            record_view: View::default(),
+            ack_view: View::default(),
+            record: OwnRecord::default(),
+            ack: OwnAck::Absent,
+            runs: Runs::default(),
+        }
+    }
+
+    /// Whether `input` can start or stop a partition.
+    ///
+    /// This exists for speed. A comparison visits all partitions of the member. Each of them causes
+    /// a `Stopped` and often a commit, so a comparison after those would take quadratic time.
+    fn needs_comparison(&self, input: &Input<Request>) -> bool {
+        match *input {
+            Input::Committed { .. } => false,
+            Input::Request(Request::Stopped { partition, token }) => {
+                let has_new_grant = || self.record.token_of(partition).is_some_and(|other| other != token);
+                self.runs.has(partition, token) && (self.runs.len() == 1 || has_new_grant())
+            }
+            _ => true,
+        }
+    }
+
+    // Requests of the service and of the group ----------------------------------------------------
+
+    fn on_request(&mut self, request: Request, out: &mut Outputs) {
+        match request {
+            Request::Begin { count, shrinks, replaces } => {
+                // A join can finish after the shutdown has begun, and must not delay the shutdown.
+                self.intent = if self.session.is_closing() { Intent::None } else { Intent::Own };
+                self.settings = Ack { count, shrinks, replaces, ..Ack::default() };
+            }
+            Request::Entered(stamp) => self.entered = Some(stamp),
+            Request::Gone(stamp) => {
+                self.entered.take_if(|entered| entered.is_same_incarnation(&stamp));
+                self.gone.push(stamp);
+            }
+            Request::Stopped { partition, token } => {
+                if let Some(run) = self.runs.remove(partition, token)
+                    && self.intent != Intent::Leave
+                {
+                    self.record.on_stopped(partition, run);
+                }
+            }
+            Request::Leave { caller } => {
+                self.intent = Intent::Leave;
+                self.leavers.push(caller);
+            }
+            Request::Announce { caller, within } => {
+                let within_ms = millis(within).max(1);
+                self.settings.restart_ms = within_ms;
+                if let Some(replaced) = self.announcement.replace(Announcement { caller, within_ms }) {
+                    out.push(Output::Deliver(Delivery::Announced { caller: replaced.caller }));
+                }
+            }
+            Request::Grow { count } => {
+                self.settings.count = self.settings.count.max(count);
+                self.settings.grown = self.settings.grown.max(count);
+            }
+        }
+    }
+
+    // Decisions, after each input -----------------------------------------------------------------
+
+    fn advance(&mut self, now: Instant, must_compare: bool, out: &mut Outputs) {
+        let was_on_hold = self.session.is_on_hold();
+        self.session.expire_timers(now);
+        let hold_has_ended = was_on_hold && !self.session.is_on_hold();
+        self.retire_member(out);
+        self.adopt_member();
+        if must_compare || hold_has_ended {
+            self.runs.stop_ungranted(&self.record, self.intent, out);
+            self.start_granted(out);
+        }
+        self.answer_announcement(out);
+        if self.session.is_down() {
+            return;
+        }
+        self.watch(out);
+        if self.session.is_backing_off() {
+            return;
+        }
+        self.send_scan(out);
+        self.send_ack(out);
+        self.send_ack_deletion(out);
+    }
+
+    /// Whether all grants of the member end at once. That follows a shutdown, an eviction, or a
+    /// loss of the member entry that the service did not ask for.
+    fn must_stop(&self) -> bool {
+        let is_gone = |member: &Stamp| self.entered.as_ref().is_none_or(|it| !it.is_same_incarnation(member));
+        let is_removed = self.member.as_ref().is_some_and(is_gone) && self.intent != Intent::Leave;
+        self.session.is_closing() || self.record.is_evicted() || is_removed
+    }
+
+    /// Ends the grants of a member that has to stop. Once its partitions have stopped and its
+    /// acknowledgement is gone, reports that to the group and to the callers of `Leave`.
+    fn retire_member(&mut self, out: &mut Outputs) {
+        let is_done = self.ack == OwnAck::Absent && self.runs.is_empty();
+        if self.member.is_some() {
+            if self.must_stop() {
+                let reason =
+                    if self.session.is_closing() { LossReason::Shutdown } else { LossReason::Removed };
+                self.runs.end_all(reason, out);
+            }
+            if is_done && (self.must_stop() || self.intent == Intent::Leave) {
+                self.member = None;
+                self.record.forget(out);
+            }
+        }
+        let member = self.member.as_ref();
+        for gone in self.gone.extract_if(.., |gone| member.is_none_or(|it| !it.is_same_incarnation(gone))) {
+            out.push(Output::Deliver(Delivery::Ceased(gone)));
+        }
+        if self.member.is_none() && is_done {
+            out.extend(self.leavers.drain(..).map(|caller| Output::Deliver(Delivery::Left { caller })));
+        }
+    }
+
+    /// Begins to act as the latest member entry, if that belongs to the present session.
+    fn adopt_member(&mut self) {
+        if let Some(session) = self.session.id()
+            && self.member.is_none()
+            && self.intent == Intent::Own
+        {
+            self.member = self.entered.as_ref().filter(|it| is_named_by(session, it.key().name())).cloned();
+        }
+    }
+
+    fn start_granted(&mut self, out: &mut Outputs) {
+        let is_in_doubt =
+            self.session.is_on_hold() || self.reconciler.is_reconciling() || self.record.predates_rollback;
+        if self.intent != Intent::Own || self.must_stop() || is_in_doubt {
+            return;
+        }
+        if let Some(member) = &self.member {
+            self.runs.start_granted(&self.record, member, out);
+        }
+    }
+
+    /// Answers an announced restart once the record shows it, or has no partition to keep.
+    fn answer_announcement(&mut self, out: &mut Outputs) {
+        let Some(record) = &self.record.latest else { return };
+        let is_done = |it: &mut Announcement| record.granted.is_empty() || record.keep_ms >= it.within_ms;
+        if let Some(Announcement { caller, .. }) = self.announcement.take_if(is_done) {
+            out.push(Output::Deliver(Delivery::Announced { caller }));
+        }
+    }
+
+    fn watch(&mut self, out: &mut Outputs) {
+        let wanted = self.member.as_ref().map(|member| member.key().name());
+        if wanted == self.watched.as_ref() {
+            return;
+        }
+        for (slot, collection) in [(RECORD, &self.keys.assigned), (ACK, &self.keys.acks)] {
+            out.push(match wanted {
+                Some(name) => {
+                    Output::Watch { slot, target: WatchTarget::Entry(collection.key(name.clone())) }
+                }
+                None => Output::Unwatch { slot },
+            });
+        }
+        self.watched = wanted.cloned();
+        self.reset_views();
+    }
+
+    fn reset_views(&mut self) {
+        self.record_view.reset();
+        self.ack_view.reset();
+    }
+
+    /// Reads the own entries after a rollback, or after an answer that contradicts the state.
+    fn send_scan(&mut self, out: &mut Outputs) {
+        let Some(session) = self.session.id() else { return };
+        if !self.reconciler.is_scan_due() || self.pending.iter().any(Purpose::is_scan) {
+            return;
+        }
+        self.reconciler.scan_sent();
+        self.pending.list(Purpose::ScanAcks, &self.keys.acks, scan_page(session, SCAN_LIMIT), out);
+        if let Some(member) = &self.member {
+            let page = Page::only(member.key().name().clone());
+            self.pending.list(Purpose::ScanRecord, &self.keys.assigned, page, out);
+        }
+    }
+
+    /// Creates the acknowledgement, or updates it if it is out of date.
+    fn send_ack(&mut self, out: &mut Outputs) {
+        let Some(member) = &self.member else { return };
+        if !self.reconciler.is_settled() || self.must_stop() {
+            return;
+        }
+        let (purpose, txn) = match &self.ack {
+            OwnAck::Absent => {
+                // A leaving member that still holds a grant writes a deleted acknowledgement again.
+                // The group deletes the member entry only while that one is there.
+                let is_needed = self.intent == Intent::Own || self.runs.holds_a_grant();
+                if !is_needed || self.session.is_on_hold() {
+                    return;
+                }
+                let ack = self.next_ack(&Ack::default());
+                let key = self.keys.acks.key(member.key().name().clone());
+                let txn = Txn::new().held(member.clone()).create_owned(key, ack.encode(), Naming::Reusable);
+                (Purpose::WriteAck { ack, before: None }, txn)
+            }
+            OwnAck::Stored { ack: stored, stamp } => {
+                let ack = self.next_ack(stored);
+                if ack == *stored {
+                    return;
+                }
+                let txn = Txn::new().update(stamp.clone(), ack.encode());
+                (Purpose::WriteAck { ack, before: Some(stamp.clone()) }, txn)
+            }
+            OwnAck::Changing => return,
+        };
+        self.ack = OwnAck::Changing;
+        self.pending.commit(purpose, txn, out);
+    }
+
+    /// The acknowledgement that should follow `stored`. It answers the newest record only if the
+    /// assignor waits for that, so a start costs no write.
+    fn next_ack(&self, stored: &Ack) -> Ack {
+        let Ack { seq, except, void, .. } = self.answer_to_record(stored).unwrap_or_else(|| stored.clone());
+        Ack { seq, except, void, ..self.settings.clone() }
+    }
+
+    /// Lists the partitions that have yet to stop and the void grants. Returns `None` if the
+    /// assignor would learn nothing that `stored` lacks.
+    fn answer_to_record(&self, stored: &Ack) -> Option<Ack> {
+        let (record, void) = (self.record.latest.as_ref()?, &self.record.void);
+        if record.revoked.is_empty() && void.is_empty() {
+            return None;
+        }
+        let except = self.runs.ungranted(&self.record);
+        let has_stopped = |partition| stored.except.contains(partition) && !except.contains(partition);
+        let has_news = record.revoked.iter().any(|it| it.step > stored.seq || it.set.iter().any(has_stopped));
+        // `stored` may name the same partition as void, but for an older grant.
+        let has_new_void = void.iter().any(|(partition, token)| !stored.refuses(*partition, *token));
+        (has_news || has_new_void).then(|| Ack {
+            seq: record.seq,
+            except,
+            void: void.keys().copied().collect(),
+            ..Ack::default()
+        })
+    }
+
+    /// Deletes the acknowledgement of a member that ends, once its partitions have stopped.
+    ///
+    /// An evicted member deletes it as soon as its grants have ended, because an eviction exists
+    /// for work that does not stop.
+    fn send_ack_deletion(&mut self, out: &mut Outputs) {
+        let OwnAck::Stored { stamp, .. } = &self.ack else { return };
+        let is_ending = self.must_stop() || self.intent == Intent::Leave;
+        let is_done = self.runs.is_empty() || (self.record.is_evicted() && !self.runs.holds_a_grant());
+        if is_ending && is_done && !self.reconciler.is_reconciling() {
+            self.pending.commit(Purpose::DeleteAck(stamp.clone()), Txn::new().delete(stamp.clone()), out);
+            self.ack = OwnAck::Changing;
+        }
+    }
+
+    // Answers to commits --------------------------------------------------------------------------
+
+    fn on_committed(&mut self, tag: u64, outcome: Result<Outcome, Error>, now: Instant, out: &mut Outputs) {
+        let Some(purpose) = self.pending.take(tag) else { return };
+        if outcome.is_err() {
+            self.session.back_off_until(now + BACK_OFF);
+        }
+        match (purpose, outcome) {
+            (Purpose::WriteAck { ack, before }, Ok(Outcome::Committed(committed))) => {
+                self.ack = match committed.stamps.into_iter().flatten().next() {
+                    Some(stamp) => OwnAck::Stored { ack, stamp },
+                    None => OwnAck::with_unknown_value(before),
+                };
+            }
+            (Purpose::WriteAck { .. }, Ok(Outcome::Conflict(conflict))) => {
+                // An operator has changed or deleted the entry, or the member entry is gone.
+                self.ack = OwnAck::Absent;
+                self.reconciler.request_scan();
+                self.session.back_off_until(now + BACK_OFF);
+                let is_member_gone = self.member.as_ref().is_some_and(|it| conflict.keys.contains(it.key()));
+                if self.intent == Intent::Leave && is_member_gone {
+                    // Without either entry the assignor moves the partitions, so they cannot drain.
+                    self.runs.end_all(LossReason::Removed, out);
+                }
+            }
+            (Purpose::WriteAck { before, .. }, Err(error)) => {
+                if before.is_none() {
+                    // A scan during this commit may have ignored a restored entry.
+                    self.reconciler.request_scan();
+                }
+                self.ack = OwnAck::with_unknown_value(before);
+                if let Some(until) = error.until().filter(|until| *until > now) {
+                    self.session.extend_hold(until);
+                }
+            }
+            (Purpose::DeleteAck(_), Ok(outcome)) => {
+                self.ack = OwnAck::Absent;
+                if matches!(outcome, Outcome::Conflict(_)) {
+                    // An operator has changed the entry, or a rollback has restored an older one.
+                    self.reconciler.request_scan();
+                }
+            }
+            (Purpose::DeleteAck(stamp), Err(_)) => self.ack = OwnAck::with_unknown_value(Some(stamp)),
+            (Purpose::DeleteOrphan | Purpose::ScanAcks | Purpose::ScanRecord, _) => {}
+        }
+        // The watch may have shown a later state before this answer arrived.
+        self.notice_deleted_ack();
+    }
+
+    fn on_stale(&mut self, tag: u64) {
+        if self.pending.take(tag).is_some_and(|purpose| purpose.changes_ack()) {
+            self.ack = OwnAck::Absent;
+        }
+        // The entry that the answer was about may exist or not.
+        self.reconciler.request_scan();
+    }
+
+    // Watches -------------------------------------------------------------------------------------
+
+    fn read_record_view(&mut self, out: &mut Outputs) {
+        let Some(member) = self.member.as_ref().filter(|_| self.record_view.is_known()) else { return };
+        let name = member.key().name();
+        let entry = self.record_view.get(&self.keys.assigned.key(name.clone()));
+        self.record.on_read(name, entry, self.record_view.revision(), &self.runs, out);
+    }
+
+    /// Scans if an operator has deleted the acknowledgement, which a member needs for new grants.
+    fn notice_deleted_ack(&mut self) {
+        if planted(Bug::DeletedAckUnseen) {
+            return;
+        }
+        let (OwnAck::Stored { stamp, .. }, view) = (&self.ack, &self.ack_view) else { return };
+        let is_gone = view.get(stamp.key()).is_none_or(|entry| !entry.stamp().is_same_incarnation(stamp));
+        if is_gone && view.is_known() && view.revision() >= stamp.modified() {
+            self.reconciler.request_scan();
+        }
+    }
+
+    // The end of a session, rollbacks and scans ---------------------------------------------------
+
+    fn on_session_down(&mut self, out: &mut Outputs) {
+        self.runs.end_all(LossReason::SessionLost, out);
+        (self.member, self.watched, self.ack) = (None, None, OwnAck::Absent);
+        self.reset_views();
+        self.gone.clear();
+        self.pending.clear();
+        self.record.forget(out);
+        self.record = OwnRecord::default();
+        self.reconciler.on_session_down(out);
+    }
+
+    fn on_rollback(&mut self, out: &mut Outputs) {
+        // The store may be back at an older record, which the owner has to accept.
+        self.record.newest_read = None;
+        self.record.predates_rollback = self.member.is_some();
+        self.reset_views();
+        // A scan that was sent before the rollback proves nothing.
+        self.pending.retain(|purpose| !purpose.is_scan());
+        self.reconciler.begin(self.session.id(), out);
+    }
+
+    fn on_listed(&mut self, tag: u64, listing: Result<Listing, Error>, now: Instant, out: &mut Outputs) {
+        match (self.pending.take(tag), listing) {
+            (Some(Purpose::ScanAcks), Ok(listing)) => self.on_acks_scanned(&listing, out),
+            (Some(Purpose::ScanRecord), Ok(listing)) => self.on_record_scanned(&listing, out),
+            (Some(_), Err(error)) => {
+                tracing::debug!(%error, "cannot read the partitions of this member; retrying");
+                self.pending.retain(|purpose| !purpose.is_scan());
+                self.reconciler.request_scan();
+                self.session.back_off_until(now + BACK_OFF);
+                return;
+            }
+            _ => return,
+        }
+        if !self.pending.iter().any(Purpose::is_scan) && !self.reconciler.is_scan_due() {
+            self.reconciler.finish(out);
+        }
+    }
+
+    /// Finds the acknowledgement of the member, and deletes the other ones of this session.
+    fn on_acks_scanned(&mut self, listing: &Listing, out: &mut Outputs) {
+        let (mut found, mut count) = (OwnAck::Absent, 0);
+        for entry in listing.entries().iter().take_while(|entry| self.session.owns(entry)) {
+            count += 1;
+            let stamp = entry.stamp().clone();
+            if self.member.as_ref().is_some_and(|member| member.key().name() == entry.key().name()) {
+                found = OwnAck::Stored { ack: Ack::decode(entry).unwrap_or_default(), stamp };
+            } else {
+                self.pending.commit(Purpose::DeleteOrphan, Txn::new().delete(stamp), out);
+            }
+        }
+        if count == SCAN_LIMIT {
+            self.reconciler.request_scan();
+        }
+        // Only the acknowledgement keeps the partitions of a leaving member from moving. The owner
+        // cannot write it again during the hold, and afterwards the assignor may be faster.
+        let is_lost = found == OwnAck::Absent && count < SCAN_LIMIT && self.reconciler.is_reconciling();
+        if is_lost && self.intent == Intent::Leave {
+            self.runs.end_all(LossReason::Forgotten, out);
+        }
+        // During a commit, the answer of that commit shows the state of the entry.
+        if self.ack != OwnAck::Changing {
+            self.ack = found;
+        }
+    }
+
+    fn on_record_scanned(&mut self, listing: &Listing, out: &mut Outputs) {
+        let Some(name) = self.member.as_ref().map(|member| member.key().name()) else { return };
+        let key = self.keys.assigned.key(name.clone());
+        let entry = listing.entries().iter().find(|entry| *entry.key() == key);
+        if self.reconciler.is_reconciling()
+            && let Ok(record) = entry.map(Assigned::decode).transpose()
+        {
+            self.runs.end_forgotten(&record.unwrap_or_default(), out);
+        }
+        self.record.on_read(name, entry, listing.revision(), &self.runs, out);
+        // The watch may have shown a later state before this answer arrived.
+        self.read_record_view(out);
+    }
+}
+
+impl OwnAck {
+    /// The entry of `stamp`, if any. Its value counts as empty, so the owner writes it again.
+    fn with_unknown_value(stamp: Option<Stamp>) -> Self {
+        stamp.map_or(Self::Absent, |stamp| Self::Stored { ack: Ack::default(), stamp })
+    }
+}
+
+/// Whether `name` is one of the unique names of `session`.
+fn is_named_by(session: &SessionId, name: &Name) -> bool {
+    name.as_str().strip_prefix(session.as_str()).is_some_and(|rest| rest.starts_with('-'))
+}
+
+/// The record of the member as the owner knows it, and those of its grants that must not start.
+#[derive(Debug, Default)]
+struct OwnRecord {
+    /// `None` until the first read. A member that has no record yet counts as having an empty one.
+    latest: Option<Assigned>,
+    /// The member whose record was read last, and the revision that wrote it.
+    ///
+    /// [`forget`](Self::forget) keeps this. The owner may adopt an evicted member again before the
+    /// group reports it as gone, and must then refuse a record from before the eviction.
+    newest_read: Option<(Name, Revision)>,
+    /// The store has rolled back, and the owner has not read the record since.
+    predates_rollback: bool,
+    /// The tokens of grants that the owner refuses, by partition. It asks for new ones.
+    void: BTreeMap<u32, u64>,
+    /// The tokens of grants that the service has dropped early, by partition. These partitions do
+    /// not run until they are granted anew.
+    released: BTreeMap<u32, u64>,
+}
+
+impl OwnRecord {
+    fn is_evicted(&self) -> bool {
+        self.latest.as_ref().is_some_and(|record| record.evicted)
+    }
+
+    /// The record, unless an eviction has cancelled all that it grants and revokes.
+    fn in_force(&self) -> Option<&Assigned> {
+        self.latest.as_ref().filter(|record| !record.evicted)
+    }
+
+    fn token_of(&self, partition: u32) -> Option<u64> {
+        self.in_force()?.token_of(partition)
+    }
+
+    fn is_revoked(&self, partition: u32) -> bool {
+        self.in_force().is_some_and(|record| record.revokes(partition))
+    }
+
+    /// Handles a read of the record of `member` at the revision `read_at`, unless that is outdated.
+    fn on_read(
+        &mut self,
+        member: &Name,
+        entry: Option<&Entry>,
+        read_at: Revision,
+        runs: &Runs,
+        out: &mut Outputs,
+    ) {
+        let revision = entry.map_or(read_at, |entry| entry.stamp().modified());
+        if self.newest_read.as_ref().is_some_and(|(name, newest)| name == member && revision < *newest) {
+            return;
+        }
+        match entry.map(Assigned::decode).transpose() {
+            Ok(Some(record)) => {
+                self.newest_read = Some((member.clone(), revision));
+                self.accept(record, runs, out);
+            }
+            Ok(None) if self.seq() > 0 && !self.predates_rollback => self.on_deleted(),
+            Ok(None) => self.accept(Assigned::default(), runs, out),
+            Err(error) => out.push(Output::Deliver(Delivery::Corrupt(error))),
+        }
+    }
+
+    fn seq(&self) -> u64 {
+        self.latest.as_ref().map_or(0, |record| record.seq)
+    }
+
+    fn accept(&mut self, record: Assigned, runs: &Runs, out: &mut Outputs) {
+        if std::mem::take(&mut self.predates_rollback) {
+            // A restored grant that does not run may be older than one that another member has had.
+            self.void = record.grants().filter(|(partition, token)| !runs.has(*partition, *token)).collect();
+        } else if record.seq < self.seq() {
+            return;
+        }
+        if record.standby != self.standby() {
+            out.push(Output::Deliver(Delivery::Standby(record.standby.clone())));
+        }
+        let is_granted =
+            |partition: &u32, token: &mut u64| !record.evicted && record.token_of(*partition) == Some(*token);
+        self.void.retain(is_granted);
+        self.released.retain(is_granted);
+        self.latest = Some(record);
+    }
+
+    fn standby(&self) -> &[u32] {
+        self.latest.as_ref().map_or(&[], |record| &record.standby)
+    }
+
+    /// Voids all grants of a record that an operator has deleted, because other members may get its
+    /// partitions. Their work ends, and a late copy of the record cannot start it again.
+    fn on_deleted(&mut self) {
+        let Some(record) = &mut self.latest else { return };
+        self.void.extend(record.grants());
+        record.granted.clear();
+        record.revoked.clear();
+        self.released.clear();
+    }
+
+    /// Keeps a partition that has stopped from starting again under the same grant.
+    fn on_stopped(&mut self, partition: u32, run: Run) {
+        if self.token_of(partition) != Some(run.token) {
+            return;
+        }
+        match run.phase {
+            Phase::Granted => self.released.insert(partition, run.token),
+            // The store has lost the revocation. Without a new grant the partition would never run.
+            Phase::Revoked | Phase::Ended => self.void.insert(partition, run.token),
+        };
+    }
+
+    /// Drops the record of a member that the owner no longer acts as.
+    fn forget(&mut self, out: &mut Outputs) {
+        if !self.standby().is_empty() {
+            out.push(Output::Deliver(Delivery::Standby(Vec::new())));
+        }
+        self.latest = None;
+        self.void.clear();
+        self.released.clear();
+    }
+}
+
+/// The partitions that the owner has started and that the service has not stopped.
+#[derive(Debug, Default)]
+struct Runs(BTreeMap<u32, Run>);
+
+#[derive(Clone, Copy, Debug)]
+struct Run {
+    token: u64,
+    phase: Phase,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// The grant is valid, and the service may keep the partition.
+    Granted,
+    /// The grant is valid, and the service has to stop the partition.
+    Revoked,
+    /// The grant has ended, but the service may still be working.
+    Ended,
+}
+
+impl Runs {
+    fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    fn has(&self, partition: u32, token: u64) -> bool {
+        self.0.get(&partition).is_some_and(|run| run.token == token)
+    }
+
+    fn holds_a_grant(&self) -> bool {
+        self.0.values().any(|run| run.phase != Phase::Ended)
+    }
+
+    /// The partitions that run although `record` does not grant them with their token.
+    fn ungranted(&self, record: &OwnRecord) -> Vec<u32> {
+        let runs = self.0.iter().filter(|(partition, run)| record.token_of(**partition) != Some(run.token));
+        runs.map(|(partition, _)| *partition).collect()
+    }
+
+    fn remove(&mut self, partition: u32, token: u64) -> Option<Run> {
+        if self.has(partition, token) { self.0.remove(&partition) } else { None }
+    }
+
+    /// Starts each granted partition, unless its grant is void or released, or it still runs.
+    fn start_granted(&mut self, record: &OwnRecord, member: &Stamp, out: &mut Outputs) {
+        let Some(latest) = &record.latest else { return };
+        for (partition, token) in latest.grants() {
+            let is_barred = record.void.contains_key(&partition) || record.released.contains_key(&partition);
+            if is_barred || self.0.contains_key(&partition) {
+                continue;
+            }
+            self.0.insert(partition, Run { token, phase: Phase::Granted });
+            out.push(Output::Deliver(Delivery::Start { partition, token, member: member.clone() }));
+        }
+    }
+
+    /// Stops each partition that `record` does not grant with its token, and all if the service has
+    /// left. A partition that is still in the record may drain. Any other one ends at once.
+    fn stop_ungranted(&mut self, record: &OwnRecord, intent: Intent, out: &mut Outputs) {
+        let Some(latest) = &record.latest else { return };
+        let drain = Duration::from_millis(latest.drain_ms);
+        for (&partition, run) in &mut self.0 {
+            let granted = record.token_of(partition);
+            if run.phase == Phase::Ended || (granted == Some(run.token) && intent != Intent::Leave) {
+                continue;
+            }
+            if granted.is_none() && !record.is_revoked(partition) {
+                run.end(partition, LossReason::Transferred, out);
+            } else if run.phase == Phase::Granted {
+                run.phase = Phase::Revoked;
+                out.push(Output::Deliver(Delivery::Revoke { partition, token: run.token, drain }));
+            }
+        }
+    }
+
+    fn end_all(&mut self, reason: LossReason, out: &mut Outputs) {
+        for (&partition, run) in &mut self.0 {
+            run.end(partition, reason, out);
+        }
+    }
+
+    /// Ends each grant that `record` lacks after a rollback.
+    fn end_forgotten(&mut self, record: &Assigned, out: &mut Outputs) {
+        for (&partition, run) in &mut self.0 {
+            let mut sets = record.granted.iter().filter(|granted| granted.token == run.token);
+            if !sets.any(|granted| granted.set.binary_search(&partition).is_ok()) {
+                run.end(partition, LossReason::Forgotten, out);
+            }
+        }
+    }
+}
+
+impl Run {
+    /// Ends the grant, unless it has ended before.
+    fn end(&mut self, partition: u32, reason: LossReason, out: &mut Outputs) {
+        if self.phase != Phase::Ended {
+            self.phase = Phase::Ended;
+            out.push(Output::Deliver(Delivery::End { partition, token: self.token, reason }));
+        }
+    }
+}
