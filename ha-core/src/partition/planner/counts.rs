@@ -2,8 +2,8 @@
 
 use super::{Plan, Planner, Problem};
 
-/// Asks `planner`. Where it has chosen a seat that does not know the partition, it is asked again
-/// without the seats that know fewest.
+/// Calls `planner`. If it chooses a seat that does not know the partition, calls it again without
+/// the seats that know the fewest.
 pub(crate) fn plan_within_counts(planner: &dyn Planner, problem: &Problem) -> Plan {
     let seats = problem.seats();
     let mut plan = planner.plan(problem).checked(problem.partitions(), seats.len());
@@ -28,14 +28,14 @@ pub(crate) fn plan_within_counts(planner: &dyn Planner, problem: &Problem) -> Pl
     for ((partition, standbys), owner) in (0..).zip(&mut plan.standbys).zip(&plan.owners) {
         standbys.retain(|seat| knows(*seat, partition) && Some(*seat) != *owner);
     }
-    plan.complete("no member that may run it was made for so many partitions")
+    plan.complete("it is beyond the count of each member that may run it")
 }
 
-/// The same problem for some of its seats, which are given in their order.
+/// The same problem with only the seats in `some`, which is in ascending order.
 fn among(problem: &Problem, some: &[u32]) -> Problem {
     let seats = some.iter().map(|seat| problem.seats()[*seat as usize].clone()).collect();
-    let place = |owner: &Option<u32>| some.binary_search(owner.as_ref()?).ok()?.try_into().ok();
-    Problem::new(seats, problem.owners().iter().map(place).collect())
+    let renumber = |owner: &Option<u32>| some.binary_search(owner.as_ref()?).ok()?.try_into().ok();
+    Problem::new(seats, problem.owners().iter().map(renumber).collect())
 }
 
 #[cfg(test)]

@@ -1,14 +1,15 @@
-//! Maps made by hand, as many services have them today.
+//! Planners with a fixed map from partitions to nodes, for services that already have such a map.
 
 use std::collections::BTreeMap;
 
 use super::Planner;
 use super::problem::{Plan, Problem};
 
-/// Each partition on the node that a map names.
+/// Puts each partition on the node that a map names.
 ///
 /// # Not promised
-/// That another node takes over: the partitions of a node that is not there have no owner until it is back. [`Sticky`](super::Sticky) gives them to others.
+/// No other node takes over. The partitions of a missing node have no owner until it is back.
+/// [`Sticky`](super::Sticky) gives them to other members.
 #[derive(Clone, Debug, Default)]
 #[must_use = "a planner does nothing until a group uses it"]
 pub struct StaticMap(BTreeMap<u32, String>);
@@ -19,7 +20,7 @@ impl StaticMap {
         Self::default()
     }
 
-    /// Puts a partition on a node; the last word counts.
+    /// Puts a partition on a node. A later call for the same partition replaces this one.
     pub fn put(mut self, partition: u32, node: impl Into<String>) -> Self {
         self.0.insert(partition, node.into());
         self
@@ -29,14 +30,14 @@ impl StaticMap {
 impl Planner for StaticMap {
     fn plan(&self, problem: &Problem) -> Plan {
         let node = |partition| self.0.get(&partition).map(String::as_str);
-        by_node(problem, node, "the map names no node for it, or the node is not there")
+        by_node(problem, node, "the map names no node for it, or that node is not available")
     }
 }
 
-/// Each node has one range of the partitions, by its place in a list.
+/// Gives each node of a list one range of the partitions, in the order of the list.
 ///
 /// # Not promised
-/// That another node takes over, as with a [`StaticMap`].
+/// No other node takes over, as with a [`StaticMap`].
 #[derive(Clone, Debug)]
 #[must_use = "a planner does nothing until a group uses it"]
 pub struct HashRanges(Vec<String>);
@@ -53,7 +54,7 @@ impl Planner for HashRanges {
         let partitions = problem.partitions().max(1);
         let node =
             |partition: u32| self.0.get(partition as usize * self.0.len() / partitions).map(String::as_str);
-        by_node(problem, node, "the node of its range is not there")
+        by_node(problem, node, "the node of its range is not available")
     }
 }
 

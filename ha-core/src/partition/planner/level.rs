@@ -1,15 +1,17 @@
-//! How many partitions each seat should have.
+//! Computes how many partitions of a class each seat should have.
+//!
+//! The seats fill up like connected vessels: all rise to one level of partitions per weight.
 
 use super::problem::Seat;
 
-/// A seat that may get some.
+/// A seat that may get partitions of the class.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Share {
     pub(super) seat: usize,
     weight: f64,
-    /// What it has already, of another kind.
+    /// How many partitions of earlier classes it has.
     base: f64,
-    /// What it has of the kind that is shared out: each of those that stays is a move saved.
+    /// How many partitions of this class it owns now. Each one that stays saves a move.
     present: usize,
 }
 
@@ -19,9 +21,10 @@ impl Share {
     }
 }
 
-/// Shares out `total`, so that the seats are filled to one level, per weight; returns how many each share gets.
+/// Divides `total` partitions among `shares`, and returns the quota of each.
 ///
-/// Every seat gets the whole part of what the level gives it. What is left goes, one each, first to those that would otherwise have to give one away.
+/// Each seat gets the whole part of its share. The remaining partitions go to one seat each, first
+/// to the seats that would otherwise have to give a partition away.
 pub(super) fn quotas(shares: &[Share], total: usize) -> Vec<usize> {
     let level = level(shares, real(total));
     let wanted = |share: &Share| (level * share.weight - share.base).max(0.0);
@@ -33,13 +36,14 @@ pub(super) fn quotas(shares: &[Share], total: usize) -> Vec<usize> {
     order.sort_by(|a, b| {
         (saves(*b), part(*b)).partial_cmp(&(saves(*a), part(*a))).unwrap_or(std::cmp::Ordering::Equal)
     });
-    // Rounding can have given one too many, to the last of many seats.
+    // With many seats, rounding can have given out one partition too many.
     let left = total.saturating_sub(given);
     order.iter().cycle().take(if order.is_empty() { 0 } else { left }).for_each(|at| quotas[*at] += 1);
     quotas
 }
 
-/// The level to which all seats are filled; those that are above it already get nothing.
+/// The level, in partitions per weight, to which the seats are filled. A seat that is already above
+/// it gets no partition.
 fn level(shares: &[Share], total: f64) -> f64 {
     let mut by_height: Vec<&Share> = shares.iter().collect();
     by_height.sort_by(|a, b| (a.base / a.weight).total_cmp(&(b.base / b.weight)));
@@ -55,16 +59,17 @@ fn level(shares: &[Share], total: f64) -> f64 {
     level
 }
 
-#[expect(clippy::cast_precision_loss, reason = "there are less than 2^32 partitions")]
+#[expect(clippy::cast_precision_loss, reason = "there are fewer than 2^32 partitions")]
 fn real(count: usize) -> f64 {
     count as f64
 }
 
-/// The whole part, in spite of a rounding error just below it.
+/// The whole part of `share`. A value that a rounding error puts just below a whole number counts
+/// as that number.
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    reason = "a share of less than 2^32 partitions"
+    reason = "a share of fewer than 2^32 partitions"
 )]
 fn whole(share: f64) -> usize {
     (share + 1e-6).floor() as usize

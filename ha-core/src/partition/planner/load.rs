@@ -1,30 +1,32 @@
-//! By what partitions cost, damped.
+//! A planner that balances the measured load of partitions, with damping.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use super::Planner;
-use super::problem::{NOBODY, Plan, Problem};
+use super::problem::{NO_MEMBER, Plan, Problem};
 use crate::error::{Error, ErrorKind};
 use crate::partition::record::MAX_PARTITIONS;
 use crate::sync::lock;
 
-/// What each partition costs: shared between the [`ByLoad`] planner and the code that measures. Every partition costs 1 until that code says otherwise.
+/// The load of each partition. Your code measures and sets it, and the [`ByLoad`] planner reads it.
+/// Each load is 1 until you set it.
 #[derive(Clone, Debug, Default)]
 pub struct Loads(Arc<Mutex<Vec<f64>>>);
 
 impl Loads {
-    /// All partitions cost the same.
+    /// Gives each partition a load of 1.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// A partition costs so much. Nothing moves until partitions are planned anew.
+    /// Sets the load of a partition. No partition moves before the next plan.
     ///
     /// # Errors
-    /// `InvalidInput` unless it is a positive, finite number, and for a partition that no group can have.
+    /// `InvalidInput` unless `load` is positive and finite, and for a partition that no group can
+    /// have.
     pub fn set(&self, partition: u32, load: f64) -> Result<(), Error> {
         if partition >= MAX_PARTITIONS {
             return Err(Error::new(ErrorKind::InvalidInput, "set load")
@@ -34,7 +36,7 @@ impl Loads {
         if !(load.is_finite() && load > 0.0) {
             return Err(Error::new(ErrorKind::InvalidInput, "set load")
                 .on(format_args!("partition {partition}"))
-                .because(format_args!("{load} is no load; give a positive, finite number")));
+                .because(format_args!("{load} is not a valid load; give a positive, finite number")));
         }
         let mut loads = lock(&self.0);
         let at = partition as usize;
@@ -52,10 +54,11 @@ impl Loads {
     }
 }
 
-/// Balances what partitions cost rather than how many they are.
+/// Balances the load of partitions rather than their number.
 ///
-/// Loads change all the time, and a move costs more than a slight imbalance: nothing moves from a member within 10 % of its share, and of what one has beyond that 80 % is
-/// moved at most, so that it does not swing back.
+/// Loads change all the time, and a move costs more than a slight imbalance. So a member within 10
+/// % of its share loses no partition. A member above that loses at most 80 % of its excess, so that
+/// the load does not swing back.
 #[derive(Clone, Debug)]
 #[must_use = "a planner does nothing until a group uses it"]
 pub struct ByLoad {
@@ -70,10 +73,11 @@ impl ByLoad {
         Self { loads: loads.clone(), band: 0.1, damping: 0.8 }
     }
 
-    /// From which excess over its share on a member gives something away. Default: 0.1.
+    /// Sets by which fraction a member may exceed its share before it loses partitions. Default:
+    /// 0.1.
     ///
     /// # Errors
-    /// `InvalidInput` unless it is from 0 to 1.
+    /// `InvalidInput` unless `band` is from 0 to 1.
     pub fn band(mut self, band: f64) -> Result<Self, Error> {
         if !(0.0..=1.0).contains(&band) {
             return Err(Error::new(ErrorKind::InvalidInput, "set band")
@@ -88,19 +92,20 @@ impl ByLoad {
 impl Planner for ByLoad {
     fn plan(&self, problem: &Problem) -> Plan {
         let loads = self.loads.snapshot(problem.partitions());
-        let mut scale = Scale::new(problem, &loads);
-        scale.place_orphans();
-        scale.relieve(self.band, self.damping);
-        Plan { owners: scale.owners, ..Plan::default() }.complete(NOBODY)
+        let mut balance = Balance::new(problem, &loads);
+        balance.place_unowned();
+        balance.relieve(self.band, self.damping);
+        Plan { owners: balance.owners, ..Plan::default() }.complete(NO_MEMBER)
     }
 }
 
-struct Scale<'a> {
+/// The owners and the load of each seat, while a plan is made.
+struct Balance<'a> {
     loads: &'a [f64],
     weights: Vec<f64>,
     owners: Vec<Option<u32>>,
     held: Vec<f64>,
-    /// Seats by how full they are.
+    /// The seats whose weight is above 0, the emptiest first.
     order: BTreeSet<(Fullness, u32)>,
 }
 
@@ -108,24 +113,26 @@ struct Scale<'a> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Fullness(u64);
 
-impl<'a> Scale<'a> {
+impl<'a> Balance<'a> {
     fn new(problem: &Problem, loads: &'a [f64]) -> Self {
         let weights: Vec<f64> = problem.seats().iter().map(|seat| f64::from(seat.weight)).collect();
         let owned = |owner: &Option<u32>| owner.filter(|seat| weights[*seat as usize] > 0.0);
         let owners: Vec<Option<u32>> = problem.owners().iter().map(owned).collect();
         let mut held = vec![0.0; weights.len()];
         for (owner, load) in owners.iter().zip(loads) {
-            owner.iter().for_each(|seat| held[*seat as usize] += load);
+            if let Some(seat) = owner {
+                held[*seat as usize] += load;
+            }
         }
-        let mut scale = Self { loads, weights, owners, held, order: BTreeSet::new() };
-        let seats = 0_u32..u32::try_from(scale.weights.len()).unwrap_or(u32::MAX);
-        let with_weight = seats.filter(|seat| scale.weights[*seat as usize] > 0.0);
-        scale.order = with_weight.map(|seat| (scale.fullness(seat), seat)).collect();
-        scale
+        let mut balance = Self { loads, weights, owners, held, order: BTreeSet::new() };
+        let seats = 0_u32..u32::try_from(balance.weights.len()).unwrap_or(u32::MAX);
+        let with_weight = seats.filter(|seat| balance.weights[*seat as usize] > 0.0);
+        balance.order = with_weight.map(|seat| (balance.fullness(seat), seat)).collect();
+        balance
     }
 
     fn fullness(&self, seat: u32) -> Fullness {
-        // The bits of numbers that are not negative are in the order of the numbers.
+        // The bits of non-negative floats sort like their values.
         Fullness((self.held[seat as usize].max(0.0) / self.weights[seat as usize]).to_bits())
     }
 
@@ -135,19 +142,19 @@ impl<'a> Scale<'a> {
         self.order.insert((self.fullness(seat), seat));
     }
 
-    /// The heaviest first, each to the member that has least.
-    fn place_orphans(&mut self) {
-        let mut orphans: Vec<usize> =
+    /// Gives each unowned partition to the emptiest seat, the heaviest partition first.
+    fn place_unowned(&mut self) {
+        let mut unowned: Vec<usize> =
             (0..self.owners.len()).filter(|at| self.owners[*at].is_none()).collect();
-        orphans.sort_by_key(|at| Reverse(Fullness(self.loads[*at].to_bits())));
-        for at in orphans {
+        unowned.sort_by_key(|at| Reverse(Fullness(self.loads[*at].to_bits())));
+        for at in unowned {
             let Some((_, seat)) = self.order.first().copied() else { return };
             self.owners[at] = Some(seat);
             self.add(seat, self.loads[at]);
         }
     }
 
-    /// Moves something away from those who have too much.
+    /// Moves partitions from the seats above the band to the emptiest seat.
     fn relieve(&mut self, band: f64, damping: f64) {
         let mean = self.held.iter().sum::<f64>() / self.weights.iter().sum::<f64>().max(f64::MIN_POSITIVE);
         let is_over = |seat: usize| self.held[seat] > mean * self.weights[seat] * (1.0 + band);

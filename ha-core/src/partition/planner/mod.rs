@@ -1,13 +1,15 @@
-//! Who should run which partition: pure functions from members and present owners to a plan.
+//! Planners choose the owner of each partition. They are pure functions from the members and the
+//! present owners to a plan.
 //!
-//! The member that assigns asks its planner whenever members come, go or change. A planner moves as little as it can: what it leaves where it is costs nothing.
+//! The assignor calls its planner whenever a member joins, leaves or changes. A move costs time, so
+//! a good planner moves as few partitions as it can.
 //!
 //! | planner | for |
 //! |---|---|
-//! | [`Sticky`] | the default: even by number, by [weight](Seat::weight), within [requirements](Sticky::require), with [standbys](Sticky::standbys) |
-//! | [`ByLoad`] | partitions that differ in what they cost |
-//! | [`Rendezvous`] | the owner that every process computes which knows the members |
-//! | [`StaticMap`], [`HashRanges`] | maps made by hand: they leave the partitions of a missing node without an owner |
+//! | [`Sticky`] | the default: even shares by weight, with requirements and standbys |
+//! | [`ByLoad`] | partitions that differ in their load |
+//! | [`Rendezvous`] | owners that any process can compute from the members |
+//! | [`StaticMap`], [`HashRanges`] | fixed maps; the partitions of a missing node have no owner |
 //! | a closure | your own: `Fn(&Problem) -> Plan` |
 
 mod counts;
@@ -16,7 +18,6 @@ mod level;
 mod load;
 mod problem;
 mod rendezvous;
-mod requirement;
 mod standby;
 mod sticky;
 
@@ -26,26 +27,28 @@ pub use load::{ByLoad, Loads};
 pub use problem::{Plan, Problem, Seat, Unplaced};
 pub use rendezvous::Rendezvous;
 pub(crate) use rendezvous::rank;
-pub use requirement::Requirement;
-pub use sticky::Sticky;
+pub use sticky::{Requirement, Sticky};
 
-/// Decides who should run which partition.
+/// Chooses the owner of each partition.
 ///
-/// It has to be a function of the [`Problem`] alone: each node of a group has its own copy, and the next one that assigns must go on where the last one stopped.
-/// A plan that changes though nothing else did makes partitions move for ever.
+/// The plan must depend on the [`Problem`] alone. Each node has its own copy of the planner, and
+/// the next assignor has to go on where the last one stopped. If the plan changes although the
+/// problem does not, partitions move forever.
 ///
 /// ```
 /// use ha_core::partition::planner::{Plan, Planner, Problem, Seat};
 ///
-/// // Everything on the first node by name.
+/// // Puts all partitions on the node whose name sorts first.
 /// let first = |problem: &Problem| Plan::new(vec![Some(0); problem.partitions()]);
 /// let problem = Problem::new(vec![Seat::new("a"), Seat::new("b")], vec![None; 3]);
 /// assert_eq!(first.plan(&problem).counts(2), [3, 0]);
 /// ```
 pub trait Planner: Send + Sync + 'static {
-    /// Plans. What a plan says of seats that do not exist counts as unplaced; a partition that it does not mention as well.
-    /// If it gives a partition to a seat that does not [know](Seat::knows) it, it is asked again
-    /// without such seats.
+    /// Makes a plan for `problem`.
+    ///
+    /// A partition counts as unplaced if the plan omits it, or gives it to a seat that does not
+    /// exist. If the plan gives it to a seat that does not [know](Seat::knows) it, the planner is
+    /// called again without such seats.
     fn plan(&self, problem: &Problem) -> Plan;
 }
 

@@ -1,4 +1,4 @@
-//! What a planner is asked, and what it answers.
+//! The input and the output of a planner.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ pub struct Seat {
 }
 
 impl Seat {
-    /// The member as planners see it.
+    /// The seat of `member`.
     pub(crate) fn of(member: &MemberRecord) -> Self {
         let mut seat = Self::new(member.node.as_str()).weight(member.weight);
         if let Some(zone) = &member.zone {
@@ -26,7 +26,7 @@ impl Seat {
         member.labels.iter().fold(seat, |seat, (name, value)| seat.label(name.as_str(), value.as_str()))
     }
 
-    /// The seat of this node: of weight 1, without zone, roles or labels.
+    /// A seat for `node` with weight 1, and without a zone, roles or labels.
     pub fn new(node: impl Into<String>) -> Self {
         Self {
             node: node.into(),
@@ -38,44 +38,46 @@ impl Seat {
         }
     }
 
-    /// How much it should get, relative to the others: a whole number, so that none is negative, infinite or not a number. With 0 it gets nothing, and what it has moves.
+    /// Sets the size of its share, relative to the other seats. With 0 it gets no partition, and
+    /// those that it has move. A weight is a whole number, so it cannot be negative, infinite or
+    /// NaN.
     pub fn weight(mut self, weight: u32) -> Self {
         self.weight = weight;
         self
     }
 
-    /// What it fails together with.
+    /// Sets its zone. The members of one zone may fail together.
     pub fn zone(mut self, zone: impl Into<String>) -> Self {
         self.zone = Some(zone.into());
         self
     }
 
-    /// Something that it does.
+    /// Adds a role.
     pub fn role(mut self, role: impl Into<String>) -> Self {
         self.roles.insert(role.into());
         self
     }
 
-    /// A label.
+    /// Adds a label.
     pub fn label(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
         self.labels.insert(name.into(), value.into());
         self
     }
 
-    /// How many partitions its member was made for. Default: all.
+    /// Sets the count of its member: how many partitions that can run. Default: all.
     #[must_use]
     pub fn partitions(mut self, count: u32) -> Self {
         self.partitions = count;
         self
     }
 
-    /// Whether its member can run this partition. Members differ in that while their count is changed.
+    /// Whether its member can run `partition`. Members differ in this while the count changes.
     #[must_use]
     pub fn knows(&self, partition: u32) -> bool {
         partition < self.partitions
     }
 
-    /// The node.
+    /// The name of the node.
     #[must_use]
     pub fn node(&self) -> &str {
         &self.node
@@ -88,7 +90,7 @@ impl Seat {
     }
 }
 
-/// What a planner is asked: who can run partitions, and who runs them now.
+/// The input of a planner: the members that can run partitions, and the present owners.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "a problem does nothing until a planner is asked"]
 pub struct Problem {
@@ -98,14 +100,15 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// These seats, in the order of their nodes, and for each partition the seat of its present owner. An owner that is not among the seats is none.
+    /// Makes a problem from `seats`, ordered by node, and the seat that owns each partition now. An
+    /// owner that is not among the seats counts as none.
     pub fn new(seats: Vec<Seat>, mut owners: Vec<Option<u32>>) -> Self {
         let known = seats.len();
         owners.iter_mut().for_each(|owner| *owner = owner.filter(|seat| (*seat as usize) < known));
         Self { seats, owners, standbys: Vec::new() }
     }
 
-    /// The present standbys of each partition, first the one that is first to take over.
+    /// Sets the present standbys of each partition, in the order in which they take over.
     pub fn with_standbys(mut self, standbys: Vec<Vec<u32>>) -> Self {
         self.standbys = standbys;
         self
@@ -142,11 +145,11 @@ impl Problem {
 pub struct Unplaced {
     /// The partition.
     pub partition: u32,
-    /// Why, in words for an operator.
+    /// The reason, in words for an operator.
     pub reason: &'static str,
 }
 
-/// Who should run which partition.
+/// The output of a planner: the seat that should own each partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[must_use = "a plan does nothing until it is carried out"]
 pub struct Plan {
@@ -155,16 +158,17 @@ pub struct Plan {
     pub(crate) unplaced: Vec<Unplaced>,
 }
 
-/// Why a partition has no owner where a planner gives no reason of its own.
-pub(super) const NOBODY: &str = "no member is there that may run it";
+/// The reason for an unplaced partition if the planner gives none.
+pub(super) const NO_MEMBER: &str = "no available member may run it";
 
 impl Plan {
-    /// A plan with these owners: for each partition its seat, or none. Those without an owner are reported as unplaced.
+    /// A plan with this seat, or none, for each partition. It reports partitions without a seat as
+    /// unplaced.
     pub fn new(owners: Vec<Option<u32>>) -> Self {
-        Self { owners, ..Self::default() }.complete(NOBODY)
+        Self { owners, ..Self::default() }.complete(NO_MEMBER)
     }
 
-    /// Reports every partition without an owner that is not reported yet.
+    /// Reports each partition without an owner as unplaced, unless it is already reported.
     pub(super) fn complete(mut self, reason: &'static str) -> Self {
         let reported: BTreeSet<u32> = self.unplaced.iter().map(|unplaced| unplaced.partition).collect();
         let lacking = (0_u32..).zip(&self.owners).filter(|(_, owner)| owner.is_none());
@@ -173,14 +177,15 @@ impl Plan {
         self
     }
 
-    /// The same for exactly so many partitions and seats: a planner of the service may be wrong.
+    /// Fits the plan to these numbers of partitions and seats, because a custom planner may be
+    /// wrong.
     pub(crate) fn checked(mut self, partitions: usize, seats: usize) -> Self {
         let known = |seat: &u32| (*seat as usize) < seats;
         self.owners.resize(partitions, None);
         self.owners.iter_mut().for_each(|owner| *owner = owner.filter(known));
         self.standbys.truncate(partitions);
         self.standbys.iter_mut().for_each(|standbys| standbys.retain(known));
-        self.complete("the planner gave it no member that exists")
+        self.complete("the planner gave it to no existing member")
     }
 
     /// For each partition, its seat.
@@ -189,19 +194,19 @@ impl Plan {
         &self.owners
     }
 
-    /// The standbys of a partition, first the one that is first to take over.
+    /// The standbys of a partition, in the order in which they take over.
     #[must_use]
     pub fn standbys_of(&self, partition: usize) -> &[u32] {
         self.standbys.get(partition).map_or(&[], Vec::as_slice)
     }
 
-    /// What could not be placed, and why.
+    /// The partitions that lack an owner or a standby, each with the reason.
     #[must_use]
     pub fn unplaced(&self) -> &[Unplaced] {
         &self.unplaced
     }
 
-    /// How many partitions each of so many seats has.
+    /// How many partitions each seat has, in a problem with this number of `seats`.
     #[must_use]
     pub fn counts(&self, seats: usize) -> Vec<u32> {
         let mut counts = vec![0; seats];

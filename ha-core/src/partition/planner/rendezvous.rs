@@ -1,19 +1,23 @@
-//! The owner that every process computes which knows the members.
+//! Rendezvous hashing: owners that any process can compute from the members.
 
 use super::Planner;
 use super::problem::{Plan, Problem};
 
 /// Gives each partition to the member that ranks highest for it (highest random weight).
 ///
-/// Every process that knows the members computes the same owners. The price is balance: with 100 partitions on each of 1,000 members the fullest has a third more than the mean. A member that
-/// joins takes partitions from all others, and one that leaves gives its own to all others; nothing else moves. Weights count. The cost is partitions × members.
+/// All processes that know the members compute the same owners. The trade-off is balance: with
+/// 1,000 members and 100 partitions for each, the fullest member has a third more than the mean.
+///
+/// A member that joins takes partitions from all others, and one that leaves gives its own to all
+/// others. No other partition moves. Shares follow the weights. The time to plan grows with
+/// partitions × members.
 #[derive(Clone, Copy, Debug, Default)]
 #[must_use = "a planner does nothing until a group uses it"]
 #[non_exhaustive]
 pub struct Rendezvous;
 
 impl Rendezvous {
-    /// The planner.
+    /// Makes the planner.
     pub fn new() -> Self {
         Self
     }
@@ -33,19 +37,21 @@ impl Planner for Rendezvous {
     }
 }
 
-/// How `node`, of this weight, ranks for `key`: the highest one gets it. The same in every process and version.
+/// The rank of `node` for `key`. The node with the highest rank gets the key. The result is the
+/// same in each process and each release.
 pub(crate) fn rank(node: &str, key: &[u8], weight: u32) -> f64 {
     score(hash(node.as_bytes()), hash(key), weight)
 }
 
 fn score(node: u64, key: u64, weight: u32) -> f64 {
-    // A uniform number in (0, 1): the logarithm makes weights count in proportion.
+    // This number is uniform in (0, 1). Its logarithm makes shares proportional to weights.
     #[expect(clippy::cast_precision_loss, reason = "53 bits are enough for a rank")]
     let uniform = ((mix(node ^ key.rotate_left(32)) >> 11) as f64 + 0.5) / (1_u64 << 53) as f64;
     f64::from(weight) / -uniform.ln()
 }
 
-/// FNV-1a, finished by a mixer: it has to stay the same for ever, which the standard library's hashers do not promise.
+/// FNV-1a, followed by a mixer. The hash must never change, and the hashers of the standard library
+/// do not promise that.
 fn hash(bytes: &[u8]) -> u64 {
     let fnv = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
     mix(bytes.iter().fold(0xcbf2_9ce4_8422_2325, fnv))

@@ -1,11 +1,11 @@
-//! Who takes over first, in another zone.
+//! Chooses the standbys of each partition: the members in other zones that take over first.
 
 use std::collections::BTreeMap;
 
 use super::problem::{Plan, Problem, Unplaced};
 use super::rendezvous::mix;
 
-/// Names `count` standbys for each partition of `plan`, keeping those of before where they still fit.
+/// Names `count` standbys for each partition of `plan`. It keeps present standbys that still fit.
 pub(super) fn choose(problem: &Problem, count: usize, plan: &mut Plan) {
     let zones = Zones::new(problem);
     plan.standbys = vec![Vec::new(); plan.owners.len()];
@@ -22,7 +22,7 @@ pub(super) fn choose(problem: &Problem, count: usize, plan: &mut Plan) {
                 chosen.push(seat);
             }
         }
-        // Beginning elsewhere for each partition, so that no zone is the favourite of all.
+        // Each partition begins with another zone, so that no zone gets most standbys.
         let order = (0..zones.seats.len()).map(|step| (partition + step) % zones.seats.len());
         for zone in order.filter(|zone| !zones.seats[*zone].is_empty()) {
             if chosen.len() < count && !used.contains(&zone) {
@@ -41,12 +41,13 @@ pub(super) fn choose(problem: &Problem, count: usize, plan: &mut Plan) {
 struct Zones {
     /// The zone of each seat.
     of: Vec<usize>,
-    /// The seats of each zone that may get something.
+    /// The seats of each zone whose weight is above 0.
     seats: Vec<Vec<u32>>,
 }
 
 impl Zones {
-    /// A seat of a zone, another one for each partition: what one owner leaves goes to many.
+    /// Picks a seat of `zone` by a hash of `partition`. So the partitions of a dead owner spread
+    /// over many members.
     fn pick(&self, zone: usize, partition: usize) -> u32 {
         let seats = &self.seats[zone];
         let drawn = mix((partition as u64) << 16 ^ zone as u64) % seats.len() as u64;

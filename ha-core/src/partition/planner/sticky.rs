@@ -1,20 +1,26 @@
-//! The default: even, and nothing moves that need not.
+//! The default planner, which keeps shares even and moves as few partitions as it can.
+//!
+//! It groups the partitions into classes that the same seats may run. For each class it computes a
+//! quota per seat, and leaves partitions with their owners up to that quota. The other partitions
+//! go to their standbys, or to the seats that have room.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::level::{Share, quotas};
-use super::problem::{NOBODY, Plan, Problem, Seat};
-use super::requirement::Requirement;
+use super::problem::{NO_MEMBER, Plan, Problem, Seat};
 use super::{Planner, standby};
 
-/// Gives every member its share and moves as little as possible.
+/// Gives each member its share, and moves as few partitions as possible.
 ///
 /// # Guarantees
-/// * Without requirements the members' numbers of partitions, by weight, are the whole part of their share or one more; with equal weights they differ by at most one.
-/// * No plan with that balance moves fewer partitions. A member that joins takes its share and nothing else moves; what a member had that left is spread over the others.
-/// * A partition that no member may run is [unplaced](Plan::unplaced); everything else is planned nevertheless.
+/// * Without requirements, each member gets the whole part of its share by weight, or one more.
+///   With equal weights, the numbers differ by at most one.
+/// * No plan with that balance moves fewer partitions. A member that joins takes its share, and no
+///   other partition moves. The partitions of a member that leaves are spread over the others.
+/// * A partition that no member may run is [unplaced](Plan::unplaced). The others are still
+///   planned.
 #[derive(Clone, Debug, Default)]
 #[must_use = "a planner does nothing until a group uses it"]
 pub struct Sticky {
@@ -23,13 +29,16 @@ pub struct Sticky {
 }
 
 impl Sticky {
-    /// Even by number, and by weight where members say one.
+    /// A planner that shares partitions evenly, by the weights of the members.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Lets only such members run these partitions. Several requirements of one partition have to be met together. What is required is balanced among those who may
-    /// run it, and the rest fills up the others. At most 64 count.
+    /// Lets only members that meet `requirement` run these partitions.
+    ///
+    /// A member has to meet all requirements of a partition. Such partitions are balanced among the
+    /// members that may run them, and the remaining partitions fill up the other members. The
+    /// planner ignores requirements after the first 64.
     pub fn require(mut self, partitions: Range<u32>, requirement: Requirement) -> Self {
         if self.rules.len() < 64 {
             self.rules.push((partitions, requirement));
@@ -37,7 +46,10 @@ impl Sticky {
         self
     }
 
-    /// Names so many standbys for each partition, each in a zone of its own, that of the owner excepted; members without a zone are each their own. A standby is the first to take over.
+    /// Names `count` standbys for each partition. A standby is the first to take over.
+    ///
+    /// The owner and the standbys are all in different zones. A member without a zone counts as a
+    /// zone of its own.
     pub fn standbys(mut self, count: usize) -> Self {
         self.standbys = count;
         self
@@ -67,12 +79,45 @@ impl Sticky {
     }
 }
 
+/// A condition that a member must meet to run a partition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Requirement {
+    /// The member has this label with this value.
+    Label(String, String),
+    /// The member has this role.
+    Role(String),
+    /// The member is in this zone.
+    Zone(String),
+    /// The member is this node.
+    Node(String),
+}
+
+impl Requirement {
+    /// Requires the label `name` to have `value`.
+    #[must_use]
+    pub fn label(name: impl Into<String>, value: impl Into<String>) -> Self {
+        Self::Label(name.into(), value.into())
+    }
+
+    /// Whether `seat` meets the requirement.
+    #[must_use]
+    pub fn is_met_by(&self, seat: &Seat) -> bool {
+        match self {
+            Self::Label(name, value) => seat.labels.get(name) == Some(value),
+            Self::Role(role) => seat.roles.contains(role),
+            Self::Zone(zone) => seat.zone.as_ref() == Some(zone),
+            Self::Node(node) => seat.node == *node,
+        }
+    }
+}
+
 /// Partitions that the same seats may run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Class {
     /// A bit for each rule that they fall under.
     rules: u64,
-    /// The largest count of a seat that does not reach them.
+    /// The largest count among the seats that do not know these partitions; 0 if all know them.
     beyond: u32,
 }
 
@@ -88,11 +133,13 @@ impl Planner for Sticky {
             let classes = self.classes(problem);
             let mut classes: Vec<_> =
                 classes.iter().map(|(class, of)| (self.eligible(*class, problem), *class, of)).collect();
-            // Whoever has the least choice chooses first.
+            // The class with the fewest seats is placed first.
             classes.sort_by_key(|(seats, class, _)| (seats.len(), Reverse(*class)));
-            classes.iter().for_each(|(seats, _, partitions)| filling.place(partitions, seats));
+            for (seats, _, partitions) in &classes {
+                filling.place(partitions, seats);
+            }
         }
-        let mut plan = Plan { owners: filling.owners, ..Plan::default() }.complete(NOBODY);
+        let mut plan = Plan { owners: filling.owners, ..Plan::default() }.complete(NO_MEMBER);
         if self.standbys > 0 {
             standby::choose(problem, self.standbys, &mut plan);
         }
@@ -100,7 +147,7 @@ impl Planner for Sticky {
     }
 }
 
-/// A plan in the making.
+/// A plan to which one class after the other is added.
 struct Filling<'a> {
     problem: &'a Problem,
     owners: Vec<Option<u32>>,
@@ -128,8 +175,8 @@ impl<'a> Filling<'a> {
         for (share, quota) in shares.iter().zip(quotas(&shares, partitions.len())) {
             room[share.seat] = quota;
         }
-        let orphans = self.keep(partitions, &mut room);
-        self.fill(&orphans, &mut room);
+        let unowned = self.keep(partitions, &mut room);
+        self.fill(&unowned, &mut room);
     }
 
     fn put(&mut self, partition: u32, seat: u32, room: &mut [usize]) {
@@ -138,22 +185,23 @@ impl<'a> Filling<'a> {
         self.owners[partition as usize] = Some(seat);
     }
 
-    /// Leaves where they are those that may stay; returns the others.
+    /// Leaves each partition with its owner while that has room. Returns the other partitions.
     fn keep(&mut self, partitions: &[u32], room: &mut [usize]) -> Vec<u32> {
-        let mut orphans = Vec::new();
+        let mut unowned = Vec::new();
         for &partition in partitions {
             match self.problem.owners()[partition as usize] {
                 Some(owner) if room[owner as usize] > 0 => self.put(partition, owner, room),
-                _ => orphans.push(partition),
+                _ => unowned.push(partition),
             }
         }
-        orphans
+        unowned
     }
 
-    /// Gives orphans to their standbys, and then to members with room, in turn, so that neighbours are spread.
-    fn fill(&mut self, orphans: &[u32], room: &mut [usize]) {
+    /// Gives each partition to a standby with room. The rest go to the other seats with room in
+    /// turn, so that neighbouring partitions are spread.
+    fn fill(&mut self, unowned: &[u32], room: &mut [usize]) {
         let mut rest = Vec::new();
-        for &partition in orphans {
+        for &partition in unowned {
             let standbys = self.problem.standbys_of(partition as usize);
             let free = |seat: &&u32| room.get(**seat as usize).is_some_and(|room| *room > 0);
             match standbys.iter().find(free) {

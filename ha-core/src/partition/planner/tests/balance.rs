@@ -84,8 +84,8 @@ fn weights_share_in_proportion_and_weight_zero_gets_nothing() {
     assert_eq!(plan.counts(4), [10, 20, 30, 0]);
     let huge = settle(&Sticky::new(), &fresh(weighted(&[u32::MAX, 1]), 100));
     assert_eq!(huge.counts(2), [100, 0]);
-    let nobody = settle(&Sticky::new(), &fresh(weighted(&[0, 0]), 3));
-    assert_eq!((nobody.counts(2), nobody.unplaced().len()), (vec![0, 0], 3));
+    let weightless = settle(&Sticky::new(), &fresh(weighted(&[0, 0]), 3));
+    assert_eq!((weightless.counts(2), weightless.unplaced().len()), (vec![0, 0], 3));
 }
 
 #[test]
@@ -105,13 +105,13 @@ fn with_weights_moves_stay_within_a_tenth_of_the_fewest() {
             let share = 2_000.0 * f64::from(seat.weight) / f64::from(weights);
             assert!((f64::from(count) - share).abs() < 1.0 + 1e-6, "{count} of {share}");
         }
-        // Whoever stays only gains: what moves is what had no owner.
+        // The remaining members only gain, so no partition with an owner moves.
         assert_eq!(plan.moves(&without), 0);
     }
 }
 
 #[test]
-fn rendezvous_is_what_anybody_computes_and_moves_only_what_it_must() {
+fn rendezvous_is_roughly_even_and_moves_only_what_it_must() {
     let problem = fresh(seats(10), 1_000);
     let plan = settle(&Rendezvous::new(), &problem);
     assert!(plan.unplaced().is_empty());
@@ -152,7 +152,7 @@ fn loads_are_balanced_within_the_band_and_only_their_excess_moves() {
 }
 
 #[test]
-fn what_is_no_load_is_refused() {
+fn invalid_loads_and_bands_are_refused() {
     let loads = Loads::new();
     for load in [0.0, -1.0, f64::NAN, f64::INFINITY] {
         assert!(loads.set(0, load).is_err(), "{load}");

@@ -18,13 +18,13 @@ fn requirements_are_kept_and_the_rest_fills_up_the_others() {
     let plan = settle(&planner, &fresh(members.clone(), 60));
     assert!(plan.owners()[..20].iter().all(|owner| owner.unwrap() < 2));
     assert_eq!(plan.counts(4), [15; 4]);
-    // More than a fair share: whoever may run them does.
+    // More than a fair share: the members with the label still get them all.
     let planner = planner.require(0..50, Requirement::label("runner", "yes"));
     assert_eq!(settle(&planner, &fresh(members, 60)).counts(4), [25, 25, 5, 5]);
 }
 
 #[test]
-fn a_label_that_nobody_has_leaves_its_partitions_unplaced_and_no_others() {
+fn a_label_that_no_member_has_leaves_its_partitions_unplaced_and_no_others() {
     let planner = Sticky::new().require(3..5, Requirement::Zone("moon".into()));
     let plan = settle(&planner, &fresh(seats(3), 10));
     let unplaced: Vec<u32> = plan.unplaced().iter().map(|unplaced| unplaced.partition).collect();
@@ -63,10 +63,10 @@ fn standbys_are_in_zones_of_their_own_and_take_over_first() {
     left.remove(0);
     let without = after(&problem, &plan, left);
     let next = planner.plan(&without);
-    let orphans = (0..90).filter(|partition| plan.owners()[*partition] == Some(0));
-    let by_standby = orphans
+    let unowned = (0..90).filter(|partition| plan.owners()[*partition] == Some(0));
+    let by_standby = unowned
         .filter(|partition| without.standbys_of(*partition).contains(&next.owners()[*partition].unwrap()));
-    assert!(by_standby.count() >= 5, "most of what was lost goes to a standby");
+    assert!(by_standby.count() >= 5, "most partitions of the lost member go to a standby");
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn hand_made_maps_leave_what_is_missing_without_an_owner() {
 }
 
 #[test]
-fn nobody_or_nothing_is_no_problem() {
+fn a_problem_without_seats_or_without_partitions_is_planned() {
     for planner in [Sticky::new(), Sticky::new().standbys(1).require(0..1, Requirement::Role("x".into()))] {
         assert_eq!(planner.plan(&fresh(seats(0), 5)).unplaced().len(), 5);
         assert_eq!(planner.plan(&fresh(seats(5), 0)), Plan::default());

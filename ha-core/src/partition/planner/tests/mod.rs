@@ -1,21 +1,22 @@
-//! What planners promise, on hand-made and on random problems.
+//! Tests of the planners' guarantees, on fixed and on random problems.
 
 mod balance;
 mod limits;
 
 use super::{Plan, Planner, Problem, Seat};
 
-/// So many seats, named so that they are in the order of their nodes.
+/// Makes `count` seats, ordered by node.
 fn seats(count: usize) -> Vec<Seat> {
     (0..count).map(|seat| Seat::new(format!("n{seat:04}"))).collect()
 }
 
-/// Nobody owns anything yet.
+/// A problem in which no partition has an owner.
 fn fresh(seats: Vec<Seat>, partitions: usize) -> Problem {
     Problem::new(seats, vec![None; partitions])
 }
 
-/// The same partitions with these seats, by node: whoever is gone owns nothing any more.
+/// The problem after `plan` is carried out and the members change to `seats`. The partitions of a
+/// missing node have no owner.
 fn after(before: &Problem, plan: &Plan, seats: Vec<Seat>) -> Problem {
     let place = |seat: u32| {
         let node = before.seats()[seat as usize].node();
@@ -28,11 +29,11 @@ fn after(before: &Problem, plan: &Plan, seats: Vec<Seat>) -> Problem {
     Problem::new(seats, owners).with_standbys(standbys)
 }
 
-/// Plans, and sees to it that planning again changes nothing.
+/// Plans, and asserts that planning again changes nothing.
 fn settle(planner: &impl Planner, problem: &Problem) -> Plan {
     let plan = planner.plan(problem);
     let again = planner.plan(&after(problem, &plan, problem.seats().to_vec()));
-    assert_eq!(again.owners(), plan.owners(), "a plan that is carried out is not changed");
+    assert_eq!(again.owners(), plan.owners(), "planning again moves nothing");
     plan
 }
 
