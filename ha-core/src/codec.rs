@@ -1,6 +1,17 @@
-//! How records are written: numbers of variable length, and sets of partitions in whatever form is shortest.
+//! The binary encoding of records: variable-length numbers, byte strings, and sets of partitions.
+//!
+//! A number takes seven bits in each byte, the lowest bits first (LEB128). A byte string follows
+//! its length. A set is the number of its form, followed by a byte string in that form. The writer
+//! chooses the shortest of three forms.
 
-/// A record being written.
+/// For each partition, the number of partitions that are skipped before it.
+const GAPS: u64 = 0;
+/// For each run of consecutive partitions, the gap before it and its length less one.
+const RUNS: u64 = 1;
+/// The first partition, then one bit for each partition from that one on.
+const BITMAP: u64 = 2;
+
+/// Builds the bytes of a record.
 #[derive(Debug, Default)]
 pub(crate) struct Writer(Vec<u8>);
 
@@ -9,22 +20,22 @@ impl Writer {
         Self(Vec::with_capacity(bytes))
     }
 
-    /// What needs no length, because it is the rest.
+    /// Appends `bytes` without a length, as the last field of a record.
     pub(crate) fn raw(&mut self, bytes: &[u8]) {
         self.0.extend_from_slice(bytes);
     }
 
-    /// How many bytes a number takes.
+    /// How many bytes [`number`](Self::number) writes for `value`.
     pub(crate) fn length_of(value: u64) -> usize {
         (64 - (value | 1).leading_zeros()).div_ceil(7) as usize
     }
 
     pub(crate) fn number(&mut self, mut value: u64) {
         while value >= 0x80 {
-            self.0.push(low(value) | 0x80);
+            self.0.push(low_bits(value) | 0x80);
             value >>= 7;
         }
-        self.0.push(low(value));
+        self.0.push(low_bits(value));
     }
 
     pub(crate) fn bytes(&mut self, bytes: &[u8]) {
@@ -32,12 +43,12 @@ impl Writer {
         self.0.extend_from_slice(bytes);
     }
 
-    /// Partitions in ascending order.
+    /// Appends a set of partitions, which must be in ascending order.
     pub(crate) fn set(&mut self, set: &[u32]) {
-        let forms = [gaps(set), runs(set), bitmap(set)];
-        let shortest = forms.into_iter().enumerate().min_by_key(|(_, form)| form.0.len());
+        let forms = [(GAPS, gaps(set)), (RUNS, runs(set)), (BITMAP, bitmap(set))];
+        let shortest = forms.into_iter().min_by_key(|(_, body)| body.0.len());
         let Some((form, body)) = shortest else { return };
-        self.number(form as u64);
+        self.number(form);
         self.bytes(&body.0);
     }
 
@@ -46,7 +57,7 @@ impl Writer {
     }
 }
 
-fn low(value: u64) -> u8 {
+fn low_bits(value: u64) -> u8 {
     (value & 0x7f) as u8
 }
 
@@ -84,7 +95,7 @@ fn bitmap(set: &[u32]) -> Writer {
     form
 }
 
-/// A record being read. Everything is `None` once it is not what was written.
+/// Reads the fields of a record in order. Each read returns `None` for malformed or missing bytes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reader<'a>(&'a [u8]);
 
@@ -95,10 +106,10 @@ impl<'a> Reader<'a> {
 
     pub(crate) fn number(&mut self) -> Option<u64> {
         let mut value = 0_u64;
-        for place in 0..10 {
+        for index in 0..10 {
             let (byte, rest) = self.0.split_first()?;
             self.0 = rest;
-            value |= u64::from(byte & 0x7f).checked_shl(7 * place)?;
+            value |= u64::from(byte & 0x7f).checked_shl(7 * index)?;
             if byte & 0x80 == 0 {
                 return Some(value);
             }
@@ -106,6 +117,7 @@ impl<'a> Reader<'a> {
         None
     }
 
+    /// Reads a number that fits into 32 bits.
     pub(crate) fn small(&mut self) -> Option<u32> {
         self.number()?.try_into().ok()
     }
@@ -117,19 +129,21 @@ impl<'a> Reader<'a> {
         Some(bytes)
     }
 
-    /// Partitions below `limit`, in ascending order. `left` is how many there may be in all sets of the
-    /// record that are still to come, this one included: a few bytes can stand for very many.
+    /// Reads a set of partitions below `limit`, in ascending order.
+    ///
+    /// A few bytes can stand for very many partitions. So `left` limits the size of this set and of
+    /// all later sets together, and the call subtracts the size of this one.
     pub(crate) fn set(&mut self, limit: u32, left: &mut usize) -> Option<Vec<u32>> {
         let form = self.number()?;
         let mut body = Self(self.bytes()?);
         let mut set = Vec::new();
         match form {
-            2 => body.bits(&mut set, *left)?,
-            0 | 1 => {
+            BITMAP => body.bits(&mut set, *left)?,
+            GAPS | RUNS => {
                 let mut next = 0_u32;
                 while !body.is_empty() {
                     let from = next.checked_add(body.small()?)?;
-                    let more = if form == 1 { body.small()? } else { 0 };
+                    let more = if form == RUNS { body.small()? } else { 0 };
                     next = from.checked_add(more)?.checked_add(1)?;
                     if next > limit || set.len() + (next - from) as usize > *left {
                         return None;
@@ -143,6 +157,7 @@ impl<'a> Reader<'a> {
         set.last().is_none_or(|last| *last < limit).then_some(set)
     }
 
+    /// Unpacks a bitmap into `set`, and fails as soon as that has more than `most` partitions.
     fn bits(&mut self, set: &mut Vec<u32>, most: usize) -> Option<()> {
         if self.is_empty() {
             return Some(());
@@ -161,7 +176,7 @@ impl<'a> Reader<'a> {
         Some(())
     }
 
-    /// Everything that is left.
+    /// The bytes that have not been read.
     pub(crate) fn rest(self) -> &'a [u8] {
         self.0
     }
@@ -198,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_written_so_is_refused() {
+    fn malformed_input_is_refused() {
         let bytes = written(&[1, 5, 70_000]);
         for end in 0..bytes.len() {
             assert_eq!(Reader::new(&bytes[..end]).set(100_000, &mut 100_000), None, "cut after {end} bytes");
