@@ -230,7 +230,7 @@ mod tests {
     fn a_test_or_its_data_needs_only_its_own_program() {
         let of_rust = "lints: clippy, fmt, tidy\ntests: ";
         assert_eq!(checks("ha-backend-zk/tests/faults/links.rs"), format!("{of_rust}zk_faults"));
-        assert_eq!(checks("ha-core/src/url_test.rs"), format!("{of_rust}ha_core"));
+        assert_eq!(checks("ha-core/src/url/tests.rs"), format!("{of_rust}ha_core"));
         assert_eq!(checks("ha-backend-zk/benches/zk/raw.rs"), format!("{of_rust}none"));
         assert_eq!(checks("tests/released/2ca5d23/etcd.txt"), "lints: tidy\ntests: etcd_faults");
     }

@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 pub use crate::election::report::{Candidate, ElectionInfo};
 pub use crate::group::report::GroupInfo;
-pub use crate::job::record::JobInfo;
+pub use crate::job::report::JobInfo;
 pub use crate::lock::report::{LockInfo, LockKind, Place, Share};
 pub use crate::partition::report::{Assignment, PartitionsInfo};
 pub use crate::report::{AsOf, EntryInfo, Holder, Paged, ProcessInfo, Report};
 pub use crate::session::Kind;
-pub use crate::slots::record::SlotsInfo;
+pub use crate::slots::report::SlotsInfo;
 pub use crate::time::Timestamp;
 pub use crate::work_set::report::{ItemInfo, ItemState, WorkSetInfo, Worker};
 pub use node::{Holding, NodeInfo, Role};
@@ -132,7 +132,7 @@ impl Inspector {
     /// As [all reports](Self#errors).
     pub async fn slots(&self, name: &str) -> Result<Report<Option<SlotsInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("slots", name)?);
-        let found = slots::record::read(&reading, &name).await?;
+        let found = slots::report::read(&reading, &name).await?;
         reading.report_on(Kind::Slots, &name, found).await
     }
 
@@ -142,7 +142,7 @@ impl Inspector {
     /// As [all reports](Self#errors).
     pub async fn job(&self, name: &str) -> Result<Report<Option<JobInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("job", name)?);
-        let found = job::record::read(&reading, &name).await?;
+        let found = job::report::read(&reading, &name).await?;
         reading.report_on(Kind::Job, &name, found).await
     }
 

@@ -154,7 +154,7 @@ async fn roles(
             );
         }
         Kind::Slots => {
-            let Some(info) = slots::record::read(reading, name).await? else { return Ok(roles) };
+            let Some(info) = slots::report::read(reading, name).await? else { return Ok(roles) };
             roles.extend(info.holders.into_iter().map(|(slot, it)| (it.node, Role::Slot(slot, it.token))));
         }
         Kind::Collection | Kind::Node => {}

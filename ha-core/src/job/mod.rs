@@ -12,7 +12,7 @@
 
 #[cfg(feature = "cron")]
 mod cron;
-pub(crate) mod record;
+mod record;
 pub(crate) mod report;
 mod run;
 mod schedule;

@@ -3,8 +3,6 @@
 
 use serde::{Deserialize, Serialize};
 
-pub use super::report::JobInfo;
-pub(crate) use super::report::read;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::session::Kind;

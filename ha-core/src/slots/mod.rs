@@ -5,7 +5,7 @@
 //! `report` reads it for operators.
 
 mod driver;
-pub(crate) mod record;
+mod record;
 pub(crate) mod report;
 mod state;
 

@@ -3,8 +3,6 @@
 
 use serde::{Deserialize, Serialize};
 
-pub use super::report::SlotsInfo;
-pub(crate) use super::report::read;
 use crate::names::{Collection, Name};
 use crate::note::Note;
 use crate::time::Timestamp;

@@ -113,7 +113,7 @@ impl<'a> Call<'a> {
                 info.map(|info| info.holders.into_iter().map(|place| place.holder).collect())
             }
             Kind::Slots => {
-                let info = slots::record::read(&reading, name).await?;
+                let info = slots::report::read(&reading, name).await?;
                 info.map(|info| info.holders.into_values().collect())
             }
             _ => {
