@@ -1,4 +1,4 @@
-//! The one error type of the family.
+//! The error type that the core and all backends share.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -9,9 +9,10 @@ use crate::visible::Visible;
 
 /// What went wrong with an operation of the toolkit or of a backend.
 ///
-/// An error says what was attempted ([`operation`](Self::operation)), on what ([`subject`](Self::subject)), why it
-/// failed, and whether it changed anything ([`effect`](Self::effect)). Decide by [`kind`](Self::kind); the text is
-/// for people. No message contains a password.
+/// An error says what was attempted ([`operation`](Self::operation)), on what
+/// ([`subject`](Self::subject)), and why it failed. It also says whether anything changed
+/// ([`effect`](Self::effect)). Code should decide by [`kind`](Self::kind), because the text is for
+/// people. No message contains a password.
 ///
 /// | format | shows |
 /// |---|---|
@@ -19,8 +20,8 @@ use crate::visible::Visible;
 /// | `{:?}` | the same with its causes, on one line: what `fn main() -> Result<(), Error>` and `unwrap` print |
 /// | `{:#?}` | the fields, one a line |
 ///
-/// Names and texts of servers in it are [shown](crate::spi::Visible) bounded and without control
-/// characters, so that they fit a log.
+/// Names and server messages in the text are [shortened and escaped](crate::spi::Visible), so that
+/// they are safe to log.
 pub struct Error(Box<Inner>);
 
 struct Inner {
@@ -44,19 +45,21 @@ pub enum ErrorKind {
     Unsupported,
     /// The collection belongs to another kind of recipe.
     TypeMismatch,
-    /// A live process uses the same node name, or the expiry of a dead one is late.
+    /// A live process uses the same node name, or the session of a dead one is slow to expire.
     DuplicateNode,
     /// The time that the caller allowed has passed.
     Timeout,
-    /// The backend cannot be reached now. Nothing was done and nothing will be, unless the effect is [`Effect::Unknown`].
+    /// The backend cannot be reached now. Nothing was done and nothing will be, unless the effect
+    /// is [`Effect::Unknown`].
     Unavailable,
-    /// The backend may have forgotten grants and holds back new ones until [`Error::until`]. Nothing was done, unless the effect is [`Effect::Unknown`].
+    /// The store may have lost grants, and holds back new ones until [`Error::until`]. Nothing was
+    /// done, unless the effect is [`Effect::Unknown`].
     Recovering,
     /// The session is over: everything that it owned is gone or about to vanish.
     SessionLost,
     /// The backend refused the credentials or the permission.
     Denied,
-    /// A value, a name or a transaction is larger than the backend takes. Nothing was sent.
+    /// A value, a name or a transaction is larger than the backend accepts. Nothing was sent.
     TooLarge,
     /// The coordinator was shut down, or the handle's owner is gone.
     Closed,
@@ -72,14 +75,14 @@ pub enum ErrorKind {
 pub enum Effect {
     /// Nothing was done, and nothing will be later.
     NotApplied,
-    /// It may have been done, or a part of it: the session was lost or the store went back between a write and its answer, or something that takes several requests
-    /// failed in the middle.
+    /// The operation may have been applied, in whole or in part. The session was lost or the store
+    /// rolled back between a write and its answer, or a sequence of requests failed midway.
     Unknown,
 }
 
 impl Error {
-    /// An error of `kind` in `operation` (a verb and its object, such as `"acquire mutex"`), with effect
-    /// [`Effect::NotApplied`].
+    /// An error of `kind` in `operation` (a verb and its object, such as `"acquire mutex"`), with
+    /// effect [`Effect::NotApplied`].
     pub fn new(kind: ErrorKind, operation: impl Into<Cow<'static, str>>) -> Self {
         Self(Box::new(Inner {
             kind,
@@ -121,7 +124,8 @@ impl Error {
         self
     }
 
-    /// Tells of the history that the store is in: the caller may not know it yet. Sets [`until`](Self::until) to its hold.
+    /// Attaches the present generation of the store, which may be news to the caller. It also sets
+    /// [`until`](Self::until) to the end of the hold.
     #[must_use]
     pub fn with_lineage(mut self, lineage: Lineage) -> Self {
         self.0.lineage = Some(lineage);
@@ -129,7 +133,7 @@ impl Error {
         self
     }
 
-    /// Keeps the native error.
+    /// Attaches the native error as the source.
     #[must_use]
     pub fn with_source(mut self, source: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
         self.0.source = Some(source.into());
@@ -148,43 +152,44 @@ impl Error {
         self.0.effect
     }
 
-    /// What was attempted.
+    /// The operation that was attempted.
     #[must_use]
     pub fn operation(&self) -> &str {
         &self.0.operation
     }
 
-    /// What it was attempted on; empty where there is only one candidate.
+    /// The subject of the operation. It is empty if there is only one possible subject.
     #[must_use]
     pub fn subject(&self) -> &str {
         &self.0.subject
     }
 
-    /// Why it failed and what to do about it; empty where the kind says it all.
+    /// Why the operation failed and what to do about it. It is empty if the kind explains enough.
     #[must_use]
     pub fn reason(&self) -> &str {
         &self.0.reason
     }
 
-    /// With [`ErrorKind::Recovering`]: the local instant from which it is worth trying again.
+    /// For [`ErrorKind::Recovering`], the local instant from which a retry can succeed.
     #[must_use]
     pub fn until(&self) -> Option<Instant> {
         self.0.until
     }
 
-    /// The history that the store is in, if the error tells of it.
+    /// The generation of the store and its hold, if the error carries them.
     #[must_use]
     pub fn lineage(&self) -> Option<Lineage> {
         self.0.lineage
     }
 
-    /// Whether trying again later, unchanged, can succeed: the backend was unreachable or recovering.
+    /// Whether the same call can succeed later, because the backend was unreachable or recovering.
     #[must_use]
     pub fn is_transient(&self) -> bool {
         matches!(self.kind(), ErrorKind::Unavailable | ErrorKind::Recovering)
     }
 
-    /// The same error again, for a second caller who waits for the same thing. The native source stays with the first.
+    /// Copies the error for a second caller that waits for the same result. The copy has the text
+    /// of the source, but not the source itself.
     pub(crate) fn duplicate(&self) -> Self {
         let inner = &self.0;
         let reason = match &inner.source {
@@ -300,13 +305,10 @@ mod tests {
             .with_effect(Effect::Unknown);
         assert_eq!(
             format!("{error:?}"),
-            "cannot open a session: backend unavailable, connection refused; it may have been done nevertheless; \
-             caused by: cannot reach 10.0.0.1: backend unavailable"
+            "cannot open a session: backend unavailable, connection refused; \
+             it may have been done nevertheless; caused by: cannot reach 10.0.0.1: backend unavailable"
         );
-        assert!(
-            format!("{error:#?}").contains("kind: Unavailable"),
-            "the fields are there for who asks for them"
-        );
+        assert!(format!("{error:#?}").contains("kind: Unavailable"), "the alternate format shows the fields");
     }
 
     #[test]

@@ -11,20 +11,21 @@ use crate::names::{Collection, Name};
 use crate::setting::trimmed;
 use crate::spi::{Guard, Revision, Stamp, Txn};
 
-/// What the text begins with. The number is that of its form.
+/// The start of a fence's text. The digit is the version of the format.
 const PREFIX: &str = "fence1-";
 
 /// Lets another process write on condition that a grant is still held.
 ///
-/// Its text has only letters, digits and a hyphen, so it fits into a variable or a header. It is
-/// no secret, and has a meaning only in the same namespace of the same store.
+/// Its text has only letters, digits and a hyphen, so it fits into an environment variable or a
+/// header. It is not secret. It is meaningful only in the same namespace of the same store.
 ///
 /// ```
 /// # use std::sync::Arc;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// use ha_core::{Fence, spi::Txn};
 ///
 /// let guard = node.mutex("deploy")?.acquire().await?;
@@ -46,7 +47,7 @@ impl Fence {
         self.0.iter().cloned().fold(txn, Txn::guard)
     }
 
-    /// The fence that holds while both hold.
+    /// Combines two fences into one that holds only while both hold.
     #[must_use]
     pub fn and(mut self, other: Self) -> Self {
         self.0.extend(other.0);
@@ -57,7 +58,7 @@ impl Fence {
 impl fmt::Display for Fence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut out = Writer::default();
-        // The count comes first: a text that was cut must not pass for a weaker fence.
+        // The count comes first, so that a truncated text cannot pass for a weaker fence.
         out.number(self.0.len() as u64);
         for guard in &self.0 {
             // Grants have no other guards.

@@ -1,4 +1,4 @@
-//! The check that a resource makes: it turns a holder with an old token away.
+//! The check on the side of a resource, which rejects a holder with an old token.
 
 use std::fmt;
 use std::sync::{Mutex, MutexGuard};
@@ -6,20 +6,21 @@ use std::sync::{Mutex, MutexGuard};
 use crate::sync::lock;
 use crate::token::Token;
 
-/// Protects a file, a device or a service from a holder that was replaced: it remembers the largest
+/// Protects a file, a device or a service from a holder that was replaced. It remembers the largest
 /// [`Token`] and refuses smaller ones.
 ///
-/// Put it in the process that owns the *resource*. A holder that was frozen, or whose request was long on
-/// its way, believes that it still holds what another process was granted meanwhile, and nothing in its own
-/// process can stop it. One gate serves one thing that has a holder: tokens of different locks or elections
-/// say nothing about each other.
+/// Put it in the process that owns the *resource*. A frozen holder, or one whose request was
+/// delayed, may act on a grant that has passed to another process. Nothing in its own process can
+/// stop it. Use one gate for each lock or election, because tokens of different ones are not
+/// comparable.
 ///
 /// ```
 /// use ha_core::{FencingGate, Token};
 ///
 /// let gate = FencingGate::new();
 /// let mut file = Vec::new();
-/// for (token, line) in [(7, "by the first holder"), (9, "by the next one"), (7, "by the first one, late")] {
+/// let writes = [(7, "by the first holder"), (9, "by the next one"), (7, "by the first, late")];
+/// for (token, line) in writes {
 ///     match gate.enter(Token::from(token)) {
 ///         Ok(_inside) => file.push(line),
 ///         Err(stale) => assert_eq!(stale.highest(), Token::from(9)),
@@ -29,17 +30,18 @@ use crate::token::Token;
 /// ```
 ///
 /// # Guarantees
-/// * Between two visits the token never gets smaller, also with visitors on many threads. A visit lasts as
-///   long as [`Entered`] lives, and the next one begins after it.
+/// * The token never decreases from one visit to the next, even with visitors on many threads. A
+///   visit lasts as long as its [`Entered`] lives, and the next visit begins after that.
 /// * A refused visit changes nothing.
 ///
 /// # Not promised
-/// * **A gate in memory does not survive a restart of the resource**: a new one admits the first visitor,
-///   however old its token. Keep the token with what was written, in the same step, and begin with
-///   [`resume`](Self::resume). Where the resource can compare by itself (`UPDATE … WHERE token <= ?`) no
-///   gate is needed.
-/// * The gate does not know the present holder. It refuses an old one from the first visit of a newer one
-///   on, not before. A new holder that has to read something first shows its token for that as well.
+/// * **A gate does not survive a restart of the resource.** A new gate admits its first visitor,
+///   however old the token is. Store the token in the same step as the data, and start with
+///   [`resume`](Self::resume). A resource that can compare by itself (`UPDATE … WHERE token <= ?`)
+///   needs no gate.
+/// * The gate does not know the present holder. It refuses an old holder only after the first visit
+///   of a newer one. So a new holder that reads before it writes must show its token for the read
+///   too.
 #[derive(Default)]
 pub struct FencingGate {
     highest: Mutex<Option<Token>>,
@@ -52,20 +54,22 @@ impl FencingGate {
         Self::default()
     }
 
-    /// A gate that goes on where another one ended: `highest` is what was kept with the resource.
+    /// A gate that continues after a restart. `highest` is the token that was stored with the
+    /// resource.
     #[must_use]
     pub fn resume(highest: Option<Token>) -> Self {
         Self { highest: Mutex::new(highest) }
     }
 
-    /// Admits a visitor with `token`, and from then on none with a smaller one. Waits, and blocks its thread, while another visitor is inside.
+    /// Admits a visitor with `token`, and refuses smaller tokens from then on. It blocks the thread
+    /// while another visitor is inside.
     ///
-    /// Do the write while [`Entered`] lives, without waiting for other tasks: it cannot be held across an `await` in work that moves between
-    /// threads. A check that ends before the write would admit a newer holder in between, and let the older one
-    /// write after it.
+    /// Do the write while [`Entered`] lives, and do not wait for other tasks meanwhile. A task that
+    /// moves between threads cannot hold it across an `await`. If the visit ended before the write,
+    /// a newer holder could enter in between, and the older one would write after it.
     ///
     /// # Errors
-    /// [`StaleToken`]: a larger token was here before.
+    /// [`StaleToken`] if the gate has seen a larger token.
     pub fn enter(&self, token: Token) -> Result<Entered<'_>, StaleToken> {
         let mut highest = lock(&self.highest);
         match *highest {
@@ -86,14 +90,14 @@ impl FencingGate {
 
 impl fmt::Debug for FencingGate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A visitor may be inside for long: whoever only looks does not wait.
+        // A visit can take long, so formatting must not wait for the lock.
         let highest = self.highest.try_lock().map(|highest| *highest).ok();
         f.debug_struct("FencingGate").field("highest", &highest).finish()
     }
 }
 
-/// A visit to a resource behind a [`FencingGate`]; no other visitor is let in while it lasts.
-#[must_use = "the visit ends when this is dropped: write before"]
+/// A visit to a resource behind a [`FencingGate`]. The gate admits no other visitor while it lasts.
+#[must_use = "the visit ends when this is dropped, so do the write while it lives"]
 pub struct Entered<'a> {
     highest: MutexGuard<'a, Option<Token>>,
     token: Token,
@@ -107,7 +111,8 @@ impl Entered<'_> {
         self.token
     }
 
-    /// Whether this holder is here for the first time, so that its token has to be kept before anything else is done for it.
+    /// Whether this is the first visit with this token. If so, store the token before you do
+    /// anything else for its holder.
     #[must_use]
     pub fn is_new(&self) -> bool {
         self.is_new
@@ -120,7 +125,7 @@ impl fmt::Debug for Entered<'_> {
     }
 }
 
-/// A holder came to a [`FencingGate`] after a newer one.
+/// A holder came to a [`FencingGate`] after a newer holder had entered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StaleToken {
     token: Token,
@@ -182,7 +187,8 @@ mod tests {
         assert!(FencingGate::new().enter(Token::from(6)).is_ok(), "that is why the token has to be kept");
     }
 
-    /// Each visitor writes in two steps; a check that did not last until the second would let tokens go back.
+    /// Each visitor enters, yields and then writes. Tokens would go back if the visit ended before
+    /// the write.
     #[test]
     fn tokens_never_go_back_between_visits_of_many_threads() {
         let (gate, written) = (FencingGate::new(), Mutex::new(Vec::new()));

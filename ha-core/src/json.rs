@@ -1,4 +1,4 @@
-//! Writes the values of users as JSON, and refuses those that would come back as something else.
+//! Writes the values of users as JSON, and refuses those that JSON cannot represent.
 
 use bytes::{BufMut, BytesMut};
 use serde::Serialize;
@@ -7,14 +7,14 @@ use serde_json::Error;
 
 /// Appends `value` to `buffer`.
 ///
-/// `serde_json` writes NaN and the infinities as `null`, and offers no hook there. So a value whose
-/// text has a `null` is gone through once more.
+/// `serde_json` writes NaN and the infinities as `null`, and has no hook to prevent that. So if the
+/// text contains `null`, a second pass searches the value for such a number.
 pub(crate) fn write<V: Serialize + ?Sized>(buffer: &mut BytesMut, value: &V) -> Result<(), Error> {
     let start = buffer.len();
     serde_json::to_writer(buffer.writer(), value)?;
     if buffer[start..].windows(4).any(|text| text == b"null") {
         let mut search = Search::default();
-        // A value that can be serialized only once fails here, and is taken as it was written.
+        // A value that can be serialized only once fails here. Its first text is then accepted.
         value.serialize(&mut search).ok();
         if let Some(number) = search.found {
             return Err(Error::custom(format_args!("JSON has no number {number}; use an `Option`, or text")));

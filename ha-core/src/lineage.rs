@@ -1,12 +1,13 @@
-//! Whether the store still knows everything that it ever acknowledged.
+//! The generation of a store, which shows whether it has lost acknowledged commits.
 
 use crate::time::Instant;
 
-/// Which unbroken history of the store an answer belongs to.
+/// The generation of the store that an answer belongs to, and the hold after a rollback.
 ///
-/// The generation grows whenever the store may have forgotten acknowledged commits: after a failover that lost writes,
-/// or from a restored backup. An answer of an older generation is void for a process that has seen a newer one. Until
-/// `hold_until` nothing is granted, because a forgotten holder may still believe in its grant.
+/// The generation grows whenever the store may have lost acknowledged commits, for example in a
+/// failover or when a backup is restored. A process that has seen a newer generation ignores
+/// answers of an older one. Nothing is granted until `hold_until`, because a holder whose grant was
+/// lost may still rely on it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lineage {
     generation: u64,
@@ -33,7 +34,8 @@ impl Lineage {
         self.generation
     }
 
-    /// Until when new grants are held back, on the local clock, counted from the receipt of the answer.
+    /// Until when new grants are held back. The instant is on the local clock, counted from when
+    /// the answer arrived.
     #[must_use]
     pub fn hold_until(&self) -> Option<Instant> {
         self.hold_until

@@ -1,4 +1,4 @@
-//! Names as parsed types: nothing built from them can fail later.
+//! Names, collections and keys. They are validated when parsed, so using them cannot fail later.
 
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -7,18 +7,20 @@ use std::sync::Arc;
 use crate::error::{Error, ErrorKind};
 use crate::visible::Visible;
 
-/// One name: of an entry, of a lock or election, of a node, or one segment of a collection.
+/// The name of an entry, a lock, an election or a node, or one segment of a collection.
 ///
-/// Any UTF-8 text of 1 to [`Name::MAX_BYTES`] bytes. Names are compared byte by byte: no case folding and no Unicode
-/// normalisation, so two names that look alike can differ. A backend escapes names; it never truncates or hashes them.
+/// It is any UTF-8 text of 1 to [`Name::MAX_BYTES`] bytes. Names are compared byte by byte, without
+/// case folding or Unicode normalisation. Two names that look alike can therefore differ. A backend
+/// escapes names, and never truncates or hashes them.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Name(Arc<str>);
 
 impl Name {
-    /// The longest name, in bytes. Small enough that an escaped name fits each backend's limits.
+    /// The longest name, in bytes. It is small enough that an escaped name fits the limits of each
+    /// backend.
     pub const MAX_BYTES: usize = 200;
 
-    /// What names chosen by users may not begin with; the toolkit keeps it for itself.
+    /// The prefix that the toolkit reserves. Names that users choose must not begin with it.
     pub const RESERVED_PREFIX: &'static str = "_ha";
 
     /// Parses a name.
@@ -33,7 +35,8 @@ impl Name {
     /// Parses a name that a user chose for `what` (such as `"mutex"`).
     ///
     /// # Errors
-    /// `InvalidInput` if it is empty, longer than [`Name::MAX_BYTES`], or begins with [`Name::RESERVED_PREFIX`].
+    /// `InvalidInput` if it is empty, longer than [`Name::MAX_BYTES`], or begins with
+    /// [`Name::RESERVED_PREFIX`].
     pub fn parse_user(what: &'static str, text: &str) -> Result<Self, Error> {
         check_length(what, text)?;
         if text.starts_with(Self::RESERVED_PREFIX) {
@@ -88,12 +91,12 @@ impl fmt::Display for Name {
 
 /// A flat set of entries, named by one to [`Collection::MAX_SEGMENTS`] segments.
 ///
-/// Segments only keep the names of different recipes apart; there is no hierarchy: listing a collection shows its own
-/// entries and never those of a collection whose name is longer.
+/// Segments only keep the names of different recipes apart. They form no hierarchy: a listing shows
+/// the entries of one collection, and never those of a collection with a longer name.
 #[derive(Clone, Eq, PartialOrd, Ord)]
 pub struct Collection {
     segments: Arc<[Name]>,
-    /// Of the segments: a transaction looks up the same few collections again and again.
+    /// The cached hash of the segments. A transaction looks up the same few collections many times.
     hash: u64,
 }
 
@@ -104,7 +107,8 @@ impl Collection {
     /// Parses the segments of a collection.
     ///
     /// # Errors
-    /// `InvalidInput` for no segment, more than [`Collection::MAX_SEGMENTS`], or a segment that is not a [`Name`].
+    /// `InvalidInput` for no segment, more than [`Collection::MAX_SEGMENTS`], or a segment that is
+    /// not a [`Name`].
     pub fn parse(segments: &[&str]) -> Result<Self, Error> {
         if segments.is_empty() || segments.len() > Self::MAX_SEGMENTS {
             return Err(Error::new(ErrorKind::InvalidInput, "name collection")

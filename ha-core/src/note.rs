@@ -1,13 +1,14 @@
-//! What a holder tells operators about itself.
+//! The note that a holder leaves for operators.
 
 use std::sync::Arc;
 
 use crate::error::{Error, ErrorKind};
 
-/// The longest note, in bytes. Every waiter of a lock reads the entry that has it.
+/// The longest note, in bytes. It is small because every waiter of a lock reads the entry that
+/// contains it.
 const BYTES_MAX: usize = 1_024;
 
-/// A text that is short enough to be stored with a grant, or none.
+/// An optional text that is short enough to be stored with a grant.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Note(Option<Arc<str>>);
 

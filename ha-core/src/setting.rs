@@ -1,18 +1,18 @@
-//! Settings as people and tools write them: in files, in variables, in URLs.
+//! Reads settings as people and tools write them in files, variables and URLs.
 //!
-//! Everything that reads a setting of the toolkit reads it by these functions, backends of other
-//! repositories too. So what one of them accepts, all of them accept.
+//! The toolkit and its backends, including those in other repositories, read every setting through
+//! these functions. So they all accept the same spellings.
 
 use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
 use crate::visible::is_invisible;
 
-/// What a setting says, without what surrounds it by accident.
+/// Strips the characters that surround a setting by accident.
 ///
-/// Editors end a file with a line break, Windows ends each line with `\r\n` and begins a file with a
-/// byte order mark, and `docker --env-file` keeps quotes. So white space, control characters and other
-/// invisible ones are dropped at both ends, and then one pair of quotes.
+/// Editors end a file with a line break. Windows ends each line with `\r\n`, and begins a file with
+/// a byte order mark. `docker --env-file` keeps quotes. So this drops white space and invisible
+/// characters at both ends, and then one pair of quotes.
 ///
 /// ```
 /// use ha_core::setting;
@@ -29,10 +29,11 @@ pub fn trimmed(text: &str) -> &str {
     quoted.map_or(text, |inner| inner.trim_matches(is_blank))
 }
 
-/// A password, without the line break that the file or the variable ended in. Everything else may be a part of it.
+/// Strips one line break from the end of a password. Any other character may be part of the
+/// password.
 #[must_use]
 pub fn password(text: &str) -> &str {
-    // A lone `\r` is what a shell leaves of the line break of Windows.
+    // A shell leaves a lone `\r` of a Windows line break.
     let line_breaks = ["\r\n", "\n", "\r"];
     line_breaks.into_iter().find_map(|line_break| text.strip_suffix(line_break)).unwrap_or(text)
 }
@@ -63,8 +64,8 @@ const UNITS: [(&[&str], u128); 5] = [
 /// ```
 ///
 /// # Errors
-/// `InvalidInput` for a number without a unit, for an unknown unit, and for everything else that is no
-/// duration. The text itself is not shown: it may be a secret in the wrong place.
+/// `InvalidInput` for a number without a unit, an unknown unit, or any other text that is not a
+/// duration. The error does not show the text, which may be a misplaced secret.
 pub fn duration(text: &str) -> Result<Duration, Error> {
     read_duration(trimmed(text)).map_err(|reason| {
         Error::new(ErrorKind::InvalidInput, "read a duration").because(format_args!("{reason}; {EXAMPLES}"))
@@ -96,18 +97,18 @@ fn read_duration(text: &str) -> Result<Duration, &'static str> {
     u64::try_from(nanos).map(Duration::from_nanos).map_err(|_too_large| "it is longer than 500 years")
 }
 
-/// Splits behind the characters at the beginning that `belongs` takes.
+/// Splits `text` after the leading characters that satisfy `belongs`.
 fn split(text: &str, belongs: impl Fn(char) -> bool) -> (&str, &str) {
     text.split_at(text.find(|c| !belongs(c)).unwrap_or(text.len()))
 }
 
 fn length_of(unit: &str) -> Option<u128> {
-    // Elsewhere a capital `M` is a month.
+    // In other tools a capital `M` means a month.
     let unit = if unit == "M" { return None } else { unit.to_ascii_lowercase() };
     UNITS.into_iter().find(|(names, _)| names.contains(&unit.as_str())).map(|(_, length)| length)
 }
 
-/// So many nanoseconds are `number`, which may have a fraction, times `length`.
+/// Multiplies `number`, which may have a fraction, by a unit of `length` nanoseconds.
 fn times(number: &str, length: u128) -> Result<u128, &'static str> {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
     let is_number = |digits: &str| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());

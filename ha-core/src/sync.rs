@@ -1,4 +1,4 @@
-//! Locking without poison: a panic elsewhere must not take renewals down with it.
+//! Locking that ignores poison, so that a panic elsewhere cannot stop renewals.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

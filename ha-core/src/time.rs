@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
-/// A time on the wall clock of the node that wrote it down. It decides no ownership.
+/// A time on the wall clock of the node that recorded it. It never decides ownership.
 ///
 /// Serialized as milliseconds since 1970, and displayed in UTC: `2026-05-04T10:00:00Z`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -14,13 +14,13 @@ use serde::{Deserialize, Serialize};
 pub struct Timestamp(u64);
 
 impl Timestamp {
-    /// So many milliseconds after the start of 1970, in UTC.
+    /// The time `millis` milliseconds after the start of 1970, in UTC.
     #[must_use]
     pub fn from_millis(millis: u64) -> Self {
         Self(millis)
     }
 
-    /// What a wall clock shows.
+    /// Converts a reading of the wall clock.
     pub(crate) fn of(since_1970: Duration) -> Self {
         Self(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX))
     }
@@ -39,7 +39,7 @@ impl Timestamp {
 }
 
 impl fmt::Display for Timestamp {
-    /// As RFC 3339, with milliseconds unless they are zero.
+    /// Formats as RFC 3339, with milliseconds unless they are zero.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (seconds, millis) = (self.0 / 1_000, self.0 % 1_000);
         let (year, month, day) = date(seconds / 86_400);
@@ -49,7 +49,8 @@ impl fmt::Display for Timestamp {
     }
 }
 
-/// The year, month and day so many days after the start of 1970. `jiff` comes only with a feature.
+/// The year, month and day that is `days` after the start of 1970. The crate `jiff` could do this,
+/// but it is optional.
 fn date(days: u64) -> (u64, u64, u64) {
     /// The calendar repeats after 400 years.
     const CYCLE_DAYS: u64 = 146_097;
@@ -74,10 +75,10 @@ impl From<Timestamp> for SystemTime {
     }
 }
 
-/// An instant on the clock of a [`Runtime`](super::Runtime).
+/// An instant on the clock of a [`Runtime`](crate::runtime::Runtime).
 ///
-/// On Linux it is the time since boot, suspend included (`CLOCK_BOOTTIME`), so it is comparable between the processes
-/// of one machine. Arithmetic saturates.
+/// On Linux it is the time since boot, suspend included (`CLOCK_BOOTTIME`), so it is comparable
+/// between the processes of one machine. Arithmetic saturates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Instant(u64);
 

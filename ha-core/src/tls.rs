@@ -1,8 +1,8 @@
 //! TLS for backends: PEM files in, an encrypted stream out.
 //!
-//! All backends share this module, so a service gets one TLS provider from the toolkit. The
-//! provider is named explicitly: the process-wide default of `rustls`
-//! belongs to the service, and the two do not have to agree.
+//! All backends share this module, so the toolkit adds only one TLS provider to a service. It names
+//! that provider explicitly. The process-wide default of `rustls` belongs to the service, and may
+//! be a different one.
 
 use std::fmt;
 use std::io;
@@ -18,14 +18,14 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-use crate::{Error, ErrorKind};
+use crate::error::{Error, ErrorKind};
 
 /// The PEM files that a TLS client reads.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TlsFiles {
-    /// The certificate authorities that sign the servers' certificates; without it those that the
-    /// system trusts.
+    /// The certificate authorities that sign the servers' certificates. The default is those that
+    /// the system trusts.
     pub ca: Option<PathBuf>,
     /// The client's own certificate, for servers that ask for one. It needs `key`.
     pub certificate: Option<PathBuf>,
@@ -43,7 +43,7 @@ impl TlsFiles {
     /// Reads the files. `operation` begins the text of an error, such as "configure TLS for redis".
     ///
     /// # Errors
-    /// `InvalidInput`, with the name of the file that is missing, unreadable or no PEM.
+    /// `InvalidInput`, with the name of the file that is missing, unreadable or not in PEM format.
     pub fn load(&self, operation: &'static str) -> Result<TlsClient, Error> {
         if self.certificate.is_some() != self.key.is_some() {
             return Err(Error::new(ErrorKind::InvalidInput, operation)
@@ -76,7 +76,7 @@ pub struct TlsClient {
 }
 
 impl TlsClient {
-    /// Expects this name in the servers' certificates, and not that of the host.
+    /// Expects this name in the servers' certificates instead of the host name.
     #[must_use]
     pub fn domain(mut self, domain: Option<String>) -> Self {
         self.domain = domain;
@@ -145,7 +145,7 @@ impl AsyncWrite for TlsStream {
     }
 }
 
-/// Reads certificates, and says what is wrong with a file.
+/// Reads certificate files, and builds errors that name the file.
 struct Reader {
     operation: &'static str,
 }
@@ -159,7 +159,7 @@ impl Reader {
             }
             return Ok(roots);
         }
-        // Some certificates that a system trusts are of a kind that is no longer supported.
+        // Skip system certificates of a kind that is no longer supported.
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         if roots.is_empty() {
             return Err(Error::new(ErrorKind::InvalidInput, self.operation)

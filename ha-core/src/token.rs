@@ -10,9 +10,12 @@ use crate::error::{Error, ErrorKind};
 
 /// A fencing token: strictly larger than that of any earlier holder of the same thing.
 ///
-/// Hand it to the resource that the grant protects; the resource refuses a request whose token is smaller than the
-/// largest that it has seen. A token is the revision of the commit that made the grant, plus the base of the namespace,
-/// which an operator raises after restoring a backup. It is comparable within one namespace of one store only.
+/// Pass it to the resource that the grant protects. The resource refuses a request whose token is
+/// smaller than the largest that it has seen.
+///
+/// A token is the revision of the commit that made the grant, plus the base of the namespace. An
+/// operator raises that base after restoring a backup. Tokens are comparable only within one
+/// namespace of one store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Token(u64);
@@ -30,7 +33,8 @@ impl Token {
 }
 
 impl From<u64> for Token {
-    /// A token as a resource reads it back, from a column or a header. Nothing checks that it is a token of the right lock.
+    /// Rebuilds a token that a resource has read from a column or a header. Nothing checks that it
+    /// belongs to the right lock.
     fn from(value: u64) -> Self {
         Self(value)
     }
@@ -61,11 +65,14 @@ impl fmt::Display for Token {
 pub struct Ttl(Duration);
 
 impl Ttl {
-    /// The shortest ttl that any backend takes. Each backend states its own minimum in its capabilities.
+    /// The shortest ttl that any backend takes. Each backend states its own minimum in its
+    /// capabilities.
     pub const MIN: Duration = Duration::from_millis(20);
-    /// The longest ttl. A crashed holder blocks others for this long, so that a larger one is surely a mistake.
+    /// The longest ttl. A crashed holder blocks others for this long, so a larger value is surely a
+    /// mistake.
     pub const MAX: Duration = Duration::from_secs(24 * 60 * 60);
-    /// The default: long enough for a server to elect a new leader meanwhile, short enough to wait for.
+    /// The default. It is long enough for the servers to elect a new leader, and short enough to
+    /// wait for.
     pub const DEFAULT: Self = Self(Duration::from_secs(10));
 
     /// Parses a ttl.

@@ -1,4 +1,8 @@
-//! The URL of a store, parsed: one parser for all schemes.
+//! The URL of a store, with one parser for all schemes.
+//!
+//! This file has the parsed [`StoreUrl`], and shows it without its secrets. `scheme` is the table
+//! of what each scheme accepts, including the schemes that other crates register. `parse` checks a
+//! text against that table.
 
 mod custom;
 mod host;
@@ -19,12 +23,14 @@ pub use host::Host;
 pub use scheme::Scheme;
 use scheme::{Authority, Credentials, Rule};
 
-/// What [`StoreUrl`] writes as `%xx`: characters that would mean something else when it is read again.
+/// The characters that [`StoreUrl`] displays as `%xx`, because the parser would read them as
+/// syntax.
 const ESCAPED: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'#').add(b'%').add(b'&').add(b'?').add(b'@');
-/// The same for a user name, which ends at a colon, and for a name that is no path.
+/// The characters to escape in a user name, which ends at a colon, and in a name that is not a
+/// path.
 const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 
-/// Where a store is, and what the URL says about how to use it.
+/// The location of a store, with the credentials and options for using it.
 ///
 /// | URL | [`path`](Self::path) |
 /// |---|---|
@@ -38,14 +44,18 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 /// | `redis+unix:///run/redis.sock` | the absolute path of the socket |
 /// | a [registered](crate::backend::register) scheme | the path with its leading slash, or empty |
 ///
-/// Credentials stand in front of the hosts (`etcd://user:password@h1,h2`), options behind everything else (`?key=value&key=value`). IPv6
-/// addresses stand in brackets. Within a user name, password, path or value `%xx` stands for a byte of UTF-8; `@ # ? % &` and a
-/// `/` that does not separate anything have to be written so. A `+` is a `+`.
+/// Credentials come before the hosts (`etcd://user:password@h1,h2`), and options come last
+/// (`?key=value&key=value`). IPv6 addresses go in brackets.
+///
+/// In a user name, password, path or value, `%xx` stands for a byte of UTF-8. You must escape
+/// `@ # ? % &` that way, and any `/` that is not a separator. A `+` is a plus sign, not a space.
 ///
 /// # Guarantees
-/// * What its scheme cannot use is refused when it is parsed: a backend finds nothing to check but the options that it knows.
-/// * `Display` and `Debug`, and the errors of the parser, show neither the password nor the value of an option. An error shows nothing of
-///   the text but its scheme and the keys of options, because in a malformed URL a password can stand anywhere.
+/// * The parser refuses every part that the scheme cannot use. A backend only has to check its
+///   options.
+/// * `Display`, `Debug` and the errors of the parser show neither the password nor the value of an
+///   option. An error shows only the scheme and the keys of options, because a malformed URL can
+///   have its password anywhere.
 ///
 /// ```
 /// use ha_core::{Scheme, StoreUrl};
@@ -77,12 +87,13 @@ impl StoreUrl {
     /// Parses the URL of a store.
     ///
     /// # Errors
-    /// `InvalidInput` for an unknown scheme, and for parts that the scheme cannot use. The message says what is wrong and shows a right example.
+    /// `InvalidInput` for an unknown scheme, and for parts that the scheme cannot use. The message
+    /// says what is wrong, and shows a valid example.
     pub fn parse(text: &str) -> Result<Self, Error> {
         parse::store_url(text)
     }
 
-    /// What kind of store it is, and how it is reached.
+    /// The kind of store, and how it is reached.
     #[must_use]
     pub fn scheme(&self) -> Scheme {
         self.scheme
@@ -111,16 +122,17 @@ impl StoreUrl {
         self.user.as_deref()
     }
 
-    /// The password to log in with. Redis takes one without a user.
+    /// The password to log in with. Redis accepts one without a user.
     #[must_use]
     pub fn password(&self) -> Option<&Secret> {
         self.password.as_ref()
     }
 
-    /// The same URL with a password that was kept elsewhere.
+    /// Adds a password that was kept outside the URL.
     ///
     /// # Errors
-    /// `InvalidInput` for an empty password, for a URL that has one already, and where its scheme takes none, or none without a user.
+    /// `InvalidInput` if the password is empty, or if the URL already has one. The same if the
+    /// scheme accepts no password, or needs a user that the URL lacks.
     pub fn with_password(mut self, password: Secret) -> Result<Self, Error> {
         let refuse = |reason: &str| {
             Err(Error::new(ErrorKind::InvalidInput, "add a password to").on(&self).because(reason))
@@ -144,13 +156,14 @@ impl StoreUrl {
         Ok(self)
     }
 
-    /// The hosts, in the order of the URL, none of them twice; empty where the scheme has none.
+    /// The hosts in the order of the URL, without duplicates. It is empty if the scheme has no
+    /// hosts.
     #[must_use]
     pub fn hosts(&self) -> &[Host] {
         &self.hosts
     }
 
-    /// What stands behind the hosts, decoded; what it means depends on the scheme, see [`StoreUrl`].
+    /// The decoded path after the hosts. Its meaning depends on the scheme: see [`StoreUrl`].
     #[must_use]
     pub fn path(&self) -> &str {
         &self.path
@@ -162,10 +175,11 @@ impl StoreUrl {
         self.options().find(|(found, _)| *found == key).map(|(_, value)| value)
     }
 
-    /// The value of the option `key` as a [duration](crate::setting::duration), such as `?timeout=500ms`.
+    /// The value of the option `key` as a [duration](crate::setting::duration), such as
+    /// `?timeout=500ms`.
     ///
     /// # Errors
-    /// `InvalidInput`, naming the option, for a value that is no duration.
+    /// `InvalidInput`, naming the option, if the value is not a duration.
     pub fn duration(&self, key: &str) -> Result<Option<Duration>, Error> {
         let read = |text| {
             duration(text).map_err(|error| {
@@ -177,12 +191,13 @@ impl StoreUrl {
         self.option(key).map(read).transpose()
     }
 
-    /// The options in the order of the URL, no key twice. Their values may be secret.
+    /// The options in the order of the URL. No key appears twice. The values may be secret.
     pub fn options(&self) -> impl Iterator<Item = (&str, &str)> {
         self.options.iter().map(|(key, value)| (key.as_str(), value.as_str()))
     }
 
-    /// Refuses every option whose key is not among `known`. A backend calls it first: a misspelt option must not be ignored.
+    /// Refuses every option whose key is not in `known`. A backend calls this first, so that a
+    /// misspelt option is not ignored.
     ///
     /// # Errors
     /// `InvalidInput`, naming the unknown option and the known ones.
@@ -208,8 +223,8 @@ impl FromStr for StoreUrl {
     }
 }
 
-/// The URL, with `***` for the password and for the values of options, and for a user without a password: a password whose colon
-/// was forgotten stands there.
+/// Shows the URL with `***` for the password and for the values of options. A user without a
+/// password is hidden too, because it may be a password whose colon was forgotten.
 impl fmt::Display for StoreUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:", self.rule.name)?;
@@ -231,7 +246,7 @@ impl fmt::Display for StoreUrl {
         if !self.hosts.is_empty() && !self.path.is_empty() && !self.path.starts_with('/') {
             f.write_str("/")?;
         }
-        // A name may begin with what would be taken for the start of a path.
+        // Escape a slash in a name, or the parser would take it for the start of a path.
         let escaped = if has_authority { ESCAPED } else { ESCAPED_USER };
         write!(f, "{}", utf8_percent_encode(&self.path, escaped))?;
         for (at, (key, _)) in self.options.iter().enumerate() {

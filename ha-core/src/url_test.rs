@@ -62,7 +62,7 @@ const BAD: &[(&str, &str)] = &[
     ("redis://h1,h2", "redis+sentinel://"),
 ];
 
-/// The same for what stands behind the hosts.
+/// URLs whose path is wrong, and a part of the reason.
 const BAD_PATHS: &[(&str, &str)] = &[
     ("etcd://h/chroot", "nothing stands behind the hosts"),
     ("redis://h/main", "number of a database"),
@@ -100,7 +100,7 @@ fn hosts(url: &StoreUrl) -> Vec<(&str, Option<u16>)> {
     url.hosts().iter().map(|host| (host.name(), host.port())).collect()
 }
 
-/// Whatever the outcome shows to people.
+/// All texts that the result of parsing can show.
 fn shown(outcome: &Result<StoreUrl, Error>) -> String {
     match outcome {
         Ok(url) => format!("{url} {url:?} {:?} {:?}", url.password(), url.reject_unknown(&[])),

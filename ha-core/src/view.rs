@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::names::Key;
 use crate::spi::{Change, Entry, Revision, Stamp, WatchEvent};
 
-/// The latest state that a watch has shown. Empty and unknown until the first snapshot.
+/// The latest state that a watch has delivered. It is empty and unknown until the first snapshot.
 #[derive(Debug, Default)]
 pub(crate) struct View {
     entries: BTreeMap<Key, Entry>,
@@ -14,7 +14,7 @@ pub(crate) struct View {
 }
 
 impl View {
-    /// Takes what a watch delivered.
+    /// Applies an event of the watch.
     pub(crate) fn apply(&mut self, event: WatchEvent) {
         match event {
             WatchEvent::Snapshot { entries, revision, .. } => {
@@ -23,10 +23,12 @@ impl View {
                 self.known = true;
             }
             WatchEvent::Changed { changes, revision, .. } => {
-                changes.into_iter().for_each(|change| self.change(change));
+                for change in changes {
+                    self.change(change);
+                }
                 self.revision = revision;
             }
-            // What was known is stale, not wrong: the guards of a commit decide.
+            // Keep the stale view. The guards of a commit catch decisions that are out of date.
             WatchEvent::Interrupted => {}
             WatchEvent::Discontinuity(_) => self.known = false,
         }
@@ -38,19 +40,19 @@ impl View {
                 self.entries.insert(entry.key().clone(), entry);
             }
             Change::Removed(stamp) => self.remove(&stamp),
-            // What it says now follows.
+            // The new value follows in a `Put`.
             Change::Touched(_) => {}
         }
     }
 
-    /// The incarnation of `stamp` is gone. A newer one stays.
+    /// Removes the incarnation of `stamp`, but keeps a newer one.
     pub(crate) fn remove(&mut self, stamp: &Stamp) {
         if self.entries.get(stamp.key()).is_some_and(|entry| entry.created() <= stamp.created()) {
             self.entries.remove(stamp.key());
         }
     }
 
-    /// Forgets everything: another session watches anew.
+    /// Clears the view, for the watch of a new session.
     pub(crate) fn reset(&mut self) {
         *self = Self::default();
     }
@@ -60,7 +62,7 @@ impl View {
         self.known
     }
 
-    /// The revision that the view is not older than.
+    /// The view is at least as new as this revision.
     pub(crate) fn revision(&self) -> Revision {
         self.revision
     }

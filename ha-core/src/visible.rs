@@ -1,13 +1,13 @@
-//! Texts from outside, made fit for a terminal and a log.
+//! Makes untrusted text safe for a terminal and a log.
 
 use std::fmt::{self, Display, Write};
 
-/// Shows a text that users or servers chose: bounded, and without what a terminal obeys.
+/// Displays a text from a user or a server, with bounded length and without control characters.
 ///
-/// A line break in a name would forge a line of a log, and an escape sequence clears the screen of the
-/// operator who reads it. So invisible characters appear as `\n`, `\u{1b}` and the like, and of a very
-/// long text the middle is left out. [`Error`](crate::Error) shows all its texts this way; a backend
-/// uses it for what it logs.
+/// A line break in a name could forge a log line, and an escape sequence could clear an operator's
+/// screen. So invisible characters appear as `\n`, `\u{1b}` and the like, and a very long text
+/// loses its middle. [`Error`](crate::Error) shows all its texts this way. A backend should use it
+/// for what it logs.
 ///
 /// ```
 /// use ha_core::spi::Visible;
@@ -19,7 +19,7 @@ use std::fmt::{self, Display, Write};
 pub struct Visible<T>(pub T);
 
 impl<T> Visible<T> {
-    /// Longer texts, in bytes, lose their middle. Advice stands at the end of ours.
+    /// A text of more bytes loses its middle. The end stays, because our messages end with advice.
     const MOST: usize = 2048;
     const HEAD: usize = 1536;
     const TAIL: usize = 256;
@@ -39,15 +39,15 @@ impl<T: Display> Display for Visible<T> {
     }
 }
 
-/// The last place at or before `at` that is not within a character.
+/// The last character boundary at or before `at`.
 fn boundary(text: &str, at: usize) -> usize {
     (0..=at).rev().find(|at| text.is_char_boundary(*at)).unwrap_or(0)
 }
 
-/// Whether `c` shows nothing by itself and changes how the text around it is shown: control
-/// characters, line separators, marks of the writing direction, the byte order mark.
+/// Whether `c` is invisible and changes how the surrounding text is shown. That covers control
+/// characters, line separators, marks of the writing direction and the byte order mark.
 ///
-/// Joiners (U+200C, U+200D) are not among them: emoji and several languages need them.
+/// Joiners (U+200C, U+200D) do not count, because emoji and several languages need them.
 pub(crate) fn is_invisible(c: char) -> bool {
     let changes_layout = matches!(
         c,
@@ -65,7 +65,7 @@ fn escape(out: &mut impl Write, text: &str) -> fmt::Result {
     out.write_str(rest)
 }
 
-/// A list for a message, which stays short however many items there are.
+/// Joins the first five items for a message, and counts the rest.
 pub(crate) fn first_few(items: &[String]) -> String {
     const SHOWN: usize = 5;
     match items.split_at_checked(SHOWN) {

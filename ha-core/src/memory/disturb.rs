@@ -8,19 +8,19 @@ use crate::memory::txn::is_held;
 use crate::memory::watch::{Watcher, WatcherId};
 use crate::spi::{Key, Lineage, Stamp, WatchEvent};
 
-/// What keeps a watcher from its next change.
+/// The faults that a watcher must pass before its next snapshot or change.
 #[derive(Debug, Default)]
 pub(super) struct Disturbance {
-    /// It has still to be told that it was interrupted.
+    /// An `Interrupted` event is due.
     interrupted: bool,
-    /// Nothing reaches it.
+    /// Its node is cut off, so no event reaches it.
     cut: bool,
-    /// It has still to be told of this discontinuity.
+    /// A `Discontinuity` event for this rollback is due.
     discontinuity: Option<Lineage>,
 }
 
 impl Disturbance {
-    /// What comes before the next snapshot or change; `Ready(None)`: nothing.
+    /// Returns the event that precedes the next snapshot or change; `Ready(None)` if there is none.
     pub(super) fn poll(&mut self) -> Poll<Option<WatchEvent>> {
         if std::mem::take(&mut self.interrupted) {
             return Poll::Ready(Some(WatchEvent::Interrupted));
@@ -48,7 +48,7 @@ impl Namespace {
         }
     }
 
-    /// Lets the watches of `node` go on.
+    /// Resumes the watches of `node`.
     pub(super) fn heal_watches(&mut self, node: &str, wakes: &mut Wakes) {
         let is_cut = |watcher: &&mut Watcher| watcher.node.as_str() == node && watcher.disturbance.cut;
         for watcher in self.watchers.values_mut().filter(is_cut) {
@@ -62,7 +62,7 @@ impl Namespace {
         self.disturb(node, wakes, |disturbance| disturbance.interrupted |= !disturbance.cut);
     }
 
-    /// Tells all watches that the store may have forgotten commits.
+    /// Reports a rollback to all watches.
     pub(super) fn break_watches(&mut self, lineage: Lineage, wakes: &mut Wakes) {
         for watcher in self.watchers.values_mut() {
             watcher.disturbance.discontinuity = Some(lineage);
@@ -70,7 +70,7 @@ impl Namespace {
         }
     }
 
-    /// Deletes the entry at `key`, in a commit of nobody.
+    /// Deletes the entry at `key`, in a commit without a session.
     pub(super) fn delete(&mut self, key: &Key, wakes: &mut Wakes) -> bool {
         if self.entry(key).is_none() {
             return false;
@@ -79,7 +79,7 @@ impl Namespace {
         self.remove(key, wakes)
     }
 
-    /// Deletes those of `stamps` that still exist, in one commit of nobody.
+    /// Deletes those of `stamps` that still exist, in one commit without a session.
     pub(super) fn delete_incarnations(&mut self, stamps: &[Stamp], wakes: &mut Wakes) {
         let is_live = |stamp: &&Stamp| is_held(self.entry(stamp.key()), stamp);
         let live: Vec<&Stamp> = stamps.iter().filter(is_live).collect();

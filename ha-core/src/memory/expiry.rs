@@ -1,4 +1,8 @@
-//! Sessions as the store sees them: what they own, when they are due, and who ends them then.
+//! The store's side of sessions: what they own, when they expire, and the task that ends them.
+//!
+//! Every access to a namespace first ends the sessions that are due, so no request sees an expired
+//! session. Each session also has a reaper task. It causes such an access at the earliest deadline,
+//! so that watchers see an expiry without any request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -25,9 +29,9 @@ pub(super) struct Sessions {
 /// A live session.
 #[derive(Debug)]
 pub(super) struct Row {
-    /// Whose session it is, for its people.
+    /// The node that opened the session.
     node: Name,
-    /// The ttl and when it has passed; nothing for an observer.
+    /// The ttl and the deadline; `None` for an observer.
     lease: Option<Lease>,
     owned: BTreeSet<(Revision, Key)>,
     pub(super) watchers: BTreeSet<WatcherId>,
@@ -80,14 +84,14 @@ impl Sessions {
         self.rows.contains_key(id)
     }
 
-    /// Notes that `entry` vanishes with its owner.
+    /// Adds `entry` to those that vanish with its owner.
     pub(super) fn gain(&mut self, entry: &Entry) {
         if let Some(row) = entry.owner().and_then(|owner| self.rows.get_mut(owner)) {
             row.owned.insert((entry.created(), entry.key().clone()));
         }
     }
 
-    /// Notes that `entry` is gone.
+    /// Removes `entry` from those of its owner.
     pub(super) fn lose(&mut self, entry: &Entry) {
         if let Some(row) = entry.owner().and_then(|owner| self.rows.get_mut(owner)) {
             row.owned.remove(&(entry.created(), entry.key().clone()));
@@ -101,7 +105,7 @@ impl Sessions {
         rows.map(|(id, _)| id.clone()).collect()
     }
 
-    /// Grants the sessions of `node` at most `ttl` from now on. What was promised them until then stays.
+    /// Limits later renewals of `node` to `ttl`. The present deadlines do not change.
     #[cfg(feature = "test-util")]
     pub(super) fn shorten(&mut self, node: &str, ttl: Duration) {
         let of_node = |row: &&mut Row| row.node.as_str() == node;
@@ -110,7 +114,7 @@ impl Sessions {
         }
     }
 
-    /// The ttl that the session `id` is granted now.
+    /// The present ttl of the session `id`.
     #[cfg(feature = "test-util")]
     pub(super) fn ttl(&self, id: &SessionId) -> Option<Duration> {
         Some(self.rows.get(id)?.lease?.ttl)
@@ -139,7 +143,7 @@ impl Sessions {
 }
 
 impl Namespace {
-    /// Adds a session; without a ttl, one that never expires and owns nothing.
+    /// Adds a session. Without a ttl it is an observer, which never expires and owns nothing.
     pub(super) fn open_session(
         &mut self,
         id: SessionId,
@@ -154,13 +158,14 @@ impl Namespace {
             self.remember(|| Undo::Opened(id.clone()));
         }
         self.sessions.insert(id.clone(), Row::new(node, lease));
-        // The others sleep until what was the earliest deadline. The task of this session may not live to see its own.
+        // The other reapers sleep until a later deadline. Wake them, because this session's own
+        // reaper may die before it is due.
         if self.sessions.deadlines.first().is_some_and(|(_, earliest)| *earliest == id) {
             self.wake_reapers(wakes);
         }
     }
 
-    /// Starts a new ttl at `now`. False if the session is over.
+    /// Starts a new ttl at `now`. Returns false if the session is over.
     pub(super) fn renew(&mut self, id: &SessionId, now: Instant) -> bool {
         let Some(mut row) = self.sessions.remove(id) else { return false };
         if let Some(lease) = &mut row.lease {
@@ -201,7 +206,7 @@ impl Namespace {
         }
     }
 
-    /// Makes every reaper look again when the next session is due.
+    /// Makes every reaper compute the next deadline again.
     pub(super) fn wake_reapers(&mut self, wakes: &mut Wakes) {
         self.sessions.rows.values_mut().for_each(|row| wakes.wake(&mut row.reaper));
     }
@@ -211,7 +216,7 @@ impl Namespace {
         Some(self.hold_until().map_or(*earliest, |until| until.max(*earliest)))
     }
 
-    /// What the reaper of the session `id` has to do next; `waker` is woken when that changes.
+    /// Returns the next step for the reaper of the session `id`, and registers `waker` for changes.
     fn plan_reaper(&mut self, id: &SessionId, waker: &Waker, wakes: &mut Wakes) -> Plan {
         let next = self.next_expiry();
         let Some(row) = self.sessions.row_mut(id) else { return Plan::End };
@@ -220,6 +225,7 @@ impl Namespace {
     }
 }
 
+/// The next step of a reaper.
 enum Plan {
     End,
     Wait,
@@ -235,8 +241,11 @@ pub(super) struct Ended {
     lease: Lease,
 }
 
-/// Ends the due sessions of a namespace for as long as the session `id` lives. Whoever is first at its timer does it for
-/// all, so a session is ended in time though the runtime of its own process is gone. Keeps no store alive.
+/// Ends the due sessions of a namespace, for as long as the session `id` lives. It does not keep
+/// the store alive.
+///
+/// The first reaper that wakes ends all due sessions. So a session expires on time even if its own
+/// runtime is gone.
 pub(super) async fn reap_while_alive(
     store: Weak<Store>,
     namespace: NamespaceId,

@@ -13,25 +13,25 @@ use crate::memory::undo::Copy;
 use crate::runtime::{Instant, Runtime};
 use crate::spi::{Change, Collection, Entry, Key, Listing, Page, Revision, SessionId};
 
-/// What happens to the request of one commit.
+/// The fault that one commit meets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RequestFault {
-    /// Nothing.
+    /// No fault.
     None,
-    /// It never arrives: nothing is done, and the answer is `Unavailable`.
+    /// The request never arrives. Nothing is applied, and the answer is `Unavailable`.
     LoseRequest,
-    /// It takes effect and its reply is lost. After so long the backend has found out what became of it and answers;
-    /// with `SessionLost` if the session is over by then.
+    /// The commit takes effect, but its reply is lost. The backend finds out the outcome and
+    /// answers late. It answers `SessionLost` if the session is over by then.
     LoseReply {
-        /// How long the finding out takes.
+        /// How long the backend takes to find out the outcome.
         answer_after: Duration,
     },
-    /// It takes effect so much later.
+    /// The commit takes effect after this delay.
     DelayRequest(Duration),
-    /// Its answer comes so much later.
+    /// The answer arrives after this delay.
     DelayReply(Duration),
-    /// Its future is pending so many times, waking itself, before and after the effect.
+    /// The future of the commit returns pending and wakes itself, before and after the effect.
     Yield {
         /// How many times before the effect.
         before: u32,
@@ -40,7 +40,8 @@ pub enum RequestFault {
     },
 }
 
-/// Makes a store, or the way of one node to it, suffer. Nodes are told apart by the `node` of their session requests.
+/// Injects faults into a store, or into the connection of one node. A node is identified by the
+/// `node` of its session requests.
 ///
 /// Clones act on the same store.
 #[derive(Clone, Debug)]
@@ -49,7 +50,7 @@ pub struct Faults {
 }
 
 impl MemoryBackend {
-    /// The faults of this store.
+    /// The handle for injecting faults into this store.
     #[must_use]
     pub fn faults(&self) -> Faults {
         Faults { store: Arc::clone(&self.store) }
@@ -57,40 +58,42 @@ impl MemoryBackend {
 }
 
 impl Faults {
-    /// Lets the next commits of `node` meet these, one each.
+    /// Applies these faults to the next commits of `node`, one for each commit.
     pub fn script(&self, node: &str, faults: impl IntoIterator<Item = RequestFault>) {
         self.node(node, |node| node.script.extend(faults));
     }
 
-    /// Makes the future of every commit of `node` pending so many times before and after its effect. Zero: never.
+    /// Makes every commit of `node` return pending this many times before and after its effect.
+    /// Zero turns that off.
     pub fn yield_always(&self, node: &str, before: u32, after: u32) {
         self.node(node, |node| node.yields = (before, after));
     }
 
-    /// Cuts `node` off: its requests wait, without effect, until it is [healed](Self::heal) or its session is over. Its
-    /// watches say `Interrupted` and nothing more.
+    /// Cuts `node` off. Its requests wait without effect until it is [healed](Self::heal) or its
+    /// session is over. Its watches yield `Interrupted` and nothing more.
     pub fn cut(&self, node: &str) {
         self.set_cut(node, Some(Cut::Requests));
     }
 
-    /// Lets the requests of `node` arrive, but no answer come back before it is [healed](Self::heal) or its session is over. Its
-    /// watches say `Interrupted` and nothing more.
+    /// Lets the requests of `node` arrive, but holds their answers until it is [healed](Self::heal)
+    /// or its session is over. Its watches yield `Interrupted` and nothing more.
     pub fn cut_replies(&self, node: &str) {
         self.set_cut(node, Some(Cut::Replies));
     }
 
-    /// Ends [`cut`](Self::cut) and [`cut_replies`](Self::cut_replies): what waits goes on, and watches send a `Snapshot`.
+    /// Ends [`cut`](Self::cut) and [`cut_replies`](Self::cut_replies). Waiting requests and answers
+    /// continue, and watches send a `Snapshot`.
     pub fn heal(&self, node: &str) {
         self.set_cut(node, None);
     }
 
-    /// Makes every request of `node` arrive so much later, and every answer and watch item so much later again. Zero: no
-    /// delay.
+    /// Delays every request of `node` by `request`, and every answer and watch item by `reply`.
+    /// Zero means no delay.
     pub fn slow(&self, node: &str, request: Duration, reply: Duration) {
         self.node(node, |node| node.slow = (request, reply));
     }
 
-    /// Makes renewals of `node` answer `Unavailable`, without effect, or not any more.
+    /// Sets whether renewals of `node` fail with `Unavailable`, without effect.
     pub fn fail_renewals(&self, node: &str, fail: bool) {
         self.node(node, |node| node.fail_renewals = fail);
     }
@@ -106,15 +109,15 @@ impl Faults {
         });
     }
 
-    /// Grants the sessions of `node` at most `ttl`, from their next renewals on, as a server does whose
-    /// limits were lowered. What earlier renewals have promised stays true.
+    /// Limits the sessions of `node` to `ttl` from their next renewal on, like a server whose
+    /// limits were lowered. The promises of earlier renewals stay true.
     pub fn shorten_ttl(&self, node: &str, ttl: Duration) {
         self.store.with(|state, _| {
             state.namespaces_mut().for_each(|namespace| namespace.sessions.shorten(node, ttl));
         });
     }
 
-    /// The sessions of `node` in a namespace that are not over.
+    /// The live sessions of `node` in a namespace.
     #[must_use]
     pub fn sessions(&self, namespace: &str, node: &str) -> Vec<SessionId> {
         self.store.with(|state, _| {
@@ -129,7 +132,7 @@ impl Faults {
         });
     }
 
-    /// Deletes an entry, as an administrator would. Whether there was one.
+    /// Deletes an entry, as an administrator would. Returns whether it existed.
     pub fn delete(&self, namespace: &str, key: &Key) -> bool {
         self.store.with(|state, wakes| {
             let Some(namespace) = state.named_mut(namespace) else { return false };
@@ -137,19 +140,21 @@ impl Faults {
         })
     }
 
-    /// Breaks the connections of the watches of `node`: they say `Interrupted` and send a `Snapshot`.
+    /// Breaks the connections of the watches of `node`. They yield `Interrupted`, and then a
+    /// `Snapshot`.
     pub fn interrupt_watches(&self, node: &str) {
         self.store.with(|state, wakes| {
             state.namespaces_mut().for_each(|namespace| namespace.interrupt_watches(node, wakes));
         });
     }
 
-    /// Remembers every commit from now on, for [`forget`](Self::forget) and [`rewind`](Self::rewind).
+    /// Records every commit from now on, for [`forget`](Self::forget) and [`rewind`](Self::rewind).
     pub fn record(&self) {
         self.store.with(|state, _| state.record());
     }
 
-    /// The changes of a namespace since the last call, each with its revision; the first call begins to note them.
+    /// The changes in a namespace since the last call, each with its revision. The first call
+    /// starts the log.
     pub fn changes(&self, namespace: &str) -> Vec<(Revision, Change)> {
         self.store.with(|state, _| {
             let Some(namespace) = state.named_mut(namespace) else { return Vec::new() };
@@ -157,20 +162,21 @@ impl Faults {
         })
     }
 
-    /// The revision of the latest commit in a namespace, 0 if nothing was ever committed.
+    /// The revision of the latest commit in a namespace; 0 if the namespace was never used.
     #[must_use]
     pub fn revision(&self, namespace: &str) -> Revision {
         self.store.with(|state, _| state.named(namespace).map_or(Revision::new(0), Namespace::revision))
     }
 
-    /// The generation of the history that a namespace is in, 0 if nothing was ever forgotten or lost.
+    /// The generation of a namespace; 0 if it was never rolled back.
     #[must_use]
     pub fn generation(&self, namespace: &str) -> u64 {
         self.store
             .with(|state, _| state.named(namespace).map_or(0, |namespace| namespace.lineage().generation()))
     }
 
-    /// A page as it was at an earlier revision; `None` if that was not [recorded](Self::record), or once commits were [forgotten](Self::forget).
+    /// Reads a page as it was at an earlier revision. It returns `None` if that was not
+    /// [recorded](Self::record), or after a [rollback](Self::forget).
     #[must_use]
     pub fn page_at(
         &self,
@@ -182,10 +188,12 @@ impl Faults {
         self.store.with(|state, _| state.named(namespace)?.list_at(collection, page, revision))
     }
 
-    /// Forgets the last `commits` of a namespace, of those [recorded](Self::record), with the sessions that were opened and
-    /// ended meanwhile, as a failover does that lost writes. Answers how many were forgotten.
+    /// Rolls a namespace back by its last [recorded](Self::record) `commits`, like a failover that
+    /// loses writes. It also undoes the opening and ending of sessions in that time. Returns the
+    /// number of lost commits.
     ///
-    /// The revision does not go back. The generation grows, and new grants are held back for `hold`.
+    /// The revision does not go back. The generation grows, and new grants are held back for
+    /// `hold`.
     pub fn forget(&self, namespace: &str, commits: usize, hold: Duration) -> usize {
         self.store.with(|state, wakes| {
             let now = state.faults.now();
@@ -193,11 +201,12 @@ impl Faults {
         })
     }
 
-    /// Loses the entries that `is_lost` selects, however old they are, and notices it, like a store that
-    /// keeps its data under several keys and misses one. Answers how many were lost.
+    /// Loses the entries that `is_lost` selects, however old they are, and reports a rollback. This
+    /// imitates a store that keeps its data under several keys and misses one. Returns the number
+    /// of lost entries.
     ///
-    /// As after [`forget`](Self::forget) the generation grows, and new grants are held back for `hold`.
-    /// No later [`forget`](Self::forget) brings back what was lost.
+    /// As after [`forget`](Self::forget), the generation grows and new grants are held back for
+    /// `hold`. A later [`forget`](Self::forget) does not bring the lost entries back.
     pub fn lose(&self, namespace: &str, hold: Duration, is_lost: impl Fn(&Entry) -> bool) -> usize {
         self.store.with(|state, wakes| {
             let now = state.faults.now();
@@ -205,8 +214,7 @@ impl Faults {
         })
     }
 
-    /// A copy of a namespace that does not change any more: what a server shows that was cut off from
-    /// the others.
+    /// A frozen copy of a namespace, like that on a server which was cut off from the others.
     #[must_use]
     pub fn copy(&self, namespace: &str) -> Copy {
         self.store.with(|state, _| state.named(namespace).map_or_else(Copy::default, Namespace::copy))
@@ -268,12 +276,12 @@ impl State {
     }
 }
 
-/// What a store remembers for its faults.
+/// The part of the fault injection that the lock of the store protects.
 #[derive(Debug, Default)]
 pub(super) struct FaultState {
     /// The faults of each node.
     pub(super) nodes: BTreeMap<String, Node>,
-    /// New namespaces are recorded.
+    /// Whether new namespaces record their commits.
     pub(super) recording: bool,
     clocks: Vec<Weak<dyn Runtime>>,
     seen: Option<Instant>,
@@ -289,13 +297,13 @@ impl Namespace {
 }
 
 impl FaultState {
-    /// Notes the clock of a session.
+    /// Registers the clock of a session.
     pub(super) fn add_clock(&mut self, clock: &Arc<dyn Runtime>) {
         self.clocks.retain(|clock| clock.strong_count() > 0);
         self.clocks.push(Arc::downgrade(clock));
     }
 
-    /// Notes what the clock showed.
+    /// Records a reading of a clock.
     pub(super) fn see(&mut self, now: Instant) {
         self.seen = self.seen.max(Some(now));
     }

@@ -37,7 +37,7 @@ impl Bed {
         self.runtime.block_on(self.session.commit(owned(name)))
     }
 
-    /// Lets another node create an entry, which no fault of `n1` hinders.
+    /// Creates an entry from another node, which the faults of `n1` do not affect.
     fn other(&self, name: &str) -> Stamp {
         let outcome = self.runtime.block_on(self.healthy.commit(owned(name))).unwrap();
         outcome.committed().unwrap().stamps[0].clone().unwrap()

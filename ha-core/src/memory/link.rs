@@ -14,7 +14,7 @@ use crate::spi::{
     Txn,
 };
 
-/// The client's end of a session.
+/// The client's side of a session, which the session and its watches share.
 pub(super) struct Link {
     store: Arc<Store>,
     namespace: NamespaceId,
@@ -24,13 +24,14 @@ pub(super) struct Link {
     #[cfg(feature = "test-util")]
     ttl_limit: std::sync::atomic::AtomicU64,
     runtime: Arc<dyn Runtime>,
-    /// The session was seen to be over. Final, even if the store forgets it.
+    /// The client has seen that the session is over. This is final, even if a rollback restores the
+    /// session.
     over: AtomicBool,
     #[cfg(feature = "test-util")]
     node: crate::spi::Name,
 }
 
-/// What a session asks of its store.
+/// The kind of a request from a session to its store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Request {
     Renew,
@@ -42,7 +43,7 @@ pub(super) enum Request {
 }
 
 impl Request {
-    /// The operation, for errors.
+    /// The name of the operation, for errors.
     pub(super) fn operation(self) -> &'static str {
         match self {
             Self::Renew => "renew session",
@@ -121,7 +122,7 @@ impl Link {
         &self.node
     }
 
-    /// Runs `step` on the namespace, as of now.
+    /// Runs `step` on the namespace, after ending the sessions that are due.
     pub(super) fn access<T>(&self, step: impl FnOnce(&mut Namespace, &mut Wakes) -> T) -> T {
         self.store.access(self.namespace, self.runtime.now(), step)
     }
@@ -186,7 +187,7 @@ impl Link {
         self.access(|namespace, wakes| namespace.end_session(&self.id, wakes));
     }
 
-    /// Refuses a request to an observer.
+    /// Fails if this session is an observer.
     pub(super) fn refuse_observer(&self, request: Request) -> Result<(), Error> {
         match self.ttl {
             Some(_) => Ok(()),
@@ -195,6 +196,7 @@ impl Link {
         }
     }
 
+    /// Runs `step` on the namespace if the session is alive.
     fn alive<T>(
         &self,
         request: Request,
@@ -208,7 +210,7 @@ impl Link {
         result.unwrap_or_else(|| Err(self.lost(request)))
     }
 
-    /// The error of a request that found the session over.
+    /// Marks the session as over, and returns the error for `request`.
     pub(super) fn lost(&self, request: Request) -> Error {
         self.over.store(true, Ordering::Release);
         Error::new(ErrorKind::SessionLost, request.operation())
@@ -218,7 +220,7 @@ impl Link {
 }
 
 impl Drop for Link {
-    /// An observer has no ttl to end by.
+    /// Ends an observer, which has no ttl and would never expire.
     fn drop(&mut self) {
         if self.ttl.is_none() {
             self.access(|namespace, wakes| namespace.end_session(&self.id, wakes));

@@ -1,13 +1,13 @@
 //! The in-memory backend: the executable specification of the contract in [`spi`](crate::spi).
 //!
-//! It does exactly what the contract says, in the simplest way: one lock, ordered maps, and every commit done when its
-//! future is first polled. What a case of the conformance suite asks of any backend can be read here.
+//! It does exactly what the contract says, in the simplest way. It has one lock, and it finishes
+//! each commit in the first poll. Read it to see what the conformance suite expects of any backend.
 //!
-//! It serves one process: the tasks and threads that share a store exclude each other, but not other processes. All of it is
-//! forgotten when the process ends. So it is for tests, for examples and for services that run alone, and it is only
-//! used when asked for by name.
+//! It serves one process. Tasks and threads that share a store exclude each other, but not other
+//! processes. All data is lost when the process ends. It is meant for tests, examples and services
+//! that run alone, and is never chosen by default.
 //!
-//! A store reads time through the runtimes of its sessions, which have to show the same clock.
+//! A store reads the time from the runtimes of its sessions, so they must share one clock.
 
 #[cfg(feature = "test-util")]
 mod disturb;
@@ -68,15 +68,16 @@ pub struct MemoryBackend {
 }
 
 impl MemoryBackend {
-    /// A store of its own, which is gone when the last clone and the last session on it are.
+    /// Creates a private store. It lives until its last clone and its last session are dropped.
     #[must_use]
     pub fn new() -> Self {
         Self { store: Arc::default() }
     }
 
-    /// The store `name` of this process: made when it is first asked for, and kept until the process ends.
+    /// The store `name` of this process. The first call creates it, and it lives until the process
+    /// ends.
     ///
-    /// Each version of this crate in one program has stores of its own, which do not exclude each other.
+    /// Each version of this crate in a program has its own stores, which do not exclude each other.
     ///
     /// # Errors
     /// `InvalidInput` if `name` is not a [`Name`].
@@ -116,7 +117,7 @@ impl Backend for MemoryBackend {
     }
 }
 
-/// What every memory store can do.
+/// The capabilities of every memory store.
 fn capabilities() -> &'static Capabilities {
     static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
         let mut capabilities = Capabilities::new("memory", Scope::Threads);

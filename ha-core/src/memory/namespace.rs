@@ -1,4 +1,4 @@
-//! One namespace: its entries, its revision and its history.
+//! One namespace: its entries, and how a transaction checks and changes them.
 
 use std::collections::BTreeMap;
 
@@ -15,8 +15,8 @@ use crate::spi::{
     Change, Collection, CollectionNames, CollectionPage, Entry, Key, Lineage, Listing, Page, Revision, Stamp,
 };
 
-/// A namespace. The rest of its methods is where they belong: transactions in `txn`, sessions in `expiry`, watchers
-/// in `watch`.
+/// The entries, sessions and watchers of one namespace. The methods for sessions are in `expiry`,
+/// and those for watchers in `watch`.
 #[derive(Debug)]
 pub(super) struct Namespace {
     revision: u64,
@@ -55,7 +55,7 @@ impl Namespace {
         Revision::new(self.revision)
     }
 
-    /// Begins a commit that writes, at a revision of its own.
+    /// Begins a commit that writes, and returns its new revision.
     pub(super) fn begin_commit(&mut self) -> Revision {
         let revision = self.next_revision();
         #[cfg(feature = "test-util")]
@@ -69,7 +69,7 @@ impl Namespace {
         self.revision()
     }
 
-    /// The unbroken history that answers belong to.
+    /// The generation and the hold that answers carry.
     pub(super) fn lineage(&self) -> Lineage {
         self.lineage
     }
@@ -80,7 +80,7 @@ impl Namespace {
         self.lineage = lineage;
     }
 
-    /// Until when nothing new is granted and nobody is expired.
+    /// Until when the store grants nothing new and expires no session.
     pub(super) fn hold_until(&self) -> Option<Instant> {
         self.lineage.hold_until()
     }
@@ -110,7 +110,7 @@ impl Namespace {
         CollectionNames::choose(page, found.cloned(), self.revision(), self.lineage)
     }
 
-    /// Puts `entry` in the place of what was there, and tells the watchers.
+    /// Inserts or replaces `entry`, and notifies the watchers.
     pub(super) fn put(&mut self, entry: Entry, wakes: &mut Wakes) {
         let key = entry.key().clone();
         #[cfg(feature = "test-util")]
@@ -122,7 +122,7 @@ impl Namespace {
         self.tell(&key, None, wakes);
     }
 
-    /// Writes another state of the entry that is there, and tells the watchers.
+    /// Replaces the value of an existing entry, and notifies the watchers.
     pub(super) fn update(&mut self, key: &Key, value: Bytes, wakes: &mut Wakes) {
         #[cfg(feature = "test-util")]
         self.remember_entry(key);
@@ -139,7 +139,7 @@ impl Namespace {
         }
     }
 
-    /// Takes the entry at `key` out, and tells the watchers. Returns whether there was one.
+    /// Removes the entry at `key`, and notifies the watchers. Returns whether it existed.
     pub(super) fn remove(&mut self, key: &Key, wakes: &mut Wakes) -> bool {
         #[cfg(feature = "test-util")]
         self.remember_entry(key);
@@ -152,7 +152,7 @@ impl Namespace {
         true
     }
 
-    /// Tells the watchers of `key` that the incarnation of `removed` vanished, or else what is there now.
+    /// Notifies the watchers of `key`: of the removal of `removed`, or else of the present entry.
     fn tell(&mut self, key: &Key, removed: Option<&Stamp>, wakes: &mut Wakes) {
         if self.watchers.is_empty() {
             return;

@@ -26,28 +26,28 @@ pub(super) struct Node {
     pub(super) waiting: Vec<Waker>,
 }
 
-/// Which way a node is cut off.
+/// The direction in which a node is cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cut {
-    /// No request arrives, so that there is no answer either.
+    /// No request arrives, so there is no answer either.
     Requests,
     /// No answer comes back.
     Replies,
 }
 
-/// What one request meets.
+/// The faults that one request meets.
 #[derive(Debug, Default)]
 pub(super) struct Route {
     yields: (u32, u32),
     delays: (Duration, Duration),
     /// The request is lost.
     lost: bool,
-    /// The reply is lost, and what became of the request has to be found out.
+    /// The reply is lost, so the backend has to find out the outcome.
     resolved: bool,
 }
 
 impl Node {
-    /// What any request meets.
+    /// The faults that every request of this node meets.
     pub(super) fn route(&mut self) -> Route {
         Route { delays: self.slow, ..Route::default() }
     }
@@ -73,7 +73,8 @@ impl Node {
 }
 
 impl State {
-    /// Whether a request (or an answer) of `node` can pass. Later it wakes `waker`, also when the session is over.
+    /// Waits until a request or an answer may pass in the direction `way`. It yields false if the
+    /// session ends first.
     fn poll_gate(&mut self, client: &Client<'_>, way: Cut, waker: &Waker) -> Poll<bool> {
         let Some(node) = self.faults.nodes.get_mut(client.node.as_str()) else { return Poll::Ready(true) };
         if !matches!((way, node.cut), (_, Some(Cut::Requests)) | (Cut::Replies, Some(Cut::Replies))) {
@@ -98,19 +99,19 @@ fn wait(waiting: &mut Vec<Waker>, waker: &Waker) {
 }
 
 impl Store {
-    /// What a request of `node` meets.
+    /// The faults that a request of `node` meets.
     pub(super) fn route(&self, node: &Name, choose: impl FnOnce(&mut Node) -> Route) -> Route {
         self.with(|state, _| state.faults.nodes.get_mut(node.as_str()).map(choose).unwrap_or_default())
     }
 
-    /// Lets a request pass. False: it waited until its session was over.
+    /// Carries a request to the store. Returns false if the session ended while it waited.
     pub(super) async fn send(&self, route: &Route, client: &Client<'_>) -> bool {
         yield_now(route.yields.0).await;
         client.sleep(route.delays.0).await;
         self.gate(client, Cut::Requests).await
     }
 
-    /// Lets an answer pass. False: it waited until the session was over.
+    /// Carries an answer back. Returns false if the session ended while it waited.
     pub(super) async fn receive(&self, route: &Route, client: &Client<'_>) -> bool {
         yield_now(route.yields.1).await;
         client.sleep(route.delays.1).await;
@@ -122,7 +123,7 @@ impl Store {
     }
 }
 
-/// Whose request it is.
+/// The sender of a request.
 pub(super) struct Client<'a> {
     pub(super) node: &'a Name,
     pub(super) runtime: &'a dyn Runtime,
@@ -185,7 +186,8 @@ impl Link {
         answer
     }
 
-    /// Closes the session, through the faults of the node; also when nobody waits for it any more.
+    /// Closes the session through the faults of the node. It finishes even if the future is
+    /// dropped.
     pub(super) async fn close_through_faults(self: Arc<Self>) -> Result<(), Error> {
         let (done, closed) = tokio::sync::oneshot::channel();
         let link = Arc::clone(&self);
@@ -198,7 +200,7 @@ impl Link {
                 Err(error) if error.kind() == ErrorKind::SessionLost => Ok(()),
                 result => result,
             };
-            // Nobody waits for it any more: fine.
+            // The caller may have stopped waiting.
             done.send(result).ok();
         };
         self.runtime().spawn("memory-close", Box::pin(close));
@@ -222,7 +224,7 @@ impl Link {
         Err(self.lost(Request::Commit).with_effect(effect))
     }
 
-    /// How much later watch items arrive.
+    /// The delay of watch items.
     pub(super) fn reply_delay(&self) -> Duration {
         if self.has_faults() { self.route(|node| node.route()).delays.1 } else { Duration::ZERO }
     }
@@ -265,8 +267,8 @@ fn unavailable(request: Request) -> Error {
         .because("the request was lost on the way; try again")
 }
 
-/// A commit between its effect and its answer. If it is dropped there, the caller's future was, and the session-owned
-/// entries that it created are deleted.
+/// A commit between its effect and its answer. If the caller drops its future there, this deletes
+/// the session-owned entries that the commit created.
 struct Unanswered<'a> {
     link: &'a Link,
     created: Vec<Stamp>,

@@ -1,17 +1,17 @@
-//! What a store was asked for, counted.
+//! Counts the requests that a store receives.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::memory::MemoryBackend;
 use crate::spi::{Collection, Entry};
 
-/// How often a store did what, since it was made.
+/// The counts of requests and watch items since the store was created.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Stats {
     /// Sessions opened, observers included.
     pub sessions_opened: u64,
-    /// Sessions closed or ended on request, those that were over already included.
+    /// Sessions closed or ended on request, including those that were already over.
     pub sessions_ended: u64,
     /// Renewals that reached the store.
     pub renewals: u64,
@@ -28,7 +28,7 @@ pub struct Stats {
 }
 
 impl Stats {
-    /// What was added since `earlier`.
+    /// The increase since `earlier`.
     #[must_use]
     pub fn since(self, earlier: Self) -> Self {
         Self {
@@ -43,7 +43,7 @@ impl Stats {
         }
     }
 
-    /// All requests together: everything but the watch items.
+    /// The total of all requests. Watch items do not count.
     #[must_use]
     pub fn requests(self) -> u64 {
         self.sessions_opened
@@ -57,13 +57,13 @@ impl Stats {
 }
 
 impl MemoryBackend {
-    /// What the store was asked for until now.
+    /// The counts of this store so far.
     #[must_use]
     pub fn stats(&self) -> Stats {
         self.store.counters.read()
     }
 
-    /// The entries of a collection as they are stored now, by name. Asking expires no session.
+    /// The stored entries of a collection, ordered by name. This call expires no session.
     #[must_use]
     pub fn entries(&self, namespace: &str, collection: &Collection) -> Vec<Entry> {
         self.store.with(|state, _| {

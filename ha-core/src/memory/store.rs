@@ -1,4 +1,4 @@
-//! What the sessions of one store share: its namespaces, under one lock.
+//! The state that the sessions of one store share: its namespaces, under one lock.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -28,10 +28,10 @@ pub(super) struct Store {
     pub(super) counters: Counters,
 }
 
-/// The number of a namespace in its store; namespaces are never removed.
+/// The index of a namespace in its store. Namespaces are never removed.
 pub(super) type NamespaceId = usize;
 
-/// What the lock protects.
+/// The state under the lock.
 #[derive(Default)]
 pub(super) struct State {
     pub(super) namespaces: Vec<Namespace>,
@@ -42,7 +42,7 @@ pub(super) struct State {
 }
 
 impl Store {
-    /// Runs `step` on the whole store, then wakes whom it concerns.
+    /// Runs `step` under the lock, and then wakes the tasks that it affected.
     pub(super) fn with<T>(&self, step: impl FnOnce(&mut State, &mut Wakes) -> T) -> T {
         let mut wakes = Wakes::default();
         let result = step(&mut lock(&self.state), &mut wakes);
@@ -50,7 +50,8 @@ impl Store {
         result
     }
 
-    /// Ends the sessions of a namespace that are due at `now`, runs `step`, then wakes whom it concerns.
+    /// Like [`with`](Self::with) for one namespace. It first ends the sessions that are due at
+    /// `now`.
     pub(super) fn access<T>(
         &self,
         namespace: NamespaceId,
@@ -68,7 +69,7 @@ impl Store {
 }
 
 impl Drop for Store {
-    /// Lets the tasks of the sessions end: nobody can reach them any more.
+    /// Wakes the reapers, so that they see that the store is gone and end.
     fn drop(&mut self) {
         self.with(|state, wakes| {
             state.namespaces.iter_mut().for_each(|namespace| namespace.wake_reapers(wakes));
@@ -77,7 +78,7 @@ impl Drop for Store {
 }
 
 impl fmt::Debug for Store {
-    /// Shows who has a session, unless a thread is just using the store.
+    /// Shows the sessions, unless another thread holds the lock.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut shown = f.debug_struct("Store");
         if let Ok(state) = self.state.try_lock() {
@@ -90,7 +91,7 @@ impl fmt::Debug for Store {
 }
 
 impl State {
-    /// The number of the namespace `name`, which begins empty.
+    /// The index of the namespace `name`, which is created on first use.
     pub(super) fn namespace(&mut self, name: &Name) -> NamespaceId {
         if let Some(id) = self.by_name.get(name) {
             return *id;
@@ -105,12 +106,12 @@ impl State {
         id
     }
 
-    /// The namespace with the number `id`.
+    /// The namespace with the index `id`.
     pub(super) fn namespace_mut(&mut self, id: NamespaceId) -> &mut Namespace {
         &mut self.namespaces[id]
     }
 
-    /// A session id that this store never gave before.
+    /// A session id that this store has never used.
     pub(super) fn next_session_id(&mut self) -> Result<SessionId, Error> {
         self.sessions_opened += 1;
         SessionId::parse(&base_36(self.sessions_opened))
@@ -129,8 +130,10 @@ fn base_36(mut number: u64) -> String {
     }
 }
 
-/// What a step leaves for the time after the lock: wakers, because waking or dropping one can run code that uses the store, and what it replaced, because to free that
-/// takes time in which others could use the store.
+/// Work that a step defers until the lock is released.
+///
+/// Waking or dropping a waker can run code that uses the store. Freeing old values takes time in
+/// which other threads could use the store.
 #[derive(Default)]
 pub(super) struct Wakes {
     wake: Vec<Waker>,
@@ -139,19 +142,19 @@ pub(super) struct Wakes {
 }
 
 impl Wakes {
-    /// Wakes whoever waits in `slot`.
+    /// Wakes the task that waits in `slot`.
     pub(super) fn wake(&mut self, slot: &mut Option<Waker>) {
         self.wake.extend(slot.take());
     }
 
-    /// Lets `waker` wait in `slot`.
+    /// Stores `waker` in `slot`.
     pub(super) fn register(&mut self, slot: &mut Option<Waker>, waker: &Waker) {
         if !slot.as_ref().is_some_and(|waiting| waiting.will_wake(waker)) {
             self.discard.extend(slot.replace(waker.clone()));
         }
     }
 
-    /// Makes room for so many values that will be replaced or removed.
+    /// Reserves room for this many replaced or removed values.
     pub(super) fn reserve(&mut self, values: usize) {
         self.gone.reserve(values);
     }
@@ -161,7 +164,7 @@ impl Wakes {
         self.gone.push(value);
     }
 
-    /// Wakes all who wait in `waiting`.
+    /// Wakes all tasks in `waiting`.
     #[cfg(feature = "test-util")]
     pub(super) fn wake_all(&mut self, waiting: &mut Vec<Waker>) {
         self.wake.append(waiting);

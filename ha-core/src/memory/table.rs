@@ -1,8 +1,8 @@
-//! The entries of one collection, by name and by age, and who watches them.
+//! The entries of each collection, indexed by name and by age, and their watchers.
 
 #![expect(
     clippy::disallowed_types,
-    reason = "what is kept by hash is looked up, or sorted before its order matters"
+    reason = "hash maps serve lookups, and their contents are sorted wherever order matters"
 )]
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -13,7 +13,8 @@ use bytes::Bytes;
 use crate::memory::watch::WatcherId;
 use crate::spi::{Collection, Entry, Key, Name, Order, Page, Revision, WatchTarget};
 
-/// How many unused tables are kept: a lock that is taken again and again need not build its table each time.
+/// How many unused tables are kept, so that a lock that is taken repeatedly does not rebuild its
+/// table.
 const UNUSED_MAX: usize = 256;
 
 /// The tables of a namespace.
@@ -24,7 +25,7 @@ pub(super) struct Tables {
 }
 
 impl Tables {
-    /// The table of `collection`, if anything was kept there lately.
+    /// The table of `collection`, if it is in use or was used recently.
     pub(super) fn find(&self, collection: &Collection) -> Option<&Table> {
         self.by_collection.get(collection)
     }
@@ -35,7 +36,7 @@ impl Tables {
         filled.map(|(collection, _)| collection)
     }
 
-    /// Puts `entry` in the place of what was there.
+    /// Inserts or replaces `entry`.
     pub(super) fn insert(&mut self, entry: Entry) {
         match self.by_collection.get_mut(entry.key().collection()) {
             Some(table) if !table.is_unused() => table.insert(entry),
@@ -43,23 +44,23 @@ impl Tables {
         }
     }
 
-    /// Writes another state of an entry that is there.
+    /// Replaces the value of an existing entry.
     pub(super) fn update(&mut self, key: &Key, modified: Revision, value: Bytes) -> Option<Updated> {
         let table = self.by_collection.get_mut(key.collection())?;
         let before = table.entries.get_mut(key.name())?.update(modified, value);
         Some(Updated { before, is_watched: table.is_watched() })
     }
 
-    /// Takes an entry out.
+    /// Removes an entry.
     pub(super) fn remove(&mut self, key: &Key) -> Option<Entry> {
         let table = self.by_collection.get_mut(key.collection())?;
         let entry = table.remove(key.name())?;
         self.unused += usize::from(table.is_unused());
-        self.sweep();
+        self.drop_unused();
         Some(entry)
     }
 
-    /// Sends the changes of `target` to a watcher from now on.
+    /// Subscribes a watcher to the changes of `target`.
     pub(super) fn subscribe(&mut self, target: &WatchTarget, watcher: WatcherId) {
         match target {
             WatchTarget::Collection(collection) => self.reuse(collection).watchers.push(watcher),
@@ -70,7 +71,7 @@ impl Tables {
         }
     }
 
-    /// Sends no more changes of `target` to a watcher.
+    /// Ends the subscription of a watcher to `target`.
     pub(super) fn unsubscribe(&mut self, target: &WatchTarget, watcher: WatcherId) {
         let collection = match target {
             WatchTarget::Collection(collection) => collection,
@@ -79,7 +80,7 @@ impl Tables {
         let Some(table) = self.by_collection.get_mut(collection) else { return };
         table.unsubscribe(target, watcher);
         self.unused += usize::from(table.is_unused());
-        self.sweep();
+        self.drop_unused();
     }
 
     /// All entries, in no order.
@@ -93,6 +94,7 @@ impl Tables {
         self.by_collection.len()
     }
 
+    /// The table of `collection`, for a caller that is about to put it to use.
     fn reuse(&mut self, collection: &Collection) -> &mut Table {
         let mut is_new = false;
         let table = self.by_collection.entry(collection.clone()).or_insert_with(|| {
@@ -105,7 +107,7 @@ impl Tables {
         table
     }
 
-    fn sweep(&mut self) {
+    fn drop_unused(&mut self) {
         if self.unused > UNUSED_MAX {
             self.by_collection.retain(|_, table| !table.is_unused());
             self.unused = 0;
@@ -113,22 +115,24 @@ impl Tables {
     }
 }
 
-/// What became of an entry that was written anew.
+/// The result of an update.
 pub(super) struct Updated {
-    /// The value that was there.
+    /// The old value.
     pub(super) before: Bytes,
-    /// Somebody may want to know.
+    /// Whether the collection has any watcher.
     pub(super) is_watched: bool,
 }
 
 /// One collection.
 #[derive(Debug, Default)]
 pub(super) struct Table {
-    /// By hash: a search among many ordered names costs a dozen comparisons with names that are in no cache. Boxed, so that the map is small enough to be in one, and what was
-    /// created together lies together.
+    /// A hash map, because a search in a large ordered map costs a dozen cache misses. The boxes
+    /// keep the map small enough for the cache, and keep entries that were created together close
+    /// in memory.
     entries: HashMap<Name, Box<Entry>>,
     by_name: BTreeSet<Name>,
-    /// Ascending by (`created`, name). `None` is smaller than every name: a bound for ranges, never stored.
+    /// Ascending by (`created`, name). `None` sorts before every name. It serves as a bound for
+    /// ranges, and is never stored.
     by_age: BTreeSet<(Revision, Option<Name>)>,
     watchers: Vec<WatcherId>,
     entry_watchers: BTreeMap<Name, Vec<WatcherId>>,
@@ -145,7 +149,7 @@ impl Table {
         self.by_name.iter().filter_map(|name| self.entry(name))
     }
 
-    /// The entries of a page, and whether there are more behind it.
+    /// The entries of a page, and whether more follow.
     pub(super) fn page(&self, page: &Page) -> (Vec<Entry>, bool) {
         match page.order() {
             Order::Name { after: None } => cut(self.entries(), page.limit()),
@@ -170,7 +174,7 @@ impl Table {
         }
     }
 
-    /// Who is told about a change of `name`.
+    /// The watchers of the entry `name`.
     pub(super) fn watchers_of(&self, name: &Name) -> impl Iterator<Item = WatcherId> {
         let of_entry = match self.entry_watchers.is_empty() {
             true => None,

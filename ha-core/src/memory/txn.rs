@@ -54,7 +54,7 @@ impl Namespace {
         Ok(Outcome::Committed(Committed::new(revision, stamps, reads, self.lineage()).with_taken(taken)))
     }
 
-    /// What was taken, as it is, if anything was.
+    /// Reads back the items that a take claimed, if it claimed any.
     fn taken(&self, take: &Take, operations: &[Operation]) -> Option<Listing> {
         let named = operations.iter().find_map(|operation| match operation {
             Operation::Create { key, value, .. } if key == take.record() => Some(take.named(value)),
@@ -68,7 +68,7 @@ impl Namespace {
     fn failed_guards<'a>(&'a self, txn: &'a Txn, taken: &'a [Operation]) -> Vec<Key> {
         let mut failed = Vec::new();
         let mut near: Option<(&Collection, Option<&Table>)> = None;
-        // Mostly the same collection again.
+        // Cache the last table, because consecutive keys are mostly in the same collection.
         let mut entry = |key: &'a Key| {
             let table = match near {
                 Some((collection, table)) if collection == key.collection() => table,

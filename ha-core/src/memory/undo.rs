@@ -1,4 +1,4 @@
-//! Earlier states: forgetting, which a failover does that lost acknowledged writes, and pages as they were.
+//! Rollbacks and earlier states, from a journal of how to undo each step.
 
 use crate::memory::expiry::Ended;
 use crate::memory::namespace::Namespace;
@@ -7,12 +7,12 @@ use crate::memory::table::{Table, Tables};
 use crate::runtime::Instant;
 use crate::spi::{Collection, Entry, Key, Lineage, Listing, Page, Revision, SessionId};
 
-/// How to take back one step. Later ones are taken back first.
+/// How to undo one step. Later steps are undone first.
 #[derive(Debug)]
 pub(super) enum Undo {
-    /// A commit began, at this revision.
+    /// A commit began at this revision.
     Commit(Revision),
-    /// The entry at the key was changed from this.
+    /// The entry at the key had this state before it changed.
     Entry(Key, Option<Entry>),
     /// The session was opened.
     Opened(SessionId),
@@ -43,7 +43,7 @@ impl Copy {
         self.revision
     }
 
-    /// The history that it belongs to.
+    /// The generation that it belongs to, and its hold.
     #[must_use]
     pub fn lineage(&self) -> Lineage {
         self.lineage
@@ -51,7 +51,7 @@ impl Copy {
 }
 
 impl Namespace {
-    /// Remembers from now on how to take back what is done.
+    /// Starts recording how to undo each step.
     pub(super) fn record(&mut self) {
         self.undo = Some(Vec::new());
     }
@@ -71,7 +71,8 @@ impl Namespace {
         }
     }
 
-    /// Takes back the last `commits`, and the sessions opened and ended meanwhile. The revision goes on.
+    /// Undoes the last `commits`, and the opening and ending of sessions in that time. The revision
+    /// keeps growing.
     pub(super) fn forget(&mut self, commits: usize, hold_until: Instant, wakes: &mut Wakes) -> usize {
         let lineage = Lineage::new(self.lineage().generation() + 1).held_until(hold_until);
         self.set_lineage(lineage);
@@ -90,7 +91,7 @@ impl Namespace {
         forgotten
     }
 
-    /// Loses the entries that `is_lost` selects, and begins another history without them.
+    /// Loses the entries that `is_lost` selects, and begins a new generation without them.
     pub(super) fn lose(
         &mut self,
         hold_until: Instant,
@@ -106,20 +107,20 @@ impl Namespace {
         for key in &lost {
             self.remove(key, wakes);
         }
-        // An older state is lost as well.
+        // Earlier states are lost too, so no rollback can restore these entries.
         self.undo.iter_mut().for_each(Vec::clear);
         self.wake_reapers(wakes);
         lost.len()
     }
 
-    /// A copy that stays as it is.
+    /// A frozen copy of this namespace.
     pub(super) fn copy(&self) -> Copy {
         let mut tables = Tables::default();
         self.tables.entries().for_each(|entry| tables.insert(entry.clone()));
         Copy { tables, revision: self.revision(), lineage: self.lineage() }
     }
 
-    /// Reads a page as it was at `revision`; `None` if that is not recorded, or was forgotten.
+    /// Reads a page as it was at `revision`; `None` if that is not recorded, or after a rollback.
     pub(super) fn list_at(
         &self,
         collection: &Collection,

@@ -99,9 +99,9 @@ fn sessions_opened_meanwhile_are_lost_and_ended_ones_come_back() {
     assert_eq!(bed.runtime.block_on(opened.renew()).unwrap_err().kind(), ErrorKind::SessionLost);
     assert_eq!(bed.stored().len(), 1, "the entry of the ended session is back, mine is forgotten");
     let closed = bed.runtime.block_on(ended.renew()).unwrap_err();
-    assert_eq!(closed.kind(), ErrorKind::SessionLost, "what was closed stays closed to its client");
+    assert_eq!(closed.kind(), ErrorKind::SessionLost, "a closed session stays closed for its client");
     bed.runtime.advance(HOLD);
-    assert!(bed.stored().is_empty(), "nobody renewed it");
+    assert!(bed.stored().is_empty(), "the restored session was not renewed");
 }
 
 #[test]

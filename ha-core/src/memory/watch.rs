@@ -1,4 +1,7 @@
-//! Watching: what a watcher has still to be told, and the stream that tells it.
+//! Watches: the buffer of changes for each watcher, and the stream that delivers them.
+//!
+//! This buffer does not use the one of the backend kit, so that the specification stays independent
+//! of it.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -16,10 +19,10 @@ use crate::memory::store::Wakes;
 use crate::runtime::BoxFuture;
 use crate::spi::{Change, Entry, Name, SessionId, Stamp, WatchEvent, WatchTarget};
 
-/// How many entries with untold changes a watcher remembers. With more it is sent a snapshot instead.
+/// How many changed entries a watcher buffers. Beyond that it gets a snapshot instead.
 const PENDING_MAX: usize = 1_024;
 
-/// The number of a watcher in its namespace, never used again.
+/// The id of a watcher in its namespace. It is never reused.
 pub(super) type WatcherId = u64;
 
 /// One watch of one session.
@@ -27,11 +30,11 @@ pub(super) type WatcherId = u64;
 pub(super) struct Watcher {
     session: SessionId,
     target: WatchTarget,
-    /// The next item has to show the whole target.
+    /// The next item must be a snapshot of the whole target.
     snapshot: bool,
-    /// The latest untold change of each entry.
+    /// The latest undelivered change of each entry.
     pending: BTreeMap<Name, Change>,
-    /// A touch was told last, so what was written is next.
+    /// The last item was a touch, so the new value comes next.
     has_touched: bool,
     waker: Option<Waker>,
     #[cfg(feature = "test-util")]
@@ -41,8 +44,8 @@ pub(super) struct Watcher {
 }
 
 impl Watcher {
-    /// Remembers a change, in the place of an earlier one of the same entry: a `Put` shows by its `created` that the
-    /// incarnation before it vanished.
+    /// Buffers a change, replacing an earlier one of the same entry. A removal is not lost that
+    /// way: the `created` of a `Put` shows that the earlier incarnation vanished.
     pub(super) fn note(&mut self, change: Change, wakes: &mut Wakes) {
         if self.snapshot {
             return;
@@ -54,7 +57,8 @@ impl Watcher {
         wakes.wake(&mut self.waker);
     }
 
-    /// What is untold. Of [touches](WatchTarget::Touches) a write comes first, and then what was written.
+    /// Takes the changes for the next item. A watch of [touches](WatchTarget::Touches) gets a touch
+    /// first, and the new value in the item after it.
     fn tell(&mut self) -> Vec<Change> {
         let written = |change: &Change| match change {
             Change::Put(entry) if entry.stamp().modified() > entry.created() => Some(entry.stamp().clone()),
@@ -71,7 +75,7 @@ impl Watcher {
         }
     }
 
-    /// Forgets what is untold: a snapshot will show it.
+    /// Discards the buffered changes, and sends a snapshot instead.
     #[cfg(feature = "test-util")]
     pub(super) fn begin_again(&mut self, wakes: &mut Wakes) {
         self.require_snapshot();
@@ -192,7 +196,8 @@ impl Watch {
         self.link.access(|namespace, wakes| namespace.poll_watch(id, cx.waker(), wakes))
     }
 
-    /// The next item, as much later as the node is slow. An interruption is noticed at once: it is no message.
+    /// The next item, after the reply delay of the node. An interruption arrives at once, because
+    /// it is not a message from the store.
     #[cfg(feature = "test-util")]
     fn poll_slow(&mut self, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
         loop {

@@ -1,7 +1,8 @@
 //! Tasks that begin on the thread of whoever starts them, and go on where tasks belong.
 //!
-//! To start a task on the I/O thread costs a switch to it, and it often has nothing to do there but to wait for an answer. A task that begins here leaves that thread alone until
-//! the answer has come.
+//! To start a task on the I/O thread costs a switch to it, and it often has nothing to do there but
+//! to wait for an answer. A task that begins here leaves that thread alone until the answer has
+//! come.
 
 use std::mem;
 use std::pin::pin;
@@ -13,13 +14,16 @@ use tokio::task::unconstrained;
 use super::{BoxFuture, Runtime};
 use crate::sync::lock;
 
-/// Polls `task` once on this thread. If it is not done then, it goes on as a task of `runtime`, from when it is woken or nobody can wake it any more.
+/// Polls `task` once on this thread. If it is still pending, it moves to `runtime` when it is
+/// woken, or when its last waker is dropped.
 ///
-/// It must not wait for what the runtime of this thread does when it has time, such as `yield_now` of tokio: that may never come.
+/// The task must not wait for work that this thread's runtime does only when idle, such as tokio's
+/// `yield_now`. That runtime may never be idle again.
 pub(crate) fn begin(runtime: &Arc<dyn Runtime>, name: &'static str, mut task: BoxFuture<'static, ()>) {
     let begun = Arc::new(Begun { runtime: Arc::clone(runtime), name, stage: Mutex::new(Stage::Polled) });
     let waker = Waker::from(Arc::clone(&begun));
-    // Without the budget that tokio gives to the task which is here at this moment: it would end at a wake that waits for this thread.
+    // Ignore tokio's budget for the calling task. An exhausted budget would defer the wake until
+    // this thread yields.
     let first = pin!(unconstrained(task.as_mut())).poll(&mut Context::from_waker(&waker));
     if first.is_ready() {
         return;
@@ -33,6 +37,7 @@ pub(crate) fn begin(runtime: &Arc<dyn Runtime>, name: &'static str, mut task: Bo
     runtime.spawn(name, task);
 }
 
+/// The waker of a task's first poll. It owns the pending task until the first wake.
 struct Begun {
     runtime: Arc<dyn Runtime>,
     name: &'static str,
@@ -40,10 +45,11 @@ struct Begun {
 }
 
 enum Stage {
-    /// For the first time, at this moment.
+    /// The first poll is running.
     Polled,
+    /// The task is pending, and has not been woken yet.
     Waiting(BoxFuture<'static, ()>),
-    /// It was, and is a task of the runtime from now on.
+    /// The task was woken and moved to the runtime.
     Woken,
 }
 
@@ -87,7 +93,7 @@ mod tests {
         (thread, runtime)
     }
 
-    /// Begins a task that waits and then says where it is.
+    /// Begins a task that waits, and then reports the thread that it runs on.
     fn begin_waiting(
         runtime: &Arc<dyn Runtime>,
         wait: impl Future + Send + 'static,
@@ -111,7 +117,7 @@ mod tests {
         assert!(place.try_recv().is_err());
         answer.send(()).unwrap();
         assert_ne!(place.recv_timeout(Duration::from_secs(5)).unwrap(), here);
-        // Woken before its first poll has ended.
+        // This task is woken before its first poll has ended.
         let mut is_woken = false;
         let hasty = poll_fn(move |cx| {
             cx.waker().wake_by_ref();
@@ -124,14 +130,14 @@ mod tests {
     fn a_task_is_not_lost_with_the_runtime_that_it_began_on() {
         let (_thread, runtime) = runtime();
         let service = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        // That wakes when the service is idle, which it never is again.
+        // `yield_now` wakes the task when the service's runtime is idle, which it never is again.
         let place = service.block_on(async { begin_waiting(&runtime, tokio::task::yield_now()) });
         drop(service);
         place.recv_timeout(Duration::from_secs(5)).unwrap();
     }
 
     #[test]
-    fn a_task_that_nobody_can_wake_goes_on_as_long_as_its_runtime_and_goes_with_it() {
+    fn a_task_without_a_waker_moves_to_its_runtime_and_ends_with_it() {
         let (thread, runtime) = runtime();
         let mut is_first = true;
         let forgotten =

@@ -1,4 +1,8 @@
-//! The clocks of the operating system.
+//! The clocks of the operating system, and sleeping on the one that counts suspend.
+//!
+//! Each runtime has one timerfd, armed for the earliest deadline. Tokio's own timers stop while the
+//! machine is suspended. With them, a holder would notice an expired grant late by the length of
+//! the suspend.
 
 use std::time::Duration;
 
@@ -13,7 +17,8 @@ pub(super) fn now() -> Instant {
     Instant::from_start(Duration::new(seconds, nanos))
 }
 
-/// Elsewhere the monotonic clock of the standard library, which may stop in suspend: good for development.
+/// The monotonic clock of the standard library. It may stop during a suspend, so it is only good
+/// for development.
 #[cfg(not(target_os = "linux"))]
 #[expect(clippy::disallowed_methods, reason = "this is where time is read")]
 pub(super) fn now() -> Instant {

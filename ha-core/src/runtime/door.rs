@@ -1,6 +1,7 @@
 //! How tasks get onto a runtime from other threads.
 //!
-//! To start one there directly costs a call of the system each time, a tenth of the work for a busy lock. Behind a door the first one that comes wakes the thread, for all that come until it looks.
+//! To start one there directly costs a call of the system each time, a tenth of the work for a busy
+//! lock. Behind a door the first one that comes wakes the thread, for all that come until it looks.
 
 use std::fmt;
 use std::mem::take;
@@ -13,9 +14,9 @@ use crate::sync::lock;
 
 type Task = BoxFuture<'static, ()>;
 
-/// A door with the tasks before it.
+/// Tasks that other threads have spawned, and that the I/O thread has yet to start.
 pub(super) struct Door {
-    /// `None` once nobody opens any more.
+    /// It is `None` once the I/O thread has ended.
     waiting: Mutex<Option<Vec<Task>>>,
     has_come: Notify,
     home: ForkGuard,
@@ -36,14 +37,15 @@ impl Door {
         })
     }
 
-    /// Lets a task in soon. Once the thread has ended it is dropped, and also in a fork, which has no such thread.
+    /// Queues a task for the I/O thread. Drops it if that thread has ended, or in a fork, which has
+    /// no such thread.
     pub(super) fn pass(&self, task: Task) {
         if self.home.is_forked() {
             return;
         }
         let mut waiting = lock(&self.waiting);
         let Some(tasks) = waiting.as_mut() else {
-            // What is dropped with it may come by here.
+            // Unlock first: dropping the task may spawn another one.
             drop(waiting);
             drop(task);
             return;
@@ -53,12 +55,12 @@ impl Door {
         self.has_come.notify_one();
     }
 
-    /// Starts on `runtime` whatever comes, as long as that runs.
+    /// Starts the queued tasks on `runtime`, for as long as that runs.
     pub(super) fn serve(
         self: Arc<Self>,
         runtime: tokio::runtime::Handle,
     ) -> impl Future<Output = ()> + Send + use<> {
-        // Here, since the runtime may end before it has begun.
+        // Create the guard outside the future, because the runtime may end before the first poll.
         let open = Open(self);
         async move {
             loop {
@@ -70,7 +72,7 @@ impl Door {
     }
 }
 
-/// Closes the door when nobody serves it any more.
+/// Closes the queue, and drops its tasks, when the serving task is dropped.
 struct Open(Arc<Door>);
 
 impl Drop for Open {
@@ -85,7 +87,7 @@ mod tests {
     use super::*;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    /// Counts that it is dropped, and comes by once more.
+    /// Counts its drop, and spawns another task while it is dropped.
     struct Last(Arc<Door>, Arc<AtomicUsize>);
 
     impl Drop for Last {
@@ -96,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_comes_before_or_after_the_end_is_dropped_with_what_it_has() {
+    fn tasks_queued_before_or_after_the_end_are_dropped_with_what_they_own() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let (door, dropped) = (Door::new(), Arc::new(AtomicUsize::new(0)));
         let (started, has_started) = std::sync::mpsc::channel();

@@ -1,4 +1,4 @@
-//! The runtimes that services use: a thread of its own, or a tokio runtime that is there already.
+//! The runtimes that services use: a dedicated thread, or an existing tokio runtime.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,20 +10,20 @@ use super::timer::Timer;
 use super::{BoxFuture, ForkGuard, Instant, Runtime, clock, wakes};
 use crate::error::{Error, ErrorKind};
 
-/// Time by the operating system, tasks on a tokio runtime.
+/// A [`Runtime`] that reads the clocks of the operating system, and runs tasks on tokio.
 #[derive(Debug, Clone)]
 pub struct TokioRuntime {
     handle: tokio::runtime::Handle,
     timer: Arc<Timer>,
-    /// For tasks from other threads, where there is one thread.
+    /// Takes tasks from other threads. Only an [`IoThread`] has one.
     door: Option<Arc<Door>>,
 }
 
 impl TokioRuntime {
     /// Uses the tokio runtime that the caller runs on.
     ///
-    /// Renewals then share that runtime with the service: work that blocks it for the length of a ttl loses the
-    /// session. Prefer the default, a thread of its own ([`IoThread`]).
+    /// Renewals then share that runtime with the service. Work that blocks it for a whole ttl loses
+    /// the session. Prefer the default, a dedicated [`IoThread`].
     ///
     /// # Errors
     /// `InvalidInput` when the caller does not run on a tokio runtime.
@@ -84,7 +84,8 @@ const IO_THREAD: &str = "ha-io";
 
 /// A thread with a small tokio runtime, on which all I/O, renewals and timers of a coordinator run.
 ///
-/// The thread ends once [`stop`](Self::stop) was called or the value was dropped; tasks still on it are dropped then.
+/// The thread ends when [`stop`](Self::stop) is called or this value is dropped. Its remaining
+/// tasks are dropped then.
 #[derive(Debug)]
 pub struct IoThread {
     runtime: TokioRuntime,
@@ -96,7 +97,7 @@ impl IoThread {
     /// Starts the thread.
     ///
     /// # Errors
-    /// `Unavailable` when the operating system gives no thread or no descriptor.
+    /// `Unavailable` if the operating system refuses a thread or a file descriptor.
     pub fn start() -> Result<Self, Error> {
         let fail = |error: std::io::Error| {
             Error::new(ErrorKind::Unavailable, "start the I/O thread")
@@ -118,7 +119,8 @@ impl IoThread {
         Ok(Self { runtime, stop, home: ForkGuard::new() })
     }
 
-    /// Ends the thread, without waiting for it. Does nothing in a fork: the thread is the parent's.
+    /// Ends the thread, without waiting for it. It does nothing in a fork, because the thread
+    /// belongs to the parent.
     pub fn stop(&self) {
         if !self.home.is_forked() {
             self.stop.cancel();
@@ -169,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn the_timer_of_a_runtime_goes_with_whoever_can_sleep() {
+    fn the_timer_task_ends_with_the_last_runtime_handle_and_sleep() {
         tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
             let runtime = TokioRuntime::current().unwrap();
             let tasks = || tokio::runtime::Handle::current().metrics().num_alive_tasks();

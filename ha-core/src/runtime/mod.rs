@@ -1,8 +1,11 @@
-//! The seam between the toolkit and time, tasks and randomness.
+//! Time, tasks and randomness, behind one trait.
 //!
-//! Everything in this crate reads time, sleeps, spawns and draws random numbers through one [`Runtime`], so that a
-//! simulator can own them. [`IoThread`] is the one that services use: a thread of its own, so that a starved user
-//! runtime delays no renewal.
+//! This crate reads time, sleeps, spawns and draws random numbers only through a [`Runtime`], so a
+//! simulator can control them. Services use an [`IoThread`]. It is a dedicated thread, so a starved
+//! runtime of the service delays no renewal.
+//!
+//! [`Processes`] does the same for the processes of this machine: it proves that a predecessor is
+//! dead. [`within`] and [`Backoff`] give backends timeouts and pauses on the clock of a runtime.
 
 mod begun;
 mod clock;
@@ -34,10 +37,11 @@ pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 /// Time, sleeping, spawning and randomness, for the core and for backends.
 ///
 /// # Guarantees that an implementation gives
-/// * [`now`](Self::now) never goes back and goes on while the machine is suspended.
-/// * A sleep ends no earlier than its deadline and, on an idle machine, within a few milliseconds of it, also when the
-///   deadline passed during a suspend.
-/// * A spawned task runs until it ends, also when the task that spawned it is gone, unless the runtime itself is stopped.
+/// * [`now`](Self::now) never goes back, and it advances while the machine is suspended.
+/// * A sleep never ends before its deadline. On an idle machine it ends within a few milliseconds
+///   of it, even if the deadline passed during a suspend.
+/// * A spawned task runs to its end unless the runtime stops. It does not depend on the task that
+///   spawned it.
 pub trait Runtime: Send + Sync + fmt::Debug + 'static {
     /// The present instant.
     fn now(&self) -> Instant;
@@ -54,8 +58,9 @@ pub trait Runtime: Send + Sync + fmt::Debug + 'static {
     /// A random number; it need not be fit for cryptography.
     fn random(&self) -> u64;
 
-    /// The tokio runtime that runs the tasks, if there is one. With it,
-    /// [`terminated`](crate::Coordinator::terminated) redirects signals at once, and not in a task.
+    /// The tokio runtime that runs the tasks, if there is one. It lets
+    /// [`terminated`](crate::Coordinator::terminated) install its signal handlers at once instead
+    /// of in a task.
     fn tokio(&self) -> Option<&tokio::runtime::Handle> {
         None
     }

@@ -1,12 +1,13 @@
-//! Which process this is, and whether another one of this machine is gone for good.
+//! The identity of processes: whether another one is dead, and whether this one is a fork.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A process, so that a later process of the same machine can tell whether it is gone. Stored with the name of the node.
+/// The identity of a process, which lets a later process on the same machine tell whether it is
+/// gone. It is stored with the name of the node.
 ///
-/// What is not known is `None`, and proves nothing.
+/// An unknown field is `None`, and proves nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Process {
@@ -25,7 +26,7 @@ pub struct Process {
     /// The process id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pid: Option<u32>,
-    /// When it started, in ticks since the boot: a process id alone is used again.
+    /// The start time, in ticks since boot. It is needed because process ids are reused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started: Option<u64>,
 }
@@ -37,14 +38,14 @@ impl Process {
         Self::default()
     }
 
-    /// The same on the machine of this id.
+    /// Sets the id of the machine.
     #[must_use]
     pub fn on_machine(mut self, id: impl Into<String>) -> Self {
         self.machine = Some(id.into());
         self
     }
 
-    /// The same in this boot and pid namespace.
+    /// Sets the boot and the pid namespace.
     #[must_use]
     pub fn in_boot(mut self, boot: impl Into<String>, pid_namespace: impl Into<String>) -> Self {
         self.boot = Some(boot.into());
@@ -52,7 +53,7 @@ impl Process {
         self
     }
 
-    /// The same with this process id and start time.
+    /// Sets the process id and the start time.
     #[must_use]
     pub fn with_pid(mut self, pid: u32, started: u64) -> Self {
         self.pid = Some(pid);
@@ -60,7 +61,8 @@ impl Process {
         self
     }
 
-    /// Whether process ids of both mean the same: same boot, same pid namespace.
+    /// Whether the process ids of both are comparable: they have the same boot and the same pid
+    /// namespace.
     #[must_use]
     pub fn shares_pids_with(&self, other: &Self) -> bool {
         is_same(&self.boot, &other.boot) && is_same(&self.pid_namespace, &other.pid_namespace)
@@ -72,30 +74,37 @@ pub(crate) fn is_same(one: &Option<String>, other: &Option<String>) -> bool {
     one.is_some() && one == other
 }
 
-/// The seam between the toolkit and the processes of this machine. A test plants what it needs; services use [`LocalProcesses`].
+/// The toolkit's view of the processes on this machine. Services use [`LocalProcesses`], and tests
+/// supply their own.
 pub trait Processes: Send + Sync + fmt::Debug + 'static {
-    /// The process that asks.
+    /// The identity of the calling process.
     fn process(&self) -> Process;
 
-    /// Whether it is proven that `process` runs no more and never will. Asked of processes that [share their pids](Process::shares_pids_with) with
-    /// the one that asks. In doubt false: then others wait for the ttl.
+    /// Whether `process` is proven to have ended for good. The core asks only about processes that
+    /// [share their pids](Process::shares_pids_with) with the caller.
+    ///
+    /// Return false when in doubt. Other nodes then wait for the ttl.
     fn is_gone(&self, process: &Process) -> bool;
 
-    /// The running process with this id, among those that share their pids with the one that asks.
-    /// `None` if there is none, or if it cannot be told from a later one with the same id.
+    /// The running process with this id in the caller's pid namespace. It is `None` if there is
+    /// none, or if it cannot be told from a later process with the same id.
     fn find(&self, _pid: u32) -> Option<Process> {
         None
     }
 }
 
-/// This machine, as its operating system shows it. Where that is not Linux nothing is known, and nothing is proven.
+/// The processes of this machine, as the operating system shows them. On systems other than Linux
+/// it knows and proves nothing.
 ///
 /// # Guarantees
-/// A process that runs is never said to be gone: one with hidden entries in `/proc`, in another container, in another pid or time namespace, or whose
-/// first thread has ended before the others is not. One that has ended and is not reaped by its parent yet is not gone either.
+/// * A running process is never reported as gone. That holds if `/proc` hides it, and if it is in
+///   another container, pid namespace or time namespace. It also holds if its first thread has
+///   ended before the others.
+/// * A process that has ended is not gone until its parent has reaped it.
 ///
 /// # Not promised
-/// Two copies of one running virtual machine have the same boot and the same processes. If you copy running machines, give their nodes other names.
+/// Two copies of one running virtual machine have the same boot and the same processes. If you copy
+/// running machines, give their nodes other names.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct LocalProcesses {}
@@ -151,7 +160,7 @@ impl Processes for LocalProcesses {
         if linux::is_free(pid) {
             return true;
         }
-        // The id is in use: by the process itself, or by another one that was given it since.
+        // The id is in use, either by the same process or by a later one.
         let comparable = process.time_namespace == linux::namespace("time") && linux::shows_own_processes();
         let now = linux::started(pid).filter(|_| comparable);
         matches!((now, process.started), (Some(now), Some(started)) if now != started)
@@ -162,8 +171,8 @@ impl Processes for LocalProcesses {
 mod linux {
     use std::fs;
 
-    /// Whether no process of our own pid namespace has this id. Asks the kernel by a signal that is not sent: `/proc` can hide processes
-    /// of others, or belong to another namespace.
+    /// Whether no process in our pid namespace has this id. It asks the kernel with the null
+    /// signal, because `/proc` can hide processes or belong to another namespace.
     pub(super) fn is_free(pid: u32) -> bool {
         let pid = i32::try_from(pid).ok().and_then(rustix::process::Pid::from_raw);
         pid.is_some_and(|pid| rustix::process::test_kill_process(pid) == Err(rustix::io::Errno::SRCH))
@@ -174,7 +183,8 @@ mod linux {
         start_of(&fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)
     }
 
-    /// The 22nd field of `/proc/<pid>/stat`. The second is the name of the program in brackets, which can contain anything.
+    /// Reads the 22nd field of `/proc/<pid>/stat`. The second field is the program's name in
+    /// parentheses, and can contain any character.
     pub(super) fn start_of(stat: &str) -> Option<u64> {
         let (_, behind_name) = stat.rsplit_once(')')?;
         behind_name.split_whitespace().nth(19)?.parse().ok()
@@ -186,13 +196,15 @@ mod linux {
         link.to_str().map(str::to_owned)
     }
 
-    /// Whether `/proc` is that of our own pid namespace: one that was mounted outside shows other processes under the ids that we know.
+    /// Whether `/proc` belongs to our pid namespace. A `/proc` from an outer namespace shows other
+    /// processes under the ids that we know.
     pub(super) fn shows_own_processes() -> bool {
         fs::read_to_string("/proc/self/status")
             .is_ok_and(|status| is_of_own_namespace(&status, std::process::id()))
     }
 
-    /// The line `NSpid` has the ids of the process from the namespace of the mount down to its own.
+    /// The line `NSpid` lists the ids of the process, from the namespace of the mount down to its
+    /// own.
     pub(super) fn is_of_own_namespace(status: &str, pid: u32) -> bool {
         let ids = status.lines().find_map(|line| line.strip_prefix("NSpid:"));
         ids.is_some_and(|ids| ids.split_whitespace().eq([pid.to_string().as_str()]))

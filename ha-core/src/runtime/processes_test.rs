@@ -21,7 +21,7 @@ fn a_process_is_gone_once_it_was_killed_and_reaped() {
 }
 
 #[test]
-fn a_killed_process_that_nobody_has_reaped_is_not_gone_yet() {
+fn a_killed_process_that_is_not_reaped_is_not_gone_yet() {
     let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
     let started = linux::started(child.id()).unwrap();
     let process =
@@ -55,7 +55,7 @@ fn a_process_of_which_too_little_is_known_is_not_gone() {
     for pid in [0, u32::MAX] {
         assert!(
             !LocalProcesses::new().is_gone(&Process { pid: Some(pid), ..me.clone() }),
-            "{pid} is nobody's id"
+            "no process has the id {pid}"
         );
     }
     assert!(!Process::unknown().shares_pids_with(&Process::unknown()));

@@ -1,7 +1,8 @@
 //! Sleeping on the clock that counts suspend.
 //!
-//! One timerfd per runtime, armed for the earliest deadline: tokio's own timers run on a clock that stops while the
-//! machine is suspended, so a grant that ran out meanwhile would be noticed late by the length of the suspend.
+//! One timerfd per runtime, armed for the earliest deadline: tokio's own timers run on a clock that
+//! stops while the machine is suspended, so a grant that ran out meanwhile would be noticed late by
+//! the length of the suspend.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -15,11 +16,11 @@ use tokio::sync::Notify;
 use super::{Instant, clock};
 use crate::sync::lock;
 
-/// The sleepers of one runtime, and the task that wakes them.
+/// The pending sleeps of one runtime. [`Timer::task`] wakes them.
 #[derive(Debug)]
 pub(super) struct Timer {
     sleepers: Mutex<Sleepers>,
-    /// Wakes the task: there is an earlier deadline, or nobody left who could sleep.
+    /// Wakes the timer's task when there is an earlier deadline, or when the timer is dropped.
     earlier: Arc<Notify>,
 }
 
@@ -32,12 +33,13 @@ impl Drop for Timer {
 
 #[derive(Debug, Default)]
 struct Sleepers {
-    /// Nobody will be woken any more.
+    /// The timer's task has ended, so no sleep will be woken any more.
     is_closed: bool,
     next_id: u64,
     waiting: BTreeMap<(Instant, u64), Waker>,
-    /// When the alarm goes off. It may be early, since who slept until then may be gone: most sleeps are timeouts that are not
-    /// needed, and arming the alarm anew for each of them would cost more than looking in vain.
+    /// When the alarm fires. It may be early, because its sleep may have been dropped. Most sleeps
+    /// are timeouts that never expire, and rearming for each would cost more than a needless
+    /// wake-up.
     armed: Option<Instant>,
 }
 
@@ -51,14 +53,14 @@ impl Timer {
         Sleep { timer: Arc::clone(self), deadline, id: None }
     }
 
-    /// When the alarm is to go off now: at the earliest deadline.
+    /// Records and returns the time for the next alarm: the earliest deadline.
     fn arm(&self) -> Option<Instant> {
         let mut sleepers = lock(&self.sleepers);
         sleepers.armed = sleepers.waiting.keys().next().map(|(deadline, _)| *deadline);
         sleepers.armed
     }
 
-    /// Wakes who has slept long enough. Tells when to do so again.
+    /// Wakes the sleeps that are due, and returns the next deadline.
     fn wake_due(&self) -> Option<Instant> {
         let now = clock::now();
         let mut due = Vec::new();
@@ -75,7 +77,8 @@ impl Timer {
         self.arm()
     }
 
-    /// The task that wakes sleepers, until there can be none any more. Runs on the runtime that owns the timer.
+    /// The task that wakes sleeps until the timer is dropped. It runs on the runtime that owns the
+    /// timer.
     #[cfg(target_os = "linux")]
     pub(super) fn task(self: &Arc<Self>) -> impl Future<Output = std::io::Result<()>> + Send + use<> {
         let (timer, earlier) = (Arc::downgrade(self), Arc::clone(&self.earlier));
@@ -95,7 +98,8 @@ impl Timer {
         }
     }
 
-    /// The task that wakes sleepers, until there can be none any more, by tokio's clock: timerfd is Linux's.
+    /// The task that wakes sleeps until the timer is dropped. It uses tokio's clock, because only
+    /// Linux has timerfd.
     #[cfg(not(target_os = "linux"))]
     #[expect(clippy::disallowed_methods, reason = "this is where time is waited for")]
     pub(super) fn task(self: &Arc<Self>) -> impl Future<Output = std::io::Result<()>> + Send + use<> {
@@ -119,7 +123,8 @@ impl Timer {
     }
 }
 
-/// Lets go of whoever sleeps when the task is gone that would wake them, be it with its runtime: they may be kept by nothing but this timer, which they keep.
+/// Drops all wakers when the timer's task ends or is dropped with its runtime. A waker may own a
+/// task that owns the timer, and that cycle would leak.
 struct Closing(Weak<Timer>);
 
 impl Drop for Closing {
@@ -160,7 +165,7 @@ impl Future for Sleep {
         let before = sleepers.waiting.insert((self.deadline, id), cx.waker().clone());
         let is_too_late = sleepers.armed.is_none_or(|armed| self.deadline < armed);
         drop(sleepers);
-        // What goes with it may sleep as well.
+        // Drop the old waker after unlocking: it may own another sleep.
         drop(before);
         if is_too_late {
             timer.earlier.notify_one();
@@ -206,7 +211,8 @@ mod alarm {
 
         /// Arms the alarm for `deadline`, or disarms it.
         pub(super) fn set(&self, deadline: Option<Instant>) -> io::Result<()> {
-            // A timerfd set to zero is disarmed, so the earliest possible deadline is one nanosecond after boot.
+            // A timerfd set to zero is disarmed, so the earliest possible deadline is one
+            // nanosecond after boot.
             let since_boot =
                 deadline.map(|deadline| deadline.since_start().max(std::time::Duration::from_nanos(1)));
             let value = since_boot.unwrap_or_default();
@@ -226,7 +232,8 @@ mod alarm {
             let mut ready = self.0.readable().await?;
             let mut count = [0_u8; 8];
             let read = rustix::io::read(self.0.get_ref(), &mut count);
-            // Also if it went off: it does so once, and there is nothing more to read before it is armed again.
+            // Clear even after a successful read. The alarm fires once, so there is nothing more to
+            // read until it is rearmed.
             ready.clear_ready();
             match read {
                 Ok(_) | Err(rustix::io::Errno::AGAIN) => Ok(()),

@@ -1,14 +1,15 @@
-//! Waiting, for backends: up to a limit, and between attempts.
+//! Timeouts and pauses between attempts, for backends.
 
 use std::future::Future;
 use std::time::Duration;
 
 use super::Runtime;
 
-/// The result of `future` if it is there within `limit`, by the clock of `runtime`, which goes on while the machine is suspended.
+/// Waits for `future` for at most `limit`, and returns `None` after that. It uses the clock of
+/// `runtime`, which advances while the machine is suspended.
 ///
 /// # Cancel safety
-/// That of `future`, which is dropped at the limit.
+/// It is as cancel safe as `future`, which is dropped at the limit.
 pub async fn within<T>(runtime: &dyn Runtime, limit: Duration, future: impl Future<Output = T>) -> Option<T> {
     let late = runtime.sleep_until(runtime.now() + limit);
     tokio::select! {
@@ -18,7 +19,7 @@ pub async fn within<T>(runtime: &dyn Runtime, limit: Duration, future: impl Futu
     }
 }
 
-/// Pauses between attempts: longer and longer, and not the same in every process.
+/// Exponential back-off with jitter, so that processes do not retry in step.
 ///
 /// ```
 /// # use std::time::Duration;
@@ -40,19 +41,20 @@ impl Backoff {
         Self { next: shortest, longest }
     }
 
-    /// Between attempts that a caller waits for: from 20 ms up to half a second.
+    /// For attempts that a caller waits for: from 20 ms up to half a second.
     #[must_use]
     pub fn urgent() -> Self {
         Self::new(Duration::from_millis(20), Duration::from_millis(500))
     }
 
-    /// Between attempts in the background: from 50 ms up to five seconds.
+    /// For attempts in the background: from 50 ms up to five seconds.
     #[must_use]
     pub fn patient() -> Self {
         Self::new(Duration::from_millis(50), Duration::from_secs(5))
     }
 
-    /// The next pause, from three quarters of it up to five quarters, chosen by `random`.
+    /// Returns the next pause. `random` places it between three and five quarters of its nominal
+    /// length.
     pub fn pause(&mut self, random: u64) -> Duration {
         let base = self.next;
         self.next = (base * 2).min(self.longest);
@@ -63,7 +65,7 @@ impl Backoff {
     /// Waits for the next pause.
     ///
     /// # Cancel safety
-    /// The pause counts as taken.
+    /// A cancelled pause still counts, so the next one is longer.
     pub async fn wait(&mut self, runtime: &dyn Runtime) {
         let pause = self.pause(runtime.random());
         runtime.sleep_until(runtime.now() + pause).await;

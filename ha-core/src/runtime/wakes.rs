@@ -1,8 +1,10 @@
 //! Waking those who wait for an answer, all together.
 //!
-//! The I/O thread often has answers for many tasks of the service at once. Each wake of another thread may put that thread in the place of this one, which costs more than the
-//! answer. So they are gathered here until nothing else is to be done on the I/O thread, and whoever is woken first wakes the others: those are mostly tasks of its own runtime, where
-//! that is cheap. Nobody depends on it: the I/O thread goes on waking until all are awake.
+//! The I/O thread often has answers for many tasks of the service at once. Each wake of another
+//! thread may put that thread in the place of this one, which costs more than the answer. So they
+//! are gathered here until nothing else is to be done on the I/O thread, and whoever is woken first
+//! wakes the others: those are mostly tasks of its own runtime, where that is cheap. Nobody depends
+//! on it: the I/O thread goes on waking until all are awake.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -14,17 +16,18 @@ use tokio::sync::Notify;
 
 use crate::sync::lock;
 
-/// Who is to be woken, in this order, by whichever thread comes first.
+/// The wakers that are due, in order. Any thread may take and wake them.
 static SLEEPERS: Mutex<VecDeque<Waker>> = Mutex::new(VecDeque::new());
 
 thread_local! {
-    /// Tells the task that wakes them, on an I/O thread.
+    /// Notifies the task that drains [`DUE_WAKERS`]. It is set only on an I/O thread.
     static BELL: RefCell<Option<Arc<Notify>>> = const { RefCell::new(None) };
 }
 
-/// Wakes a task of the service, which then calls [`wake_others`]: soon if this is an I/O thread, otherwise now.
+/// Wakes a task of the service, which then calls [`wake_others`]. An I/O thread queues the wake,
+/// and any other thread wakes at once.
 pub(crate) fn wake(waker: Waker) {
-    // The thread may be at its very end.
+    // The thread-local is gone if the thread is exiting.
     let bell = BELL.try_with(|bell| bell.borrow().clone()).ok().flatten();
     match bell {
         Some(bell) => {
@@ -35,9 +38,11 @@ pub(crate) fn wake(waker: Waker) {
     }
 }
 
-/// Wakes everybody who is to be woken at this moment. Called by those who were. Returns whether that was anybody.
+/// Wakes all tasks that are queued now, and returns whether there were any. A woken task calls
+/// this.
 ///
-/// Then the caller has to let go of its thread once before it goes on: the last one who is woken here is the next one for this thread of tokio, and no other thread takes it over
+/// If there were any, the caller must yield once before it continues. Tokio puts the last woken
+/// task into this thread's LIFO slot, where no other thread can steal it
 /// ([tokio#4941](https://github.com/tokio-rs/tokio/issues/4941)).
 pub(crate) fn wake_others() -> bool {
     let count = lock(&SLEEPERS).len();
@@ -49,14 +54,14 @@ pub(crate) fn wake_others() -> bool {
     count > 0
 }
 
-/// It may be of an executor that is gone: that must not end those who do not belong to it.
+/// Wakes one task. The waker of a dead executor may panic, and that must not affect other tasks.
 fn wake_now(waker: Waker) {
     if catch_unwind(AssertUnwindSafe(|| waker.wake())).is_err() {
-        tracing::error!("a waker has panicked; whoever waits with it may never wake up");
+        tracing::error!("a waker has panicked; its task may never run again");
     }
 }
 
-/// Wakes them as long as this I/O thread runs.
+/// Drains [`DUE_WAKERS`] for as long as this I/O thread runs.
 pub(super) async fn serve() {
     let bell = Arc::new(Notify::new());
     let _served = Served;
@@ -67,7 +72,7 @@ pub(super) async fn serve() {
     }
 }
 
-/// Ends with the thread, or its runtime.
+/// Wakes the remaining tasks when the I/O thread or its runtime ends.
 struct Served;
 
 impl Drop for Served {
@@ -103,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn all_are_woken_also_if_nobody_helps_and_by_a_thread_that_ends() {
+    fn all_are_woken_without_help_and_also_by_a_thread_that_ends() {
         let (sender, woken) = mpsc::channel();
         let sleeper = move || Waker::from(Arc::new(Sleeper(sender.clone())));
         let all = |count: usize| (0..count).for_each(|_| woken.recv_timeout(Duration::from_secs(5)).unwrap());

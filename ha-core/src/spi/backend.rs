@@ -1,4 +1,4 @@
-//! A store that sessions are opened on.
+//! The entry point of a backend: its capabilities, and opening a session.
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -14,15 +14,16 @@ use crate::sync::lock;
 
 /// A store that the toolkit runs on.
 ///
-/// A value is cheap and connects to nothing before [`open_session`](Self::open_session): a client library spawns its
-/// workers where it is built, and that has to be the runtime of the request.
+/// Creating a backend is cheap, and it makes no connection before
+/// [`open_session`](Self::open_session). A client library spawns its workers on the runtime where
+/// it is built, and that must be the runtime of the request.
 #[async_trait]
 pub trait Backend: Send + Sync + fmt::Debug + 'static {
-    /// What this backend, in this deployment, can do.
+    /// Returns what this backend can do in this deployment.
     ///
     /// # Guarantees
-    /// Constant for the life of the value. What a server has to be asked for is learned in `open_session`, which refuses
-    /// what it cannot keep.
+    /// The result is constant for the life of the backend value. If a capability depends on the
+    /// server, `open_session` checks it there, and fails if it cannot keep the promise.
     ///
     /// # Errors
     /// None.
@@ -31,22 +32,27 @@ pub trait Backend: Send + Sync + fmt::Debug + 'static {
     /// Does not wait.
     fn capabilities(&self) -> &Capabilities;
 
-    /// Opens a session, or, without a ttl, an observer that reads and watches only.
+    /// Opens a session. A request without a ttl opens an observer, which only reads and watches.
     ///
     /// # Guarantees
-    /// The session's id was never used before. Everything that the session owns vanishes, atomically, when it is closed
-    /// or ended, or when it was not renewed for its ttl, and not before: at the earliest one granted ttl after the
-    /// instant at which the latest successful renewal (or this call) was *sent*. The granted ttl is at least the requested one.
+    /// * The id of the session was never used before.
+    /// * All entries that the session owns vanish atomically when it is closed, is ended, or was
+    ///   not renewed for its ttl. They do not vanish before that.
+    /// * The session expires no earlier than one granted ttl after the latest successful renewal,
+    ///   or this call, was *sent*.
+    /// * The granted ttl is at least the requested one.
     ///
     /// # Errors
-    /// `Unavailable`, `Denied`, `Incompatible`; `InvalidInput` or `Unsupported` for a request beyond the capabilities.
+    /// * `Unavailable`, `Denied` or `Incompatible`.
+    /// * `InvalidInput` or `Unsupported` if the request exceeds the capabilities.
     ///
     /// # Cancel safety
-    /// Dropping the future leaves no session, or one that owns nothing and ends by its ttl.
+    /// Dropping the future leaves either no session, or one that owns nothing and expires after its
+    /// ttl.
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error>;
 }
 
-/// What a session is opened with.
+/// The parameters of [`Backend::open_session`].
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct SessionRequest {
@@ -58,30 +64,31 @@ pub struct SessionRequest {
     pub ttl: Option<Duration>,
     /// The runtime for everything that the session does.
     pub runtime: Arc<dyn Runtime>,
-    /// Another process of this machine that does the work under the grants of this session. A backend
-    /// that ends the session of a dead process before its ttl waits until that one is gone, too.
+    /// Another process on this machine that does the work under the grants of this session. If the
+    /// backend ends the session of a dead process before its ttl, it must wait until this other
+    /// process is gone too.
     pub on_behalf_of: Option<Process>,
-    /// Why the latest attempt failed. Copies of the request share it.
+    /// The error of the latest failed attempt. Clones of the request share it.
     failure: Arc<Mutex<Option<Error>>>,
 }
 
 impl SessionRequest {
-    /// An observer of `namespace`, reading and watching only.
+    /// A request for an observer of `namespace`, which only reads and watches.
     #[must_use]
     pub fn observer(namespace: Name, node: Name, runtime: Arc<dyn Runtime>) -> Self {
         Self { namespace, node, ttl: None, runtime, on_behalf_of: None, failure: Arc::default() }
     }
 
-    /// The same with a ttl: a session that can own entries.
+    /// Adds a ttl, so that the session can own entries.
     #[must_use]
     pub fn with_ttl(mut self, ttl: Duration) -> Self {
         self.ttl = Some(ttl);
         self
     }
 
-    /// Says why an attempt failed that the backend is about to repeat by itself.
+    /// Records the error of an attempt that the backend is about to retry by itself.
     ///
-    /// If the caller gives up before an attempt succeeds, its error tells this reason instead of a mere
+    /// If the caller gives up before an attempt succeeds, it reports this error instead of a bare
     /// "no answer".
     pub fn attempt_failed(&self, error: Error) {
         *lock(&self.failure) = Some(error);

@@ -1,8 +1,8 @@
-//! What a backend, in this deployment, can do.
+//! The limits, failure behaviour and optional features of a backend.
 
 use std::time::Duration;
 
-/// Between whom grants of a backend hold.
+/// The set of contenders that the grants of a backend exclude.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Scope {
@@ -14,13 +14,36 @@ pub enum Scope {
     Hosts,
 }
 
-/// What a backend can do. A request beyond it is an error at construction, never a silent no-op.
+/// What a backend can do in one deployment.
+///
+/// A request beyond the capabilities fails when it is constructed. It is never silently ignored.
+/// Start from [`Capabilities::new`], and set the fields that differ. Besides the name of the
+/// [`backend`](Self::backend), they fall into three groups.
+///
+/// **Limits** bound what a caller may ask for: [`scope`](Self::scope), [`ttl_min`](Self::ttl_min),
+/// [`ttl_max`](Self::ttl_max), [`ttl_step`](Self::ttl_step),
+/// [`operations_max`](Self::operations_max), [`value_bytes_max`](Self::value_bytes_max),
+/// [`ends_sessions`](Self::ends_sessions) and [`lists_collections`](Self::lists_collections).
+///
+/// **Failure behaviour** describes what happens when a process or a server fails:
+/// [`validity_per_mille`](Self::validity_per_mille), [`expiry_slack`](Self::expiry_slack),
+/// [`linearizable_reads`](Self::linearizable_reads),
+/// [`survives_failover`](Self::survives_failover),
+/// [`exclusive_in_failover`](Self::exclusive_in_failover),
+/// [`sessions_outlive_discontinuity`](Self::sessions_outlive_discontinuity) and
+/// [`hold_advice`](Self::hold_advice).
+///
+/// **Speed** flags let the core take a shortcut. Every recipe works without them, so leave them off
+/// at first: [`commits_inline`](Self::commits_inline),
+/// [`watches_tell_values`](Self::watches_tell_values),
+/// [`watches_tell_touches`](Self::watches_tell_touches), [`remembers_names`](Self::remembers_names)
+/// and [`takes`](Self::takes).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Capabilities {
     /// The name of the backend, as its URL scheme.
     pub backend: &'static str,
-    /// Between whom its grants hold.
+    /// The set of contenders that its grants exclude.
     pub scope: Scope,
     /// The shortest ttl that it grants.
     pub ttl_min: Duration,
@@ -28,56 +51,83 @@ pub struct Capabilities {
     pub ttl_max: Duration,
     /// A ttl is rounded up to a multiple of this.
     pub ttl_step: Duration,
-    /// The per mille of the ttl for which a renewal is a proof of life, counted from the instant before it was sent.
-    /// 1,000 where the authority that expires sessions takes the renewal itself as the start of a new ttl.
+    /// The share of the ttl, in thousandths, for which a renewal proves that the session lives. It
+    /// counts from just before the renewal was sent.
+    ///
+    /// It is 1,000 if the authority that expires sessions starts a new ttl with each renewal.
     pub validity_per_mille: u32,
     /// How much later than the ttl the backend may end the session of a dead process.
     pub expiry_slack: Duration,
-    /// The most entries that the guards and operations of one transaction are about.
+    /// The most distinct entries that the guards and operations of one transaction may name.
     pub operations_max: usize,
     /// The longest value, in bytes. At least [`Capabilities::VALUE_BYTES`].
     pub value_bytes_max: usize,
-    /// Whether listings and snapshots are linearizable. Without it they can be stale while the server is cut off.
+    /// Whether listings and snapshots are linearizable. If not, they can be stale while the server
+    /// is cut off.
     pub linearizable_reads: bool,
-    /// Whether acknowledged grants survive a failover of the server. Without it a discontinuity tells.
+    /// Whether acknowledged grants survive a failover of the server. If not, the backend reports
+    /// the loss as a rollback: a new generation in its [`Lineage`](super::Lineage).
     pub survives_failover: bool,
-    /// Whether two sessions never hold the same thing at one time, each by its own deadline, also while another server takes over and the old one still answers some of them. Without it only
-    /// tokens keep them apart then. True where nothing takes over.
+    /// Whether grants stay exclusive during a failover, while the old server still answers some
+    /// sessions. Exclusive means that two sessions never hold the same thing at once, each judged
+    /// by its own deadline.
+    ///
+    /// If not, only tokens keep the holders apart during a failover. It is true for a store without
+    /// failover.
     pub exclusive_in_failover: bool,
-    /// Whether sessions that the store still knows go on after a discontinuity, so that their grants are looked up one by one. Without it the
-    /// history takes every session of the process with it, and each grant is lost with its session.
+    /// Whether a session survives a rollback if the store still knows it. The core then looks up
+    /// its grants one by one.
+    ///
+    /// If not, a rollback ends every session of the process, and each grant is lost with its
+    /// session.
     pub sessions_outlive_discontinuity: bool,
-    /// Whether the name of a deleted entry goes on costing, until the store forgets its history. The core then uses the names of places in a queue
-    /// again, by the same session and once the deletion is committed, although it calls them [unique](super::Naming::Unique). So only a backend
-    /// that tells incarnations apart by their revisions says so. It has no effect where sessions outlive a discontinuity.
+    /// Whether the name of a deleted entry still has a cost until the store compacts its history.
+    ///
+    /// The core then reuses the names of queue entries, although it marks them as
+    /// [unique](super::Naming::Unique). It reuses a name only in the same session, and only after
+    /// the deletion is committed. Set this only if the backend tells incarnations apart by their
+    /// revisions. It has no effect if sessions outlive a rollback.
     pub remembers_names: bool,
     /// Whether [`Session::end`](super::Session::end) works.
     pub ends_sessions: bool,
-    /// Whether [`Session::collections`](super::Session::collections) works. Without it no process can list what there is, and everything else works.
+    /// Whether [`Session::collections`](super::Session::collections) works. If not, no process can
+    /// list which collections exist. Everything else still works.
     pub lists_collections: bool,
-    /// Whether a commit is usually done when its future was polled once, or on its way to the store, on any thread, and that takes no longer than some ten microseconds, and one for each
-    /// entry. The core then polls it once on the thread of the caller, and only what is not done by then on its I/O thread.
+    /// Whether the first poll of a commit may run on any thread. That poll must usually finish the
+    /// commit or send it to the store. It must take no more than some ten microseconds, plus one
+    /// for each entry.
+    ///
+    /// The core then polls a commit once on the thread of the caller, and moves it to the I/O
+    /// thread only if it is still pending. [`Session`](super::Session) lists the rules for that
+    /// first poll.
     pub commits_inline: bool,
-    /// Whether a watch tells what an entry says now together with the news that it has changed, without a request for that. The core then lets the holder that releases a contended mutex
-    /// say so in its entry, and the next waiter need not look whether its turn has come.
+    /// Whether a watch delivers the new value of an entry together with the change, without a
+    /// further request.
+    ///
+    /// The holder of a contended mutex then writes a release notice into its entry. The next waiter
+    /// needs no read to learn that its turn has come.
     pub watches_tell_values: bool,
-    /// Whether there are watches of the [touches](super::WatchTarget::Touches) of an entry, which tell of a write without a request for what was written. That is enough to hear that a mutex was
-    /// released, where [`watches_tell_values`](Self::watches_tell_values) is not so.
+    /// Whether the backend supports [`WatchTarget::Touches`](super::WatchTarget::Touches), which
+    /// reports a write without a request for the new value.
+    ///
+    /// That is enough to notice the release of a mutex on a backend without
+    /// [`watches_tell_values`](Self::watches_tell_values).
     pub watches_tell_touches: bool,
-    /// Whether a transaction may have a [`Take`](super::Take): the store chooses by itself, at the instant of the commit, what a worker takes. Without it the core looks first and
-    /// takes then.
+    /// Whether a transaction may contain a [`Take`](super::Take), so that the store chooses a
+    /// worker's items during the commit. If not, the core reads first and claims in a second
+    /// request.
     pub takes: bool,
-    /// What an operator can do so that a store which is used for the first time grants at once; empty
-    /// where such a store does so anyway. Shown while `connect` finds that grants are held back.
+    /// Advice for an operator on how to make a new store grant at once. It is empty if a new store
+    /// does so anyway. `connect` shows it while grants are held back.
     pub hold_advice: &'static str,
 }
 
 impl Capabilities {
-    /// What every backend stores in one value, in bytes.
+    /// The size of a value that every backend must accept, in bytes.
     pub const VALUE_BYTES: usize = 64 * 1024;
 
-    /// The capabilities of a plain linearizable server: ttl from 1 s to a day in any step, transactions about 120 entries, values of
-    /// 64 KiB. Set the fields that differ.
+    /// The capabilities of a plain linearizable server: any ttl from 1 s to a day, transactions on
+    /// 120 entries, and values of 64 KiB. Set the fields that differ.
     #[must_use]
     pub fn new(backend: &'static str, scope: Scope) -> Self {
         Self {
@@ -88,7 +138,7 @@ impl Capabilities {
             ttl_step: Duration::from_nanos(1),
             validity_per_mille: 1_000,
             expiry_slack: Duration::from_secs(1),
-            // A hundred, and what belongs to them.
+            // A batch of a hundred entries, plus the records that go with it.
             operations_max: 120,
             value_bytes_max: Self::VALUE_BYTES,
             linearizable_reads: true,

@@ -1,4 +1,4 @@
-//! What no backend takes: refused before anything is sent, with the same words everywhere.
+//! Checks of a transaction that all backends share.
 
 #![expect(clippy::disallowed_types, reason = "the keys are only counted, in no order")]
 
@@ -11,12 +11,14 @@ use crate::names::Key;
 use crate::spi::{Capabilities, Guard, Operation, Txn};
 
 impl Txn {
-    /// Refuses a transaction that no backend takes, or that is beyond `capabilities`. The first step of every
-    /// [`commit`](super::Session::commit).
+    /// Rejects a transaction that is invalid on every backend, or that exceeds `capabilities`. This
+    /// is the first step of every [`commit`](super::Session::commit).
     ///
     /// # Errors
-    /// `TooLarge` for too many guards or operations, or too long a value; `InvalidInput` for two operations on one key, or two
-    /// session-owned creations in one collection; `Unsupported` for a take where the capabilities do not say that there are any.
+    /// * `TooLarge` for too many guards or operations, or for a value that is too long.
+    /// * `InvalidInput` for two operations on one key, or for two session-owned creations in one
+    ///   collection.
+    /// * `Unsupported` for a take if the capabilities do not include takes.
     pub fn check(&self, capabilities: &Capabilities) -> Result<(), Error> {
         let (guards, operations) =
             (self.guards().iter().map(Guard::key), self.operations().iter().map(Operation::key));
@@ -24,14 +26,15 @@ impl Txn {
             let count = guards.chain(operations).collect::<HashSet<&Key>>().len();
             if count > capabilities.operations_max {
                 return Err(Error::new(ErrorKind::TooLarge, "commit").because(format_args!(
-                    "the guards and operations of one transaction are about {count} entries, at most {} fit; split it",
+                    "the guards and operations of one transaction name {count} entries, at most {} fit; \
+                     split it",
                     capabilities.operations_max
                 )));
             }
         }
         if self.choice().is_some() && !capabilities.takes {
             return Err(Error::new(ErrorKind::Unsupported, "commit").because(format_args!(
-                "a {} store does not choose what is taken; look what is ready, and take that",
+                "a {} store does not choose what is taken; read the ready items, then claim them",
                 capabilities.backend
             )));
         }
@@ -71,24 +74,30 @@ fn refuse_ambiguity(operations: &[Operation]) -> Result<(), Error> {
     if let Some(pair) = collections.windows(2).find(|pair| pair[0] == pair[1]) {
         return refuse(
             pair[0],
-            "one transaction creates two session-owned entries in it, which would be of the same age; use two transactions",
+            "one transaction creates two session-owned entries in it, which would be of the same age; \
+             use two transactions",
         );
     }
     Ok(())
 }
 
 impl Lineage {
-    /// Refuses, in this history, a transaction that was [asked in](Txn::asked_in) an earlier one.
+    /// Rejects a transaction that was [asked in](Txn::asked_in) an earlier generation than this
+    /// one.
     ///
-    /// Its guards do not tell: what they ask for may have been brought back. A process that was frozen, or a request that was held up, would go on as if nothing had been forgotten, with numbers that
-    /// it chose below forgotten ones.
+    /// Guards cannot catch this, because a rollback may have restored the entries that they
+    /// compare. A frozen process or a delayed request would then go on as if nothing had been lost.
+    /// It would use numbers that are below the lost ones.
     ///
     /// # Errors
-    /// `Recovering`, with nothing done and with [this history](Error::lineage).
+    /// `Recovering`, which carries [this lineage](Error::lineage). Nothing was applied.
     pub fn admit(&self, txn: &Txn) -> Result<(), Error> {
         match txn.history() {
             Some(history) if history < self.generation() => Err(Error::new(ErrorKind::Recovering, "commit")
-                .because("the store has gone back to an older state since this was asked for; look again, and try again")
+                .because(
+                    "the store has gone back to an older state since this was asked for; \
+                     read again, then retry",
+                )
                 .with_lineage(*self)),
             _ => Ok(()),
         }

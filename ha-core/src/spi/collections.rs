@@ -1,4 +1,4 @@
-//! Finding collections whose names are not known.
+//! Listing the names of collections.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,8 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::spi::{Lineage, Revision};
 
-/// Where a page of [`CollectionNames`] goes on. Its bytes mean something only to the backend that made them.
+/// The position at which a listing of [`CollectionNames`] continues. Only the backend that made it
+/// interprets its bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Cursor(Bytes);
 
@@ -16,7 +17,7 @@ impl Cursor {
     /// The longest cursor, in bytes.
     pub const MAX_BYTES: usize = 1_024;
 
-    /// A cursor, as a backend made it.
+    /// Wraps the bytes that a backend chose.
     ///
     /// # Errors
     /// `InvalidInput` if it is empty or longer than [`Cursor::MAX_BYTES`].
@@ -26,7 +27,7 @@ impl Cursor {
             return Ok(Self(bytes));
         }
         Err(Error::new(ErrorKind::InvalidInput, "go on with a listing")
-            .because("the text that says where to go on is not one that a listing has given; begin anew"))
+            .because("the cursor does not come from a listing; start again from the first page"))
     }
 
     /// The bytes.
@@ -36,7 +37,7 @@ impl Cursor {
     }
 }
 
-/// Asks what follows some segments in the names of collections.
+/// A request for the segments that follow a prefix in the names of collections.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CollectionPage {
     prefix: Vec<Name>,
@@ -48,10 +49,11 @@ impl CollectionPage {
     /// The most names that one page holds, also if a larger limit is asked for.
     pub const MAX_LIMIT: usize = 1_000;
 
-    /// The first page of what follows `prefix`, which may be empty.
+    /// The first page of the segments that follow `prefix`. The prefix may be empty.
     ///
     /// # Errors
-    /// `InvalidInput` for a segment that is no [`Name`], or if there are so many that nothing can follow.
+    /// `InvalidInput` if a segment is not a [`Name`], or if the prefix leaves no room for another
+    /// segment.
     pub fn below(prefix: &[&str], limit: usize) -> Result<Self, Error> {
         if prefix.len() >= Collection::MAX_SEGMENTS {
             return Err(Error::new(ErrorKind::InvalidInput, "list collections").because(format_args!(
@@ -64,7 +66,7 @@ impl CollectionPage {
         Ok(Self { prefix, after: None, limit: limit.clamp(1, Self::MAX_LIMIT) })
     }
 
-    /// The page that begins at `cursor`, which a page with the same prefix has given.
+    /// The page that begins at `cursor`. The cursor must come from a page with the same prefix.
     #[must_use]
     pub fn from(self, cursor: Cursor) -> Self {
         Self { after: Some(cursor), ..self }
@@ -82,13 +84,14 @@ impl CollectionPage {
         self.after.as_ref()
     }
 
-    /// The most names that the answer has.
+    /// The most names that the answer may contain.
     #[must_use]
     pub fn limit(&self) -> usize {
         self.limit
     }
 
-    /// What follows the prefix in `segments`; `None` if they begin otherwise, or end there.
+    /// The segment that follows the prefix in `segments`. It is `None` if they do not begin with
+    /// the prefix, or end with it.
     #[must_use]
     pub fn following<'a>(&self, segments: &'a [Name]) -> Option<&'a Name> {
         segments.strip_prefix(self.prefix.as_slice())?.first()
@@ -97,7 +100,7 @@ impl CollectionPage {
     /// The answer of a backend that cannot list collections.
     pub(crate) fn unsupported(self) -> Error {
         Error::new(ErrorKind::Unsupported, "list collections")
-            .because("this backend cannot tell which collections there are; ask for what you know by name")
+            .because("this backend cannot tell which collections there are; ask for each one by its name")
     }
 }
 
@@ -111,13 +114,15 @@ pub struct CollectionNames {
 }
 
 impl CollectionNames {
-    /// An answer made by a backend: `names` in any order, and where to go on unless these are the last ones, as of `revision`.
+    /// Builds the answer of a backend, as of `revision`. `names` may be in any order. `next` is
+    /// `None` on the last page.
     #[must_use]
     pub fn new(names: Vec<Name>, next: Option<Cursor>, revision: Revision, lineage: Lineage) -> Self {
         Self { names, next, revision, lineage }
     }
 
-    /// The answer of a backend that can only read all names at once: the page of `found`, which may come in any order and more than once.
+    /// Cuts one page out of `found`, for a backend that can only read all names at once. `found`
+    /// may be in any order and may contain duplicates.
     pub fn choose(
         page: &CollectionPage,
         found: impl IntoIterator<Item = Name>,
@@ -152,19 +157,20 @@ impl CollectionNames {
         self.names
     }
 
-    /// Where the next page begins; `None` if there is no more. A page without any names can be followed by one that has some.
+    /// Where the next page begins; `None` on the last page. An empty page can be followed by a page
+    /// with names.
     #[must_use]
     pub fn next(&self) -> Option<&Cursor> {
         self.next.as_ref()
     }
 
-    /// A revision that the answer is not older than.
+    /// The answer is at least as new as this revision.
     #[must_use]
     pub fn revision(&self) -> Revision {
         self.revision
     }
 
-    /// The history that the answer belongs to.
+    /// The generation of the store that gave the answer, and its hold.
     #[must_use]
     pub fn lineage(&self) -> Lineage {
         self.lineage

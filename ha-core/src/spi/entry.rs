@@ -1,4 +1,4 @@
-//! Entries and what identifies them.
+//! Entries, and the revisions, stamps and session ids that identify them.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,10 +8,11 @@ use bytes::Bytes;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key};
 
-/// A number that grows with every commit of a namespace. Not dense.
+/// A number that grows with every commit in a namespace. It may skip values.
 ///
-/// It never goes back; a backend that sees it go back (a restored backup, a failover that lost writes) reports a
-/// discontinuity. All entries that one transaction creates share its revision.
+/// It never goes back. If a backend sees it go back, after a restored backup or a failover that
+/// lost writes, the backend reports a rollback. All entries that one transaction creates share its
+/// revision.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Revision(u64);
 
@@ -35,7 +36,7 @@ impl fmt::Display for Revision {
     }
 }
 
-/// Identifies one session for ever: never reused, not even after the session is over.
+/// Identifies one session. An id is never reused, not even after the session is over.
 ///
 /// The text is short enough to be a part of entry names.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -48,8 +49,8 @@ impl SessionId {
     /// Makes an id from the backend's own.
     ///
     /// # Errors
-    /// `InvalidInput` unless it consists of 1 to [`SessionId::MAX_BYTES`] ASCII letters and digits: recipes build entry
-    /// names as `<session id>-<number>`.
+    /// `InvalidInput` unless the text consists of 1 to [`SessionId::MAX_BYTES`] ASCII letters and
+    /// digits. Recipes rely on that when they name entries `<session id>-<number>`.
     pub fn parse(text: &str) -> Result<Self, Error> {
         let fits = !text.is_empty() && text.len() <= Self::MAX_BYTES;
         if fits && text.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
@@ -81,12 +82,12 @@ impl fmt::Display for SessionId {
 
 /// Whether the name of a created entry can ever be used again.
 ///
-/// A backend whose server cannot tell two incarnations of one name apart (ZooKeeper) gives reusable names a companion
-/// that can; unique names need none.
+/// Some servers, such as ZooKeeper, cannot tell two incarnations of one name apart. Their backend
+/// adds a companion entry to each reusable name for that purpose. Unique names need none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Naming {
-    /// The name is used once and never again, such as a place in a queue. The exception is
+    /// The name is used only once, like that of a queue entry. The exception is
     /// [`remembers_names`](super::Capabilities::remembers_names).
     Unique,
     /// The name may be created again after a deletion, such as a leader record.
@@ -95,7 +96,7 @@ pub enum Naming {
 
 /// Identifies one state of one incarnation of an entry.
 ///
-/// A read or a commit returns it; guards, updates and deletes take it. There is no blind write.
+/// Reads and commits return stamps. Guards, updates and deletes require one, so no write is blind.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Stamp {
     key: Key,
@@ -105,7 +106,8 @@ pub struct Stamp {
 }
 
 impl Stamp {
-    /// The stamp of the entry at `key`, made by a backend. `detail` is for the backend alone, such as a server version.
+    /// Builds the stamp of the entry at `key`. Only the backend interprets `detail`, which may hold
+    /// a version of the server, for example.
     #[must_use]
     pub fn new(key: Key, created: Revision, modified: Revision, detail: Bytes) -> Self {
         Self { key, created, modified, detail }
@@ -117,7 +119,8 @@ impl Stamp {
         &self.key
     }
 
-    /// The revision of the commit that created this incarnation: its order and its fencing token.
+    /// The revision of the commit that created this incarnation. It orders entries by age, and is
+    /// the fencing token.
     #[must_use]
     pub fn created(&self) -> Revision {
         self.created
@@ -129,13 +132,14 @@ impl Stamp {
         self.modified
     }
 
-    /// What the backend put in.
+    /// The bytes that the backend added for its own use.
     #[must_use]
     pub fn detail(&self) -> &Bytes {
         &self.detail
     }
 
-    /// The same stamp, naming its collection as the caller does: a reference count that every worker changes slows all of them.
+    /// Copies the stamp, using the caller's handle of the collection. A reference count that all
+    /// workers share would slow all of them.
     pub(crate) fn named_in(&self, collection: &Collection) -> Self {
         debug_assert_eq!(self.key.collection(), collection);
         let Self { created, modified, .. } = *self;
@@ -163,13 +167,13 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// The entry of `stamp` with its value and its owner, made by a backend.
+    /// Builds an entry that a backend has read.
     #[must_use]
     pub fn new(stamp: Stamp, value: Bytes, owner: Option<SessionId>) -> Self {
         Self { stamp, value, owner }
     }
 
-    /// What identifies this state of the entry.
+    /// The stamp of this state of the entry.
     #[must_use]
     pub fn stamp(&self) -> &Stamp {
         &self.stamp
@@ -180,7 +184,7 @@ impl Entry {
         self.value
     }
 
-    /// Writes another state of the same incarnation. Returns the value that was there.
+    /// Writes a new state of the same incarnation, and returns the old value.
     pub(crate) fn update(&mut self, modified: Revision, value: Bytes) -> Bytes {
         self.stamp.modified = modified;
         std::mem::replace(&mut self.value, value)
@@ -204,7 +208,7 @@ impl Entry {
         &self.value
     }
 
-    /// The session that the entry vanishes with; `None` for a persistent entry.
+    /// The session that owns the entry, which vanishes with it; `None` for a persistent entry.
     #[must_use]
     pub fn owner(&self) -> Option<&SessionId> {
         self.owner.as_ref()

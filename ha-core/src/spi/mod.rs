@@ -1,20 +1,25 @@
 //! The contract between the toolkit and a backend.
 //!
-//! Implementors write [`Backend`] and [`Session`]; recipes use them; nothing here knows a recipe. The conformance suite
-//! (crate `ha-conformance`) states the contract as cases and judges any implementation; the in-memory backend
-//! is its executable specification.
+//! A backend implements two traits. [`Backend`] states its [`Capabilities`] and opens sessions. A
+//! [`Session`] commits guarded transactions ([`Txn`]), reads collections in pages ([`Page`]) and
+//! watches them ([`WatchStream`]). Recipes use only these calls, and the contract depends on no
+//! recipe.
 //!
-//! # What a backend has to notice
+//! The crate `ha-conformance` states the contract as test cases, which run against any backend. The
+//! [in-memory backend](crate::memory) is its executable specification. The [kit](crate::backend)
+//! has the parts that most backends need.
 //!
-//! The core survives a store that forgets, a session that is granted less than before, and reads from a
-//! server that was replaced, as long as the answers say so. These faults it cannot see. A backend that
-//! stays silent about one of them lets two holders in; the simulation shows each.
+//! # Faults that a backend must detect
+//!
+//! The core survives a store that loses data, a ttl that shrinks, and reads from a replaced server.
+//! But it cannot detect these faults itself: the backend must report them. A backend that hides one
+//! of them admits two holders, as the simulation shows for each.
 //!
 //! | fault | what the backend does |
 //! |---|---|
-//! | The store has lost data that it acknowledged: the latest commits, one key, or one of several keys that only make sense together | It reports a new generation in its [`Lineage`], with a hold. The core then looks for each grant, and gives up those that are gone |
-//! | The client reaches a server that was replaced, or one that the others have left | It answers no [`renew`](Session::renew) from there. A listing is allowed if it carries the old generation and is not older than what the session has seen |
-//! | The authority grants the session a shorter ttl, for example after a reconnect | [`Session::ttl`] is shorter before the next renewal is answered. If the authority breaks what an earlier answer promised, the backend ends the session |
+//! | The store has lost acknowledged data: the latest commits, one key, or one of several keys that belong together | It reports a new generation with a hold in its [`Lineage`]. The core then looks up each grant, and gives up those that are gone |
+//! | The client reaches a server that was replaced, or that the other servers have left | It lets no [`renew`](Session::renew) succeed there. A listing is allowed if it carries the old generation and is not older than what the session has seen |
+//! | The authority grants the session a shorter ttl, for example after a reconnect | It shortens [`Session::ttl`] before it answers the next renewal. If the authority breaks the promise of an earlier answer, the backend ends the session |
 //! | Another store answers at the same address | It compares an identity of the store at each connect, and ends the session if that differs |
 
 mod backend;

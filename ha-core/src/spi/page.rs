@@ -1,4 +1,4 @@
-//! Reading a collection in pages.
+//! Reading in pages: the entries of a collection, and the names of collections.
 
 use crate::names::Name;
 use crate::spi::{Entry, Lineage, Revision};
@@ -7,12 +7,12 @@ use crate::spi::{Entry, Lineage, Revision};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Order {
-    /// By name, byte-wise ascending, beginning behind `after`.
+    /// By name, in ascending order of bytes, starting after `after`.
     Name {
-        /// The name behind which the page begins; it need not exist.
+        /// The page starts after this name, which need not exist.
         after: Option<Name>,
     },
-    /// One entry, by its name: a look that costs the same however large the collection is.
+    /// One entry, by its name. The cost of this read does not depend on the size of the collection.
     Only {
         /// The name.
         name: Name,
@@ -21,13 +21,16 @@ pub enum Order {
     Oldest,
     /// By age, youngest first: descending by (`created`, name).
     Newest {
-        /// Leaves out entries created after this revision. In a read-back `None` means: not created after the commit
-        /// itself, so that the first entry is the one which the commit created, if it created one here.
+        /// Leaves out entries created after this revision.
+        ///
+        /// In a read-back, `None` leaves out entries created after the commit itself. If the commit
+        /// created an entry in this collection, that entry therefore comes first.
         up_to: Option<Revision>,
     },
 }
 
-/// Which entries of a collection to read: an order and a limit, and whether others may have gone on since.
+/// Which entries of a collection to read: an order, a limit, and whether a stale answer is
+/// acceptable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page {
     order: Order,
@@ -39,7 +42,8 @@ impl Page {
     /// The most entries that one page holds, also if a larger limit is asked for.
     pub const MAX_LIMIT: usize = 1_000;
 
-    /// A page in `order` of at most `limit` entries; a limit is clamped to 1 ..= [`Page::MAX_LIMIT`].
+    /// A page of at most `limit` entries in `order`. The limit is clamped to 1 ..=
+    /// [`Page::MAX_LIMIT`].
     #[must_use]
     pub fn new(order: Order, limit: usize) -> Self {
         Self { order, limit: limit.clamp(1, Self::MAX_LIMIT), relaxed: false }
@@ -51,7 +55,7 @@ impl Page {
         Self::new(Order::Name { after: None }, limit)
     }
 
-    /// A page by name, beginning behind `after`.
+    /// A page by name that starts after `after`.
     #[must_use]
     pub fn after(after: Name, limit: usize) -> Self {
         Self::new(Order::Name { after: Some(after) }, limit)
@@ -69,7 +73,7 @@ impl Page {
         Self::new(Order::Oldest, limit)
     }
 
-    /// The youngest entries; in a read-back: at the commit.
+    /// The youngest entries. In a read-back, these are the youngest at the time of the commit.
     #[must_use]
     pub fn newest(limit: usize) -> Self {
         Self::new(Order::Newest { up_to: None }, limit)
@@ -81,14 +85,18 @@ impl Page {
         Self::new(Order::Newest { up_to: Some(revision) }, limit)
     }
 
-    /// The same page, but an older state will do, down to the latest one that this session has committed or was shown, by a watch as well: sequential
-    /// consistency instead of linearizability. One server can answer it without asking the others.
+    /// Allows a stale answer: sequential consistency instead of linearizability. One server can
+    /// then answer without asking the others.
+    ///
+    /// The answer is still at least as new as everything that this session has committed or seen,
+    /// also through a watch.
     #[must_use]
     pub fn relaxed(self) -> Self {
         Self { relaxed: true, ..self }
     }
 
-    /// Whether a state that others have changed since may be [shown](Self::relaxed). A read-back shows its own commit or later in any case.
+    /// Whether a [stale answer](Self::relaxed) is allowed. A read-back always shows its own commit
+    /// or a later state.
     #[must_use]
     pub fn is_relaxed(&self) -> bool {
         self.relaxed
@@ -100,14 +108,14 @@ impl Page {
         &self.order
     }
 
-    /// The most entries that the answer has.
+    /// The most entries that the answer may contain.
     #[must_use]
     pub fn limit(&self) -> usize {
         self.limit
     }
 }
 
-/// What a page of a collection held.
+/// The entries that a read of one page returned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listing {
     entries: Vec<Entry>,
@@ -117,13 +125,14 @@ pub struct Listing {
 }
 
 impl Listing {
-    /// An answer made by a backend: `entries` in the order asked for, `more` if the limit cut it, as of `revision`.
+    /// Builds the answer of a backend, as of `revision`. `entries` are in the requested order.
+    /// `more` is true if the limit cut the page short.
     #[must_use]
     pub fn new(entries: Vec<Entry>, more: bool, revision: Revision, lineage: Lineage) -> Self {
         Self { entries, more, revision, lineage }
     }
 
-    /// The entries, in the order asked for.
+    /// The entries, in the requested order.
     #[must_use]
     pub fn entries(&self) -> &[Entry] {
         &self.entries
@@ -135,19 +144,19 @@ impl Listing {
         self.entries
     }
 
-    /// Whether there are entries behind the last one shown; never where [one](Order::Only) was asked for.
+    /// Whether more entries follow the last one. It is always false for [`Order::Only`].
     #[must_use]
     pub fn has_more(&self) -> bool {
         self.more
     }
 
-    /// A revision that the answer is not older than.
+    /// The answer is at least as new as this revision.
     #[must_use]
     pub fn revision(&self) -> Revision {
         self.revision
     }
 
-    /// The history that the answer belongs to.
+    /// The generation of the store that gave the answer, and its hold.
     #[must_use]
     pub fn lineage(&self) -> Lineage {
         self.lineage

@@ -12,11 +12,12 @@ use crate::spi::{
     WatchTarget,
 };
 
-/// A successful renewal: the session was alive, to the authority that expires sessions, when it answered.
+/// A successful renewal. The authority that expires sessions considered the session alive when it
+/// answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Renewal {
-    /// The history that the answer belongs to.
+    /// The generation of the store that gave the answer, and its hold.
     pub lineage: Lineage,
 }
 
@@ -28,21 +29,27 @@ impl Renewal {
     }
 }
 
-/// A session: what a process owns entries through.
+/// A session on a store. A process owns entries through its session, and they vanish with it.
 ///
-/// All methods may be called at the same time, from any task. Futures are polled on the runtime of the request, with one exception: where the capabilities say `commits_inline`, the first poll of a
-/// `commit` may happen on the thread of the service that uses the coordinator, also while a guard is dropped there. What comes after its first wake happens on the runtime of the request. So that first poll
-/// * does not block, and does not panic;
-/// * starts nothing that belongs to the runtime of its thread, such as tasks, timers and connections of tokio: there may be none, or it may end before;
-/// * does not wait for what a runtime does when it has time, such as tokio's `yield_now`.
+/// Any task may call any method at any time, also concurrently. The core polls the futures on the
+/// runtime of the [request](super::SessionRequest), with one exception.
 ///
-/// The thread that wakes that future holds no lock that the future takes when it is dropped: if the runtime of the request has ended, it is dropped right there.
+/// With [`commits_inline`](super::Capabilities::commits_inline), the first poll of a `commit` may
+/// run on a thread of the service, even while that thread drops a guard. After its first wake, the
+/// future runs on the runtime of the request. That first poll therefore must not:
+/// * block or panic;
+/// * start anything on the runtime of its thread, such as a tokio task, timer or connection,
+///   because that runtime may be absent or may end first;
+/// * wait for work that a runtime does only when idle, such as tokio's `yield_now`.
+///
+/// A thread that wakes such a future must not hold a lock that the future takes when it is dropped.
+/// If the runtime of the request has ended, the wake drops the future on the spot.
 #[async_trait]
 pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// The id of the session.
     ///
     /// # Guarantees
-    /// Never used before or again in this namespace.
+    /// No other session in this namespace has had this id, or will have it.
     ///
     /// # Errors
     /// None.
@@ -51,13 +58,15 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// Does not wait.
     fn id(&self) -> &SessionId;
 
-    /// The ttl that the authority grants; `None` for an observer.
+    /// The ttl that the authority grants; `None` for an observer. The authority is the part of the
+    /// store that expires sessions.
     ///
     /// # Guarantees
-    /// At first at least what was requested. It never grows. It can shrink when the backend connects
-    /// to a server with lower limits; then it is shorter before a renewal is answered that counts for
-    /// less. What earlier answers have promised stays true: a backend whose server breaks such a
-    /// promise ends the session instead.
+    /// * At first it is at least the requested ttl. It never grows.
+    /// * It can shrink when the backend connects to a server with lower limits. It then shrinks
+    ///   before the backend answers a renewal that counts for the shorter ttl.
+    /// * The promises of earlier answers stay true. If the server breaks such a promise, the
+    ///   backend ends the session instead.
     ///
     /// # Errors
     /// None.
@@ -66,45 +75,62 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// Does not wait.
     fn ttl(&self) -> Option<Duration>;
 
-    /// Proves life once, to the authority that expires sessions.
+    /// Sends one proof of life to the authority that expires sessions.
     ///
     /// # Guarantees
-    /// `Ok` means that the authority itself counted this renewal: the session lives for `ttl × validity` from the instant at which
-    /// the call was made. An answer from a cache, or from a server that may be cut off from the authority, is not one.
-    /// Several renewals may be under way at once.
+    /// * `Ok` means that the authority itself counted this renewal. The session then lives for
+    ///   `ttl × validity` from the instant of the call, with the
+    ///   [validity](super::Capabilities::validity_per_mille) of the capabilities.
+    /// * An answer from a cache, or from a server that may be cut off from the authority, is not a
+    ///   renewal.
+    /// * Several renewals may be under way at once.
     ///
     /// # Errors
-    /// `SessionLost`: final. `Unavailable`, `Denied`: not renewed, or not known to be; try again. `Unsupported` for an observer.
+    /// * `SessionLost`: the session is over for good.
+    /// * `Unavailable`, `Denied`: the session was not renewed, or that is unknown. Try again.
+    /// * `Unsupported` for an observer.
     ///
     /// # Cancel safety
-    /// Dropping the future may or may not renew; nothing else.
+    /// If the future is dropped, the session may or may not be renewed. Nothing else happens.
     async fn renew(&self) -> Result<Renewal, Error>;
 
-    /// Commits a transaction: atomically, exactly once.
+    /// Commits a transaction atomically and exactly once.
     ///
     /// # Guarantees
-    /// * All guards hold at one instant, at which all operations are applied; or nothing is, ever.
-    /// * Guarded by this session being alive, for everything, persistent writes included.
-    /// * A transaction that was [asked in](Txn::asked_in) an earlier history than the one that the store is in, as far as the store itself can tell, is not applied.
-    /// * A lost reply is resolved inside: no copy of the request is applied twice or later than the answer.
-    /// * Read-backs show the state at or after the commit, its own writes included.
-    /// * `created` and `modified` of what it wrote are its revision, larger than every earlier one of the namespace.
+    /// * Either all guards hold at one instant and all operations are applied at that instant, or
+    ///   nothing is ever applied.
+    /// * Nothing is applied unless this session is alive. That includes persistent writes.
+    /// * A transaction is not applied if it was [asked in](Txn::asked_in) an earlier generation
+    ///   than the present one, as far as the store itself can tell.
+    /// * The backend resolves a lost reply itself. No copy of the request is applied twice, or
+    ///   after this call has answered. [`CommitProtocol`](crate::backend::CommitProtocol) explains
+    ///   how.
+    /// * Read-backs show the state at or after the commit, including its own writes.
+    /// * The revision of the commit is larger than every earlier revision of the namespace. It is
+    ///   the `modified` of each entry that the commit writes, and the `created` of each entry that
+    ///   it creates.
     ///
     /// # Errors
-    /// `Unavailable`, `Recovering`: nothing was done and nothing will be. `SessionLost`: it happened or not, and cannot happen any
-    /// more; its effect is `Unknown` only if it is unresolved and wrote something persistent. `InvalidInput`, `TooLarge`: refused
-    /// before sending. `Denied`. `Unsupported` for an observer.
+    /// * `Unavailable`, `Recovering`: nothing was applied, and nothing will be.
+    /// * `SessionLost`: the transaction may or may not have been applied, and cannot be applied any
+    ///   more. The effect is `Unknown` only if the outcome is unresolved and the transaction writes
+    ///   something persistent.
+    /// * `InvalidInput`, `TooLarge`: the transaction was rejected before it was sent.
+    /// * `Denied`.
+    /// * `Unsupported` for an observer.
     ///
     /// # Cancel safety
-    /// When the future is dropped the backend finishes the commit in the background and deletes the session-owned entries that it
-    /// created. Its other effects stand. The core never drops one whose effect matters.
+    /// If the future is dropped, the backend finishes the commit in the background, and deletes the
+    /// session-owned entries that the commit created. Its other effects remain. The core never
+    /// drops a commit whose effect matters.
     async fn commit(&self, txn: Txn) -> Result<Outcome, Error>;
 
-    /// How many commits of this session were in doubt for a while: their answer was lost, and the backend has found out what became of them. A commit whose fate
-    /// cannot be known is not among them: its effect is `Unknown`.
+    /// Counts the commits of this session whose reply was lost, and whose outcome the backend then
+    /// found out. A commit whose outcome cannot be known does not count: its effect is `Unknown`.
     ///
     /// # Guarantees
-    /// It only grows. For operators to see; nothing else depends on it. 0 where an answer cannot be lost.
+    /// The count never decreases. It is only shown to operators, and nothing else depends on it. It
+    /// is 0 on a backend that cannot lose a reply.
     ///
     /// # Errors
     /// None.
@@ -118,31 +144,40 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// Reads a page of a collection. A collection that was never written is empty.
     ///
     /// # Guarantees
-    /// Linearizable if the capabilities say so, unless the page is [relaxed](Page::relaxed). Never older than what this session has committed or was shown, by any
-    /// of its watches and listings. Direct entries only.
-    /// A page is one instant's state; several pages together need not be.
+    /// * The read is linearizable if the capabilities promise that, unless the page is
+    ///   [relaxed](Page::relaxed).
+    /// * The answer is never older than what this session has committed, or has seen in any of its
+    ///   watches and listings.
+    /// * It contains only entries of this collection, and none of collections with longer names.
+    /// * One page shows the state at one instant. Several pages together need not.
     ///
     /// # Errors
-    /// `Unavailable`, `Denied`; `SessionLost` or `Closed` once the session is over.
+    /// * `Unavailable` or `Denied`.
+    /// * `SessionLost` or `Closed` once the session is over.
     ///
     /// # Cancel safety
-    /// Reads only.
+    /// The call only reads, so dropping it has no effect.
     async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error>;
 
-    /// Finds collections: a page of the segments that follow a prefix in their names. Only asked for where the
-    /// [capabilities](super::Capabilities::lists_collections) say so.
+    /// Lists collections: returns a page of the segments that follow a prefix in their names. The
+    /// core calls it only if the [capabilities](super::Capabilities::lists_collections) allow that.
     ///
     /// # Guarantees
-    /// A page is one request. It may hold fewer names than asked for, also none, in any order, and says where to go on.
-    /// Each segment comes once, however many collections and entries are below it. Following pages show every
-    /// segment that has entries below it all the time exactly once. One whose last entry vanished may be shown for a while.
-    /// A page is as fresh as a [`list`](Self::list).
+    /// * A page costs one request, and says where the next page begins.
+    /// * A page may contain fewer names than requested, or none, in any order.
+    /// * Each segment appears once, however many collections and entries are below it.
+    /// * If a segment has entries below it during the whole listing, the pages together show it
+    ///   exactly once.
+    /// * A segment whose last entry has vanished may still appear for a while.
+    /// * A page is as fresh as the answer of [`list`](Self::list).
     ///
     /// # Errors
-    /// `Unavailable`, `Denied`; `SessionLost` or `Closed` once the session is over. `Unsupported` where the capabilities say so.
+    /// * `Unavailable` or `Denied`.
+    /// * `SessionLost` or `Closed` once the session is over.
+    /// * `Unsupported` if the capabilities do not allow the call.
     ///
     /// # Cancel safety
-    /// Reads only.
+    /// The call only reads, so dropping it has no effect.
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
         Err(page.unsupported())
     }
@@ -150,38 +185,48 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// Watches an entry or a collection until the stream is dropped or the session is over.
     ///
     /// # Guarantees
-    /// The first item is a `Snapshot`, perhaps after `Interrupted`. Every committed state is delivered, or covered by a later state of the same
-    /// entry or by a later `Snapshot`; a changed `created` is never hidden. A snapshot or change is never older than the one before, nor
-    /// than what this session had committed when the watch was opened. A consumer that does not read costs bounded memory.
+    /// * The first item is a `Snapshot`, possibly after `Interrupted`.
+    /// * Every committed state is delivered, or is covered by a later state of the same entry or by
+    ///   a later `Snapshot`.
+    /// * A change of `created` is never hidden.
+    /// * A snapshot or change is never older than the one before it. It is never older than what
+    ///   this session had committed when it opened the watch.
+    /// * A consumer that stops reading costs a bounded amount of memory.
     ///
     /// # Errors
-    /// None directly: while the backend is unreachable the stream says `Interrupted` and goes on by itself.
+    /// None. While the store is unreachable, the stream yields `Interrupted`, and it resumes by
+    /// itself.
     ///
     /// # Cancel safety
     /// Dropping the stream ends the watch.
     fn watch(&self, target: WatchTarget) -> WatchStream;
 
-    /// Ends another session as a whole, of a node that is proven dead. What it owned vanishes atomically.
+    /// Ends the whole session of another node that is proven dead. The entries that it owned vanish
+    /// atomically.
     ///
     /// # Guarantees
-    /// `Ok`: the session is over, now or before, and none of its late requests can be applied any more.
+    /// `Ok` means that the other session is over, through this call or earlier. None of its delayed
+    /// requests can be applied any more.
     ///
     /// # Errors
-    /// `Unsupported` where the capabilities say so. `Unavailable`: it may or may not have been ended; repeat. `SessionLost`: this session is over.
+    /// * `Unsupported` if the capabilities do not allow the call.
+    /// * `Unavailable`: the other session may or may not have been ended. Try again.
+    /// * `SessionLost`: this session is over.
     ///
     /// # Cancel safety
     /// The other session may or may not be ended.
     async fn end(&self, other: &SessionId) -> Result<(), Error>;
 
-    /// Closes this session: what it owns vanishes, atomically.
+    /// Closes this session. The entries that it owns vanish atomically.
     ///
     /// # Guarantees
-    /// `Ok`: the session is over and none of its requests under way will be applied. Closing twice is `Ok`.
+    /// `Ok` means that the session is over, and that none of its pending requests will be applied.
+    /// Closing it again also returns `Ok`.
     ///
     /// # Errors
-    /// `Unavailable`: the backend could not be told; the session ends by its ttl.
+    /// `Unavailable`: the store could not be reached. The session expires after its ttl.
     ///
     /// # Cancel safety
-    /// The backend goes on closing in the background.
+    /// If the future is dropped, the backend finishes closing in the background.
     async fn close(&self) -> Result<(), Error>;
 }

@@ -1,4 +1,4 @@
-//! A choice that is left to the store: what a worker takes of a work-set.
+//! Takes: the store chooses the items that a worker claims from a work-set.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,23 +8,33 @@ use bytes::Bytes;
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Entry, Listing, Operation, Page, Stamp};
 
-/// What a worker takes of what is ready, chosen by the store itself at the instant of the commit.
+/// A request that the store itself choose and claim ready items for a worker, at the instant of the
+/// commit.
 ///
-/// Without it a worker looks what is ready, and takes that in a second request, which is in vain when another worker was faster. A backend whose
-/// [capabilities](super::Capabilities::takes) say so takes it as a part of a [`Txn`](super::Txn) instead, does what [`plan`](Self::plan) says, reports the operations
-/// in [`Committed::taken`](super::Committed::taken), and reads back what was taken behind what was [asked for](super::Committed::reads). A store that runs a language of its own says
-/// the same again there: [`Wanted`] is what it needs to know.
+/// Without a take, a worker reads the ready items and claims them in a second request. That request
+/// is wasted if another worker was faster. A backend with the
+/// [capability](super::Capabilities::takes) accepts a take as part of a [`Txn`](super::Txn)
+/// instead. It then does three things:
+/// 1. It applies the operations that [`plan`](Self::plan) returns.
+/// 2. It reports them in [`Committed::taken`](super::Committed::taken).
+/// 3. It appends the taken items to the [read-backs](super::Committed::reads).
+///
+/// A store with a script language implements the plan again in that language. [`Wanted`] holds the
+/// input for that.
 ///
 /// # Guarantees
-/// * The state that the plan is made from is the one that its operations are applied to: nothing happens between.
-/// * A plan that takes something creates an entry at [`record`](Self::record) that names all of it. So a request whose reply was lost was applied with effect if
-///   that entry is there, and took what is [named](Self::named) in it. It is enough to report that then: the entry itself, what was written about the worker, and what is named, as it is.
+/// * The operations are applied to the same state that the plan was made from. Nothing happens in
+///   between.
+/// * A plan that takes items creates an entry at [`record`](Self::record) that names all of them.
+///   So if a reply is lost, that entry shows that the request took effect, and [which
+///   items](Self::named) it took. The backend then need only report that entry, the writes to the
+///   worker's entries, and the named items in their present state.
 ///
 /// Two takes are equal if they have the same record.
 #[derive(Clone)]
 pub struct Take(Arc<dyn Choice>);
 
-/// The state of the store at one instant.
+/// Read access to the state of the store at one instant.
 pub trait Reads {
     /// The entry of this name.
     fn entry(&self, collection: &Collection, name: &Name) -> Option<&Entry>;
@@ -33,7 +43,7 @@ pub trait Reads {
     fn page(&self, collection: &Collection, page: &Page) -> Listing;
 }
 
-/// What a recipe chooses.
+/// The recipe's side of a [`Take`], which documents each method.
 pub(crate) trait Choice: fmt::Debug + Send + Sync + 'static {
     fn record(&self) -> &Key;
 
@@ -46,69 +56,77 @@ pub(crate) trait Choice: fmt::Debug + Send + Sync + 'static {
     fn named(&self, record: &[u8]) -> Vec<Key>;
 }
 
-/// What is wanted, for a store that says the same as [`Take::plan`] in a language of its own, such as a script.
+/// The input of a take, for a store that implements [`Take::plan`] in its own language, such as a
+/// script.
 ///
-/// # What is done
-/// Lists are looked at in the order of their names: those of `ready` until they name as many items
-/// as are wanted, and those of `later` whose time has come, one more than `items_max` or
-/// [`LATER_LISTS`](Self::LATER_LISTS), whichever is larger. If `later` has that many and `is_sorted`
-/// is false, nothing is done.
+/// # The steps
+/// The store scans lists in the order of their names. It scans `ready` until the lists name as many
+/// items as are wanted. From `later` it scans the lists that are due, up to a limit. The limit is
+/// `items_max` + 1 or [`LATER_LISTS`](Self::LATER_LISTS), whichever is larger. If `later` reaches
+/// the limit and `is_sorted` is false, the store does nothing.
 ///
-/// A list whose name ends in `-s` names suspects. The first of them gives one item if
-/// `takes_suspect` is true. All others are passed over.
+/// A list whose name ends in `-s` names suspects. The first such list yields one item if
+/// `takes_suspect` is true. The store skips all other suspects.
 ///
-/// What was found is gone through by priority, then by the time in its name, then `ready` first: of
-/// each list the first ids are taken, `items_max` at most in all. They leave the list; a list that
-/// names nothing any more is deleted. With at least one item the entry at
-/// [`Take::record`] is created, which says what was taken of which list, and `tally` is written, and `entry` if there is an `announcement`. The items stay as they are.
+/// The store orders the scanned lists by priority, then by the time in their names, then `ready`
+/// before `later`. It takes the first ids of each list, at most `items_max` in total. It removes
+/// those ids from their list, and deletes a list that is then empty.
 ///
-/// # What the values say
-/// A *number* has seven bits a byte, the lowest first, and the highest bit set in all bytes but the last. A *text* is its length, a number, and its bytes. The first number of every value is 1.
+/// If it took at least one item, the store creates the entry at [`Take::record`], which records the
+/// ids taken from each list. It then also writes `tally`, and writes `entry` if there is an
+/// `announcement`. The items themselves do not change.
 ///
-/// | value | after that |
+/// # The format of the values
+/// A *number* has seven bits in each byte, the lowest bits first. The highest bit is set in every
+/// byte but the last. A *text* is its length as a number, followed by its bytes. Every value begins
+/// with the number 1.
+///
+/// | value | after the leading 1 |
 /// |---|---|
-/// | list | numbers: how long the payloads of its items are together, and how many there are; texts: their ids |
-/// | record | for each list that something was taken of a text, its name, a number, how many items that are, and texts, their ids |
-/// | tally | numbers: how many are ready, claimed, done and dead, each with its sign in the lowest bit |
+/// | list | two numbers: the total payload length of its items, and their count; then their ids as texts |
+/// | record | for each list that items were taken from: its name as a text, the count of those items as a number, and their ids as texts |
+/// | tally | four numbers: the counts of ready, claimed, done and dead items, each with its sign in the lowest bit |
 ///
-/// The name of a list in `ready` begins with its priority, `-`, its time and `-`. In `later` the time
-/// comes first. A priority is written as 127 less it, in three decimal digits. The time says from when
-/// on the items can be claimed: milliseconds since 1970, in 12 hexadecimal digits.
+/// The name of a list in `ready` begins with its priority, `-`, its time and `-`. In `later` the
+/// time comes first. A priority is written as 127 minus the priority, in three decimal digits. The
+/// time is when the items become claimable, in milliseconds since 1970, as 12 hexadecimal digits.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Wanted {
     /// Lists of items that can be taken at once.
     pub ready: Collection,
-    /// Lists of items that can be taken from some time on.
+    /// Lists of items that can be taken only from a given time on.
     pub later: Collection,
     /// The items, by id.
     pub items: Collection,
     /// How many items are wanted.
     pub items_max: usize,
-    /// Whether one of them may be a suspect: an item that may be what its workers die of.
+    /// Whether one of them may be a suspect: an item that may have killed its workers.
     pub takes_suspect: bool,
-    /// Whether the worker has seen to it that the most urgent lists of `later` that are due come first.
+    /// Whether the worker has sorted `later`, so that the most urgent of the due lists come first.
     pub is_sorted: bool,
     /// The most operations on items and lists.
     pub operations_max: usize,
-    /// How long the payloads may be together that lists tell of, if there is more than one list.
+    /// The limit on the total payload length that the lists state. It applies only if there is more
+    /// than one list.
     pub bytes_max: usize,
     /// The present time of the worker, in milliseconds since 1970.
     pub now: u64,
-    /// The entry of the worker. It has to be in this state if it is written.
+    /// The entry of the worker. If the take writes it, it must still be in this state.
     pub entry: Stamp,
-    /// What the entry says from now on, if that is news.
+    /// The new value of the worker's entry, if that value changes.
     pub announcement: Option<Bytes>,
-    /// Where the numbers of the worker are: by how much it changed those of the items in each state.
+    /// The key of the worker's tally, which records how much this worker has changed the count of
+    /// items in each state.
     pub tally: Key,
-    /// The state that they have to be in; `None` if they must not be there yet.
+    /// The state that the tally must be in; `None` if it must not exist yet.
     pub tally_stamp: Option<Stamp>,
-    /// What they are now: ready, claimed, done, dead.
+    /// The present counts of the tally: ready, claimed, done, dead.
     pub counts: [i64; 4],
 }
 
 impl Wanted {
-    /// So many lists of `later` can be due, at least, before a worker has to sort them.
+    /// At least this many lists of `later` can be due before a worker has to sort them.
     pub const LATER_LISTS: usize = 16;
 }
 
@@ -117,17 +135,20 @@ impl Take {
         Self(Arc::new(choice))
     }
 
-    /// What is to be done in the state that `reads` shows. It is a function of that state alone, and waits for nothing.
+    /// Returns the operations to apply in the state that `reads` shows. The result depends only on
+    /// that state, and the call does not wait.
     ///
     /// # Guarantees
-    /// Nothing if nothing is ready, unless there are lists that name nothing: they are deleted. At most as many operations as the capabilities allow beside four
-    /// others; each key in at most one, and none of them creates an entry that a session owns. The entries that the plan does not write about need no guard: they are what `reads` has
-    /// shown.
+    /// * If no item is ready, the plan is empty, except that it deletes lists that name no item.
+    /// * The plan leaves room for four other operations within the limit of the capabilities.
+    /// * Each key appears in at most one operation, and no operation creates a session-owned entry.
+    /// * Entries that the plan does not write need no guard: they are in the state that `reads`
+    ///   showed.
     pub fn plan(&self, reads: &dyn Reads) -> Vec<Operation> {
         self.0.plan(reads)
     }
 
-    /// Where the entry is created that says what was taken; the name is never used again.
+    /// The key of the entry that records the taken items. Its name is never reused.
     #[must_use]
     pub fn record(&self) -> &Key {
         self.0.record()
@@ -139,7 +160,7 @@ impl Take {
         self.0.reads_from()
     }
 
-    /// What a store needs to know that chooses without [`plan`](Self::plan).
+    /// The input for a store that chooses without calling [`plan`](Self::plan).
     #[must_use]
     pub fn wanted(&self) -> Wanted {
         self.0.wanted()

@@ -1,4 +1,4 @@
-//! Transactions: guards and operations in one atomic step.
+//! Transactions: guards and operations in one atomic step, their checks, and their outcomes.
 
 use bytes::Bytes;
 
@@ -13,14 +13,14 @@ pub enum Guard {
     Absent(Key),
     /// Some entry exists at the key.
     Present(Key),
-    /// The entry is the very state of the stamp: same incarnation, not modified since.
+    /// The entry is in exactly the state of the stamp: the same incarnation, not modified since.
     Unchanged(Stamp),
     /// The entry is the incarnation of the stamp, with any value.
     Held(Stamp),
 }
 
 impl Guard {
-    /// What it is about.
+    /// The key that the guard checks.
     #[must_use]
     pub fn key(&self) -> &Key {
         match self {
@@ -34,25 +34,26 @@ impl Guard {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Operation {
-    /// Creates an entry; guarded by its absence.
+    /// Creates an entry. The key must be absent.
     Create {
-        /// Where.
+        /// The key of the new entry.
         key: Key,
-        /// What it says.
+        /// Its value.
         value: Bytes,
         /// Whether it vanishes with the session that commits it. Otherwise it is persistent.
         owned: bool,
         /// Whether its name can ever be used again.
         naming: Naming,
     },
-    /// Replaces the value of an entry; guarded by `unchanged(stamp)`. Its owner stays.
+    /// Replaces the value of an entry, under the guard `unchanged(stamp)`. The owner does not
+    /// change.
     Update {
         /// The state to replace.
         stamp: Stamp,
         /// The new value.
         value: Bytes,
     },
-    /// Deletes an entry; guarded by `held(stamp)`.
+    /// Deletes an entry, under the guard `held(stamp)`.
     Delete {
         /// The incarnation to delete.
         stamp: Stamp,
@@ -60,7 +61,7 @@ pub enum Operation {
 }
 
 impl Operation {
-    /// Where the operation acts.
+    /// The key that the operation changes.
     #[must_use]
     pub fn key(&self) -> &Key {
         match self {
@@ -70,7 +71,7 @@ impl Operation {
     }
 }
 
-/// What to read in the same step, after the operations.
+/// A read in the same step as a commit, after its operations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ReadBack {
@@ -80,11 +81,11 @@ pub struct ReadBack {
     pub page: Page,
 }
 
-/// Guards and operations that a session commits in one atomic step, and what to read back.
+/// Guards and operations that a session commits in one atomic step, and pages to read back.
 ///
-/// Every transaction is also guarded by its own session being alive. Each key appears in at most one operation, and a
-/// transaction creates at most one session-owned entry per collection, because entries created together share their
-/// revision and could not be told apart by age.
+/// Every transaction also requires that its own session is alive. Each key appears in at most one
+/// operation. A transaction creates at most one session-owned entry in each collection. Entries
+/// created together share a revision, so their age could not order them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[must_use = "a transaction does nothing until a session commits it"]
 pub struct Txn {
@@ -118,7 +119,7 @@ impl Txn {
         self.guard(Guard::Present(key))
     }
 
-    /// Requires that the entry is in the very state of `stamp`.
+    /// Requires that the entry is in exactly the state of `stamp`.
     pub fn unchanged(self, stamp: Stamp) -> Self {
         self.guard(Guard::Unchanged(stamp))
     }
@@ -144,13 +145,13 @@ impl Txn {
         self.operation(Operation::Create { key, value: value.into(), owned: false, naming })
     }
 
-    /// Creates an entry that stays until it is deleted and whose name can be used again: what users of the
-    /// [store](crate::store) want.
+    /// Creates a persistent entry with a reusable name. This is the usual choice for users of the
+    /// [store](crate::store).
     pub fn create(self, key: Key, value: impl Into<Bytes>) -> Self {
         self.create_persistent(key, value, Naming::Reusable)
     }
 
-    /// Replaces the value of the entry, if it is in the very state of `stamp`.
+    /// Replaces the value of the entry, if it is in exactly the state of `stamp`.
     pub fn update(self, stamp: Stamp, value: impl Into<Bytes>) -> Self {
         self.operation(Operation::Update { stamp, value: value.into() })
     }
@@ -166,15 +167,17 @@ impl Txn {
         self
     }
 
-    /// Marks a transaction that grants something by an update, such as the claim of a work item: it is refused while
-    /// the store holds back new grants. A transaction that creates a session-owned entry is refused then anyway.
+    /// Marks a transaction that grants something through an update, such as the claim of a work
+    /// item. The store rejects it during a hold. A transaction that creates a session-owned entry
+    /// is rejected then even without this mark.
     pub fn granting(mut self) -> Self {
         self.granting = true;
         self
     }
 
-    /// Binds it to the history that `lineage` tells of: it is decided from what was seen in that one, and is refused once the store
-    /// has begun a later one. Without this it is taken in any.
+    /// Binds the transaction to the generation of `lineage`, in which the caller made its decision.
+    /// The store rejects it once a later generation has begun. An unbound transaction is accepted
+    /// in any generation.
     pub fn asked_in(mut self, lineage: Lineage) -> Self {
         self.history = Some(lineage.generation());
         self
@@ -186,7 +189,9 @@ impl Txn {
         self.history
     }
 
-    /// Leaves it to the store what else is done: where the [capabilities](crate::spi::Capabilities::takes) allow it. It grants something.
+    /// Lets the store choose further operations, if the
+    /// [capabilities](crate::spi::Capabilities::takes) allow that. The transaction then counts as
+    /// granting.
     pub fn take(mut self, take: Take) -> Self {
         self.take = Some(take);
         self
@@ -204,12 +209,12 @@ impl Txn {
         &self.operations
     }
 
-    /// Makes room for so many operations more.
+    /// Reserves room for this many more operations.
     pub(crate) fn reserve(&mut self, operations: usize) {
         self.operations.reserve(operations);
     }
 
-    /// Adds an operation to a transaction of many.
+    /// Adds an operation in place, for building a large transaction.
     pub(crate) fn push(&mut self, operation: Operation) {
         self.operations.push(operation);
     }
@@ -224,20 +229,20 @@ impl Txn {
         std::mem::take(&mut self.operations)
     }
 
-    /// What to read back.
+    /// The pages to read back.
     #[must_use]
     pub fn reads(&self) -> &[ReadBack] {
         &self.reads
     }
 
-    /// What is left to the store.
+    /// The take, if the transaction has one.
     #[must_use]
     pub fn choice(&self) -> Option<&Take> {
         self.take.as_ref()
     }
 
-    /// Whether the store must refuse it while it holds back new grants: it creates a session-owned entry, or is
-    /// marked as granting.
+    /// Whether the store must reject it during a hold. That is so if it creates a session-owned
+    /// entry, has a take, or is marked as granting.
     #[must_use]
     pub fn is_granting(&self) -> bool {
         self.granting
@@ -245,20 +250,21 @@ impl Txn {
             || self.operations.iter().any(|op| matches!(op, Operation::Create { owned: true, .. }))
     }
 
-    /// Whether it changes an entry that does not vanish with a session, so that its effect outlives a lost session.
+    /// Whether it may change a persistent entry, so that its effect can outlive a lost session.
     #[must_use]
     pub fn writes_persistent(&self) -> bool {
         self.take.is_some()
             || self.operations.iter().any(|op| !matches!(op, Operation::Create { owned: true, .. }))
     }
 
-    /// Whether it asks for something and gives nothing back. A release can ask for the next place.
+    /// Whether it asks for a grant and releases nothing. A release can also be granting, because it
+    /// may create the next queue entry.
     pub(crate) fn only_asks(&self) -> bool {
         self.is_granting() && self.operations.iter().all(|op| matches!(op, Operation::Create { .. }))
     }
 }
 
-/// How a transaction ended that the store has decided on.
+/// The store's decision on a transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "a conflict is an outcome too, and has changed nothing"]
 #[non_exhaustive]
@@ -270,7 +276,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// The history that the answer belongs to.
+    /// The generation of the store that gave the answer, and its hold.
     #[must_use]
     pub fn lineage(&self) -> Lineage {
         match self {
@@ -295,20 +301,25 @@ impl Outcome {
     }
 }
 
-/// What a commit did.
+/// The result of a transaction that was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Committed {
-    /// The revision of the commit; of a transaction without operations, a revision that it is not older than.
+    /// The revision of the commit. For a transaction without operations, the answer is at least as
+    /// new as this revision.
     pub revision: Revision,
-    /// For each operation, in order, and then for each that was [taken](Self::taken): the new stamp, or `None` for a deletion.
+    /// The new stamp for each operation in order, followed by those of the [taken](Self::taken)
+    /// operations. A deletion has `None`.
     pub stamps: Vec<Option<Stamp>>,
-    /// For each read-back, in order: the state at or after the commit, its own writes included, never earlier. Behind them, if a [`Take`] took anything, one more with the entries
-    /// that its record [names](Take::named), in that order, as far as they are there.
+    /// One listing for each read-back, in order. Each shows the state at or after the commit,
+    /// including its own writes.
+    ///
+    /// If a [`Take`] took items, one more listing follows. It contains those entries
+    /// [named](Take::named) in the record that exist, in the order of the record.
     pub reads: Vec<Listing>,
     /// The operations of the [`Take`], if the transaction had one.
     pub taken: Vec<Operation>,
-    /// The history that the answer belongs to.
+    /// The generation of the store that gave the answer, and its hold.
     pub lineage: Lineage,
 }
 
@@ -324,7 +335,7 @@ impl Committed {
         Self { revision, stamps, reads, taken: Vec::new(), lineage }
     }
 
-    /// The same commit, of a transaction with a take that did this.
+    /// Adds the operations that the take of the transaction applied.
     #[must_use]
     pub fn with_taken(mut self, taken: Vec<Operation>) -> Self {
         self.taken = taken;
@@ -336,10 +347,10 @@ impl Committed {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Conflict {
-    /// Keys whose guards, explicit or of an operation, were not satisfied: at least one, not necessarily all. By the
-    /// time of the answer they may be satisfied again.
+    /// Keys whose guards failed, including the implicit guards of operations. The list has at least
+    /// one key, but need not have all. Those guards may hold again when the answer arrives.
     pub keys: Vec<Key>,
-    /// The history that the answer belongs to.
+    /// The generation of the store that gave the answer, and its hold.
     pub lineage: Lineage,
 }
 

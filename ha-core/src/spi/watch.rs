@@ -16,8 +16,9 @@ use crate::spi::{Entry, Lineage, Revision, Stamp};
 pub enum WatchTarget {
     /// One entry, which need not exist.
     Entry(Key),
-    /// The same, but it tells of a write at once, perhaps without what was written: see [`Change::Touched`]. Only where
-    /// [`Capabilities::watches_tell_touches`](super::Capabilities::watches_tell_touches) says so.
+    /// One entry, with each write reported at once, possibly without the new value: see
+    /// [`Change::Touched`]. It requires
+    /// [`Capabilities::watches_tell_touches`](super::Capabilities::watches_tell_touches).
     Touches(Key),
     /// All entries of a collection.
     Collection(Collection),
@@ -27,12 +28,18 @@ pub enum WatchTarget {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Change {
-    /// The entry now has this state. Its `created` differs from the one seen before if it vanished in between.
+    /// The entry now has this state. If it vanished in between, its `created` differs from the one
+    /// seen before.
     Put(Entry),
-    /// The incarnation of the stamp's `created` vanished: deleted, or its session is over. Never promised: why.
+    /// The incarnation with the stamp's `created` has vanished. It was deleted or its session is
+    /// over; the contract does not say which.
     Removed(Stamp),
-    /// The incarnation of the stamp's `created` was written since it was created. What was written is told next, as [`Put`](Self::Put), unless it vanishes first; until then the view shows less than the revision of the event says. Only of
-    /// [`WatchTarget::Touches`], where a backend may as well tell the [`Put`](Self::Put) alone.
+    /// The incarnation with the stamp's `created` was written after its creation. The new value
+    /// follows as a [`Put`](Self::Put), unless the entry vanishes first. Until then, the view is
+    /// older than the revision of the event.
+    ///
+    /// Only [`WatchTarget::Touches`] delivers this, and a backend may deliver just the
+    /// [`Put`](Self::Put) instead.
     Touched(Stamp),
 }
 
@@ -40,33 +47,34 @@ pub enum Change {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WatchEvent {
-    /// The whole target as of `revision`; replaces everything delivered before. The first item, and sent again after
-    /// every gap.
+    /// The whole target as of `revision`, which replaces everything delivered before. It is the
+    /// first item, and is sent again after every gap.
     Snapshot {
         /// The entries that exist, in no promised order.
         entries: Vec<Entry>,
-        /// The revision that the snapshot is not older than.
+        /// The snapshot is at least as new as this revision.
         revision: Revision,
-        /// The history that it belongs to.
+        /// The generation of the store, and its hold.
         lineage: Lineage,
     },
-    /// What changed since the item before. Several changes of one entry may appear as the last one.
+    /// The changes since the previous item. Several changes of one entry may be merged into the
+    /// last one.
     Changed {
         /// The changes, at most one per entry.
         changes: Vec<Change>,
-        /// The revision that the view is now not older than.
+        /// The view is now at least as new as this revision.
         revision: Revision,
-        /// The history that it belongs to.
+        /// The generation of the store, and its hold.
         lineage: Lineage,
     },
-    /// The backend cannot know what happens now: the view is stale until the next `Snapshot`.
+    /// The backend cannot follow changes at present. The view is stale until the next `Snapshot`.
     Interrupted,
-    /// The store may have forgotten commits; a `Snapshot` of the new history follows.
+    /// A rollback: the store may have lost commits. A `Snapshot` of the new generation follows.
     Discontinuity(Lineage),
 }
 
 impl WatchEvent {
-    /// The history of the store that the event belongs to.
+    /// The generation that the event belongs to, and its hold.
     pub(crate) fn lineage(&self) -> Option<Lineage> {
         match self {
             Self::Snapshot { lineage, .. } | Self::Changed { lineage, .. } | Self::Discontinuity(lineage) => {

@@ -1,7 +1,8 @@
 //! Seeded fuzzing for the unit tests of this workspace. Not part of the public API.
 //!
 //! A fuzz target is a test in a module `fuzz_test` that calls [`run`]. It writes a random value,
-//! checks that the parser reads it back, and then gives the parser a [mutated](Random::mutate) copy.
+//! checks that the parser reads it back, and then gives the parser a [mutated](Random::mutate)
+//! copy.
 
 use std::ops::Range;
 use std::process::Command;
@@ -31,8 +32,8 @@ pub fn run(mut target: impl FnMut(&mut Random)) {
     }
 }
 
-/// Runs the calling test in a child process with limits on memory and processor time. Returns `true`
-/// once the child has passed, and `false` in the child, which goes on with the test.
+/// Runs the calling test in a child process with limits on memory and processor time. Returns
+/// `true` once the child has passed, and `false` in the child, which goes on with the test.
 ///
 /// A parser that asks for gigabytes then fails one test, and leaves the machine alone.
 ///
@@ -57,7 +58,7 @@ fn parse_seeds(text: &str) -> Option<Range<u64>> {
     Some(start.parse().ok()?..end.parse().ok()?).filter(|seeds| !seeds.is_empty())
 }
 
-/// Names its seed when a panic drops it.
+/// Prints its seed if a panic drops it.
 struct SeedReport(u64);
 
 impl Drop for SeedReport {
@@ -68,13 +69,13 @@ impl Drop for SeedReport {
     }
 }
 
-/// Characters that mean something to a parser or a terminal, and some of each length in UTF-8.
+/// Characters that are special to a parser or a terminal, and some of each length in UTF-8.
 const CHARACTERS: &[char] = &[
     'a', 'Z', 's', 'm', '0', '9', '.', '-', '+', ' ', '/', ':', '@', '?', '&', '=', '%', ',', '#', '[', ']',
     '"', '\\', '*', '$', '\r', '\n', '\0', '\x1b', 'ä', '\u{feff}', '🚒',
 ];
 
-/// Numbers at the ends of their types: as varints, in big-endian order, and as digits.
+/// Numbers at the limits of their types: as varints, in big-endian order, and as digits.
 const EXTREMES: &[&[u8]] = &[
     b"\0",
     b"\xff\xff\x3f",
@@ -111,7 +112,7 @@ impl Random {
         self.below(2) == 0
     }
 
-    /// A number of any magnitude, often at the end of a type.
+    /// A number of any magnitude, often at the limit of a type.
     pub fn number(&mut self) -> u64 {
         if self.below(4) == 0 {
             return self.pick(&[0, 127, 128, u32::MAX.into(), u64::MAX >> 1, 1 << 63, u64::MAX]);

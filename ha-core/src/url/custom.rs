@@ -9,16 +9,16 @@ use crate::sync::lock;
 
 static RULES: Mutex<Vec<&'static Rule>> = Mutex::new(Vec::new());
 
-/// How the URLs of a backend of your own are written, for [`register`](crate::backend::register).
+/// The URL syntax of your own backend, for [`register`](crate::backend::register).
 ///
-/// Its name is a lowercase letter, followed by such letters, digits, `+`, `-` and `.`. Its example is
-/// a right URL, which the errors of the parser show.
+/// The name is a lowercase letter, followed by lowercase letters, digits, `+`, `-` and `.`. The
+/// example is a valid URL, which the parser shows in its errors.
 #[derive(Debug)]
 pub struct CustomScheme(Rule);
 
 impl CustomScheme {
-    /// A store on servers: `name://user:password@host:port,host/path?key=value`. All but one host is
-    /// optional.
+    /// A store on servers: `name://user:password@host:port,host/path?key=value`. Only one host is
+    /// required.
     #[must_use]
     pub fn hosts(name: &'static str, default_port: u16, example: &'static str) -> Self {
         Self(Rule {
@@ -32,20 +32,20 @@ impl CustomScheme {
         })
     }
 
-    /// A store in a file, or behind a socket, of this machine: `name:///path?key=value`.
+    /// A store in a file or behind a socket on this machine: `name:///path?key=value`.
     #[must_use]
     pub fn file(name: &'static str, example: &'static str) -> Self {
         let Self(rule) = Self::hosts(name, 0, example);
         Self(Rule { port: None, authority: Authority::Empty, path: PathKind::File, ..rule })
     }
 
-    /// The same, as a scheme that [asks for TLS](super::StoreUrl::is_tls).
+    /// Marks the scheme as one that [asks for TLS](super::StoreUrl::is_tls).
     #[must_use]
     pub fn tls(self) -> Self {
         Self(Rule { is_tls: true, ..self.0 })
     }
 
-    /// Teaches it to the parser, and returns its name.
+    /// Adds the scheme to the parser, and returns its name.
     pub(crate) fn add(self) -> Result<&'static str, Error> {
         let name = self.0.name;
         let refuse =

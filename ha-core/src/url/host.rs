@@ -11,10 +11,11 @@ pub struct Host {
 }
 
 impl Host {
-    /// The longest name that the domain name system has.
+    /// The longest name that DNS allows.
     const MAX_BYTES: usize = 253;
 
-    /// Parses `name`, `name:port` or `[ipv6]:port`. An error is a reason that shows nothing of the text.
+    /// Parses `name`, `name:port` or `[ipv6]:port`. The error is a reason that does not quote the
+    /// text.
     pub(super) fn parse(text: &str) -> Result<Self, &'static str> {
         if let Some(bracketed) = text.strip_prefix('[') {
             let (address, rest) = bracketed.split_once(']').ok_or("has a `[` without a `]`")?;
@@ -50,7 +51,7 @@ impl Host {
         self.port
     }
 
-    /// Whether both name the same port of the same host, where no port means `default`.
+    /// Whether both name the same port of the same host. A missing port counts as `default`.
     pub(super) fn is_same(&self, other: &Self, default: Option<u16>) -> bool {
         self.port.or(default) == other.port.or(default) && self.name.eq_ignore_ascii_case(&other.name)
     }

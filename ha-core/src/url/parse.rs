@@ -1,7 +1,7 @@
-//! From text to [`StoreUrl`].
+//! Parses a text into a [`StoreUrl`] and its [`Host`]s.
 //!
-//! A reason shows nothing of the text: with an unescaped `/` or `?` in it, or without the host behind it, a password ends up
-//! where a host, a port, a path or an option is expected.
+//! An error never quotes the text. A password can end up in the position of a host, port, path or
+//! option. That happens if it contains an unescaped `/` or `?`, or if the host is missing.
 
 use percent_encoding::percent_decode_str;
 
@@ -13,7 +13,7 @@ use crate::names::Name;
 use crate::setting::trimmed;
 
 const OPERATION: &str = "parse the store url";
-/// What Linux takes as the path of a socket.
+/// The longest socket path that Linux accepts.
 const SOCKET_PATH_BYTES: usize = 107;
 
 pub(super) fn store_url(text: &str) -> Result<StoreUrl, Error> {
@@ -39,7 +39,7 @@ fn check_text(text: &str) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// What stands in a part of a url is written without any; only a list of hosts may have some.
+/// Refuses white space and control characters. Only the list of hosts may contain white space.
 fn check_blanks(text: &str) -> Result<(), String> {
     if text.contains(|c: char| c.is_whitespace() || c.is_control()) {
         return Err("it contains a space, a line break or a control character; a space is written %20".into());
@@ -47,11 +47,12 @@ fn check_blanks(text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Splits at the colon. What is there instead of a scheme is shown only if it can be neither a user name nor a password.
+/// Splits at the first colon. An error quotes an unknown scheme only if it cannot be a user name or
+/// a password.
 fn split_scheme(text: &str) -> Result<((Scheme, &'static Rule), &str), Error> {
     let error = Error::new(ErrorKind::InvalidInput, OPERATION);
     let Some((word, rest)) = text.split_once(':') else {
-        // YAML takes the colon of an unquoted `memory:` for its own.
+        // YAML reads the colon of an unquoted `memory:` as its own syntax, and drops it.
         return Err(match scheme_named(text) {
             Some((_, Rule { name, example, .. })) => error.because(format_args!(
                 "it is only the word {name}, without a colon; write it like {example}, and in YAML in quotes"
@@ -77,7 +78,7 @@ fn scheme_named(word: &str) -> Option<(Scheme, &'static Rule)> {
     all_schemes().into_iter().find(|(_, rule)| rule.name.eq_ignore_ascii_case(word))
 }
 
-/// How a store is written that people name by another word.
+/// Suggests our scheme for a name that other tools use.
 fn usual_name(word: &str) -> Option<&'static str> {
     Some(match word.to_ascii_lowercase().as_str() {
         "http" => "etcd is etcd://",
@@ -139,7 +140,7 @@ fn behind_scheme(scheme: Scheme, rule: &'static Rule, rest: &str) -> Result<Stor
     })
 }
 
-/// Splits into what stands between `//` and the path, and the path with its slash.
+/// Splits into the authority, which follows `//`, and the path with its slash.
 fn split_authority<'a>(rule: &Rule, place: &'a str) -> Result<(&'a str, &'a str), String> {
     if rule.authority == Authority::Absent {
         if place.starts_with('/') {
@@ -237,7 +238,7 @@ fn parse_path(rule: &Rule, text: &str) -> Result<String, String> {
     }
 }
 
-/// What ZooKeeper accepts as a path.
+/// Checks a chroot against ZooKeeper's rules for paths.
 fn chroot(inner: &str) -> Result<String, String> {
     let inner = inner.strip_suffix('/').unwrap_or(inner);
     if inner.is_empty() {

@@ -1,8 +1,9 @@
-//! What each scheme takes, as a table.
+//! The table of what each scheme accepts, and the schemes that other crates add to it.
 
 use std::fmt;
 
-/// What kind of store a URL names, and how it is reached. The letter `s` at the end of the first word means TLS.
+/// The kind of store that a URL names, and how it is reached. An `s` at the end of the first word
+/// means TLS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Scheme {
@@ -24,7 +25,7 @@ pub enum Scheme {
     Rediss,
     /// `redis+sentinel:`, a Redis master that sentinels know.
     RedisSentinel,
-    /// `rediss+sentinel:`, the same over TLS, on the way to the sentinels as well.
+    /// `rediss+sentinel:`, the same over TLS, also for the connections to the sentinels.
     RedissSentinel,
     /// `redis+cluster:`, a Redis Cluster.
     RedisCluster,
@@ -32,12 +33,12 @@ pub enum Scheme {
     RedissCluster,
     /// `redis+unix:`, one Redis server behind a socket of this machine.
     RedisUnix,
-    /// Any scheme that was [registered](crate::backend::register). Its name, port and TLS are known to
-    /// the URL: see [`StoreUrl::scheme_name`](crate::StoreUrl::scheme_name).
+    /// Any scheme that was [registered](crate::backend::register). Ask the URL for its name, port
+    /// and TLS: see [`StoreUrl::scheme_name`](crate::StoreUrl::scheme_name).
     Custom,
 }
 
-/// What may stand in the place of the hosts.
+/// How many hosts a scheme accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Authority {
     /// There is no `//` at all.
@@ -58,7 +59,7 @@ pub(super) enum Credentials {
     UserOrPassword,
 }
 
-/// What stands behind the hosts.
+/// The meaning of the path after the hosts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PathKind {
     Nothing,
@@ -71,6 +72,7 @@ pub(super) enum PathKind {
     Chroot,
     /// Optional: the number of a Redis database.
     Database,
+    /// The name of the master that the sentinels monitor.
     Master,
     /// Optional: any path, with its leading slash.
     Any,
@@ -111,7 +113,7 @@ impl Scheme {
         self.rule().name
     }
 
-    /// The port of a host that names none; `None` where there are no hosts.
+    /// The port for a host that names none; `None` if the scheme has no hosts.
     #[must_use]
     pub fn default_port(self) -> Option<u16> {
         self.rule().port

@@ -1,4 +1,4 @@
-//! A backend whose commits are all in doubt for a while, and which can show the past.
+//! A backend that counts every commit as in doubt, and whose watches can lag.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -15,9 +15,9 @@ use ha_core::spi::{
 };
 use ha_core::{Effect, Error, ErrorKind};
 
-/// What is written to this collection is done, and nobody can know it.
+/// A write to this collection is applied, but reported with an unknown effect.
 pub(crate) const LOST: &str = "lost";
-/// Watches of this collection say that they are so much older than they are.
+/// Watches of this collection report revisions that lag by this much.
 pub(crate) const LATE: (&str, u64) = ("late", 3);
 
 #[derive(Clone, Debug, Default)]

@@ -1,4 +1,4 @@
-//! What operators see of one node's life: metrics, spans, and the events that an observer is told.
+//! What operators see of one node's life: metrics, spans, and the events that an observer receives.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod doubting;
@@ -17,7 +17,7 @@ use ha_core::{Coordinator, Effect, Event, LossReason, Observer};
 use recorder::Recorded;
 use traced::Traced;
 
-/// Hands on what it is told.
+/// Forwards each event to a channel.
 struct Telling(Mutex<Sender<Event>>);
 
 impl Observer for Telling {
@@ -26,7 +26,7 @@ impl Observer for Telling {
     }
 }
 
-/// One test, because recorders and subscribers are of the whole process.
+/// This is one test, because the recorder and the subscriber are global to the process.
 #[tokio::test(flavor = "multi_thread")]
 async fn one_life_of_a_node_is_counted_traced_and_told() {
     let (recorded, traced) = (Recorded::default(), Traced::default());
@@ -42,7 +42,7 @@ async fn one_life_of_a_node_is_counted_traced_and_told() {
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let (mutex, runtime) = (node.mutex("deploy").unwrap(), TokioRuntime::current().unwrap());
     let holding = async {
-        // Long enough for renewals, and for the other to wait.
+        // Hold long enough for renewals to happen, and for the other task to wait.
         runtime.sleep_until(runtime.now() + Duration::from_millis(250)).await;
         guard.release().await.unwrap();
     };
@@ -74,14 +74,14 @@ async fn one_life_of_a_node_is_counted_traced_and_told() {
     assert_names_forge_no_line(&traced).await;
 }
 
-/// Names are chosen by users, of a service too: of its locks, for example.
+/// The users of a service may choose the names of its locks, so a name must not forge a log line.
 async fn assert_names_forge_no_line(traced: &Traced) {
     let name = "x\nERROR all is lost \u{1b}[2J";
     let builder = Coordinator::builder(Arc::new(MemoryBackend::new())).namespace("platform").node("box-1");
     let node = builder.connect().await.unwrap();
     let mutex = node.mutex(name).unwrap();
     let held = mutex.acquire().await.unwrap();
-    // A task that waits for its own process has a span of its own.
+    // A task that waits for a lock of its own process has a separate span.
     mutex.acquire_timeout(Duration::from_millis(10)).await.unwrap_err();
     held.release().await.unwrap();
     node.election(name).unwrap().campaign().await.unwrap().resign().await.unwrap();
@@ -94,7 +94,7 @@ async fn assert_names_forge_no_line(traced: &Traced) {
     }
 }
 
-/// With a backend that loses answers and shows the past.
+/// Uses a backend that loses replies and whose watches lag.
 async fn assert_doubts_and_lag_are_measured(recorded: &Recorded) {
     let builder = Coordinator::builder(Arc::new(Doubting::default())).namespace("platform").node("box-1");
     let node = builder.connect().await.unwrap();
@@ -106,7 +106,7 @@ async fn assert_doubts_and_lag_are_measured(recorded: &Recorded) {
     assert_eq!(recorded.value("ha_commits_in_doubt_total{resolved=true}"), before + 5);
     entries.watch().next().await.unwrap();
     assert!((recorded.gauge("ha_watch_lag_revisions{}") - 3.0).abs() < f64::EPSILON);
-    // Whoever assigns is elected too, one after the other, and nobody's leader.
+    // Assignors are elected one after the other too, but that is not a takeover of leadership.
     for _ in 0..2 {
         let mut owned = node.partitions("shifts", 1).unwrap().join().await.unwrap();
         drop(owned.next().await.unwrap());

@@ -1,4 +1,4 @@
-//! A recorder of metrics that can be asked.
+//! A recorder of metrics that a test can query.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex};
 
 use metrics::{Counter, Gauge, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder, SharedString, Unit};
 
-/// What was recorded, by `name{label=value,…}` without the labels that all metrics have.
+/// The recorded values by `name{label=value,…}`, without the labels that all metrics share.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recorded(Arc<Mutex<BTreeMap<String, Arc<AtomicU64>>>>);
 
 impl Recorded {
-    /// What counters have reached, how many values a histogram has, or the bits of a gauge.
+    /// The value of a counter, the number of samples in a histogram, or the bits of a gauge.
     pub(crate) fn value(&self, metric: &str) -> u64 {
         let all = self.0.lock().unwrap();
         all.get(metric).map_or(0, |value| value.load(Ordering::SeqCst))

@@ -8,7 +8,7 @@ use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Metadata, Subscriber};
 
-/// What was traced: `span name field=value …` and `event message field=value …`.
+/// The traced lines: `span name field=value …` and `event message field=value …`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Traced {
     lines: Arc<Mutex<Vec<String>>>,

@@ -1,4 +1,7 @@
-//! A runtime that a test turns by hand.
+//! Runtimes with virtual time, and small helpers for unit tests.
+//!
+//! [`TestRuntime`] polls only the tasks that were woken, so it exposes a missing wake-up.
+//! [`Manual`] polls every task in each round, so a future can wait for a plain flag.
 
 use std::fmt;
 use std::future::{Future, poll_fn};
@@ -11,7 +14,7 @@ use std::time::Duration;
 use crate::runtime::{BoxFuture, Instant, Runtime};
 use crate::sync::lock;
 
-/// Its clock stands still until a test moves it, and its tasks until a test runs them.
+/// A runtime that ignores wakers. Its clock and its tasks advance only when a test moves them.
 #[derive(Clone, Default)]
 pub(crate) struct Manual(Arc<Inner>);
 
@@ -22,7 +25,7 @@ struct Inner {
 }
 
 impl Manual {
-    /// Polls every task until polling ends none of them, twice in a row.
+    /// Polls all tasks until two rounds in a row neither end nor spawn one.
     pub(crate) fn run(&self) {
         let mut quiet = 0;
         while quiet < 2 {
@@ -61,7 +64,7 @@ impl Manual {
             }
             self.run();
         }
-        panic!("nothing that is under way ends this future");
+        panic!("the future is still pending after all tasks have run");
     }
 
     /// Drops every task, as the end of a process does.

@@ -1,7 +1,12 @@
-//! State machines on a small model of a store: whole scenarios and random interleavings, without a runtime.
+//! Runs state machines on a small model of a store, without a runtime.
 //!
-//! The test decides when a request reaches the store, when its answer comes back, when a watch speaks, when time passes, when a
-//! session runs out and when the store forgets. Nothing here waits, so that ten thousand histories take seconds.
+//! The test decides when a request reaches the store, when its answer returns, and when a watch
+//! delivers. It also decides when time passes, a session expires or the store rolls back. Nothing
+//! waits, so ten thousand histories take seconds.
+//!
+//! A recipe implements [`Play`]. Each [`Process`] runs one machine against the shared [`Store`]. A
+//! [`Scene`] lets a test script the order of events. A [`World`] draws the order from a seed, and
+//! checks safety after each step.
 
 mod manual;
 mod process;
@@ -29,57 +34,58 @@ pub(crate) use test_runtime::*;
 pub(crate) use unreliable::{Connection, Unreliable};
 pub(crate) use world::{Faults, World};
 
-/// What a delivery means, whatever the recipe.
+/// A delivery, translated into terms that all recipes share.
 #[derive(Debug)]
 pub(crate) enum News<R> {
-    /// `caller` holds `grant`, which takes so much of [`Play::CAPACITY`]. If its session has run out the machine is told `undelivered`.
+    /// `caller` holds `grant`, which uses `weight` of [`Play::CAPACITY`]. If its session has
+    /// expired, the machine receives `undelivered` instead.
     Granted { caller: u64, grant: u64, weight: u64, stamp: Stamp, undelivered: R },
-    /// `caller` holds what it held as `grant` before, with this weight now.
+    /// `caller` has downgraded an earlier grant, and now holds `grant` with this weight.
     Weakened { caller: u64, grant: u64, weight: u64, stamp: Stamp, undelivered: R },
-    /// `caller` has its answer, which is no grant.
+    /// `caller` has received an answer that is not a grant.
     Answered { caller: u64, error: Option<Error> },
-    /// `grant` is over; its holder has yet to let go.
+    /// `grant` has ended, but its holder has not released it yet.
     Ended { grant: u64 },
 }
 
 /// A recipe's state machine, as the scheduler of a world drives it.
 pub(crate) trait Play: Machine + fmt::Debug + Sized {
-    /// How much there is to hold at once.
+    /// The total weight that can be held at once.
     const CAPACITY: u64 = 1;
 
-    /// The machine of the process `node`.
+    /// Creates the machine of the process `node`.
     fn create(node: usize) -> Self;
 
-    /// `caller` wants a grant.
+    /// The request with which `caller` asks for a grant.
     fn want(caller: u64, random: &mut Random, now: Instant) -> Self::Request;
 
-    /// `caller` no longer wants one.
+    /// The request with which `caller` stops waiting.
     fn give_up(caller: u64) -> Self::Request;
 
-    /// The holder of `grant` lets go, and wants to know when that is done.
+    /// The request that releases `grant`. `caller`, if any, waits for the result.
     fn let_go(grant: u64, caller: Option<u64>) -> Self::Request;
 
-    /// The holder of `grant` goes on with less, if that can be; `caller` gets the answer.
+    /// The request that downgrades `grant`, if the recipe has one. `caller` gets the answer.
     fn weaken(_grant: u64, _caller: u64) -> Option<Self::Request> {
         None
     }
 
-    /// How much of the capacity the entry takes, if it is one that is granted in the order of age.
+    /// The weight of the entry, if it is granted in order of age.
     fn takes(_entry: &Entry) -> Option<u64> {
         None
     }
 
-    /// Whether the entry stays while its session does, also when nobody wants anything.
+    /// Whether the entry remains for the whole session, even when no caller wants a grant.
     fn stays(_entry: &Entry) -> bool {
         false
     }
 
-    /// Something else that may be asked at any time, and whether `caller` gets an answer.
+    /// Any other request that may come at any time, and whether `caller` gets an answer to it.
     fn meddle(caller: u64, random: &mut Random) -> Option<(Self::Request, bool)>;
 
-    /// What puts an end to all that was meddled with.
+    /// The request that undoes the effects of [`meddle`](Self::meddle).
     fn soothe() -> Option<Self::Request>;
 
-    /// Reads a delivery.
+    /// Translates a delivery.
     fn news(delivery: Self::Delivery) -> News<Self::Request>;
 }

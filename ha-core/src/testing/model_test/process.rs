@@ -1,4 +1,6 @@
-//! One process of a world: a machine, its session, and what engine and supervisor do around them.
+//! One simulated process: a machine, its session, and its pending requests and watches.
+//!
+//! It does for the machine what the engine and the supervisor do in the product.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::AtomicU64;
@@ -12,7 +14,7 @@ use crate::error::{Effect, ErrorKind};
 use crate::runtime::Instant;
 use crate::spi::{Lineage, SessionId, Stamp, WatchEvent, WatchTarget};
 
-/// For how long after a renewal was sent grants are believed in: less than the store's ttl.
+/// How long grants stay valid after a renewal was sent. It is less than the store's ttl.
 const BELIEF: Duration = Duration::from_secs(9);
 
 /// A grant as its holder knows it.
@@ -33,7 +35,7 @@ pub(crate) struct Process<M: Play> {
     valid_until: Instant,
     lineage: Lineage,
     reconciling: bool,
-    /// When a renewal was sent that counts once the discontinuity is dealt with.
+    /// The send time of a renewal that counts only once the machine has reconciled.
     pending: Option<Instant>,
     pub(crate) requests: Vec<Request>,
     watches: BTreeMap<u8, Watch>,
@@ -41,14 +43,15 @@ pub(crate) struct Process<M: Play> {
     pub(crate) held: Vec<Held>,
     next_caller: u64,
     inbox: VecDeque<Input<M::Request>>,
-    /// Whether the machine hears late of grants that were not delivered; what it is to hear.
+    /// Whether the machine learns late of undelivered grants. `unsaid` holds those notices
+    /// meanwhile.
     pub(crate) is_slow: bool,
     unsaid: VecDeque<M::Request>,
-    /// What callers were told that are not granted anything.
+    /// The answers that callers received instead of a grant.
     pub(crate) answers: BTreeMap<u64, Option<ErrorKind>>,
-    /// Those of them that were told that it may have been done.
+    /// The callers whose error has an unknown effect.
     pub(crate) in_doubt: BTreeSet<u64>,
-    /// The grants handed out since the world looked last, and their weights.
+    /// The grants handed out since the world's last check, with their weights.
     pub(crate) granted: Vec<(Stamp, u64)>,
 }
 
@@ -77,23 +80,23 @@ impl<M: Play> Process<M> {
         }
     }
 
-    /// Whether grants of the session are believed in.
+    /// Whether the grants of the session are still valid.
     pub(crate) fn is_valid(&self) -> bool {
         self.session.is_some() && self.now < self.valid_until
     }
 
-    /// The grants that are believed in.
+    /// The grants that this process considers valid.
     pub(crate) fn believed(&self) -> impl Iterator<Item = &Held> {
         let current = |held: &&Held| self.session.as_ref() == Some(&held.session) && !held.ended;
         self.held.iter().filter(current).filter(|_| self.is_valid())
     }
 
-    /// Whether the machine has dealt with the latest discontinuity.
+    /// Whether the machine has reconciled after the latest rollback.
     pub(crate) fn is_reconciled(&self) -> bool {
         !self.reconciling
     }
 
-    // The session -------------------------------------------------------------------------------------------------
+    // The session ---------------------------------------------------------------------------------
 
     pub(crate) fn open(&mut self, store: &mut Store) {
         let session = store.open(self.now);
@@ -112,7 +115,7 @@ impl<M: Play> Process<M> {
         Some(session)
     }
 
-    /// Renews. False if the session is over.
+    /// Renews the session. Returns false if it is over.
     pub(crate) fn renew(&mut self, store: &mut Store) -> bool {
         let Some(session) = self.session.clone().filter(|_| self.is_valid()) else { return false };
         if !store.renew(&session, self.now) {
@@ -139,9 +142,9 @@ impl<M: Play> Process<M> {
         }
     }
 
-    // Answers and watches -----------------------------------------------------------------------------------------
+    // Answers and watches -------------------------------------------------------------------------
 
-    /// Takes the answer of a request that was executed or refused.
+    /// Delivers the answer of a request that was executed or refused.
     pub(crate) fn answer(&mut self, at: usize) {
         let request = self.requests.remove(at);
         if let Some(lineage) = request.lineage() {
@@ -159,7 +162,7 @@ impl<M: Play> Process<M> {
         }
     }
 
-    /// Lets each watch say what changed since it spoke last.
+    /// Makes each watch queue the changes since its last event.
     pub(crate) fn overhear(&mut self, store: &Store, interrupted: bool) {
         if self.session.as_ref().is_none_or(|session| !store.is_alive(session)) {
             return;
@@ -169,7 +172,7 @@ impl<M: Play> Process<M> {
         }
     }
 
-    /// Lets the watch in `slot` say what changed since it spoke last.
+    /// Makes the watch in `slot` queue the changes since its last event.
     pub(crate) fn overhear_in(&mut self, slot: u8, store: &Store) {
         self.watches.get_mut(&slot).unwrap().say(store, false);
     }
@@ -178,7 +181,7 @@ impl<M: Play> Process<M> {
         self.watches.values().all(|watch| watch.said.is_empty())
     }
 
-    /// Hears one thing that a watch said.
+    /// Delivers one queued watch event to the machine.
     pub(crate) fn hear(&mut self) {
         let Some((slot, watch)) = self.watches.iter_mut().find(|(_, watch)| !watch.said.is_empty()) else {
             return;
@@ -189,26 +192,28 @@ impl<M: Play> Process<M> {
             WatchEvent::Discontinuity(lineage) => Some(*lineage),
             WatchEvent::Interrupted => None,
         };
-        lineage.into_iter().for_each(|lineage| self.observe(lineage));
+        if let Some(lineage) = lineage {
+            self.observe(lineage);
+        }
         let void = lineage.is_some_and(|l| l.generation() < self.lineage.generation());
         if !void && self.watches.contains_key(&slot) {
             self.feed(Input::Watched { slot, event });
         }
     }
 
-    /// What is watched.
+    /// The targets of the open watches.
     pub(crate) fn watched(&self) -> Vec<&WatchTarget> {
         self.watches.values().map(|watch| &watch.target).collect()
     }
 
-    /// Tells the machine that its instant has come, if it has.
+    /// Sends a tick to the machine if its wake-up is due.
     pub(crate) fn tick(&mut self) {
         if self.machine.next_wake().is_some_and(|at| at <= self.now) {
             self.feed(Input::Tick);
         }
     }
 
-    // Callers -----------------------------------------------------------------------------------------------------
+    // Callers -------------------------------------------------------------------------------------
 
     pub(crate) fn want(&mut self, random: &mut Random) {
         let caller = self.new_caller();
@@ -231,7 +236,7 @@ impl<M: Play> Process<M> {
         self.feed(Input::Request(M::let_go(held.grant, caller)));
     }
 
-    /// The holder goes on with less.
+    /// Downgrades the grant `nth`, if it has the full weight.
     pub(crate) fn weaken(&mut self, nth: usize) {
         let caller = self.new_caller();
         if self.held[nth].weight == M::CAPACITY
@@ -251,12 +256,12 @@ impl<M: Play> Process<M> {
         }
     }
 
-    /// Tells the machine of the grants that were not delivered.
+    /// Queues the notices of undelivered grants for the machine.
     pub(crate) fn say_unsaid(&mut self) {
         self.inbox.extend(self.unsaid.drain(..).map(Input::Request));
     }
 
-    /// Whether nothing is left that was asked, answered, granted or said.
+    /// Whether no caller, grant, request or event is left, and the machine is idle.
     pub(crate) fn is_done(&self) -> bool {
         let asked = self.waiting.is_empty() && self.held.is_empty() && self.requests.is_empty();
         asked && self.has_heard_all() && self.unsaid.is_empty() && self.machine.is_idle()
@@ -267,7 +272,7 @@ impl<M: Play> Process<M> {
         self.next_caller
     }
 
-    // The machine -------------------------------------------------------------------------------------------------
+    // The machine ---------------------------------------------------------------------------------
 
     pub(crate) fn feed(&mut self, input: Input<M::Request>) {
         self.inbox.push_back(input);
@@ -289,7 +294,7 @@ impl<M: Play> Process<M> {
             self.machine.step(input, &context, &mut out);
             out.into_iter().for_each(|output| self.carry_out(output));
             let wake = self.machine.next_wake();
-            assert!(wake.is_none_or(|at| at > self.now), "a wake-up that is due is asked for again for ever");
+            assert!(wake.is_none_or(|at| at > self.now), "the machine keeps a wake-up that is already due");
         }
     }
 
@@ -343,7 +348,8 @@ impl<M: Play> Process<M> {
         }
     }
 
-    /// The session of a grant, if that is believed in; otherwise the machine is told.
+    /// Returns the session for a new grant if it is valid. Otherwise it queues `undelivered` for
+    /// the machine.
     fn usable(&mut self, undelivered: M::Request) -> Option<SessionId> {
         let session = self.session.clone().filter(|_| self.is_valid());
         if session.is_none() {
@@ -359,7 +365,7 @@ impl<M: Play> Process<M> {
         if self.waiting.remove(&caller) {
             self.held.push(held);
         } else {
-            // Nobody takes it: the guard is dropped.
+            // The caller has stopped waiting, so its guard is dropped.
             self.inbox.push_back(Input::Request(M::let_go(held.grant, None)));
         }
     }

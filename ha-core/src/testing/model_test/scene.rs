@@ -1,4 +1,4 @@
-//! Several processes on one store, and a test that says what happens when.
+//! Several processes on one store, in an order of events that the test scripts.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ pub(crate) struct Scene<M: Play> {
 }
 
 impl<M: Play> Scene<M> {
-    /// `processes` of them, each with a session.
+    /// Starts this many processes, each with a session.
     pub(crate) fn of(processes: usize) -> Self {
         let mut scene = Self {
             store: Store::default(),
@@ -27,24 +27,24 @@ impl<M: Play> Scene<M> {
         scene
     }
 
-    /// `caller` asks and waits.
+    /// Sends a request whose answer `caller` waits for.
     pub(crate) fn call(&mut self, at: usize, caller: u64, request: M::Request) {
         self.processes[at].waiting.insert(caller);
         self.processes[at].feed(Input::Request(request));
     }
 
-    /// Asked, and nobody waits.
+    /// Sends a request that no caller waits for.
     pub(crate) fn say(&mut self, at: usize, request: M::Request) {
         self.processes[at].feed(Input::Request(request));
     }
 
-    /// The caller's future is dropped.
+    /// Drops the future of `caller`.
     pub(crate) fn give_up(&mut self, at: usize, caller: u64) {
         self.processes[at].waiting.remove(&caller);
         self.processes[at].feed(Input::Request(M::give_up(caller)));
     }
 
-    /// The one grant that the process has, and what became of its token.
+    /// The id of the only grant that the process holds.
     pub(crate) fn grant(&self, at: usize) -> u64 {
         assert_eq!(self.processes[at].held.len(), 1, "process {at} holds one grant");
         self.processes[at].held[0].grant
@@ -54,14 +54,14 @@ impl<M: Play> Scene<M> {
         self.processes[at].believed().next().is_some()
     }
 
-    /// The holder lets go; `caller` waits until that is done.
+    /// Releases the only grant of the process. `caller` waits for the result.
     pub(crate) fn let_go(&mut self, at: usize, caller: u64) {
         let grant = self.grant(at);
         self.processes[at].held.clear();
         self.call(at, caller, M::let_go(grant, Some(caller)));
     }
 
-    // Requests ----------------------------------------------------------------------------------------------------
+    // Requests ------------------------------------------------------------------------------------
 
     pub(crate) fn in_flight(&self, at: usize) -> usize {
         self.processes[at].requests.len()
@@ -83,19 +83,19 @@ impl<M: Play> Scene<M> {
         }
     }
 
-    /// The request `nth` reaches the store.
+    /// Lets the request `nth` reach the store.
     pub(crate) fn execute(&mut self, at: usize, nth: usize) {
         let process = &mut self.processes[at];
         let session = process.session.clone().unwrap();
         process.requests[nth].execute(&session, &mut self.store, self.now);
     }
 
-    /// The answer to the request `nth` arrives.
+    /// Delivers the answer to the request `nth`.
     pub(crate) fn answer(&mut self, at: usize, nth: usize) {
         self.processes[at].answer(nth);
     }
 
-    /// The request `nth` does not reach the store.
+    /// Fails the request `nth` before it reaches the store.
     pub(crate) fn refuse(&mut self, at: usize, nth: usize, error: Error) {
         self.processes[at].requests[nth].refuse(error);
         self.processes[at].answer(nth);
@@ -105,7 +105,7 @@ impl<M: Play> Scene<M> {
         self.refuse(at, nth, Error::new(kind, "reach the store"));
     }
 
-    /// Everything that is under way arrives, at every process, until nothing is.
+    /// Delivers all requests, answers and watch events of all processes, until none is left.
     pub(crate) fn settle(&mut self) {
         for _ in 0..100 {
             let mut quiet = true;
@@ -116,15 +116,15 @@ impl<M: Play> Scene<M> {
                 return;
             }
         }
-        panic!("the machines go on asking");
+        panic!("the machines never stop sending requests");
     }
 
-    /// Everything that is under way arrives, except at the process `silent`.
+    /// Settles all processes except `silent`.
     pub(crate) fn settle_but(&mut self, silent: usize) {
         while (0..self.processes.len()).any(|at| at != silent && !self.exchange(at)) {}
     }
 
-    /// Everything that is under way at the process arrives, except the first `kept` requests.
+    /// Settles one process, but leaves its first `kept` requests pending.
     pub(crate) fn settle_behind(&mut self, at: usize, kept: usize) {
         loop {
             self.hear_all(at);
@@ -136,7 +136,7 @@ impl<M: Play> Scene<M> {
         }
     }
 
-    /// The watches of the process say what there is, and it hears that.
+    /// Delivers all changes that the watches of the process have not reported yet.
     pub(crate) fn hear_all(&mut self, at: usize) {
         let process = &mut self.processes[at];
         process.overhear(&self.store, false);
@@ -160,9 +160,9 @@ impl<M: Play> Scene<M> {
         quiet
     }
 
-    // Time and faults ---------------------------------------------------------------------------------------------
+    // Time and faults -----------------------------------------------------------------------------
 
-    /// Time passes; sessions are renewed, the store can be reached.
+    /// Lets time pass while the store is reachable and sessions are renewed.
     pub(crate) fn wait(&mut self, time: Duration) {
         let until = self.now + time;
         while self.now < until {
@@ -176,17 +176,18 @@ impl<M: Play> Scene<M> {
         }
     }
 
-    /// The store loses the last `commits`. Nobody knows yet.
+    /// Rolls the store back by `commits`. No process knows of it yet.
     pub(crate) fn forget(&mut self, commits: usize) {
         self.store.forget(commits, self.now);
     }
 
-    /// A renewal tells whatever is news.
+    /// Renews the session, which also reveals a rollback to the process.
     pub(crate) fn renew(&mut self, at: usize) {
         assert!(self.processes[at].renew(&mut self.store), "the session is alive");
     }
 
-    /// The process loses its session; the store does not know, and what is under way may still arrive.
+    /// Makes the process give up its session. The store does not know that, and the returned
+    /// requests may still reach it.
     pub(crate) fn lose(&mut self, at: usize) -> (SessionId, Vec<Request>) {
         let late = std::mem::take(&mut self.processes[at].requests);
         (self.processes[at].lose().unwrap(), late)

@@ -1,4 +1,5 @@
-//! The store of a world: what the contract promises and no more, applied when the scheduler says so.
+//! A model of a store that gives only what the contract promises. The scheduler decides when it
+//! acts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,9 +16,10 @@ use crate::spi::{
 
 /// How long a session lives in the store without a renewal.
 pub(crate) const TTL: Duration = Duration::from_secs(10);
-/// How long new grants are held back once something may be forgotten: longer than any grant that was is believed in.
+/// How long new grants are held back after a rollback. It is longer than any earlier grant stays
+/// valid.
 const HOLD: Duration = Duration::from_secs(11);
-/// How many commits a failover can forget at most.
+/// The most commits that a rollback can lose.
 const PAST: usize = 6;
 
 #[derive(Clone, Debug, Default)]
@@ -34,9 +36,9 @@ pub(crate) struct Store {
     revision: u64,
     opened: usize,
     lineage: Lineage,
-    /// Who made each commit.
+    /// The session that made each commit.
     authors: BTreeMap<u64, SessionId>,
-    /// Whether the store leaves it to its clients to grant nothing during a hold, and to know in which history it is.
+    /// Whether the store enforces neither holds nor generations, and leaves both to its clients.
     pub(crate) trusts_clients: bool,
 }
 
@@ -49,12 +51,12 @@ impl Store {
         self.table.entries.values()
     }
 
-    /// Who created what has this stamp.
+    /// The session that committed the revision `created`.
     pub(crate) fn author(&self, created: Revision) -> Option<&SessionId> {
         self.authors.get(&created.as_u64())
     }
 
-    // Sessions ----------------------------------------------------------------------------------------------------
+    // Sessions ------------------------------------------------------------------------------------
 
     pub(crate) fn open(&mut self, now: Instant) -> SessionId {
         self.opened += 1;
@@ -87,7 +89,7 @@ impl Store {
         due.iter().for_each(|id| self.end(id));
     }
 
-    /// Forgets the last `commits`: what they deleted is back, also whole sessions.
+    /// Rolls back the last `commits`. Entries and sessions that have ended since then come back.
     pub(crate) fn forget(&mut self, commits: usize, now: Instant) {
         let kept = self.past.len().saturating_sub(commits);
         if let Some(table) = self.past.drain(kept..).next() {
@@ -98,7 +100,7 @@ impl Store {
         self.lineage = Lineage::new(self.lineage.generation() + 1).held_until(now + HOLD);
     }
 
-    // Requests ----------------------------------------------------------------------------------------------------
+    // Requests ------------------------------------------------------------------------------------
 
     pub(crate) fn commit(&mut self, session: &SessionId, txn: &Txn, now: Instant) -> Result<Outcome, Error> {
         if !self.is_alive(session) {
@@ -108,7 +110,9 @@ impl Store {
             self.lineage.admit(txn)?;
         }
         let hold = self.lineage.hold_until().filter(|until| now < *until && !self.trusts_clients);
-        if let (Some(until), true) = (hold, txn.is_granting()) {
+        if let Some(until) = hold
+            && txn.is_granting()
+        {
             return Err(Error::new(ErrorKind::Recovering, "commit").with_until(until));
         }
         let failed = self.failed(txn);
@@ -166,7 +170,8 @@ impl Store {
         Some(stamp)
     }
 
-    /// In a read-back nothing is younger than the commit, so the youngest are those at the commit.
+    /// Reads a page. A read-back needs no bound on age, because no entry is younger than its
+    /// commit.
     pub(crate) fn list(&self, collection: &Collection, page: &Page) -> Listing {
         let all = self.table.entries.values().filter(|entry| entry.key().collection() == collection);
         let mut entries: Vec<Entry> = match page.order() {
@@ -189,7 +194,7 @@ impl Store {
         Listing::new(entries, more, Revision::new(self.revision), self.lineage)
     }
 
-    /// What a watch on `target` would show now.
+    /// The entries that a watch on `target` would show now.
     pub(crate) fn watched(&self, target: &WatchTarget) -> (BTreeMap<Key, Entry>, Revision) {
         let fits = |key: &Key| match target {
             WatchTarget::Entry(wanted) | WatchTarget::Touches(wanted) => key == wanted,

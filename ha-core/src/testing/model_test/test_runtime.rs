@@ -1,4 +1,5 @@
-//! A runtime for unit tests: its clock stands still until a test, or a future that the test waits for, moves it.
+//! A runtime for unit tests: its clock stands still until a test, or a future that the test waits
+//! for, moves it.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,6 +15,8 @@ use crate::runtime::{BoxFuture, Instant, Runtime};
 use crate::spi::{Backend, Collection, Key, Name, Session, SessionRequest, WatchEvent, WatchStream};
 use crate::sync::lock;
 
+/// A runtime that honours wakers. Its clock moves only when a test advances it, or blocks on a
+/// future that sleeps.
 #[derive(Clone, Default)]
 pub(crate) struct TestRuntime(Arc<Inner>);
 
@@ -31,7 +34,7 @@ struct Task {
     woken: Arc<Flag>,
 }
 
-/// A waker that tells whether it was woken.
+/// A waker that records whether it was woken.
 pub(crate) struct Flag(AtomicBool);
 
 impl Flag {

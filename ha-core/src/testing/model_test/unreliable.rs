@@ -1,4 +1,4 @@
-//! The backend in memory behind a connection that a test can cut.
+//! The memory backend behind a connection that a test can disturb.
 
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -16,14 +16,14 @@ use crate::spi::{
     SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 
-/// What the connection does.
+/// The faults of the connection.
 #[derive(Debug, Default)]
 pub(crate) struct Connection {
     /// How many of the next commits are refused.
     pub(crate) refused: AtomicUsize,
     /// Whether opening a session waits.
     pub(crate) shut: AtomicBool,
-    /// What the ttl of the session has become, if it has shrunk.
+    /// The ttl of the session, once it has shrunk.
     pub(crate) shorter_ttl: OnceLock<Duration>,
 }
 

@@ -8,7 +8,7 @@ use crate::names::{Collection, Key};
 use crate::runtime::Instant;
 use crate::spi::{Change, Entry, Lineage, Listing, Outcome, Page, SessionId, Txn, WatchEvent, WatchTarget};
 
-/// A commit or a listing on its way.
+/// A pending commit or listing. It has an answer once it was executed or refused.
 #[derive(Debug)]
 pub(crate) enum Request {
     Commit { tag: u64, txn: Txn, answer: Option<Result<Outcome, Error>> },
@@ -23,7 +23,7 @@ impl Request {
         }
     }
 
-    /// Reaches the store.
+    /// Executes the request on the store.
     pub(crate) fn execute(&mut self, session: &SessionId, store: &mut Store, now: Instant) {
         match self {
             Self::Commit { txn, answer, .. } => *answer = Some(store.commit(session, txn, now)),
@@ -35,7 +35,7 @@ impl Request {
         }
     }
 
-    /// Does not reach the store.
+    /// Fails the request before it reaches the store.
     pub(crate) fn refuse(&mut self, error: Error) {
         match self {
             Self::Commit { answer, .. } => *answer = Some(Err(error)),
@@ -53,13 +53,13 @@ impl Request {
     }
 }
 
-/// A watch, what the store said through it, and what was heard.
+/// A watch, with the events that the machine has not received yet.
 #[derive(Debug)]
 pub(super) struct Watch {
     pub(super) target: WatchTarget,
-    /// What was shown last, and of which generation.
+    /// The entries and the generation that the watch reported last.
     shown: Option<(BTreeMap<Key, Entry>, u64)>,
-    /// Said by the store, not yet heard.
+    /// Events that the store has sent, and that the machine has not received yet.
     pub(super) said: VecDeque<WatchEvent>,
 }
 
@@ -68,7 +68,7 @@ impl Watch {
         Self { target, shown: None, said: VecDeque::new() }
     }
 
-    /// Says what changed since it spoke last.
+    /// Queues the events for the changes since the last call.
     pub(super) fn say(&mut self, store: &Store, interrupted: bool) {
         let (entries, revision) = store.watched(&self.target);
         let lineage = store.lineage();
@@ -102,7 +102,7 @@ impl Watch {
     }
 }
 
-/// The touch that comes before the change, if it is a write.
+/// The touch that precedes `change`, if the change updates an entry.
 fn touch(before: &BTreeMap<Key, Entry>, change: &Change) -> Option<Change> {
     let Change::Put(entry) = change else { return None };
     let before = before.get(entry.key()).filter(|before| before.created() == entry.created())?;

@@ -10,12 +10,12 @@ use crate::error::{Error, ErrorKind};
 use crate::runtime::Instant;
 use crate::spi::{SessionId, Stamp};
 
-/// What may go wrong in a world, beyond delays.
+/// The faults that a world injects besides delays.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Faults {
-    /// Requests are refused, sessions run out.
+    /// Requests are refused, and sessions are lost.
     pub(crate) losses: bool,
-    /// The store forgets commits.
+    /// The store rolls back.
     pub(crate) forgetting: bool,
 }
 
@@ -25,13 +25,13 @@ pub(crate) struct World<M: Play> {
     pub(crate) now: Instant,
     random: Random,
     faults: Faults,
-    /// Requests of sessions that are over; they may still reach the store.
+    /// Requests of lost sessions, which may still reach the store.
     late: Vec<(SessionId, Request)>,
-    /// The newest token of each weight, and all tokens.
+    /// The newest token granted for each weight.
     newest: BTreeMap<u64, u64>,
     tokens: BTreeSet<u64>,
     pub(crate) grants: usize,
-    /// What a reader of a failure wants to know.
+    /// The seed, for failure messages.
     seed: u64,
 }
 
@@ -57,7 +57,7 @@ impl<M: Play> World<M> {
         world
     }
 
-    /// Lets `steps` random things happen, then none that is a fault until nothing is left to do.
+    /// Takes `steps` random steps, and then runs without faults until nothing is left to do.
     pub(crate) fn run(&mut self, steps: usize, callers: usize) {
         for _ in 0..steps {
             self.step(callers);
@@ -72,7 +72,7 @@ impl<M: Play> World<M> {
             for (stamp, weight) in process.granted.drain(..) {
                 self.grants += 1;
                 let token = stamp.created().as_u64();
-                // Those that could not be held beside it came before it.
+                // Grants that cannot be held together with this one must have smaller tokens.
                 let before = self.newest.range(M::CAPACITY - weight + 1..).map(|(_, token)| *token).max();
                 assert!(before < Some(token), "seed {seed}: token {token} is not larger than {before:?}");
                 assert!(self.tokens.insert(token), "seed {seed}: token {token} was granted twice");
@@ -94,7 +94,7 @@ impl<M: Play> World<M> {
         assert!(weight <= M::CAPACITY, "seed {seed}: {weight} of {} are held at once", M::CAPACITY);
     }
 
-    // Random steps ------------------------------------------------------------------------------------------------
+    // Random steps --------------------------------------------------------------------------------
 
     fn step(&mut self, callers: usize) {
         let at = self.random.below(self.processes.len());
@@ -190,7 +190,7 @@ impl<M: Play> World<M> {
         }
     }
 
-    /// Notices that the session is over, and opens another one.
+    /// Opens a session if the process has none, or gives up one that is over.
     fn keep_session(&mut self, at: usize) {
         let process = &mut self.processes[at];
         if process.session.is_none() {
@@ -205,7 +205,7 @@ impl<M: Play> World<M> {
         let unanswered: Vec<Request> = process.requests.drain(..).filter(|r| !r.is_answered()).collect();
         let Some(session) = process.lose() else { return };
         self.late.extend(unanswered.into_iter().map(|request| (session.clone(), request)));
-        // It is closed if the store can be reached.
+        // Half of the time the process still reaches the store, and closes the session.
         if self.random.one_in(2) {
             self.store.end(&session);
         }
@@ -220,9 +220,9 @@ impl<M: Play> World<M> {
         }
     }
 
-    // Draining ----------------------------------------------------------------------------------------------------
+    // Draining ------------------------------------------------------------------------------------
 
-    /// Everything goes well from now on, and nobody wants anything new: in the end nothing is left.
+    /// Runs without faults or new callers, and checks that everything is served and released.
     pub(crate) fn drain(&mut self) {
         self.late.clear();
         for process in &mut self.processes {
@@ -278,9 +278,9 @@ impl<M: Play> World<M> {
             && self.store.entries().all(|entry| entry.owner().is_none() || M::stays(entry))
     }
 
-    /// Fails, and says what is left.
+    /// Fails the test with a list of what is left.
     fn describe(&self) -> ! {
-        let mut text = format!("seed {}: not all is served and gone", self.seed);
+        let mut text = format!("seed {}: callers or entries are left after draining", self.seed);
         for (node, process) in self.processes.iter().enumerate() {
             text += &format!(
                 "\n  process {node} ({:?}): waiting {:?}, holding {:?}, requests {:?}, {:?}",
@@ -294,7 +294,7 @@ impl<M: Play> World<M> {
     }
 }
 
-/// Nobody is granted anything while an older entry leaves no room for it: nobody is let past somebody who waits.
+/// Checks fairness: a grant must not overtake older entries that leave no room for it.
 fn in_order<M: Play>(store: &Store, granted: &Stamp, seed: u64) {
     let Some(entry) = store.entries().find(|entry| entry.stamp().is_same_incarnation(granted)) else {
         return;
