@@ -29,17 +29,7 @@ mod undo;
 mod watch;
 
 #[cfg(test)]
-mod expiry_test;
-#[cfg(test)]
-#[cfg(feature = "test-util")]
-mod faults_test;
-#[cfg(test)]
-mod txn_test;
-#[cfg(test)]
-#[cfg(feature = "test-util")]
-mod undo_test;
-#[cfg(test)]
-mod watch_test;
+mod tests;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, Mutex};

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
-use super::door::Door;
-use super::timer::Timer;
-use super::{BoxFuture, ForkGuard, Instant, Runtime, clock, wakes};
+use super::clock::{self, Timer};
+use super::inline::{self, Door};
+use super::{BoxFuture, ForkGuard, Instant, Runtime};
 use crate::error::{Error, ErrorKind};
 
 /// A [`Runtime`] that reads the clocks of the operating system, and runs tasks on tokio.
@@ -108,7 +108,7 @@ impl IoThread {
         let mut runtime = TokioRuntime::on(tokio.handle().clone());
         let door = Door::new();
         tokio.spawn(Arc::clone(&door).serve(tokio.handle().clone()));
-        tokio.spawn(wakes::serve());
+        tokio.spawn(inline::serve());
         runtime.door = Some(door);
         let stop = CancellationToken::new();
         let stopped = stop.clone();

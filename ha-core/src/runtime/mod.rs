@@ -7,15 +7,11 @@
 //! [`Processes`] does the same for the processes of this machine: it proves that a predecessor is
 //! dead. [`within`] and [`Backoff`] give backends timeouts and pauses on the clock of a runtime.
 
-mod begun;
 mod clock;
-mod door;
-mod fork;
+mod inline;
 mod io_thread;
 mod processes;
-mod timer;
 mod waiting;
-mod wakes;
 
 use std::fmt;
 use std::future::Future;
@@ -23,13 +19,11 @@ use std::pin::Pin;
 use std::time::Duration;
 
 pub use crate::time::Instant;
-pub(crate) use begun::begin;
-pub use fork::ForkGuard;
+pub(crate) use inline::{begin, wake, wake_others};
 pub use io_thread::{IoThread, TokioRuntime};
 pub(crate) use processes::is_same;
-pub use processes::{LocalProcesses, Process, Processes};
+pub use processes::{ForkGuard, LocalProcesses, Process, Processes};
 pub use waiting::{Backoff, within};
-pub(crate) use wakes::{wake, wake_others};
 
 /// A boxed future that can be moved between threads.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

@@ -24,10 +24,8 @@
 
 mod backend;
 mod capabilities;
-mod check;
-mod collections;
 mod entry;
-mod page;
+mod read;
 mod session;
 mod take;
 mod txn;
@@ -35,9 +33,8 @@ mod watch;
 
 pub use backend::{Backend, SessionRequest};
 pub use capabilities::{Capabilities, Scope};
-pub use collections::{CollectionNames, CollectionPage, Cursor};
 pub use entry::{Entry, Naming, Revision, SessionId, Stamp};
-pub use page::{Listing, Order, Page};
+pub use read::{CollectionNames, CollectionPage, Cursor, Listing, Order, Page};
 pub use session::{Renewal, Session};
 pub(crate) use take::Choice;
 pub use take::{Reads, Take, Wanted};

@@ -8,14 +8,11 @@
 //! [`Scene`] lets a test script the order of events. A [`World`] draws the order from a seed, and
 //! checks safety after each step.
 
-mod manual;
 mod process;
-mod random;
+mod runtimes;
 mod scene;
 mod store;
-mod test_runtime;
 mod unreliable;
-mod wire;
 mod world;
 
 use std::fmt;
@@ -25,14 +22,12 @@ use crate::error::Error;
 use crate::runtime::Instant;
 use crate::spi::{Entry, Stamp};
 
-pub(crate) use manual::Manual;
 pub(crate) use process::Process;
-pub(crate) use random::Random;
+pub(crate) use runtimes::{Flag, Manual, TestRuntime, collection, key, next_now, poll_once};
 pub(crate) use scene::Scene;
 pub(crate) use store::Store;
-pub(crate) use test_runtime::*;
 pub(crate) use unreliable::{Connection, Unreliable};
-pub(crate) use world::{Faults, World};
+pub(crate) use world::{Faults, Random, World};
 
 /// A delivery, translated into terms that all recipes share.
 #[derive(Debug)]

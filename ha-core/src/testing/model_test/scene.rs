@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::wire::Request;
+use super::process::Request;
 use super::{Play, Process, Store};
 use crate::engine::Input;
 use crate::error::{Error, ErrorKind};

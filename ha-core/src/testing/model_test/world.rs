@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::wire::Request;
-use super::{Play, Process, Random, Store};
+use super::process::Request;
+use super::{Play, Process, Store};
 use crate::engine::Input;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::Instant;
@@ -302,4 +302,32 @@ fn in_order<M: Play>(store: &Store, granted: &Stamp, seed: u64) {
     let queue = store.entries().filter(|other| other.key().collection() == entry.key().collection());
     let older: u64 = queue.filter(|other| other.created() <= entry.created()).filter_map(M::takes).sum();
     assert!(older <= M::CAPACITY, "seed {seed}: {granted:?} was granted out of turn");
+}
+
+/// Marsaglia's xorshift, 64 bits.
+#[derive(Clone, Debug)]
+pub(crate) struct Random(u64);
+
+impl Random {
+    pub(crate) fn new(seed: u64) -> Self {
+        // Spread similar seeds far apart, and avoid the state zero.
+        Self((seed + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1)
+    }
+
+    fn next(&mut self) -> u64 {
+        self.0 ^= self.0 << 13;
+        self.0 ^= self.0 >> 7;
+        self.0 ^= self.0 << 17;
+        self.0
+    }
+
+    /// A number below `bound`.
+    pub(crate) fn below(&mut self, bound: usize) -> usize {
+        usize::try_from((self.next() >> 33) % u64::try_from(bound).unwrap()).unwrap()
+    }
+
+    /// True once in `times`.
+    pub(crate) fn one_in(&mut self, times: usize) -> bool {
+        self.below(times) == 0
+    }
 }

@@ -4,10 +4,10 @@
 //! of what each scheme accepts, including the schemes that other crates register. `parse` checks a
 //! text against that table.
 
-mod custom;
-mod host;
 mod parse;
 mod scheme;
+#[cfg(test)]
+mod tests;
 
 use std::fmt;
 use std::str::FromStr;
@@ -18,10 +18,9 @@ use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use crate::error::{Error, ErrorKind};
 use crate::setting::duration;
 
-pub use custom::CustomScheme;
-pub use host::Host;
-pub use scheme::Scheme;
+pub use parse::Host;
 use scheme::{Authority, Credentials, Rule};
+pub use scheme::{CustomScheme, Scheme};
 
 /// The characters that [`StoreUrl`] displays as `%xx`, because the parser would read them as
 /// syntax.
@@ -291,7 +290,3 @@ impl fmt::Debug for Secret {
         f.write_str("***")
     }
 }
-
-#[cfg(test)]
-#[path = "url_test.rs"]
-mod tests;
