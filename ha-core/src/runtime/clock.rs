@@ -51,7 +51,7 @@ pub(super) fn random() -> u64 {
 /// The pending sleeps of one runtime. [`Timer::task`] wakes them.
 #[derive(Debug)]
 pub(super) struct Timer {
-    sleepers: Mutex<Sleepers>,
+    sleeps: Mutex<Sleeps>,
     /// Wakes the timer's task when there is an earlier deadline, or when the timer is dropped.
     earlier: Arc<Notify>,
 }
@@ -64,7 +64,7 @@ impl Drop for Timer {
 }
 
 #[derive(Debug, Default)]
-struct Sleepers {
+struct Sleeps {
     /// The timer's task has ended, so no sleep will be woken any more.
     is_closed: bool,
     next_id: u64,
@@ -77,7 +77,7 @@ struct Sleepers {
 
 impl Timer {
     pub(super) fn new() -> Arc<Self> {
-        Arc::new(Self { sleepers: Mutex::default(), earlier: Arc::default() })
+        Arc::new(Self { sleeps: Mutex::default(), earlier: Arc::default() })
     }
 
     /// A future that ends at `deadline`.
@@ -87,9 +87,9 @@ impl Timer {
 
     /// Records and returns the time for the next alarm: the earliest deadline.
     fn arm(&self) -> Option<Instant> {
-        let mut sleepers = lock(&self.sleepers);
-        sleepers.armed = sleepers.waiting.keys().next().map(|(deadline, _)| *deadline);
-        sleepers.armed
+        let mut sleeps = lock(&self.sleeps);
+        sleeps.armed = sleeps.waiting.keys().next().map(|(deadline, _)| *deadline);
+        sleeps.armed
     }
 
     /// Wakes the sleeps that are due, and returns the next deadline.
@@ -97,8 +97,8 @@ impl Timer {
         let now = now();
         let mut due = Vec::new();
         {
-            let mut sleepers = lock(&self.sleepers);
-            while let Some(entry) = sleepers.waiting.first_entry() {
+            let mut sleeps = lock(&self.sleeps);
+            while let Some(entry) = sleeps.waiting.first_entry() {
                 if entry.key().0 > now {
                     break;
                 }
@@ -114,7 +114,7 @@ impl Timer {
     #[cfg(target_os = "linux")]
     pub(super) fn task(self: &Arc<Self>) -> impl Future<Output = std::io::Result<()>> + Send + use<> {
         let (timer, earlier) = (Arc::downgrade(self), Arc::clone(&self.earlier));
-        let closing = Closing(Weak::clone(&timer));
+        let closing = CloseOnDrop(Weak::clone(&timer));
         async move {
             let _closing = closing;
             let alarm = alarm::Alarm::new()?;
@@ -136,7 +136,7 @@ impl Timer {
     #[expect(clippy::disallowed_methods, reason = "this is where time is waited for")]
     pub(super) fn task(self: &Arc<Self>) -> impl Future<Output = std::io::Result<()>> + Send + use<> {
         let (timer, earlier) = (Arc::downgrade(self), Arc::clone(&self.earlier));
-        let closing = Closing(Weak::clone(&timer));
+        let closing = CloseOnDrop(Weak::clone(&timer));
         async move {
             let _closing = closing;
             while let Some(next) = timer.upgrade().map(|timer| timer.wake_due()) {
@@ -157,15 +157,15 @@ impl Timer {
 
 /// Drops all wakers when the timer's task ends or is dropped with its runtime. A waker may own a
 /// task that owns the timer, and that cycle would leak.
-struct Closing(Weak<Timer>);
+struct CloseOnDrop(Weak<Timer>);
 
-impl Drop for Closing {
+impl Drop for CloseOnDrop {
     fn drop(&mut self) {
         let Some(timer) = self.0.upgrade() else { return };
-        let mut sleepers = lock(&timer.sleepers);
-        sleepers.is_closed = true;
-        let waiting = mem::take(&mut sleepers.waiting);
-        drop(sleepers);
+        let mut sleeps = lock(&timer.sleeps);
+        sleeps.is_closed = true;
+        let waiting = mem::take(&mut sleeps.waiting);
+        drop(sleeps);
         drop(waiting);
     }
 }
@@ -186,17 +186,17 @@ impl Future for Sleep {
             return Poll::Ready(());
         }
         let timer = Arc::clone(&self.timer);
-        let mut sleepers = lock(&timer.sleepers);
-        if sleepers.is_closed {
+        let mut sleeps = lock(&timer.sleeps);
+        if sleeps.is_closed {
             return Poll::Pending;
         }
         let id = *self.id.get_or_insert_with(|| {
-            sleepers.next_id += 1;
-            sleepers.next_id
+            sleeps.next_id += 1;
+            sleeps.next_id
         });
-        let before = sleepers.waiting.insert((self.deadline, id), cx.waker().clone());
-        let is_too_late = sleepers.armed.is_none_or(|armed| self.deadline < armed);
-        drop(sleepers);
+        let before = sleeps.waiting.insert((self.deadline, id), cx.waker().clone());
+        let is_too_late = sleeps.armed.is_none_or(|armed| self.deadline < armed);
+        drop(sleeps);
         // Drop the old waker after unlocking: it may own another sleep.
         drop(before);
         if is_too_late {
@@ -209,7 +209,7 @@ impl Future for Sleep {
 impl Drop for Sleep {
     fn drop(&mut self) {
         if let Some(id) = self.id {
-            let waker = lock(&self.timer.sleepers).waiting.remove(&(self.deadline, id));
+            let waker = lock(&self.timer.sleeps).waiting.remove(&(self.deadline, id));
             drop(waker);
         }
     }

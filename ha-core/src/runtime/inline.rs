@@ -40,16 +40,17 @@ use crate::sync::lock;
 /// The task must not wait for work that this thread's runtime does only when idle, such as tokio's
 /// `yield_now`. That runtime may never be idle again.
 pub(crate) fn begin(runtime: &Arc<dyn Runtime>, name: &'static str, mut task: BoxFuture<'static, ()>) {
-    let begun = Arc::new(Begun { runtime: Arc::clone(runtime), name, stage: Mutex::new(Stage::Polled) });
-    let waker = Waker::from(Arc::clone(&begun));
+    let first_waker =
+        Arc::new(FirstWaker { runtime: Arc::clone(runtime), name, stage: Mutex::new(Stage::Polling) });
+    let waker = Waker::from(Arc::clone(&first_waker));
     // Ignore tokio's budget for the calling task. An exhausted budget would defer the wake until
     // this thread yields.
     let first = pin!(unconstrained(task.as_mut())).poll(&mut Context::from_waker(&waker));
     if first.is_ready() {
         return;
     }
-    let mut stage = lock(&begun.stage);
-    if let Stage::Polled = *stage {
+    let mut stage = lock(&first_waker.stage);
+    if let Stage::Polling = *stage {
         *stage = Stage::Waiting(task);
         return;
     }
@@ -58,7 +59,7 @@ pub(crate) fn begin(runtime: &Arc<dyn Runtime>, name: &'static str, mut task: Bo
 }
 
 /// The waker of a task's first poll. It owns the pending task until the first wake.
-struct Begun {
+struct FirstWaker {
     runtime: Arc<dyn Runtime>,
     name: &'static str,
     stage: Mutex<Stage>,
@@ -66,15 +67,15 @@ struct Begun {
 
 enum Stage {
     /// The first poll is running.
-    Polled,
+    Polling,
     /// The task is pending, and has not been woken yet.
     Waiting(BoxFuture<'static, ()>),
     /// The task was woken and moved to the runtime.
     Woken,
 }
 
-impl Begun {
-    fn go_on(&self) {
+impl FirstWaker {
+    fn move_to_runtime(&self) {
         let stage = mem::replace(&mut *lock(&self.stage), Stage::Woken);
         if let Stage::Waiting(task) = stage {
             self.runtime.spawn(self.name, task);
@@ -82,46 +83,44 @@ impl Begun {
     }
 }
 
-impl Wake for Begun {
+impl Wake for FirstWaker {
     fn wake(self: Arc<Self>) {
-        self.go_on();
+        self.move_to_runtime();
     }
 }
 
-impl Drop for Begun {
+impl Drop for FirstWaker {
     fn drop(&mut self) {
-        self.go_on();
+        self.move_to_runtime();
     }
 }
-
-type Task = BoxFuture<'static, ()>;
 
 /// Tasks that other threads have spawned, and that the I/O thread has yet to start.
-pub(super) struct Door {
+pub(super) struct SpawnQueue {
     /// It is `None` once the I/O thread has ended.
-    waiting: Mutex<Option<Vec<Task>>>,
-    has_come: Notify,
+    waiting: Mutex<Option<Vec<BoxFuture<'static, ()>>>>,
+    pushed: Notify,
     home: ForkGuard,
 }
 
-impl fmt::Debug for Door {
+impl fmt::Debug for SpawnQueue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Door").finish_non_exhaustive()
+        f.debug_struct("SpawnQueue").finish_non_exhaustive()
     }
 }
 
-impl Door {
+impl SpawnQueue {
     pub(super) fn new() -> Arc<Self> {
         Arc::new(Self {
             waiting: Mutex::new(Some(Vec::new())),
-            has_come: Notify::new(),
+            pushed: Notify::new(),
             home: ForkGuard::new(),
         })
     }
 
     /// Queues a task for the I/O thread. Drops it if that thread has ended, or in a fork, which has
     /// no such thread.
-    pub(super) fn pass(&self, task: Task) {
+    pub(super) fn push(&self, task: BoxFuture<'static, ()>) {
         if self.home.is_forked() {
             return;
         }
@@ -134,7 +133,7 @@ impl Door {
         };
         tasks.push(task);
         drop(waiting);
-        self.has_come.notify_one();
+        self.pushed.notify_one();
     }
 
     /// Starts the queued tasks on `runtime`, for as long as that runs.
@@ -143,21 +142,23 @@ impl Door {
         runtime: tokio::runtime::Handle,
     ) -> impl Future<Output = ()> + Send + use<> {
         // Create the guard outside the future, because the runtime may end before the first poll.
-        let open = Open(self);
+        let guard = CloseOnDrop(self);
         async move {
             loop {
-                open.0.has_come.notified().await;
-                let tasks = lock(&open.0.waiting).as_mut().map(mem::take).unwrap_or_default();
-                tasks.into_iter().for_each(|task| drop(runtime.spawn(task)));
+                guard.0.pushed.notified().await;
+                let tasks = lock(&guard.0.waiting).as_mut().map(mem::take).unwrap_or_default();
+                for task in tasks {
+                    drop(runtime.spawn(task));
+                }
             }
         }
     }
 }
 
 /// Closes the queue, and drops its tasks, when the serving task is dropped.
-struct Open(Arc<Door>);
+struct CloseOnDrop(Arc<SpawnQueue>);
 
-impl Drop for Open {
+impl Drop for CloseOnDrop {
     fn drop(&mut self) {
         let left = lock(&self.0.waiting).take();
         drop(left);
@@ -165,22 +166,22 @@ impl Drop for Open {
 }
 
 /// The wakers that are due, in order. Any thread may take and wake them.
-static SLEEPERS: Mutex<VecDeque<Waker>> = Mutex::new(VecDeque::new());
+static DUE_WAKERS: Mutex<VecDeque<Waker>> = Mutex::new(VecDeque::new());
 
 thread_local! {
     /// Notifies the task that drains [`DUE_WAKERS`]. It is set only on an I/O thread.
-    static BELL: RefCell<Option<Arc<Notify>>> = const { RefCell::new(None) };
+    static NOTIFIER: RefCell<Option<Arc<Notify>>> = const { RefCell::new(None) };
 }
 
 /// Wakes a task of the service, which then calls [`wake_others`]. An I/O thread queues the wake,
 /// and any other thread wakes at once.
 pub(crate) fn wake(waker: Waker) {
     // The thread-local is gone if the thread is exiting.
-    let bell = BELL.try_with(|bell| bell.borrow().clone()).ok().flatten();
-    match bell {
-        Some(bell) => {
-            lock(&SLEEPERS).push_back(waker);
-            bell.notify_one();
+    let notifier = NOTIFIER.try_with(|notifier| notifier.borrow().clone()).ok().flatten();
+    match notifier {
+        Some(notifier) => {
+            lock(&DUE_WAKERS).push_back(waker);
+            notifier.notify_one();
         }
         None => wake_now(waker),
     }
@@ -193,9 +194,9 @@ pub(crate) fn wake(waker: Waker) {
 /// task into this thread's LIFO slot, where no other thread can steal it
 /// ([tokio#4941](https://github.com/tokio-rs/tokio/issues/4941)).
 pub(crate) fn wake_others() -> bool {
-    let count = lock(&SLEEPERS).len();
+    let count = lock(&DUE_WAKERS).len();
     for _ in 0..count {
-        let next = lock(&SLEEPERS).pop_front();
+        let next = lock(&DUE_WAKERS).pop_front();
         let Some(waker) = next else { break };
         wake_now(waker);
     }
@@ -210,22 +211,22 @@ fn wake_now(waker: Waker) {
 }
 
 /// Drains [`DUE_WAKERS`] for as long as this I/O thread runs.
-pub(super) async fn serve() {
-    let bell = Arc::new(Notify::new());
-    let _served = Served;
-    BELL.set(Some(Arc::clone(&bell)));
+pub(super) async fn serve_wakes() {
+    let notifier = Arc::new(Notify::new());
+    let _guard = DrainOnDrop;
+    NOTIFIER.set(Some(Arc::clone(&notifier)));
     loop {
-        bell.notified().await;
+        notifier.notified().await;
         while wake_others() {}
     }
 }
 
 /// Wakes the remaining tasks when the I/O thread or its runtime ends.
-struct Served;
+struct DrainOnDrop;
 
-impl Drop for Served {
+impl Drop for DrainOnDrop {
     fn drop(&mut self) {
-        BELL.set(None);
+        NOTIFIER.set(None);
         while wake_others() {}
     }
 }
@@ -255,13 +256,13 @@ mod tests {
         runtime: &Arc<dyn Runtime>,
         wait: impl Future + Send + 'static,
     ) -> mpsc::Receiver<ThreadId> {
-        let (done, place) = mpsc::channel();
+        let (done, thread_id) = mpsc::channel();
         let task = async move {
             wait.await;
             done.send(thread::current().id()).unwrap();
         };
         begin(runtime, "test", Box::pin(task));
-        place
+        thread_id
     }
 
     #[test]
@@ -270,10 +271,10 @@ mod tests {
         let here = thread::current().id();
         assert_eq!(begin_waiting(&runtime, async {}).try_recv(), Ok(here));
         let (answer, answered) = oneshot::channel::<()>();
-        let place = begin_waiting(&runtime, answered);
-        assert!(place.try_recv().is_err());
+        let thread_id = begin_waiting(&runtime, answered);
+        assert!(thread_id.try_recv().is_err());
         answer.send(()).unwrap();
-        assert_ne!(place.recv_timeout(Duration::from_secs(5)).unwrap(), here);
+        assert_ne!(thread_id.recv_timeout(Duration::from_secs(5)).unwrap(), here);
         // This task is woken before its first poll has ended.
         let mut is_woken = false;
         let hasty = poll_fn(move |cx| {
@@ -288,9 +289,9 @@ mod tests {
         let (_thread, runtime) = runtime();
         let service = tokio::runtime::Builder::new_current_thread().build().unwrap();
         // `yield_now` wakes the task when the service's runtime is idle, which it never is again.
-        let place = service.block_on(async { begin_waiting(&runtime, tokio::task::yield_now()) });
+        let thread_id = service.block_on(async { begin_waiting(&runtime, tokio::task::yield_now()) });
         drop(service);
-        place.recv_timeout(Duration::from_secs(5)).unwrap();
+        thread_id.recv_timeout(Duration::from_secs(5)).unwrap();
     }
 
     #[test]
@@ -304,51 +305,54 @@ mod tests {
         let asleep = begin_waiting(&runtime, runtime.sleep_until(runtime.now() + Duration::from_secs(600)));
         drop(thread);
         let late = begin_waiting(&runtime, runtime.sleep_until(runtime.now() + Duration::from_secs(600)));
-        for place in [never, asleep, late] {
-            assert_eq!(place.recv_timeout(Duration::from_secs(5)), Err(mpsc::RecvTimeoutError::Disconnected));
+        for thread_id in [never, asleep, late] {
+            assert_eq!(
+                thread_id.recv_timeout(Duration::from_secs(5)),
+                Err(mpsc::RecvTimeoutError::Disconnected)
+            );
         }
     }
 
     /// Counts its drop, and spawns another task while it is dropped.
-    struct Last(Arc<Door>, Arc<AtomicUsize>);
+    struct SpawnsOnDrop(Arc<SpawnQueue>, Arc<AtomicUsize>);
 
-    impl Drop for Last {
+    impl Drop for SpawnsOnDrop {
         fn drop(&mut self) {
             self.1.fetch_add(1, Ordering::SeqCst);
-            self.0.pass(Box::pin(async {}));
+            self.0.push(Box::pin(async {}));
         }
     }
 
     #[test]
     fn tasks_queued_before_or_after_the_end_are_dropped_with_what_they_own() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        let (door, dropped) = (Door::new(), Arc::new(AtomicUsize::new(0)));
+        let (queue, dropped) = (SpawnQueue::new(), Arc::new(AtomicUsize::new(0)));
         let (started, has_started) = mpsc::channel();
         let task = |dropped: &Arc<AtomicUsize>| {
-            let (last, started) = (Last(Arc::clone(&door), Arc::clone(dropped)), started.clone());
+            let (last, started) = (SpawnsOnDrop(Arc::clone(&queue), Arc::clone(dropped)), started.clone());
             Box::pin(async move {
                 let _last = last;
                 started.send(()).unwrap();
                 std::future::pending().await
             })
         };
-        runtime.spawn(Arc::clone(&door).serve(runtime.handle().clone()));
-        door.pass(task(&dropped));
+        runtime.spawn(Arc::clone(&queue).serve(runtime.handle().clone()));
+        queue.push(task(&dropped));
         runtime.block_on(async {
             while has_started.try_recv().is_err() {
                 tokio::task::yield_now().await;
             }
         });
-        door.pass(task(&dropped));
+        queue.push(task(&dropped));
         drop(runtime);
         assert_eq!(dropped.load(Ordering::SeqCst), 2);
-        door.pass(task(&dropped));
+        queue.push(task(&dropped));
         assert_eq!(dropped.load(Ordering::SeqCst), 3);
     }
 
-    struct Sleeper(mpsc::Sender<()>);
+    struct Reporting(mpsc::Sender<()>);
 
-    impl Wake for Sleeper {
+    impl Wake for Reporting {
         fn wake(self: Arc<Self>) {
             self.0.send(()).unwrap();
         }
@@ -365,20 +369,20 @@ mod tests {
     #[test]
     fn all_are_woken_without_help_and_also_by_a_thread_that_ends() {
         let (sender, woken) = mpsc::channel();
-        let sleeper = move || Waker::from(Arc::new(Sleeper(sender.clone())));
+        let waker = move || Waker::from(Arc::new(Reporting(sender.clone())));
         let all = |count: usize| (0..count).for_each(|_| woken.recv_timeout(Duration::from_secs(5)).unwrap());
-        wake(sleeper());
+        wake(waker());
         woken.try_recv().expect("a thread of the service wakes at once");
         for ends in [false, true] {
             let thread = Arc::new(IoThread::start().unwrap());
-            let (sleeper, itself) = (sleeper.clone(), Arc::clone(&thread));
+            let (waker, itself) = (waker.clone(), Arc::clone(&thread));
             let task = async move {
                 if ends {
                     itself.stop();
                 }
                 for _ in 0..3 {
                     wake(Waker::from(Arc::new(Broken)));
-                    wake(sleeper());
+                    wake(waker());
                 }
             };
             thread.runtime().spawn("test", Box::pin(task));

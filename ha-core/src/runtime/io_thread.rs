@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 use super::clock::{self, Timer};
-use super::inline::{self, Door};
+use super::inline::{self, SpawnQueue};
 use super::{BoxFuture, ForkGuard, Instant, Runtime};
 use crate::error::{Error, ErrorKind};
 
@@ -16,7 +16,7 @@ pub struct TokioRuntime {
     handle: tokio::runtime::Handle,
     timer: Arc<Timer>,
     /// Takes tasks from other threads. Only an [`IoThread`] has one.
-    door: Option<Arc<Door>>,
+    spawn_queue: Option<Arc<SpawnQueue>>,
 }
 
 impl TokioRuntime {
@@ -46,7 +46,7 @@ impl TokioRuntime {
                 tracing::error!(%error, "the timer of the toolkit stopped: sleeps no longer end");
             }
         });
-        Self { handle, timer, door: None }
+        Self { handle, timer, spawn_queue: None }
     }
 }
 
@@ -65,8 +65,8 @@ impl Runtime for TokioRuntime {
 
     fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) {
         tracing::trace!(name, "task started");
-        match &self.door {
-            Some(door) if std::thread::current().name() != Some(IO_THREAD) => door.pass(task),
+        match &self.spawn_queue {
+            Some(spawn_queue) if std::thread::current().name() != Some(IO_THREAD) => spawn_queue.push(task),
             _ => drop(self.handle.spawn(task)),
         }
     }
@@ -106,10 +106,10 @@ impl IoThread {
         };
         let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(fail)?;
         let mut runtime = TokioRuntime::on(tokio.handle().clone());
-        let door = Door::new();
-        tokio.spawn(Arc::clone(&door).serve(tokio.handle().clone()));
-        tokio.spawn(inline::serve());
-        runtime.door = Some(door);
+        let spawn_queue = SpawnQueue::new();
+        tokio.spawn(Arc::clone(&spawn_queue).serve(tokio.handle().clone()));
+        tokio.spawn(inline::serve_wakes());
+        runtime.spawn_queue = Some(spawn_queue);
         let stop = CancellationToken::new();
         let stopped = stop.clone();
         std::thread::Builder::new()

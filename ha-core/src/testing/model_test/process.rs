@@ -17,7 +17,7 @@ use crate::spi::{
 };
 
 /// How long grants stay valid after a renewal was sent. It is less than the store's ttl.
-const BELIEF: Duration = Duration::from_secs(9);
+const VALIDITY: Duration = Duration::from_secs(9);
 
 /// A grant as its holder knows it.
 #[derive(Debug)]
@@ -104,7 +104,7 @@ impl<M: Play> Process<M> {
         let session = store.open(self.now);
         self.observe(store.lineage());
         self.session = Some(session.clone());
-        self.valid_until = self.now + BELIEF;
+        self.valid_until = self.now + VALIDITY;
         self.feed(Input::SessionUp { session, hold_until: self.lineage.hold_until() });
     }
 
@@ -131,7 +131,7 @@ impl<M: Play> Process<M> {
 
     fn extend(&mut self) {
         if let Some(sent) = self.pending.take_if(|_| !self.reconciling && self.now < self.valid_until) {
-            self.valid_until = self.valid_until.max(sent + BELIEF);
+            self.valid_until = self.valid_until.max(sent + VALIDITY);
         }
     }
 
@@ -152,9 +152,9 @@ impl<M: Play> Process<M> {
         if let Some(lineage) = request.lineage() {
             self.observe(lineage);
         }
-        let void = request.lineage().is_some_and(|l| l.generation() < self.lineage.generation());
+        let is_stale = request.lineage().is_some_and(|l| l.generation() < self.lineage.generation());
         match request {
-            Request::Commit { tag, .. } | Request::List { tag, .. } if void => {
+            Request::Commit { tag, .. } | Request::List { tag, .. } if is_stale => {
                 self.feed(Input::Stale { tag });
             }
             Request::Commit { tag, answer, .. } => {
@@ -170,25 +170,25 @@ impl<M: Play> Process<M> {
             return;
         }
         for watch in self.watches.values_mut() {
-            watch.say(store, interrupted);
+            watch.queue_events(store, interrupted);
         }
     }
 
     /// Makes the watch in `slot` queue the changes since its last event.
     pub(crate) fn overhear_in(&mut self, slot: u8, store: &Store) {
-        self.watches.get_mut(&slot).unwrap().say(store, false);
+        self.watches.get_mut(&slot).unwrap().queue_events(store, false);
     }
 
     pub(crate) fn has_heard_all(&self) -> bool {
-        self.watches.values().all(|watch| watch.said.is_empty())
+        self.watches.values().all(|watch| watch.events.is_empty())
     }
 
     /// Delivers one queued watch event to the machine.
     pub(crate) fn hear(&mut self) {
-        let Some((slot, watch)) = self.watches.iter_mut().find(|(_, watch)| !watch.said.is_empty()) else {
+        let Some((slot, watch)) = self.watches.iter_mut().find(|(_, watch)| !watch.events.is_empty()) else {
             return;
         };
-        let (slot, event) = (*slot, watch.said.pop_front().unwrap());
+        let (slot, event) = (*slot, watch.events.pop_front().unwrap());
         let lineage = match &event {
             WatchEvent::Snapshot { lineage, .. } | WatchEvent::Changed { lineage, .. } => Some(*lineage),
             WatchEvent::Discontinuity(lineage) => Some(*lineage),
@@ -197,8 +197,8 @@ impl<M: Play> Process<M> {
         if let Some(lineage) = lineage {
             self.observe(lineage);
         }
-        let void = lineage.is_some_and(|l| l.generation() < self.lineage.generation());
-        if !void && self.watches.contains_key(&slot) {
+        let is_stale = lineage.is_some_and(|l| l.generation() < self.lineage.generation());
+        if !is_stale && self.watches.contains_key(&slot) {
             self.feed(Input::Watched { slot, event });
         }
     }
@@ -425,21 +425,21 @@ struct Watch {
     /// The entries and the generation that the watch reported last.
     shown: Option<(BTreeMap<Key, Entry>, u64)>,
     /// Events that the store has sent, and that the machine has not received yet.
-    said: VecDeque<WatchEvent>,
+    events: VecDeque<WatchEvent>,
 }
 
 impl Watch {
     fn new(target: WatchTarget) -> Self {
-        Self { target, shown: None, said: VecDeque::new() }
+        Self { target, shown: None, events: VecDeque::new() }
     }
 
     /// Queues the events for the changes since the last call.
-    fn say(&mut self, store: &Store, interrupted: bool) {
+    fn queue_events(&mut self, store: &Store, interrupted: bool) {
         let (entries, revision) = store.watched(&self.target);
         let lineage = store.lineage();
         let before = self.shown.take();
         if interrupted {
-            self.said.push_back(WatchEvent::Interrupted);
+            self.events.push_back(WatchEvent::Interrupted);
         }
         match before {
             Some((before, generation)) if generation == lineage.generation() && !interrupted => {
@@ -448,19 +448,19 @@ impl Watch {
                     let touched: Vec<Change> =
                         changes.iter().filter_map(|change| touch(&before, change)).collect();
                     if !touched.is_empty() {
-                        self.said.push_back(WatchEvent::Changed { changes: touched, revision, lineage });
+                        self.events.push_back(WatchEvent::Changed { changes: touched, revision, lineage });
                     }
                 }
                 if !changes.is_empty() {
-                    self.said.push_back(WatchEvent::Changed { changes, revision, lineage });
+                    self.events.push_back(WatchEvent::Changed { changes, revision, lineage });
                 }
             }
             before => {
                 if before.is_some_and(|(_, generation)| generation != lineage.generation()) {
-                    self.said.push_back(WatchEvent::Discontinuity(lineage));
+                    self.events.push_back(WatchEvent::Discontinuity(lineage));
                 }
                 let entries = entries.values().cloned().collect();
-                self.said.push_back(WatchEvent::Snapshot { entries, revision, lineage });
+                self.events.push_back(WatchEvent::Snapshot { entries, revision, lineage });
             }
         }
         self.shown = Some((entries, lineage.generation()));

@@ -25,7 +25,7 @@ pub(crate) struct TestRuntime(Arc<Inner>);
 #[derive(Default)]
 struct Inner {
     now: Mutex<Duration>,
-    sleepers: Mutex<BTreeMap<(Instant, usize), Waker>>,
+    timers: Mutex<BTreeMap<(Instant, usize), Waker>>,
     sleeps: AtomicUsize,
     tasks: Mutex<Vec<Task>>,
     polls: AtomicUsize,
@@ -106,15 +106,10 @@ impl TestRuntime {
     }
 
     fn advance_to_next(&self, target: Instant) -> bool {
-        let Some(((deadline, _), waker)) = ({
-            let mut sleepers = lock(&self.0.sleepers);
-            match sleepers.first_key_value() {
-                Some(((deadline, _), _)) if *deadline <= target => sleepers.pop_first(),
-                _ => None,
-            }
-        }) else {
-            return false;
-        };
+        let mut timers = lock(&self.0.timers);
+        let Some(due) = timers.first_entry().filter(|timer| timer.key().0 <= target) else { return false };
+        let ((deadline, _), waker) = due.remove_entry();
+        drop(timers);
         if deadline > self.now() {
             *lock(&self.0.now) = deadline.since_start();
         }
@@ -170,7 +165,7 @@ impl Runtime for TestRuntime {
             if runtime.now() >= deadline {
                 return Poll::Ready(());
             }
-            lock(&runtime.0.sleepers).insert((deadline, id), cx.waker().clone());
+            lock(&runtime.0.timers).insert((deadline, id), cx.waker().clone());
             Poll::Pending
         }))
     }
