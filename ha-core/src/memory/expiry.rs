@@ -11,10 +11,9 @@ use std::sync::{Arc, Weak};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
+use crate::memory::faults::Blocked;
 use crate::memory::namespace::Namespace;
 use crate::memory::store::{NamespaceId, Store, Wakes};
-#[cfg(feature = "test-util")]
-use crate::memory::undo::Undo;
 use crate::memory::watch::WatcherId;
 use crate::runtime::{BoxFuture, Instant, Runtime};
 use crate::spi::{Entry, Key, Name, Revision, SessionId};
@@ -22,7 +21,7 @@ use crate::spi::{Entry, Key, Name, Revision, SessionId};
 /// The live sessions of a namespace.
 #[derive(Default)]
 pub(super) struct Sessions {
-    rows: BTreeMap<SessionId, Row>,
+    pub(super) rows: BTreeMap<SessionId, Row>,
     deadlines: BTreeSet<(Instant, SessionId)>,
 }
 
@@ -30,40 +29,31 @@ pub(super) struct Sessions {
 #[derive(Debug)]
 pub(super) struct Row {
     /// The node that opened the session.
-    node: Name,
+    pub(super) node: Name,
     /// The ttl and the deadline; `None` for an observer.
-    lease: Option<Lease>,
+    pub(super) lease: Option<Lease>,
     owned: BTreeSet<(Revision, Key)>,
     pub(super) watchers: BTreeSet<WatcherId>,
     reaper: Option<Waker>,
-    /// Requests and answers that wait until their node is not cut off any more.
-    #[cfg(feature = "test-util")]
-    pub(super) waiting: Vec<Waker>,
+    pub(super) blocked: Blocked,
 }
 
 impl Row {
-    /// The node that opened the session.
-    #[cfg(feature = "test-util")]
-    pub(super) fn node(&self) -> &Name {
-        &self.node
-    }
-
-    fn new(node: Name, lease: Option<Lease>) -> Self {
+    pub(super) fn new(node: Name, lease: Option<Lease>) -> Self {
         Self {
             node,
             lease,
             owned: BTreeSet::new(),
             watchers: BTreeSet::new(),
             reaper: None,
-            #[cfg(feature = "test-util")]
-            waiting: Vec::new(),
+            blocked: Blocked::default(),
         }
     }
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Lease {
-    ttl: Duration,
+pub(super) struct Lease {
+    pub(super) ttl: Duration,
     deadline: Instant,
 }
 
@@ -85,48 +75,20 @@ impl Sessions {
     }
 
     /// Adds `entry` to those that vanish with its owner.
-    pub(super) fn gain(&mut self, entry: &Entry) {
+    pub(super) fn add_owned(&mut self, entry: &Entry) {
         if let Some(row) = entry.owner().and_then(|owner| self.rows.get_mut(owner)) {
             row.owned.insert((entry.created(), entry.key().clone()));
         }
     }
 
     /// Removes `entry` from those of its owner.
-    pub(super) fn lose(&mut self, entry: &Entry) {
+    pub(super) fn remove_owned(&mut self, entry: &Entry) {
         if let Some(row) = entry.owner().and_then(|owner| self.rows.get_mut(owner)) {
             row.owned.remove(&(entry.created(), entry.key().clone()));
         }
     }
 
-    /// The sessions of `node`.
-    #[cfg(feature = "test-util")]
-    pub(super) fn of_node(&self, node: &str) -> Vec<SessionId> {
-        let rows = self.rows.iter().filter(|(_, row)| row.node.as_str() == node);
-        rows.map(|(id, _)| id.clone()).collect()
-    }
-
-    /// Limits later renewals of `node` to `ttl`. The present deadlines do not change.
-    #[cfg(feature = "test-util")]
-    pub(super) fn shorten(&mut self, node: &str, ttl: Duration) {
-        let of_node = |row: &&mut Row| row.node.as_str() == node;
-        for lease in self.rows.values_mut().filter(of_node).filter_map(|row| row.lease.as_mut()) {
-            lease.ttl = lease.ttl.min(ttl);
-        }
-    }
-
-    /// The present ttl of the session `id`.
-    #[cfg(feature = "test-util")]
-    pub(super) fn ttl(&self, id: &SessionId) -> Option<Duration> {
-        Some(self.rows.get(id)?.lease?.ttl)
-    }
-
-    /// Brings an ended session back, with its old deadline.
-    #[cfg(feature = "test-util")]
-    pub(super) fn restore(&mut self, ended: Ended) {
-        self.insert(ended.id, Row::new(ended.node, Some(ended.lease)));
-    }
-
-    fn insert(&mut self, id: SessionId, row: Row) {
+    pub(super) fn insert(&mut self, id: SessionId, row: Row) {
         if let Some(lease) = row.lease {
             self.deadlines.insert((lease.deadline, id.clone()));
         }
@@ -153,10 +115,7 @@ impl Namespace {
         wakes: &mut Wakes,
     ) {
         let lease = ttl.map(|ttl| Lease { ttl, deadline: now + ttl });
-        #[cfg(feature = "test-util")]
-        if lease.is_some() {
-            self.remember(|| Undo::Opened(id.clone()));
-        }
+        self.journal.on_session_opened(&id, lease);
         self.sessions.insert(id.clone(), Row::new(node, lease));
         // The other reapers sleep until a later deadline. Wake them, because this session's own
         // reaper may die before it is due.
@@ -188,13 +147,8 @@ impl Namespace {
             self.close_watch(watcher, wakes);
         }
         wakes.wake(&mut row.reaper);
-        #[cfg(feature = "test-util")]
-        {
-            wakes.wake_all(&mut row.waiting);
-            if let Some(lease) = row.lease {
-                self.remember(|| Undo::Ended(Ended { id: id.clone(), node: row.node, lease }));
-            }
-        }
+        row.blocked.wake(wakes);
+        self.journal.on_session_ended(id, row.node, row.lease);
     }
 
     /// Ends the sessions whose deadline has passed.
@@ -208,7 +162,9 @@ impl Namespace {
 
     /// Makes every reaper compute the next deadline again.
     pub(super) fn wake_reapers(&mut self, wakes: &mut Wakes) {
-        self.sessions.rows.values_mut().for_each(|row| wakes.wake(&mut row.reaper));
+        for row in self.sessions.rows.values_mut() {
+            wakes.wake(&mut row.reaper);
+        }
     }
 
     fn next_expiry(&self) -> Option<Instant> {
@@ -230,15 +186,6 @@ enum Plan {
     End,
     Wait,
     SleepUntil(Instant),
-}
-
-/// What is left of a session that ended.
-#[cfg(feature = "test-util")]
-#[derive(Debug)]
-pub(super) struct Ended {
-    id: SessionId,
-    node: Name,
-    lease: Lease,
 }
 
 /// Ends the due sessions of a namespace, for as long as the session `id` lives. It does not keep

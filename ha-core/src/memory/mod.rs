@@ -9,27 +9,25 @@
 //!
 //! A store reads the time from the runtimes of its sessions, so they must share one clock.
 
-#[cfg(feature = "test-util")]
-mod disturb;
+// A call enters at `session`, takes the lock of the `store`, and acts on one `namespace`. A
+// namespace keeps each collection in a `table`, its sessions in `expiry` and its watchers in
+// `watch`.
+//
+// Those files call a few hooks of `faults`, which tests use to delay requests and roll the store
+// back. Without the feature `test-util`, the empty hooks of `no_faults` take their place.
+
 mod expiry;
 #[cfg(feature = "test-util")]
 mod faults;
-mod link;
 mod namespace;
-#[cfg(feature = "test-util")]
-mod route;
+#[cfg(not(feature = "test-util"))]
+mod no_faults;
 mod session;
-#[cfg(feature = "test-util")]
-mod stats;
 mod store;
 mod table;
-mod txn;
-#[cfg(feature = "test-util")]
-mod undo;
-mod watch;
-
 #[cfg(test)]
 mod tests;
+mod watch;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, Mutex};
@@ -37,16 +35,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
+#[cfg(feature = "test-util")]
+pub use faults::{Copy, Faults, RequestFault, Snapshot, Stats};
+#[cfg(not(feature = "test-util"))]
+use no_faults as faults;
+
 use crate::error::{Error, ErrorKind};
-#[cfg(feature = "test-util")]
-pub use crate::memory::faults::{Faults, RequestFault};
-use crate::memory::link::Link;
 use crate::memory::session::MemorySession;
-#[cfg(feature = "test-util")]
-pub use crate::memory::stats::Stats;
 use crate::memory::store::Store;
-#[cfg(feature = "test-util")]
-pub use crate::memory::undo::Copy;
 use crate::spi::{Backend, Capabilities, Name, Scope, Session, SessionRequest};
 use crate::sync::lock;
 use crate::token::Ttl;
@@ -92,18 +88,15 @@ impl Backend for MemoryBackend {
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         check_ttl(request.ttl)?;
-        #[cfg(feature = "test-util")]
-        let link = Arc::new(Link::open_through_faults(Arc::clone(&self.store), request).await?);
-        #[cfg(not(feature = "test-util"))]
-        let link = Arc::new(Link::open(Arc::clone(&self.store), request)?);
+        let session = Arc::new(faults::open(Arc::clone(&self.store), request).await?);
         let reaper = expiry::reap_while_alive(
-            Arc::downgrade(link.store()),
-            link.namespace(),
-            link.id().clone(),
-            Arc::clone(link.runtime()),
+            Arc::downgrade(session.store()),
+            session.namespace(),
+            session.id().clone(),
+            Arc::clone(session.runtime()),
         );
-        link.runtime().spawn("memory-reaper", Box::pin(reaper));
-        Ok(Arc::new(MemorySession::new(link)))
+        session.runtime().spawn("memory-reaper", Box::pin(reaper));
+        Ok(Arc::new(MemorySession::new(session)))
     }
 }
 

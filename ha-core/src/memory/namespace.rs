@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+use crate::error::{Error, ErrorKind};
 use crate::memory::expiry::Sessions;
+use crate::memory::faults::Journal;
 use crate::memory::store::Wakes;
-use crate::memory::table::Tables;
-#[cfg(feature = "test-util")]
-use crate::memory::undo::Undo;
+use crate::memory::table::{Table, Tables};
 use crate::memory::watch::{Watcher, WatcherId};
 use crate::runtime::Instant;
 use crate::spi::{
-    Change, Collection, CollectionNames, CollectionPage, Entry, Key, Lineage, Listing, Page, Revision, Stamp,
+    Change, Collection, CollectionNames, CollectionPage, Committed, Conflict, Entry, Guard, Key, Lineage,
+    Listing, Name, Operation, Outcome, Page, Reads, Revision, SessionId, Stamp, Take, Txn,
 };
 
 /// The entries, sessions and watchers of one namespace. The methods for sessions are in `expiry`,
@@ -20,22 +21,17 @@ use crate::spi::{
 #[derive(Debug)]
 pub(super) struct Namespace {
     revision: u64,
-    lineage: Lineage,
+    pub(super) lineage: Lineage,
     pub(super) tables: Tables,
     pub(super) sessions: Sessions,
     pub(super) watchers: BTreeMap<WatcherId, Watcher>,
     pub(super) watchers_opened: WatcherId,
-    /// How to take back what was done; only while it is recorded.
-    #[cfg(feature = "test-util")]
-    pub(super) undo: Option<Vec<Undo>>,
-    /// Every change, with its revision, while somebody wants to know.
-    #[cfg(feature = "test-util")]
-    pub(super) log: Option<Vec<(Revision, Change)>>,
+    pub(super) journal: Journal,
 }
 
 impl Namespace {
     /// An empty namespace at revision 1.
-    pub(super) fn new() -> Self {
+    pub(super) fn new(journal: Journal) -> Self {
         Self {
             revision: 1,
             lineage: Lineage::default(),
@@ -43,10 +39,7 @@ impl Namespace {
             sessions: Sessions::default(),
             watchers: BTreeMap::new(),
             watchers_opened: 0,
-            #[cfg(feature = "test-util")]
-            undo: None,
-            #[cfg(feature = "test-util")]
-            log: None,
+            journal,
         }
     }
 
@@ -58,8 +51,7 @@ impl Namespace {
     /// Begins a commit that writes, and returns its new revision.
     pub(super) fn begin_commit(&mut self) -> Revision {
         let revision = self.next_revision();
-        #[cfg(feature = "test-util")]
-        self.remember(|| Undo::Commit(revision));
+        self.journal.on_commit(revision);
         revision
     }
 
@@ -72,12 +64,6 @@ impl Namespace {
     /// The generation and the hold that answers carry.
     pub(super) fn lineage(&self) -> Lineage {
         self.lineage
-    }
-
-    /// Begins another history.
-    #[cfg(feature = "test-util")]
-    pub(super) fn set_lineage(&mut self, lineage: Lineage) {
-        self.lineage = lineage;
     }
 
     /// Until when the store grants nothing new and expires no session.
@@ -94,7 +80,7 @@ impl Namespace {
 
     /// The entry at `key`.
     pub(super) fn entry(&self, key: &Key) -> Option<&Entry> {
-        self.tables.find(key.collection())?.entry(key.name())
+        self.tables.entry(key)
     }
 
     /// Reads a page.
@@ -110,50 +96,143 @@ impl Namespace {
         CollectionNames::choose(page, found.cloned(), self.revision(), self.lineage)
     }
 
+    /// Commits a valid transaction of a session that is alive.
+    pub(super) fn commit(
+        &mut self,
+        session: &SessionId,
+        mut txn: Txn,
+        wakes: &mut Wakes,
+    ) -> Result<Outcome, Error> {
+        self.lineage().admit(&txn)?;
+        if let Some(until) = self.hold_until()
+            && txn.is_granting()
+        {
+            return Err(Error::new(ErrorKind::Recovering, "commit")
+                .because("the store may have forgotten grants and holds back new ones; try again later")
+                .with_until(until));
+        }
+        let taken = txn.choice().map_or_else(Vec::new, |take| take.plan(self));
+        let failed = self.failed_guards(&txn, &taken);
+        if !failed.is_empty() {
+            return Ok(Outcome::Conflict(Conflict::new(failed, self.lineage())));
+        }
+        wakes.reserve(txn.operations().len() + taken.len());
+        let mut operations = txn.take_operations().into_iter().chain(taken.iter().cloned()).peekable();
+        let revision = match operations.peek() {
+            None => self.revision(),
+            Some(_) => self.begin_commit(),
+        };
+        let stamps = operations.map(|operation| self.apply(operation, revision, session, wakes)).collect();
+        let reads = txn.reads().iter().map(|read| self.list(&read.collection, &read.page));
+        let reads = reads.chain(txn.choice().and_then(|take| self.taken(take, &taken))).collect();
+        Ok(Outcome::Committed(Committed::new(revision, stamps, reads, self.lineage()).with_taken(taken)))
+    }
+
+    /// Reads back the items that a take claimed, if it claimed any.
+    fn taken(&self, take: &Take, operations: &[Operation]) -> Option<Listing> {
+        let named = operations.iter().find_map(|operation| match operation {
+            Operation::Create { key, value, .. } if key == take.record() => Some(take.named(value)),
+            _ => None,
+        });
+        let entries = named?.iter().filter_map(|key| self.entry(key).cloned()).collect();
+        Some(Listing::new(entries, false, self.revision(), self.lineage()))
+    }
+
+    fn failed_guards<'a>(&'a self, txn: &'a Txn, taken: &'a [Operation]) -> Vec<Key> {
+        let mut failed = Vec::new();
+        let mut last_table: Option<(&Collection, Option<&Table>)> = None;
+        // Cache the last table, because consecutive keys are mostly in the same collection.
+        let mut entry = |key: &'a Key| {
+            let table = match last_table {
+                Some((collection, table)) if collection == key.collection() => table,
+                _ => self.tables.find(key.collection()),
+            };
+            last_table = Some((key.collection(), table));
+            table?.entry(key.name())
+        };
+        let mut check = |satisfied: bool, key: &Key| {
+            if !satisfied && !failed.contains(key) {
+                failed.push(key.clone());
+            }
+        };
+        for guard in txn.guards() {
+            match guard {
+                Guard::Absent(key) => check(entry(key).is_none(), key),
+                Guard::Present(key) => check(entry(key).is_some(), key),
+                Guard::Unchanged(stamp) => check(is_unchanged(entry(stamp.key()), stamp), stamp.key()),
+                Guard::Held(stamp) => check(is_held(entry(stamp.key()), stamp), stamp.key()),
+            }
+        }
+        for operation in txn.operations().iter().chain(taken) {
+            match operation {
+                Operation::Create { key, .. } => check(entry(key).is_none(), key),
+                Operation::Update { stamp, .. } => {
+                    check(is_unchanged(entry(stamp.key()), stamp), stamp.key())
+                }
+                Operation::Delete { stamp } => check(is_held(entry(stamp.key()), stamp), stamp.key()),
+            }
+        }
+        failed
+    }
+
+    fn apply(
+        &mut self,
+        operation: Operation,
+        revision: Revision,
+        session: &SessionId,
+        wakes: &mut Wakes,
+    ) -> Option<Stamp> {
+        match operation {
+            Operation::Create { key, value, owned, naming: _ } => {
+                let stamp = Stamp::new(key, revision, revision, Bytes::new());
+                self.put(Entry::new(stamp.clone(), value, owned.then(|| session.clone())), wakes);
+                Some(stamp)
+            }
+            Operation::Update { stamp, value } => {
+                self.update(stamp.key(), value, wakes);
+                Some(stamp.at(revision))
+            }
+            Operation::Delete { stamp } => {
+                self.remove(stamp.key(), wakes);
+                None
+            }
+        }
+    }
+
     /// Inserts or replaces `entry`, and notifies the watchers.
     pub(super) fn put(&mut self, entry: Entry, wakes: &mut Wakes) {
         let key = entry.key().clone();
-        #[cfg(feature = "test-util")]
-        self.remember_entry(&key);
-        #[cfg(feature = "test-util")]
-        self.log_change(|| Change::Put(entry.clone()));
-        self.sessions.gain(&entry);
+        self.journal.before_change(&self.tables, &key);
+        self.sessions.add_owned(&entry);
         self.tables.insert(entry);
-        self.tell(&key, None, wakes);
+        self.journal.on_put(self.revision(), &self.tables, &key);
+        self.notify(&key, None, wakes);
     }
 
     /// Replaces the value of an existing entry, and notifies the watchers.
     pub(super) fn update(&mut self, key: &Key, value: Bytes, wakes: &mut Wakes) {
-        #[cfg(feature = "test-util")]
-        self.remember_entry(key);
+        self.journal.before_change(&self.tables, key);
         let Some(update) = self.tables.update(key, Revision::new(self.revision), value) else { return };
         wakes.free(update.before);
-        #[cfg(feature = "test-util")]
-        if self.log.is_some()
-            && let Some(entry) = self.entry(key).cloned()
-        {
-            self.log_change(|| Change::Put(entry));
-        }
+        self.journal.on_put(self.revision(), &self.tables, key);
         if update.is_watched {
-            self.tell(key, None, wakes);
+            self.notify(key, None, wakes);
         }
     }
 
     /// Removes the entry at `key`, and notifies the watchers. Returns whether it existed.
     pub(super) fn remove(&mut self, key: &Key, wakes: &mut Wakes) -> bool {
-        #[cfg(feature = "test-util")]
-        self.remember_entry(key);
+        self.journal.before_change(&self.tables, key);
         let Some(entry) = self.tables.remove(key) else { return false };
-        #[cfg(feature = "test-util")]
-        self.log_change(|| Change::Removed(entry.stamp().clone()));
-        self.sessions.lose(&entry);
-        self.tell(key, Some(entry.stamp()), wakes);
+        self.journal.on_removed(self.revision(), entry.stamp());
+        self.sessions.remove_owned(&entry);
+        self.notify(key, Some(entry.stamp()), wakes);
         wakes.free(entry.into_value());
         true
     }
 
     /// Notifies the watchers of `key`: of the removal of `removed`, or else of the present entry.
-    fn tell(&mut self, key: &Key, removed: Option<&Stamp>, wakes: &mut Wakes) {
+    fn notify(&mut self, key: &Key, removed: Option<&Stamp>, wakes: &mut Wakes) {
         if self.watchers.is_empty() {
             return;
         }
@@ -161,10 +240,29 @@ impl Namespace {
         for watcher in table.watchers_of(key.name()) {
             let Some(watcher) = self.watchers.get_mut(&watcher) else { continue };
             match (removed, table.entry(key.name())) {
-                (Some(stamp), _) => watcher.note(Change::Removed(stamp.clone()), wakes),
-                (None, Some(entry)) => watcher.note(Change::Put(entry.clone()), wakes),
+                (Some(stamp), _) => watcher.push(Change::Removed(stamp.clone()), wakes),
+                (None, Some(entry)) => watcher.push(Change::Put(entry.clone()), wakes),
                 (None, None) => {}
             }
         }
     }
+}
+
+impl Reads for Namespace {
+    fn entry(&self, collection: &Collection, name: &Name) -> Option<&Entry> {
+        self.tables.find(collection)?.entry(name)
+    }
+
+    fn page(&self, collection: &Collection, page: &Page) -> Listing {
+        self.list(collection, page)
+    }
+}
+
+/// Whether the entry is the incarnation of `stamp`.
+pub(super) fn is_held(entry: Option<&Entry>, stamp: &Stamp) -> bool {
+    entry.is_some_and(|entry| entry.created() == stamp.created())
+}
+
+fn is_unchanged(entry: Option<&Entry>, stamp: &Stamp) -> bool {
+    is_held(entry, stamp) && entry.is_some_and(|entry| entry.stamp().modified() == stamp.modified())
 }

@@ -3,16 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Mutex;
-#[cfg(feature = "test-util")]
-use std::sync::atomic::AtomicBool;
 use std::task::Waker;
 
 use bytes::Bytes;
 
 use crate::error::Error;
+use crate::memory::faults::FaultState;
 use crate::memory::namespace::Namespace;
-#[cfg(feature = "test-util")]
-use crate::memory::{faults::FaultState, stats::Counters};
 use crate::runtime::Instant;
 use crate::spi::{Name, SessionId};
 use crate::sync::lock;
@@ -21,11 +18,8 @@ use crate::sync::lock;
 #[derive(Default)]
 pub(super) struct Store {
     state: Mutex<State>,
-    /// Some node has, or had, faults. As long as none has, requests do not look for any.
     #[cfg(feature = "test-util")]
-    pub(super) faulty: AtomicBool,
-    #[cfg(feature = "test-util")]
-    pub(super) counters: Counters,
+    pub(super) faults: super::faults::StoreFaults,
 }
 
 /// The index of a namespace in its store. Namespaces are never removed.
@@ -37,7 +31,6 @@ pub(super) struct State {
     pub(super) namespaces: Vec<Namespace>,
     pub(super) by_name: BTreeMap<Name, NamespaceId>,
     sessions_opened: u64,
-    #[cfg(feature = "test-util")]
     pub(super) faults: FaultState,
 }
 
@@ -59,8 +52,7 @@ impl Store {
         step: impl FnOnce(&mut Namespace, &mut Wakes) -> T,
     ) -> T {
         self.with(|state, wakes| {
-            #[cfg(feature = "test-util")]
-            state.faults.see(now);
+            state.faults.observe_time(now);
             let namespace = &mut state.namespaces[namespace];
             namespace.reap(now, wakes);
             step(namespace, wakes)
@@ -97,11 +89,7 @@ impl State {
             return *id;
         }
         let id = self.namespaces.len();
-        self.namespaces.push(Namespace::new());
-        #[cfg(feature = "test-util")]
-        if self.faults.recording {
-            self.namespaces[id].record();
-        }
+        self.namespaces.push(Namespace::new(self.faults.new_journal()));
         self.by_name.insert(name.clone(), id);
         id
     }
@@ -162,12 +150,6 @@ impl Wakes {
     /// Frees a value that was replaced or removed.
     pub(super) fn free(&mut self, value: Bytes) {
         self.gone.push(value);
-    }
-
-    /// Wakes all tasks in `waiting`.
-    #[cfg(feature = "test-util")]
-    pub(super) fn wake_all(&mut self, waiting: &mut Vec<Waker>) {
-        self.wake.append(waiting);
     }
 
     fn run(self) {

@@ -30,6 +30,11 @@ impl Tables {
         self.by_collection.get(collection)
     }
 
+    /// The entry at `key`.
+    pub(super) fn entry(&self, key: &Key) -> Option<&Entry> {
+        self.find(key.collection())?.entry(key.name())
+    }
+
     /// The collections that have entries, in no order.
     pub(super) fn collections(&self) -> impl Iterator<Item = &Collection> {
         let filled = self.by_collection.iter().filter(|(_, table)| !table.entries.is_empty());
@@ -81,12 +86,6 @@ impl Tables {
         table.unsubscribe(target, watcher);
         self.unused += usize::from(table.is_unused());
         self.drop_unused();
-    }
-
-    /// All entries, in no order.
-    #[cfg(feature = "test-util")]
-    pub(super) fn entries(&self) -> impl Iterator<Item = &Entry> {
-        self.by_collection.values().flat_map(Table::entries)
     }
 
     #[cfg(test)]
@@ -159,9 +158,9 @@ impl Table {
                 cut(range.filter_map(|name| self.entry(name)), page.limit())
             }
             Order::Only { name } => (self.entry(name).cloned().into_iter().collect(), false),
-            Order::Oldest => cut(self.by_age.iter().filter_map(|place| self.aged(place)), page.limit()),
+            Order::Oldest => cut(self.by_age.iter().filter_map(|age| self.aged(age)), page.limit()),
             Order::Newest { up_to: None } => {
-                cut(self.by_age.iter().rev().filter_map(|place| self.aged(place)), page.limit())
+                cut(self.by_age.iter().rev().filter_map(|age| self.aged(age)), page.limit())
             }
             Order::Newest { up_to: Some(up_to) } => {
                 let end = match up_to.as_u64().checked_add(1) {
@@ -169,22 +168,19 @@ impl Table {
                     None => Bound::Unbounded,
                 };
                 let range = self.by_age.range((Bound::Unbounded, end)).rev();
-                cut(range.filter_map(|place| self.aged(place)), page.limit())
+                cut(range.filter_map(|age| self.aged(age)), page.limit())
             }
         }
     }
 
     /// The watchers of the entry `name`.
     pub(super) fn watchers_of(&self, name: &Name) -> impl Iterator<Item = WatcherId> {
-        let of_entry = match self.entry_watchers.is_empty() {
-            true => None,
-            false => self.entry_watchers.get(name),
-        };
+        let of_entry = self.entry_watchers.get(name);
         self.watchers.iter().chain(of_entry.into_iter().flatten()).copied()
     }
 
-    fn aged(&self, place: &(Revision, Option<Name>)) -> Option<&Entry> {
-        self.entry(place.1.as_ref()?)
+    fn aged(&self, age: &(Revision, Option<Name>)) -> Option<&Entry> {
+        self.entry(age.1.as_ref()?)
     }
 
     pub(super) fn insert(&mut self, entry: Entry) {

@@ -10,13 +10,10 @@ use std::task::{Context, Poll, Waker};
 
 use futures_core::Stream;
 
-#[cfg(feature = "test-util")]
-use crate::memory::disturb::Disturbance;
-use crate::memory::link::Link;
+use crate::memory::faults::Disturbance;
 use crate::memory::namespace::Namespace;
+use crate::memory::session::SessionInner;
 use crate::memory::store::Wakes;
-#[cfg(feature = "test-util")]
-use crate::runtime::BoxFuture;
 use crate::spi::{Change, Entry, Name, SessionId, Stamp, WatchEvent, WatchTarget};
 
 /// How many changed entries a watcher buffers. Beyond that it gets a snapshot instead.
@@ -37,29 +34,26 @@ pub(super) struct Watcher {
     /// The last item was a touch, so the new value comes next.
     has_touched: bool,
     waker: Option<Waker>,
-    #[cfg(feature = "test-util")]
-    pub(super) node: Name,
-    #[cfg(feature = "test-util")]
     pub(super) disturbance: Disturbance,
 }
 
 impl Watcher {
     /// Buffers a change, replacing an earlier one of the same entry. A removal is not lost that
     /// way: the `created` of a `Put` shows that the earlier incarnation vanished.
-    pub(super) fn note(&mut self, change: Change, wakes: &mut Wakes) {
+    pub(super) fn push(&mut self, change: Change, wakes: &mut Wakes) {
         if self.snapshot {
             return;
         }
         self.pending.insert(changed(&change).key().name().clone(), change);
         if self.pending.len() > PENDING_MAX {
-            self.require_snapshot();
+            return self.resynchronize(wakes);
         }
         wakes.wake(&mut self.waker);
     }
 
     /// Takes the changes for the next item. A watch of [touches](WatchTarget::Touches) gets a touch
     /// first, and the new value in the item after it.
-    fn tell(&mut self) -> Vec<Change> {
+    fn take_changes(&mut self) -> Vec<Change> {
         let written = |change: &Change| match change {
             Change::Put(entry) if entry.stamp().modified() > entry.created() => Some(entry.stamp().clone()),
             _ => None,
@@ -76,15 +70,10 @@ impl Watcher {
     }
 
     /// Discards the buffered changes, and sends a snapshot instead.
-    #[cfg(feature = "test-util")]
-    pub(super) fn begin_again(&mut self, wakes: &mut Wakes) {
-        self.require_snapshot();
-        wakes.wake(&mut self.waker);
-    }
-
-    fn require_snapshot(&mut self) {
+    pub(super) fn resynchronize(&mut self, wakes: &mut Wakes) {
         self.snapshot = true;
         self.pending.clear();
+        wakes.wake(&mut self.waker);
     }
 }
 
@@ -110,10 +99,7 @@ impl Namespace {
             pending: BTreeMap::new(),
             has_touched: false,
             waker: None,
-            #[cfg(feature = "test-util")]
-            node: row.node().clone(),
-            #[cfg(feature = "test-util")]
-            disturbance: Disturbance::default(),
+            disturbance: Disturbance::new(&row.node),
         };
         self.watchers.insert(id, watcher);
         Some(id)
@@ -133,7 +119,6 @@ impl Namespace {
     fn poll_watch(&mut self, id: WatcherId, waker: &Waker, wakes: &mut Wakes) -> Poll<Option<WatchEvent>> {
         let (revision, lineage) = (self.revision(), self.lineage());
         let Some(watcher) = self.watchers.get_mut(&id) else { return Poll::Ready(None) };
-        #[cfg(feature = "test-util")]
         match watcher.disturbance.poll() {
             Poll::Ready(None) => {}
             Poll::Ready(event) => return Poll::Ready(event),
@@ -148,7 +133,7 @@ impl Namespace {
             return Poll::Ready(Some(WatchEvent::Snapshot { entries, revision, lineage }));
         }
         if !watcher.pending.is_empty() {
-            let changes = watcher.tell();
+            let changes = watcher.take_changes();
             return Poll::Ready(Some(WatchEvent::Changed { changes, revision, lineage }));
         }
         wakes.register(&mut watcher.waker, waker);
@@ -170,76 +155,31 @@ impl Namespace {
 
 /// The stream of one watch.
 pub(super) struct Watch {
-    link: Arc<Link>,
-    id: Option<WatcherId>,
-    /// An item on its way, and when it arrives.
-    #[cfg(feature = "test-util")]
-    late: Option<(Option<WatchEvent>, BoxFuture<'static, ()>)>,
+    pub(super) session: Arc<SessionInner>,
+    /// It is `None` if the session was over when the watch was opened.
+    pub(super) id: Option<WatcherId>,
 }
 
 impl Watch {
-    /// Watches `target` for the session of `link`.
-    pub(super) fn open(link: Arc<Link>, target: WatchTarget) -> Self {
-        let id = link.access(|namespace, _| namespace.open_watch(link.id(), target));
-        #[cfg(feature = "test-util")]
-        link.disturb_new_watch(id);
-        Self {
-            link,
-            id,
-            #[cfg(feature = "test-util")]
-            late: None,
-        }
-    }
-
-    fn poll_store(&self, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
-        let Some(id) = self.id else { return Poll::Ready(None) };
-        self.link.access(|namespace, wakes| namespace.poll_watch(id, cx.waker(), wakes))
-    }
-
-    /// The next item, after the reply delay of the node. An interruption arrives at once, because
-    /// it is not a message from the store.
-    #[cfg(feature = "test-util")]
-    fn poll_slow(&mut self, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
-        loop {
-            if let Some((item, arrival)) = &mut self.late {
-                std::task::ready!(arrival.as_mut().poll(cx));
-                let item = item.take();
-                self.late = None;
-                return Poll::Ready(item);
-            }
-            let item = std::task::ready!(self.poll_store(cx));
-            let delay = self.link.reply_delay();
-            if delay.is_zero() || matches!(item, None | Some(WatchEvent::Interrupted)) {
-                return Poll::Ready(item);
-            }
-            let runtime = self.link.runtime();
-            self.late = Some((item, runtime.sleep_until(runtime.now() + delay)));
-        }
+    pub(super) fn open(session: Arc<SessionInner>, target: WatchTarget) -> Self {
+        let id = session.access(|namespace, _| namespace.open_watch(session.id(), target));
+        Self { session, id }
     }
 }
 
 impl Stream for Watch {
     type Item = WatchEvent;
 
-    #[cfg(not(feature = "test-util"))]
     fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
-        self.poll_store(cx)
-    }
-
-    #[cfg(feature = "test-util")]
-    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
-        let item = self.poll_slow(cx);
-        if matches!(item, Poll::Ready(Some(_))) {
-            self.link.store().counters.watch_items.add();
-        }
-        item
+        let Some(id) = self.id else { return Poll::Ready(None) };
+        self.session.access(|namespace, wakes| namespace.poll_watch(id, cx.waker(), wakes))
     }
 }
 
 impl Drop for Watch {
     fn drop(&mut self) {
         if let Some(id) = self.id {
-            self.link.access(|namespace, wakes| namespace.close_watch(id, wakes));
+            self.session.access(|namespace, wakes| namespace.close_watch(id, wakes));
         }
     }
 }

@@ -1,17 +1,35 @@
-//! Faults: what the network, the administrator and the failover of a real store do, on demand.
+//! Fault injection: what the network, an administrator and a failover do to a real store.
+//!
+//! Tests steer it through [`Faults`], in this file. `requests` delays, loses and blocks the
+//! requests of a node, and `watches` does that to its watches. `rollback` keeps a journal, and
+//! undoes commits with it. `stats` counts the requests.
+//!
+//! The rest of the backend calls only the hooks that `no_faults` lists.
+
+mod requests;
+mod rollback;
+mod stats;
+mod watches;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+pub(super) use requests::{Blocked, SessionFaults, close, commit, open, request};
+pub(super) use rollback::Journal;
+pub use rollback::{Copy, Snapshot};
+pub use stats::Stats;
+pub(super) use watches::{Disturbance, watch};
+
 use crate::memory::MemoryBackend;
-use crate::memory::namespace::Namespace;
-use crate::memory::route::{Cut, Node};
-use crate::memory::store::{State, Store};
-use crate::memory::undo::Copy;
+use crate::memory::expiry::{Row, Sessions};
+use crate::memory::faults::requests::{Cut, Node, Phases};
+use crate::memory::faults::stats::Counters;
+use crate::memory::namespace::{Namespace, is_held};
+use crate::memory::store::{State, Store, Wakes};
 use crate::runtime::{Instant, Runtime};
-use crate::spi::{Change, Collection, Entry, Key, Listing, Page, Revision, SessionId};
+use crate::spi::{Change, Collection, Entry, Key, Listing, Page, Revision, SessionId, Stamp};
 
 /// The fault that one commit meets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +84,7 @@ impl Faults {
     /// Makes every commit of `node` return pending this many times before and after its effect.
     /// Zero turns that off.
     pub fn yield_always(&self, node: &str, before: u32, after: u32) {
-        self.node(node, |node| node.yields = (before, after));
+        self.node(node, |node| node.yields = Phases { before, after });
     }
 
     /// Cuts `node` off. Its requests wait without effect until it is [healed](Self::heal) or its
@@ -90,7 +108,7 @@ impl Faults {
     /// Delays every request of `node` by `request`, and every answer and watch item by `reply`.
     /// Zero means no delay.
     pub fn slow(&self, node: &str, request: Duration, reply: Duration) {
-        self.node(node, |node| node.slow = (request, reply));
+        self.node(node, |node| node.delays = Phases { before: request, after: reply });
     }
 
     /// Sets whether renewals of `node` fail with `Unavailable`, without effect.
@@ -158,7 +176,7 @@ impl Faults {
     pub fn changes(&self, namespace: &str) -> Vec<(Revision, Change)> {
         self.store.with(|state, _| {
             let Some(namespace) = state.named_mut(namespace) else { return Vec::new() };
-            std::mem::take(namespace.log.get_or_insert_default())
+            namespace.journal.take_changes()
         })
     }
 
@@ -217,7 +235,7 @@ impl Faults {
     /// A frozen copy of a namespace, like that on a server which was cut off from the others.
     #[must_use]
     pub fn copy(&self, namespace: &str) -> Copy {
-        self.store.with(|state, _| state.named(namespace).map_or_else(Copy::default, Namespace::copy))
+        self.store.with(|state, _| state.named(namespace).map_or_else(Copy::default, Namespace::snapshot))
     }
 
     /// [Forgets](Self::forget) everything since [`record`](Self::record), in every namespace.
@@ -231,16 +249,16 @@ impl Faults {
     }
 
     fn node(&self, name: &str, change: impl FnOnce(&mut Node)) {
-        self.store.faulty.store(true, Ordering::Release);
+        self.store.faults.has_nodes.store(true, Ordering::Release);
         self.store.with(|state, _| change(state.faults.nodes.entry(name.to_owned()).or_default()));
     }
 
     fn set_cut(&self, name: &str, cut: Option<Cut>) {
-        self.store.faulty.store(true, Ordering::Release);
+        self.store.faults.has_nodes.store(true, Ordering::Release);
         self.store.with(|state, wakes| {
             let node = state.faults.nodes.entry(name.to_owned()).or_default();
             node.cut = cut;
-            wakes.wake_all(&mut node.waiting);
+            node.blocked.wake(wakes);
             for namespace in state.namespaces_mut() {
                 match cut {
                     Some(_) => namespace.cut_watches(name, wakes),
@@ -253,7 +271,7 @@ impl Faults {
 
 impl State {
     /// The namespace `name`, if it was ever used.
-    pub(super) fn named(&self, name: &str) -> Option<&Namespace> {
+    fn named(&self, name: &str) -> Option<&Namespace> {
         self.namespaces.get(self.number(name)?)
     }
 
@@ -272,31 +290,85 @@ impl State {
 
     fn record(&mut self) {
         self.faults.recording = true;
-        self.namespaces_mut().for_each(Namespace::record);
+        for namespace in self.namespaces_mut() {
+            namespace.journal.record();
+        }
     }
+}
+
+impl Namespace {
+    /// Deletes the entry at `key`, in a commit without a session.
+    fn delete(&mut self, key: &Key, wakes: &mut Wakes) -> bool {
+        if self.entry(key).is_none() {
+            return false;
+        }
+        self.begin_commit();
+        self.remove(key, wakes)
+    }
+
+    /// Deletes those of `stamps` that still exist, in one commit without a session.
+    fn delete_incarnations(&mut self, stamps: &[Stamp], wakes: &mut Wakes) {
+        let is_live = |stamp: &&Stamp| is_held(self.entry(stamp.key()), stamp);
+        let live: Vec<&Stamp> = stamps.iter().filter(is_live).collect();
+        if !live.is_empty() {
+            self.begin_commit();
+        }
+        for stamp in live {
+            self.remove(stamp.key(), wakes);
+        }
+    }
+}
+
+impl Sessions {
+    /// The sessions of `node`.
+    fn of_node(&self, node: &str) -> Vec<SessionId> {
+        let rows = self.rows.iter().filter(|(_, row)| row.node.as_str() == node);
+        rows.map(|(id, _)| id.clone()).collect()
+    }
+
+    /// Limits later renewals of `node` to `ttl`. The present deadlines do not change.
+    fn shorten(&mut self, node: &str, ttl: Duration) {
+        let of_node = |row: &&mut Row| row.node.as_str() == node;
+        for lease in self.rows.values_mut().filter(of_node).filter_map(|row| row.lease.as_mut()) {
+            lease.ttl = lease.ttl.min(ttl);
+        }
+    }
+
+    /// The present ttl of the session `id`.
+    fn ttl(&self, id: &SessionId) -> Option<Duration> {
+        Some(self.rows.get(id)?.lease?.ttl)
+    }
+}
+
+/// The part of the fault injection that is read without the lock of the store.
+#[derive(Debug, Default)]
+pub(super) struct StoreFaults {
+    /// Whether any node has, or ever had, faults. Until then, requests skip the lookup.
+    has_nodes: AtomicBool,
+    counters: Counters,
 }
 
 /// The part of the fault injection that the lock of the store protects.
 #[derive(Debug, Default)]
 pub(super) struct FaultState {
     /// The faults of each node.
-    pub(super) nodes: BTreeMap<String, Node>,
+    nodes: BTreeMap<String, Node>,
     /// Whether new namespaces record their commits.
-    pub(super) recording: bool,
+    recording: bool,
     clocks: Vec<Weak<dyn Runtime>>,
     seen: Option<Instant>,
 }
 
-impl Namespace {
-    pub(super) fn log_change(&mut self, change: impl FnOnce() -> Change) {
-        let revision = self.revision();
-        if let Some(log) = &mut self.log {
-            log.push((revision, change()));
-        }
-    }
-}
-
 impl FaultState {
+    /// The journal for a new namespace.
+    pub(super) fn new_journal(&self) -> Journal {
+        let mut journal = Journal::default();
+        if self.recording {
+            journal.record();
+        }
+        journal
+    }
+
     /// Registers the clock of a session.
     pub(super) fn add_clock(&mut self, clock: &Arc<dyn Runtime>) {
         self.clocks.retain(|clock| clock.strong_count() > 0);
@@ -304,7 +376,7 @@ impl FaultState {
     }
 
     /// Records a reading of a clock.
-    pub(super) fn see(&mut self, now: Instant) {
+    pub(super) fn observe_time(&mut self, now: Instant) {
         self.seen = self.seen.max(Some(now));
     }
 

@@ -2,8 +2,10 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use crate::error::Error;
 use crate::memory::MemoryBackend;
-use crate::spi::{Collection, Entry};
+use crate::memory::session::Request;
+use crate::spi::{Collection, Entry, Outcome};
 
 /// The counts of requests and watch items since the store was created.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -60,7 +62,7 @@ impl MemoryBackend {
     /// The counts of this store so far.
     #[must_use]
     pub fn stats(&self) -> Stats {
-        self.store.counters.read()
+        self.store.faults.counters.read()
     }
 
     /// The stored entries of a collection, ordered by name. This call expires no session.
@@ -77,16 +79,34 @@ impl MemoryBackend {
 #[derive(Debug, Default)]
 pub(super) struct Counters {
     pub(super) sessions_opened: Counter,
-    pub(super) sessions_ended: Counter,
-    pub(super) renewals: Counter,
-    pub(super) commits: Counter,
-    pub(super) conflicts: Counter,
-    pub(super) lists: Counter,
+    sessions_ended: Counter,
+    renewals: Counter,
+    commits: Counter,
+    conflicts: Counter,
+    lists: Counter,
     pub(super) watches_opened: Counter,
     pub(super) watch_items: Counter,
 }
 
 impl Counters {
+    /// Counts a request that has reached the store. Commits count by their outcome instead.
+    pub(super) fn count_request(&self, request: Request) {
+        match request {
+            Request::Renew => self.renewals.add(),
+            Request::List => self.lists.add(),
+            Request::End | Request::Close => self.sessions_ended.add(),
+            Request::Commit => {}
+        }
+    }
+
+    pub(super) fn count_commit(&self, answer: &Result<Outcome, Error>) {
+        match answer {
+            Ok(Outcome::Committed(_)) => self.commits.add(),
+            Ok(Outcome::Conflict(_)) => self.conflicts.add(),
+            Err(_) => {}
+        }
+    }
+
     fn read(&self) -> Stats {
         Stats {
             sessions_opened: self.sessions_opened.read(),
