@@ -17,7 +17,7 @@ use crate::visible::Visible;
 /// | format | shows |
 /// |---|---|
 /// | `{}` | one sentence |
-/// | `{:?}` | the same with its causes, on one line: what `fn main() -> Result<(), Error>` and `unwrap` print |
+/// | `{:?}` | the same with its causes, on one line; `main` and `unwrap` print this |
 /// | `{:#?}` | the fields, one a line |
 ///
 /// Names and server messages in the text are [shortened and escaped](crate::spi::Visible), so that

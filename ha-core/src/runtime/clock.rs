@@ -1,8 +1,8 @@
 //! The clocks of the operating system, and sleeping on the one that counts suspend.
 //!
-//! Each runtime has one timerfd, armed for the earliest deadline. Tokio's own timers stop while the
-//! machine is suspended. With them, a holder would notice an expired grant late by the length of
-//! the suspend.
+//! On Linux each runtime has one timerfd, armed for the earliest deadline. Tokio's own timers stop
+//! while the machine is suspended. With them, a holder would notice an expired grant late by the
+//! length of the suspend.
 
 use std::collections::BTreeMap;
 use std::future::Future;

@@ -1,8 +1,8 @@
 //! Three shortcuts that avoid switches between the service's threads and the I/O thread.
 //!
-//! They exist only for speed. With them, inline commits and a plain script for locks, a lock on
-//! Redis takes 1.2 times as long as bare scripts instead of 1.55 times. That was measured when they
-//! were added, for all of them together.
+//! They exist only for speed. With them, a lock on Redis takes 1.2 times as long as bare scripts
+//! instead of 1.55 times. That was measured when they were added, together with `commits_inline`
+//! and Redis's `plain.lua`.
 //!
 //! **The first poll runs inline** ([`begin`]). A new task often only sends a request and waits. So
 //! it is polled once on the caller's thread, and the I/O thread stays idle until the answer

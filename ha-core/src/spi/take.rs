@@ -8,8 +8,7 @@ use bytes::Bytes;
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Entry, Listing, Operation, Page, Stamp};
 
-/// A request that the store itself choose and claim ready items for a worker, at the instant of the
-/// commit.
+/// Lets the store choose and claim ready items for a worker, at the instant of the commit.
 ///
 /// Without a take, a worker reads the ready items and claims them in a second request. That request
 /// is wasted if another worker was faster. A backend with the
