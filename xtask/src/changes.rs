@@ -84,8 +84,10 @@ impl<'a> Changes<'a> {
             return;
         };
         let inside = file.strip_prefix(&package.folder).unwrap_or(file);
-        let is_unit_test = inside.ends_with("tests.rs")
-            || inside.iter().any(|part| part.to_string_lossy().trim_end_matches(".rs").ends_with("_test"));
+        let is_unit_test = inside
+            .with_extension("")
+            .iter()
+            .any(|part| part == "tests" || part.to_string_lossy().ends_with("_test"));
         if inside.starts_with("tests") {
             self.add_test(package, file);
         } else if is_unit_test {
@@ -230,7 +232,9 @@ mod tests {
     fn a_test_or_its_data_needs_only_its_own_program() {
         let of_rust = "lints: clippy, fmt, tidy\ntests: ";
         assert_eq!(checks("ha-backend-zk/tests/faults/links.rs"), format!("{of_rust}zk_faults"));
-        assert_eq!(checks("ha-core/src/url/tests.rs"), format!("{of_rust}ha_core"));
+        for file in ["url/tests.rs", "lock/tests/rules.rs", "lock/fuzz_test.rs"] {
+            assert_eq!(checks(&format!("ha-core/src/{file}")), format!("{of_rust}ha_core"));
+        }
         assert_eq!(checks("ha-backend-zk/benches/zk/raw.rs"), format!("{of_rust}none"));
         assert_eq!(checks("tests/released/2ca5d23/etcd.txt"), "lints: tidy\ntests: etcd_faults");
     }
