@@ -4,10 +4,13 @@
 //! * [`guarantees`]: what is promised, each promise with a number and a test.
 //! * [`timing`]: what a ttl means, what it costs, and how long things take.
 //! * [`fencing`]: keeping a holder that was replaced from doing harm, in the store and outside.
-//! * [`failure_modes`]: what happens when a process, a network or a store fails, and what your code has to do.
+//! * [`failure_modes`]: what happens when a process, a network or a store fails, and what your code
+//!   has to do.
 //! * [`members`]: names and restarts, groups, draining.
-//! * [`partitions`]: owning pieces of work, planners, restarts, and what happens when an owner does not let go.
-//! * [`work_sets`]: items that are done once each, retries, dead letters; one configuration for each process.
+//! * [`partitions`]: owning pieces of work, planners, restarts, and what happens when an owner does
+//!   not let go.
+//! * [`work_sets`]: items that are done once each, retries, dead letters; one configuration for
+//!   each process.
 //! * [`jobs`]: work at fixed times, cron expressions, changes of the clocks, missed times.
 //! * [`operating`]: configuration, probes, events, metrics, spans, and what to alert on.
 //! * [`steering`]: seeing who holds what; handing over, draining, pausing.

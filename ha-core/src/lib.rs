@@ -1,8 +1,10 @@
-//! The core of the high-availability toolkit: leader election, locks, membership and shared work, with a
-//! notice in time when something is lost.
+//! The core of the high-availability toolkit: leader election, locks, membership and shared work,
+//! with a notice in time when something is lost.
 //!
-//! Several nodes share a store. A [`Coordinator`] is one node's connection to it: it keeps one session, renews it on a thread of its own, opens
-//! a new one after a loss, and hands out recipes. Everything that a recipe grants derefs to a [`Grant`]: a fencing token, and the news of its loss.
+//! Several nodes share a store. A [`Coordinator`] is one node's connection to it: it keeps one
+//! session, renews it on a thread of its own, opens a new one after a loss, and hands out recipes.
+//! Everything that a recipe grants derefs to a [`Grant`]: a fencing token, and the news of its
+//! loss.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -26,7 +28,8 @@
 //! # }
 //! ```
 //!
-//! Services use the facade `ha-toolkit`, which chooses the backend by URL: `ha::builder().connect("memory:")`.
+//! Services use the facade `ha-toolkit`, which chooses the backend by URL:
+//! `ha::builder().connect("memory:")`.
 //!
 //! # What is where
 //!
@@ -38,17 +41,21 @@
 //! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`work_set`] | the recipes |
 //! | [`inspect`], [`steer`] | for operators: see who holds what; hand over, drain, pause |
 //! | [`store`] | a small store for the service itself, guarded by what it holds |
-//! | [`FencingGate`] | refuses those who were replaced, for resources outside the store |
+//! | [`FencingGate`] | refuses replaced holders, for resources outside the store |
 //! | [`probe`] | answers for `/health` and `/leader` |
 //! | [`Error`], [`ErrorKind`], [`Effect`] | what went wrong, and whether it changed anything |
 //! | [`memory`] | the store in the memory of one process |
 //! | [`setting`] | how settings are read that people write |
-//! | [`backend`], [`spi`], [`runtime`], [`StoreUrl`] | for those who write a backend |
+//! | [`backend`], [`spi`], [`runtime`], [`StoreUrl`] | for authors of backends |
 //!
 //! # Features
 //!
-//! `cron`: cron expressions for [`job`]s. `metrics`: counts and measures for a recorder of the `metrics` crate, listed in `ha_core::metrics`. `test-util`: faults and statistics of the in-memory backend, for tests. `tls`: the TLS client that backends share.
+//! * `cron`: cron expressions for [`job`]s.
+//! * `metrics`: metrics for a recorder of the `metrics` crate, listed in `ha_core::metrics`.
+//! * `test-util`: fault injection and statistics of the in-memory backend, for tests.
+//! * `tls`: the TLS client that backends share.
 
+// `docs/architecture.md` draws the floors of these modules. An import goes down, never up.
 pub mod backend;
 mod codec;
 mod coordinator;
