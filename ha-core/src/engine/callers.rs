@@ -106,6 +106,14 @@ impl Grants {
         lock(&self.0).insert(number, grant.clone());
     }
 
+    /// Like [`insert`](Self::insert) for each of `grants`, but takes the lock once.
+    pub(crate) fn insert_all(&self, shared: &Shared, grants: Vec<(u64, Grant)>) {
+        for (_, grant) in &grants {
+            shared.granted(grant.kind(), grant);
+        }
+        lock(&self.0).extend(grants);
+    }
+
     /// Ends a grant and reports that, unless it has ended before.
     pub(crate) fn end(&self, shared: &Shared, number: u64, reason: LossReason) {
         let grant = lock(&self.0).remove(&number);

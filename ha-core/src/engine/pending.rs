@@ -56,6 +56,18 @@ impl<T> Pending<T> {
         Some(self.requests.swap_remove(at).1)
     }
 
+    /// Takes the purpose of any request. After the end of a session, a machine takes all of them
+    /// to answer their callers.
+    pub(crate) fn pop(&mut self) -> Option<T> {
+        self.requests.pop().map(|(_, purpose)| purpose)
+    }
+
+    /// How many requests were ever sent.
+    #[cfg(test)]
+    pub(crate) fn sent(&self) -> u64 {
+        self.last_tag
+    }
+
     /// The purposes of the requests under way, in no particular order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &T> {
         self.requests.iter().map(|(_, purpose)| purpose)
