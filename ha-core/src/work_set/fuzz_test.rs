@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use bytes::Bytes;
 
 use super::lists::{Bundle, List, Part};
-use super::records::{Record, Sleeper, Stage, Tally, Worker};
+use super::record::{Record, Sleeper, Stage, Tally, Worker};
 use crate::fuzz::{self, Random};
 use crate::names::Name;
 

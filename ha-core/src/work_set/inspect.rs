@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::WorkSet;
 use super::item::{Seen, Stats, Status};
 use super::lists::List;
-use super::records::{Keys, Record, Stage, Tally};
+use super::record::{Keys, Record, Stage, Tally};
 use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::runtime::Backoff;

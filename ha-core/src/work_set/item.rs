@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use serde::de::DeserializeOwned;
 
 use super::claim::Recorded;
-use super::records::{Record, Stage};
+use super::record::{Record, Stage};
 use crate::error::{Error, ErrorKind};
 use crate::time::Timestamp;
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::options::Retention;
-use super::records::{FORMAT, Record};
+use super::record::{FORMAT, Record};
 use crate::codec::{Reader, Writer};
 use crate::names::Name;
 
@@ -216,5 +216,4 @@ pub(super) fn priority_of(name: &Name, is_later: bool) -> Option<i8> {
 }
 
 #[cfg(test)]
-#[path = "lists_test.rs"]
 mod tests;

@@ -10,15 +10,13 @@ mod fuzz_test;
 mod inspect;
 mod item;
 mod lists;
-#[cfg(test)]
-mod losses_test;
 mod options;
-#[cfg(test)]
-mod reasons_test;
-mod records;
+mod record;
 pub(crate) mod report;
 mod state;
 mod stream;
+#[cfg(test)]
+mod tests;
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -45,7 +43,7 @@ use claim::{Ticket, shorten};
 use driver::{Ports, ask};
 use item::Start;
 use options::Policy;
-use records::Record;
+use record::Record;
 use state::{Answer, Request, State, Verdict, Want};
 
 /// Completes each job once, by the worker that claims it first, with retries and dead letters.

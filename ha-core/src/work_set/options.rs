@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::records::Record;
+use super::record::Record;
 
 /// How often an item is tried, and when again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

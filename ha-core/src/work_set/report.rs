@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::Stats;
 use super::inspect::count;
 use super::lists::{Bundle, worker_of};
-use super::records::{Keys, Record, Stage};
+use super::record::{Keys, Record, Stage};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Paged, Reading, each};

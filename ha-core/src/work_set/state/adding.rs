@@ -11,7 +11,7 @@ use crate::error::{Effect, Error};
 use crate::names::Name;
 use crate::spi::{Committed, Page, Stamp, Txn};
 use crate::work_set::options::Retention;
-use crate::work_set::records::{Counted, Record, Stage};
+use crate::work_set::record::{Counted, Record, Stage};
 
 /// What a caller adds, and what has become of it so far.
 #[derive(Debug)]

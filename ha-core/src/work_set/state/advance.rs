@@ -23,7 +23,7 @@ use crate::session::{LossReason, closed};
 use crate::spi::{Change, Naming, SessionId, Txn, WatchEvent, WatchTarget};
 use crate::work_set::lists::worker_of;
 use crate::work_set::options::Retention;
-use crate::work_set::records::Worker;
+use crate::work_set::record::Worker;
 
 /// The kinds of things to be done, in turn, so that none of them is starved.
 const JOBS: [fn(&mut State, &Context<'_>, &mut Outputs) -> bool; 8] = [

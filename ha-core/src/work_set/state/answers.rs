@@ -7,7 +7,7 @@ use crate::error::Error;
 use crate::names::Collection;
 use crate::spi::{Committed, Conflict, Outcome};
 use crate::visible::Visible;
-use crate::work_set::records::Tally;
+use crate::work_set::record::Tally;
 
 impl State {
     pub(super) fn committed(

@@ -12,7 +12,7 @@ use crate::names::Name;
 use crate::spi::{Committed, Key, Naming, Operation, Stamp, Txn};
 use crate::work_set::lists::{Bundle, List, claims_name, done_name, due_name, ready_name, suspects_name};
 use crate::work_set::options::Retention;
-use crate::work_set::records::{Counted, Keys, Record, Stage, Tally, Worker};
+use crate::work_set::record::{Counted, Keys, Record, Stage, Tally, Worker};
 
 /// The present time, in milliseconds since 1970.
 pub(super) fn millis(context: &Context<'_>) -> u64 {

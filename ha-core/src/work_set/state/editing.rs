@@ -10,7 +10,7 @@ use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::spi::{Committed, Entry, Listing, Page, Stamp, Txn};
 use crate::work_set::lists::List;
-use crate::work_set::records::{Counted, Record, Stage};
+use crate::work_set::record::{Counted, Record, Stage};
 
 /// What to do with items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

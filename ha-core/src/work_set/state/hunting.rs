@@ -22,7 +22,7 @@ use crate::spi::{
 use crate::view::View;
 use crate::work_set::lists::{Bundle, time_of};
 use crate::work_set::options::Policy;
-use crate::work_set::records::{Record, Tally, Worker};
+use crate::work_set::record::{Record, Tally, Worker};
 use crate::work_set::state::settling::OwnList;
 use crate::work_set::state::shares::{Shares, Sightings};
 

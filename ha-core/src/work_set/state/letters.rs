@@ -4,7 +4,7 @@ use super::adding::found;
 use super::{Asked, Outputs, State};
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Page, Txn};
-use crate::work_set::records::{Record, Stage};
+use crate::work_set::record::{Record, Stage};
 
 impl State {
     /// A letter is there already that was to be written.

@@ -34,7 +34,7 @@ use crate::spi::{Capabilities, SessionId, Stamp, Txn};
 use crate::view::View;
 
 use super::options::Policy;
-use super::records::{Keys, Record, Tally, Worker};
+use super::record::{Keys, Record, Tally, Worker};
 use adding::Add;
 pub(super) use editing::Edit;
 use editing::Editing;
@@ -335,5 +335,4 @@ fn answered(caller: u64, answer: Result<Answer, Error>) -> Output<Delivery> {
 }
 
 #[cfg(test)]
-#[path = "../state_test.rs"]
 mod tests;

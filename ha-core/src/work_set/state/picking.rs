@@ -15,7 +15,7 @@ use crate::spi::{Choice, Entry, Operation, Order, Page, Reads, Stamp, Txn, Wante
 use crate::work_set::lists::{
     Bundle, List, Part, claims_name, has_suspects, priority_of, ready_since, time_of,
 };
-use crate::work_set::records::{Keys, Tally, Worker};
+use crate::work_set::record::{Keys, Tally, Worker};
 
 /// A list of items that may be ready.
 #[derive(Clone, Debug)]

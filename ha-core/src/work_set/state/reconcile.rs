@@ -8,7 +8,7 @@ use crate::engine::Output;
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Page, Txn, WatchTarget};
-use crate::work_set::records::{Tally, Worker};
+use crate::work_set::record::{Tally, Worker};
 
 /// What has been looked at.
 #[derive(Debug, Default)]

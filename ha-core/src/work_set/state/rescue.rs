@@ -13,7 +13,7 @@ use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Entry, Page, Stamp, Txn};
 use crate::work_set::lists::{Bundle, behind, max_abandons_of, worker_of};
 use crate::work_set::options::hash;
-use crate::work_set::records::{Counted, Record, Stage, Tally};
+use crate::work_set::record::{Counted, Record, Stage, Tally};
 use crate::work_set::state::settling::OwnList;
 
 /// How many lists are looked at in one request.

@@ -13,7 +13,7 @@ use crate::runtime::Instant;
 use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Entry, Key, Stamp};
 use crate::work_set::options::Policy;
-use crate::work_set::records::{Counted, Record, Stage};
+use crate::work_set::record::{Counted, Record, Stage};
 
 /// A claim that is to end, and where the answer goes.
 #[derive(Debug)]

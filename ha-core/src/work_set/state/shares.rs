@@ -11,7 +11,7 @@ use crate::runtime::Instant;
 use crate::spi::{Listing, WatchEvent, WatchTarget};
 use crate::work_set::lists::has_suspects;
 use crate::work_set::options::hash;
-use crate::work_set::records::Worker;
+use crate::work_set::record::Worker;
 
 /// How long a worker that waits leaves to another what is in that one's share.
 const COURTESY: std::time::Duration = std::time::Duration::from_millis(5);

@@ -16,7 +16,7 @@ use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Listing, Order, Page, Stamp, Txn, Wanted};
 use crate::work_set::lists::{List, behind_time, time_of};
-use crate::work_set::records::{Counted, Record, Stage};
+use crate::work_set::record::{Counted, Record, Stage};
 
 /// A claim waits for so many requests at most. After that, claims and sorting take turns.
 const PATIENCE: u32 = 64;

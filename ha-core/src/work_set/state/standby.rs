@@ -24,7 +24,7 @@ use crate::session::commands::Restraint;
 use crate::spi::{Change, Committed, Conflict, Entry, Naming, Page, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::view::View;
 use crate::work_set::options::hash;
-use crate::work_set::records::{Sleeper, Worker};
+use crate::work_set::record::{Sleeper, Worker};
 
 /// Up to so many workers have no lookouts: waking all of them costs less than sleeping.
 const SMALL_FLEET: usize = 4;

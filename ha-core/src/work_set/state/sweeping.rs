@@ -20,7 +20,7 @@ use crate::runtime::Instant;
 use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::work_set::lists::{List, behind_time, retention_of, time_of};
 use crate::work_set::options::Retention;
-use crate::work_set::records::{Stage, Tally};
+use crate::work_set::record::{Stage, Tally};
 
 /// How many lists of what is done are looked at in one request.
 const LISTS: usize = 8;

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::adding::millis_of;
 use super::settling::Settle;
-use crate::work_set::records::{Record, Stage};
+use crate::work_set::record::{Record, Stage};
 
 /// How a claim is to end.
 #[derive(Clone, Debug, PartialEq, Eq)]

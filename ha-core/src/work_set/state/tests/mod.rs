@@ -1,12 +1,8 @@
 //! Random histories of several processes that claim one item, and rules one by one.
 
-#[path = "state_test/impatient.rs"]
 mod impatient;
-#[path = "state_test/rules.rs"]
 mod rules;
-#[path = "state_test/sorting.rs"]
 mod sorting;
-#[path = "state_test/standby.rs"]
 mod standby;
 
 use std::time::Duration;
@@ -20,7 +16,7 @@ use crate::runtime::Instant;
 use crate::spi::{Capabilities, Entry, Scope, Stamp, Txn};
 use crate::testing::model_test::{Faults, News, Play, Random, Scene, World};
 use crate::work_set::options::Policy;
-use crate::work_set::records::Record;
+use crate::work_set::record::Record;
 
 /// A caller that nobody is.
 const NOBODY: u64 = u64::MAX;

@@ -3,9 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::Retry;
 use crate::Coordinator;
 use crate::memory::MemoryBackend;
+use crate::work_set::Retry;
 
 /// Shows its cause only with `{:#}`, as the errors of `anyhow` and `eyre` do.
 struct Chained;

@@ -9,7 +9,7 @@ use crate::error::ErrorKind;
 use crate::names::Name;
 use crate::testing::model_test::Scene;
 use crate::work_set::lists::{Bundle, List};
-use crate::work_set::records::Record;
+use crate::work_set::record::Record;
 
 const ITEMS: u64 = 40;
 

@@ -10,7 +10,7 @@ use crate::error::ErrorKind;
 use crate::names::{Collection, Name};
 use crate::spi::{Entry, Txn};
 use crate::testing::model_test::Scene;
-use crate::work_set::records::{Record, Stage};
+use crate::work_set::record::{Record, Stage};
 
 /// Two processes, of which the first has claimed the item.
 fn claimed() -> Scene<State> {

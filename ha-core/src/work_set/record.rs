@@ -355,5 +355,4 @@ impl Tally {
 }
 
 #[cfg(test)]
-#[path = "records_test.rs"]
 mod tests;

@@ -9,7 +9,7 @@ use crate::engine::{Input, Machine};
 use crate::error::ErrorKind;
 use crate::names::Name;
 use crate::testing::model_test::{Scene, World};
-use crate::work_set::records::Record;
+use crate::work_set::record::Record;
 
 const WORKERS: usize = 12;
 /// The process behind the workers.
