@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
-use super::adding::Add;
-use super::extending::Extend;
-use super::hunting::{Hunt, is_put_off};
+use super::add::Add;
+use super::claim::{Hunt, is_put_off};
+use super::dispatch::Standby;
+use super::extend::Extend;
 use super::rescue::Rescue;
-use super::standby::Standby;
-use super::sweeping::Sweep;
+use super::retention::Sweep;
 use super::{
     Answer, Asked, Delivery, Editing, OWN_SLEEP, Outcomes, Outputs, READY, Request, SLEEPERS, State, Verdict,
     WORKERS, answered,

@@ -2,23 +2,23 @@
 //!
 //! One request at a time: what it knows of its own entries is then always what the store has, and what many callers want is done together.
 
-mod adding;
+mod add;
 mod advance;
 mod answers;
-mod draft;
-mod editing;
-mod extending;
-mod hunting;
-mod letters;
-mod picking;
+mod candidate;
+mod claim;
+mod dead_letters;
+mod dispatch;
+mod edit;
+mod extend;
 mod reconcile;
 mod rescue;
-mod settling;
+mod retention;
+mod settle;
 mod shares;
-mod sorting;
-mod standby;
+mod sort;
 mod suspects;
-mod sweeping;
+mod txn;
 mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -35,14 +35,14 @@ use crate::view::View;
 
 use super::options::Policy;
 use super::record::{Keys, Record, Tally, Worker};
-use adding::Add;
-pub(super) use editing::Edit;
-use editing::Editing;
-use hunting::Hunt;
+use add::Add;
+use claim::Hunt;
+use dispatch::Standby;
+pub(super) use edit::Edit;
+use edit::Editing;
 use rescue::Rescue;
-use settling::{Batch, OwnList, Settle};
-use standby::Standby;
-use sweeping::Sweep;
+use retention::Sweep;
+use settle::{Batch, OwnList, Settle};
 pub(super) use verdict::Verdict;
 
 /// The entries of the workers are watched in this slot.
@@ -175,24 +175,24 @@ enum Asked {
         name: Name,
         record: Worker,
     },
-    Add(adding::Sending),
+    Add(add::Sending),
     AddRead,
     Look,
     /// The store chooses, and takes.
     Choose,
-    Take(hunting::Taking),
+    Take(claim::Taking),
     /// With the time of the first list that is being moved.
-    Sort(sorting::Step, Option<u64>),
-    Settle(settling::Sending),
+    Sort(sort::Step, Option<u64>),
+    Settle(settle::Sending),
     Autopsy(Vec<Settle>),
-    Check(extending::Extend),
+    Check(extend::Extend),
     EditRead,
-    EditLook(editing::Seen),
-    EditWrite(editing::Sending),
+    EditLook(edit::Seen),
+    EditWrite(edit::Sending),
     /// In which round of the search.
     Rescue((u64, rescue::Step)),
-    Sweep(sweeping::Step),
-    Standby(standby::Step),
+    Sweep(retention::Step),
+    Standby(dispatch::Step),
     /// Whose a letter is that is in the way.
     Letter(Name),
     LetterGone,
@@ -258,7 +258,7 @@ pub(super) struct State {
     lists: BTreeMap<Name, OwnList>,
     settles: VecDeque<Settle>,
     batches: BTreeMap<u64, Batch>,
-    extends: VecDeque<extending::Extend>,
+    extends: VecDeque<extend::Extend>,
     edits: VecDeque<Editing>,
     /// Dead letters that are in the way of others.
     letters: BTreeSet<Name>,

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use super::adding::found;
-use super::draft::{Draft, Sent, Standing, millis};
+use super::add::found;
 use super::suspects::standing_after_death;
+use super::txn::{Draft, Sent, Standing, millis};
 use super::{Asked, Outputs, State};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
@@ -14,7 +14,7 @@ use crate::spi::{Committed, Conflict, Entry, Page, Stamp, Txn};
 use crate::work_set::lists::{Bundle, behind, max_abandons_of, worker_of};
 use crate::work_set::options::hash;
 use crate::work_set::record::{Counted, Record, Stage, Tally};
-use crate::work_set::state::settling::OwnList;
+use crate::work_set::state::settle::OwnList;
 
 /// How many lists are looked at in one request.
 const LISTS: usize = 8;

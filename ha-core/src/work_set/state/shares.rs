@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::picking::Candidate;
+use super::candidate::Candidate;
 use super::{Outputs, READY, State};
 use crate::engine::Output;
 use crate::names::Name;
@@ -139,7 +139,7 @@ mod tests {
     use crate::names::{Collection, Name};
     use crate::spi::{Revision, Stamp};
     use crate::work_set::state::Limits;
-    use crate::work_set::state::picking::{Candidate, choose};
+    use crate::work_set::state::candidate::{Candidate, choose};
     use bytes::Bytes;
 
     /// A list of so many items, which is called by their number.

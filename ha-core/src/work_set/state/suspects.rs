@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use super::State;
-use super::draft::Standing;
+use super::txn::Standing;
 use crate::runtime::Instant;
 
 /// A suspect keeps the others out for so long at most. Items that are held for hours, or hang, would

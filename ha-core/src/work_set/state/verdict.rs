@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use super::adding::millis_of;
-use super::settling::Settle;
+use super::add::millis_of;
+use super::settle::Settle;
 use crate::work_set::record::{Record, Stage};
 
 /// How a claim is to end.

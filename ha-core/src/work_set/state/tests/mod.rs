@@ -1,9 +1,9 @@
 //! Random histories of several processes that claim one item, and rules one by one.
 
+mod dispatch;
 mod impatient;
 mod rules;
-mod sorting;
-mod standby;
+mod sort;
 
 use std::time::Duration;
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::draft::{Draft, Sent, Standing, millis};
-use super::sweeping::retention_in;
+use super::retention::retention_in;
+use super::txn::{Draft, Sent, Standing, millis};
 use super::{Answer, Asked, Outputs, State, answered, pop_if};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;

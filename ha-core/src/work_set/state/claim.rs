@@ -7,9 +7,9 @@ use std::collections::VecDeque;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::draft::{Draft, Sent, millis};
-use super::picking::{Candidate, Choosing, Demand, Picked, admits, choose, pick};
-use super::sorting::{Backlog, is_backlog};
+use super::candidate::{Candidate, Choosing, Demand, Picked, admits, choose, pick};
+use super::sort::{Backlog, is_backlog};
+use super::txn::{Draft, Sent, millis};
 use super::{Asked, Attempts, Delivery, Held, Outputs, State, Taken, Want, answered};
 use crate::engine::{Context, Output};
 use crate::error::{Error, ErrorKind};
@@ -23,7 +23,7 @@ use crate::view::View;
 use crate::work_set::lists::{Bundle, time_of};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Record, Tally, Worker};
-use crate::work_set::state::settling::OwnList;
+use crate::work_set::state::settle::OwnList;
 use crate::work_set::state::shares::{Shares, Sightings};
 
 /// How many items the lists have that are looked at together, at most, about: they are read again and again while others take them.

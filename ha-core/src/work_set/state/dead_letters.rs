@@ -1,6 +1,6 @@
 //! Dead letters of items that are not dead: somebody deleted the item by hand, and it was added anew. They are deleted, so that the item can have one of its own.
 
-use super::adding::found;
+use super::add::found;
 use super::{Asked, Outputs, State};
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Page, Txn};

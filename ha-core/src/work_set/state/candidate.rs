@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 
-use super::draft::{Draft, Moment, Sent};
+use super::txn::{Draft, Moment, Sent};
 use super::{Limits, Me, pop_if};
 use crate::defects::{Bug, planted};
 use crate::names::{Collection, Key, Name};

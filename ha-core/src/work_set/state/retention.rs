@@ -10,8 +10,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::adding::found;
-use super::draft::{Draft, Sent, millis};
+use super::add::found;
+use super::txn::{Draft, Sent, millis};
 use super::{Asked, Outputs, State};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;

@@ -14,8 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::draft::millis;
-use super::picking::Candidate;
+use super::candidate::Candidate;
+use super::txn::millis;
 use super::{Asked, OWN_SLEEP, Outputs, SLEEPERS, State};
 use crate::engine::{Context, Output};
 use crate::names::Name;

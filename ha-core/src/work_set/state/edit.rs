@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::adding::found;
-use super::draft::{Draft, Sent, Standing};
+use super::add::found;
+use super::txn::{Draft, Sent, Standing};
 use super::{Answer, Asked, Delivery, Outputs, State, answered, pop_if};
 use crate::engine::{Context, Output};
 use crate::error::{Effect, Error, ErrorKind};

@@ -8,9 +8,9 @@
 
 use std::collections::VecDeque;
 
-use super::adding::found;
-use super::draft::{Draft, Sent, Standing, millis};
-use super::picking::Candidate;
+use super::add::found;
+use super::candidate::Candidate;
+use super::txn::{Draft, Sent, Standing, millis};
 use super::{Asked, Outputs, State, pop_if};
 use crate::engine::Context;
 use crate::names::Name;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::adding::found;
-use super::draft::{Draft, Sent, Standing, millis};
+use super::add::found;
+use super::txn::{Draft, Sent, Standing, millis};
 use super::{Answer, Asked, Delivery, Held, Outcomes, Outputs, State, Verdict, answered};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output};
