@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use bytes::Bytes;
 
 use super::lists::{Bundle, List, Part};
-use super::record::{Record, Sleeper, Stage, Tally, Worker};
+use super::record::{IdleWorker, Record, Stage, Tally, Worker};
 use crate::fuzz::{self, Random};
 use crate::names::Name;
 
@@ -65,10 +65,10 @@ fn lists_are_read_back_also_after_a_mutation() {
 #[test]
 fn workers_and_tallies_are_read_back_also_after_a_mutation() {
     fuzz::run(|random| {
-        let worker = Worker { claims: random.flag(), due: random.number(), is_lookout: random.flag() };
+        let worker = Worker { claims: random.flag(), due: random.number(), is_dispatcher: random.flag() };
         round_trip(random, worker, |worker| worker.encode(), Worker::decode);
-        let sleeper = Sleeper { wanted: random.number() as usize };
-        round_trip(random, sleeper, |sleeper| sleeper.encode(), Sleeper::decode);
+        let idle = IdleWorker { wanted: random.number() as usize };
+        round_trip(random, idle, |idle| idle.encode(), IdleWorker::decode);
         let [ready, claimed, done, dead] = [(); 4].map(|()| random.number().cast_signed());
         round_trip(random, Tally { ready, claimed, done, dead }, |tally| tally.encode(), Tally::decode);
     });

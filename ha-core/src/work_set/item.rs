@@ -1,4 +1,4 @@
-//! What is added to a work-set, and what can be known of it.
+//! An item as a caller adds it and reads it, and the counts of all items.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -7,8 +7,9 @@ use std::time::{Duration, SystemTime};
 use serde::de::DeserializeOwned;
 
 use super::claim::Recorded;
-use super::record::{Record, Stage};
+use super::record::{Record, Stage, Tally};
 use crate::error::{Error, ErrorKind};
+use crate::spi::Entry;
 use crate::time::Timestamp;
 
 /// When an item can be claimed.
@@ -30,65 +31,65 @@ pub struct Item<T> {
 }
 
 impl<T> Item<T> {
-    /// An item of this id: any text of 1 to 200 bytes, compared byte by byte.
+    /// Creates an item. The id is any text of 1 to 200 bytes, and is compared byte by byte.
     pub fn new(id: impl Into<String>, payload: T) -> Self {
         Self { id: id.into(), payload, priority: 0, start: Start::Now }
     }
 
-    /// Items of a higher priority are claimed first. Default: 0.
+    /// Sets the priority. Items with a higher one are claimed first. Default: 0.
     pub fn priority(mut self, priority: i8) -> Self {
         self.priority = priority;
         self
     }
 
-    /// Claimed so much later at the earliest.
+    /// Delays the item: it is claimed no earlier than `delay` after its addition.
     pub fn after(mut self, delay: Duration) -> Self {
         self.start = Start::After(delay);
         self
     }
 
-    /// Claimed at this time at the earliest, by the wall clock of the worker.
+    /// Delays the item: it is claimed no earlier than `time`, by the wall clock of the worker.
     pub fn not_before(mut self, time: SystemTime) -> Self {
         self.start = Start::At(time);
         self
     }
 }
 
-/// What adding an item did.
+/// The result of adding an item.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[must_use = "an item that was there is as it was"]
+#[must_use = "an item that already exists is not changed"]
 #[non_exhaustive]
 pub enum Added {
-    /// It is new.
+    /// The item is new.
     New,
-    /// There is an item of this id, in this state; it was not changed.
+    /// An item with this id exists, in this state. It was not changed.
     Known(Status),
 }
 
 impl Added {
-    /// Whether it is new.
+    /// Whether the item is new.
     #[must_use]
     pub fn is_new(&self) -> bool {
         matches!(self, Self::New)
     }
 }
 
-/// What has become of an item.
+/// The state of an item.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Status {
-    /// It can be claimed, or can be from some time on.
+    /// The item can be claimed, now or once it is due.
     Ready,
-    /// Some worker has it.
+    /// A worker holds the item.
     Claimed,
-    /// It is done, with this result.
+    /// The item is done, with this result.
     Done(Recorded),
-    /// It is a dead letter, for this reason.
+    /// The item is a dead letter, for this reason.
     Dead(String),
 }
 
 impl Status {
-    /// What an item is that says this, and is claimed or not.
+    /// A record does not show a claim, so the caller has to supply `is_claimed`.
     pub(super) fn of(record: &Record, is_claimed: bool) -> Self {
         match record.stage {
             Stage::Open { .. } if is_claimed => Self::Claimed,
@@ -112,25 +113,25 @@ impl<T> Seen<T> {
         Self { id: id.into(), record, is_claimed, payload: PhantomData }
     }
 
-    /// The id.
+    /// The id of the item.
     #[must_use]
     pub fn id(&self) -> &str {
         &self.id
     }
 
-    /// What has become of it.
+    /// The state of the item.
     #[must_use]
     pub fn status(&self) -> Status {
         Status::of(&self.record, self.is_claimed)
     }
 
-    /// Its priority.
+    /// The priority of the item.
     #[must_use]
     pub fn priority(&self) -> i8 {
         self.record.priority
     }
 
-    /// From when on it can be claimed, if it waits for a start time or a retry.
+    /// When the item is due, if it has a start time or a back-off.
     #[must_use]
     pub fn due(&self) -> Option<Timestamp> {
         match self.record.stage {
@@ -139,25 +140,26 @@ impl<T> Seen<T> {
         }
     }
 
-    /// How often it was claimed.
+    /// How often the item was claimed.
     #[must_use]
     pub fn attempts(&self) -> u32 {
         self.record.claims.saturating_add(u32::from(self.is_claimed))
     }
 
-    /// How often it failed since it was added or redriven.
+    /// How often the item has failed since it was added or redriven.
     #[must_use]
     pub fn failures(&self) -> u32 {
         self.record.failures
     }
 
-    /// How often a worker that had it died, or took too long, since it was added or redriven.
+    /// How often a worker has died with the item or has missed its deadline, since the item was
+    /// added or redriven.
     #[must_use]
     pub fn abandonments(&self) -> u32 {
         self.record.abandons
     }
 
-    /// Why it failed last; empty if it never did.
+    /// The reason of the last failure; empty if there was none.
     #[must_use]
     pub fn reason(&self) -> &str {
         &self.record.reason
@@ -165,10 +167,10 @@ impl<T> Seen<T> {
 }
 
 impl<T: DeserializeOwned> Seen<T> {
-    /// What is to be done; `None` once it is done.
+    /// Decodes the payload. Returns `None` once the item is done.
     ///
     /// # Errors
-    /// `Corrupt` if it is no `T`.
+    /// `Corrupt` if the payload is no `T`.
     pub fn payload(&self) -> Result<Option<T>, Error> {
         if matches!(self.record.stage, Stage::Done { .. }) {
             return Ok(None);
@@ -192,19 +194,29 @@ impl<T> fmt::Debug for Seen<T> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 #[non_exhaustive]
 pub struct Stats {
-    /// Can be claimed, now or from some time on. So this is no measure of a backlog where items are
-    /// delayed: [`Inspector::items`](crate::inspect::Inspector::items) tells the two apart.
+    /// The items that can be claimed, now or once they are due. With delayed items this is no
+    /// measure of a backlog: [`Inspector::items`](crate::inspect::Inspector::items) tells the two
+    /// apart.
     pub ready: u64,
-    /// Are claimed.
+    /// The items that workers hold.
     pub claimed: u64,
-    /// Are done, and remembered.
+    /// The done items that are still remembered.
     pub done: u64,
-    /// Are dead letters.
+    /// The dead letters.
     pub dead: u64,
 }
 
 impl Stats {
-    /// Whether nothing is left to be done. Dead letters wait for an operator, and do not count.
+    /// Sums the tallies of all workers.
+    pub(super) fn of<'a>(tallies: impl IntoIterator<Item = &'a Entry>) -> Self {
+        let sum = Tally::sum(tallies);
+        // A sum is negative only if a tally was deleted by hand.
+        let [ready, claimed, done, dead] =
+            [sum.ready, sum.claimed, sum.done, sum.dead].map(|count| u64::try_from(count).unwrap_or(0));
+        Self { ready, claimed, done, dead }
+    }
+
+    /// Whether no item is ready or claimed. Dead letters wait for an operator, and do not count.
     #[must_use]
     pub fn is_drained(&self) -> bool {
         self.ready == 0 && self.claimed == 0

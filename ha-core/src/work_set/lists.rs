@@ -1,4 +1,8 @@
-//! Lists of items: where they are to be claimed, who has claimed them, when they were done. And how lists are called, so that they are in the order in which they are looked at.
+//! The stored lists of a work-set, and their names.
+//!
+//! A store returns entries in the order of their names. So each name begins with the fields by
+//! which its collection is read: the priority, a time, or the worker. Options stand at the end of a
+//! name, where earlier releases ignore them.
 
 use std::time::Duration;
 
@@ -9,10 +13,11 @@ use super::record::{FORMAT, Record};
 use crate::codec::{Reader, Writer};
 use crate::names::Name;
 
-/// Ends the name of a list of suspects: items that several workers have died with.
+/// The suffix in the name of a list of suspects, which are items that workers have died with.
 const SUSPECTS: &str = "-s";
 
-/// A list of items, and how many bytes their payloads have together: so that a reader knows beforehand.
+/// The value of a list in `ready`, `later` or `done`. `bytes` is the size of its items' payloads,
+/// so that a reader can size its request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct List {
     pub(super) bytes: u64,
@@ -29,17 +34,18 @@ impl List {
         writer.finish().into()
     }
 
-    /// The value of a list with these, if there are any.
-    pub(super) fn rest(&self) -> Option<Bytes> {
+    /// Returns `None` for an empty list, which is deleted instead of stored.
+    pub(super) fn encode_unless_empty(&self) -> Option<Bytes> {
         (!self.ids.is_empty()).then(|| self.encode())
     }
 
-    /// How long the payloads are together that a value tells of, and how many ids there are. Of most lists that are looked at somebody else takes what they name.
+    /// Reads `bytes` and the number of ids, without decoding the ids. Other workers take most of
+    /// the lists that a search reads.
     pub(super) fn measure(value: &[u8]) -> Option<(u64, usize)> {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
         let (bytes, ids) = (reader.number()?, reader.number()?);
-        // Each id takes two bytes at least.
+        // Each id takes at least two bytes.
         Some((bytes, usize::try_from(ids).ok()?)).filter(|_| is_known && ids <= value.len() as u64 / 2)
     }
 
@@ -53,13 +59,13 @@ impl List {
     }
 }
 
-/// What was claimed together.
+/// The value of a claim list: the ids that were claimed together.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Bundle {
     pub(super) parts: Vec<Part>,
 }
 
-/// What was taken out of one list.
+/// The ids that were taken from one list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Part {
     pub(super) list: Name,
@@ -84,8 +90,8 @@ impl Bundle {
         self.parts.iter().map(|part| part.ids.len()).sum()
     }
 
-    /// The value of a list with these, if there are any.
-    pub(super) fn rest(&self) -> Option<Bytes> {
+    /// Returns `None` for an empty list, which is deleted instead of stored.
+    pub(super) fn encode_unless_empty(&self) -> Option<Bytes> {
         (!self.parts.is_empty()).then(|| self.encode())
     }
 
@@ -116,7 +122,7 @@ fn read_name(reader: &mut Reader<'_>) -> Option<Name> {
     Name::parse(std::str::from_utf8(reader.bytes()?).ok()?).ok()
 }
 
-/// How many there are, and then each.
+/// Writes the number of ids, then each id.
 fn write_ids(writer: &mut Writer, ids: &[Name]) {
     writer.number(ids.len() as u64);
     ids.iter().for_each(|id| writer.bytes(id.as_str().as_bytes()));
@@ -124,7 +130,8 @@ fn write_ids(writer: &mut Writer, ids: &[Name]) {
 
 fn read_ids(reader: &mut Reader<'_>) -> Option<Vec<Name>> {
     let count = usize::try_from(reader.number()?).ok()?;
-    // As many as there can be: each takes two bytes at least.
+    // The count comes from the store. Each id takes at least two bytes, which bounds the
+    // allocation.
     let mut ids = Vec::with_capacity(count.min(reader.rest().len() / 2));
     for _ in 0..count {
         ids.push(read_name(reader)?);
@@ -132,41 +139,40 @@ fn read_ids(reader: &mut Reader<'_>) -> Option<Vec<Name>> {
     Some(ids)
 }
 
-/// The worker of a list of claims, or of a tally, from its name.
+/// The worker in the name of a claim list.
 pub(super) fn worker_of(name: &Name) -> Option<Name> {
     let (worker, _) = name.as_str().rsplit_once('.')?;
     Name::parse(worker).ok()
 }
 
-/// The name behind all that belong to `worker`.
+/// A name that sorts directly behind all claim lists of `worker`.
 pub(super) fn behind(worker: &Name) -> Name {
-    // What follows the worker's name in these is '.', and '/' is the character after it.
+    // In those names a '.' follows the worker, and '/' is the next character.
     Name::internal(format!("{worker}/"))
 }
 
-/// The list of what `worker` claims together. If the worker dies, the name tells how often it lets
-/// that happen to an item.
+/// The name of a claim list. If the worker dies, its rescuer applies this `max_abandons`.
 pub(super) fn claims_name(worker: &Name, number: u64, max_abandons: u32) -> Name {
     Name::internal(format!("{worker}.{number:08x}-{max_abandons:x}"))
 }
 
-/// The `max_abandons` in the name of a list of claims. Earlier releases write none.
+/// The `max_abandons` in the name of a claim list. Earlier releases write none.
 pub(super) fn max_abandons_of(name: &Name) -> Option<u32> {
     options_of(name).next()?.try_into().ok()
 }
 
-/// The numbers behind the worker and the number of a list. Earlier releases ignore them.
+/// The options at the end of a name.
 fn options_of(name: &Name) -> impl Iterator<Item = u64> {
     let tail = name.as_str().rsplit_once('.').map_or("", |(_, tail)| tail);
     tail.split('-').skip(1).map_while(|field| u64::from_str_radix(field, 16).ok())
 }
 
-/// The order in which items are taken: the most urgent first, then the oldest.
+/// The name of a list in `ready`: the most urgent first, then the oldest.
 pub(super) fn ready_name(priority: i8, at: u64, worker: &Name, number: u64) -> Name {
     Name::internal(format!("{:03}-{at:012x}-{worker}.{number:08x}", 127 - i16::from(priority)))
 }
 
-/// The order in which items become due.
+/// The name of a list in `later`: the earliest first.
 pub(super) fn due_name(due: u64, priority: i8, worker: &Name, number: u64) -> Name {
     Name::internal(format!("{due:012x}-{:03}-{worker}.{number:08x}", 127 - i16::from(priority)))
 }
@@ -181,21 +187,21 @@ pub(super) fn has_suspects(list: &Name) -> bool {
     list.as_str().ends_with(SUSPECTS)
 }
 
-/// The order in which items were done, and how long they are to be remembered.
+/// The name of a list in `done`: the earliest first. It ends with the retention.
 pub(super) fn done_name(at: u64, retention: Retention, worker: &Name, number: u64) -> Name {
     let (time, count) = (retention.end(0), retention.count);
     Name::internal(format!("{at:012x}-{worker}.{number:08x}-{time:x}-{count:x}"))
 }
 
-/// The retention in the name of a list of what is done. Earlier releases write none.
+/// The retention in the name of a list in `done`. Earlier releases write none.
 pub(super) fn retention_of(name: &Name) -> Option<Retention> {
     let mut options = options_of(name);
     Some(Retention { time: Duration::from_millis(options.next()?), count: options.next()? })
 }
 
-/// The name behind all lists whose names begin with `time` or an earlier one.
+/// A name that sorts directly behind all names that begin with `time` or an earlier time.
 pub(super) fn behind_time(time: u64) -> Name {
-    // What follows the time is '-', and '.' is the character after it.
+    // In those names a '-' follows the time, and '.' is the next character.
     Name::internal(format!("{:012x}.", time.min(Record::DUE_MAX)))
 }
 
@@ -209,7 +215,7 @@ pub(super) fn time_of(name: &Name) -> Option<u64> {
     u64::from_str_radix(name.as_str().split_once('-')?.0, 16).ok()
 }
 
-/// The priority of a list of items that are ready, or are due at some time.
+/// The priority in the name of a list in `ready`, or in `later`.
 pub(super) fn priority_of(name: &Name, is_later: bool) -> Option<i8> {
     let field = name.as_str().split('-').nth(usize::from(is_later))?;
     i8::try_from(127 - field.parse::<i16>().ok()?).ok()

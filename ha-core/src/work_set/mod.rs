@@ -1,13 +1,23 @@
-//! Work-sets: items that are to be done, each once, by the worker that takes it first. And slots: one of *n* configurations for each process.
+//! Work-sets and slots.
 //!
-//! See [`WorkSet`] and [`Slots`], and the guide: [`work_sets`](crate::guide::work_sets), which also names services that use them.
+//! A [`WorkSet`] holds items that are each completed once, by the worker that claims them first.
+//! [`Slots`] give each process one of *n* configurations. The guide explains both, and names
+//! services that use them: [`work_sets`](crate::guide::work_sets).
 
-mod batch;
+// This file has the handle. Its calls that write become requests to the machine in `state`, and
+// `driver` brings the answers back. Its calls that only read go to the store directly.
+//
+// `state/mod.rs`          the protocol, beginning with the life of an item
+// `options.rs`            `Retry` with the back-off of a failed item, and `Retention`
+// `claim.rs`, `stream.rs` a claimed item; a stream of them
+// `item.rs`               an item that is added or read
+// `record.rs`, `lists.rs` the stored format
+// `report.rs`             the view of operators
+
 mod claim;
 mod driver;
 #[cfg(test)]
 mod fuzz_test;
-mod inspect;
 mod item;
 mod lists;
 mod options;
@@ -18,6 +28,7 @@ mod stream;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -36,28 +47,34 @@ pub use stream::{Claims, InFlight};
 use crate::engine::Engine;
 use crate::error::{Effect, Error, ErrorKind};
 use crate::json;
-use crate::names::Name;
-use crate::session::{Shared, closed};
+use crate::names::{Collection, Name};
+use crate::runtime::Backoff;
+use crate::session::{Client, Shared, closed};
+use crate::spi::{Entry, Listing, Order, Page, WatchEvent, WatchTarget};
+use crate::store::Watch;
+use crate::view::View;
 use crate::visible::Visible;
 use claim::{Ticket, shorten};
-use driver::{Ports, ask};
+use driver::WorkSetCallers;
 use item::Start;
+use lists::List;
 use options::Policy;
-use record::Record;
-use state::{Answer, Request, State, Verdict, Want};
+use record::{Keys, Record, Stage};
+use state::{Edit, Request, State, Verdict, Want};
 
 /// Completes each job once, by the worker that claims it first, with retries and dead letters.
 ///
-/// Cheap to clone; the options belong to the handle. Get one from
-/// [`Coordinator::work_set`](crate::Coordinator::work_set). For each item, the options of the handle
-/// that claims it count. A handle that only adds needs none.
+/// Get one from [`Coordinator::work_set`](crate::Coordinator::work_set). It is cheap to clone, and
+/// each handle has its own options. An item follows the options of the handle that claims it, so a
+/// handle that only adds needs none.
 ///
 /// ```
 /// # use std::sync::Arc;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// let work = node.work_set::<String>("executions")?;
 /// assert!(work.add("e-1", &"hash the file".to_string()).await?.is_new());
 /// // Adding it once more changes nothing.
@@ -72,134 +89,89 @@ use state::{Answer, Request, State, Verdict, Want};
 /// ```
 ///
 /// # Guarantees
-/// * An item is completed once: of all attempts one is [`Applied`](Settled::Applied). It stays that way for
-///   the [`Retention`], also when it is added again.
-/// * An item has at most one claim that is valid, unless it was [removed](Self::remove) and added again.
-///   Each claim has a larger token than all earlier ones of the item.
-/// * Only the latest claim of an item can change it. `complete`, `fail`, `release` and `extend` of an
-///   earlier one say so, and change nothing.
-/// * The claims of a worker that dies can be claimed again within the granted ttl and the backend's expiry
-///   slack.
-/// * Items that are due are claimed by priority, then by how long they have been due: new, delayed and
-///   retried ones alike.
-/// * Every item that is added ends: done, or as a dead letter with its reason.
+/// * An item is completed once: of all attempts, one is [`Applied`](Settled::Applied). The item
+///   stays done for the [`Retention`], also when it is added again.
+/// * An item has at most one valid claim, unless it was [removed](Self::remove) and added again.
+///   Each claim has a larger token than all earlier claims of the item.
+/// * Only the latest claim of an item can change it. On an earlier claim, `complete`, `fail`,
+///   `release` and `extend` report that, and change nothing.
+/// * The items of a worker that dies can be claimed again within the granted ttl plus the backend's
+///   expiry slack.
+/// * Items that are due are claimed by priority, then by how long they have been due. That holds
+///   for new, delayed and retried items alike.
+/// * Every item that is added ends: as done, or as a dead letter with its reason.
 ///
 /// # Not promised
-/// That an item is *worked on* once: a worker can die after its work and before its completion. Let the
-/// work's effects check the [token](crate::Grant::token), or guard them with
-/// [`fence`](crate::Grant::fence). That items are claimed in exactly the order of their age: workers take
-/// from different ends of what is oldest.
+/// * That an item is *worked on* once. A worker can die after its work and before the completion.
+///   Let the effects of the work check the [token](crate::Grant::token), or guard them with
+///   [`fence`](crate::Grant::fence).
+/// * That several workers claim in the exact order of age. Each begins with a different share of
+///   the oldest items.
 pub struct WorkSet<T> {
-    shared: Arc<Shared>,
-    name: Name,
     engine: Arc<Engine<State>>,
     policy: Policy,
     payload: PhantomData<fn() -> T>,
 }
 
+// Options.
 impl<T> WorkSet<T> {
-    /// The most bytes of a payload, and of a result, as JSON.
+    /// The largest size of a payload, and of a result, in bytes of JSON.
     pub const PAYLOAD_BYTES: usize = 32 * 1024;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
-        let engine = shared.recipe("work-set", &name, || {
-            Engine::start(
-                shared,
-                name.clone(),
-                State::new(name.clone(), shared.capabilities()),
-                Ports::new(name.clone()),
-            )
-        });
-        Self { shared: Arc::clone(shared), name, engine, policy: Policy::default(), payload: PhantomData }
+        let make = || (State::new(name.clone(), shared.capabilities()), WorkSetCallers::default());
+        let engine = Engine::of(shared, "work-set", &name, make);
+        Self { engine, policy: Policy::default(), payload: PhantomData }
     }
 
-    /// How often an item is tried, and when again. Default: [`Retry::default`].
+    /// Sets how often an item is tried, and its back-off. Default: [`Retry::default`].
     #[must_use]
     pub fn retry(mut self, retry: Retry) -> Self {
         self.policy.retry = retry;
         self
     }
 
-    /// How long it is remembered that an item is done. Default: [`Retention::default`].
+    /// Sets how long a done item is remembered. Default: [`Retention::default`].
     ///
-    /// It is stored with each item that this handle claims and completes, so no other handle shortens
-    /// it. Processes that add and complete do the forgetting: about a minute late, and not while
-    /// nothing happens.
+    /// The retention is stored with each item that this handle claims and completes, so no other
+    /// handle shortens it. Processes that add or complete items delete the expired ones, about a
+    /// minute late. A work-set in which nothing happens deletes nothing.
     #[must_use]
     pub fn retention(mut self, retention: Retention) -> Self {
         self.policy.retention = retention;
         self
     }
 
-    /// How long a claim may take, unless it is [extended](Claim::extend): for handlers that hang while their process lives. Then the grant is lost, and the item given back by the
-    /// process itself. Default: as long as the session lives.
+    /// Sets how long a claim may last, unless it is [extended](Claim::extend). Default: as long as
+    /// the session.
+    ///
+    /// This is for handlers that hang while their process lives. At the deadline the grant is lost,
+    /// and the process itself gives the item back.
     #[must_use]
     pub fn deadline(mut self, span: Duration) -> Self {
         self.policy.deadline = Some(span);
         self
     }
 
-    /// The name.
+    /// The name of the work-set.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.name.as_str()
-    }
-
-    /// Gives dead letters another chance, as if they had never failed. Returns for each id whether it was one.
-    ///
-    /// # Errors
-    /// `Unavailable`, `Recovering`, `SessionLost`: try again; with effect [`Unknown`](crate::Effect::Unknown) some may have been redriven. `InvalidInput` for a bad id. `Unsupported` on an observer. `Closed` after a
-    /// shutdown. While there is no session it waits for the next one.
-    ///
-    /// # Cancel safety
-    /// It goes on in the background.
-    pub async fn redrive<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
-        self.edit("redrive items", ids, state::Edit::Redrive).await
-    }
-
-    /// Forgets items in any state. Returns for each id whether there was one.
-    ///
-    /// If a worker has claimed one, the next call on that claim answers [`Stale`](Settled::Stale). Until
-    /// then its grant stays valid, also if the id is added again and another worker claims it, with a
-    /// larger token.
-    ///
-    /// # Errors
-    /// As [`redrive`](Self::redrive).
-    ///
-    /// # Cancel safety
-    /// It goes on in the background.
-    pub async fn remove<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
-        self.edit("remove items", ids, state::Edit::Remove).await
-    }
-
-    async fn edit<'a>(
-        &self,
-        operation: &'static str,
-        ids: impl IntoIterator<Item = &'a str>,
-        edit: state::Edit,
-    ) -> Result<Vec<bool>, Error> {
-        self.refuse_observer(operation)?;
-        let ids = ids.into_iter().map(Name::parse).collect::<Result<Vec<_>, _>>()?;
-        match ask(&self.engine, operation, |caller| Request::Edit { caller, ids, edit }).await? {
-            Answer::Edited(changed) => Ok(changed),
-            _ => Err(closed(operation, self.name())),
-        }
+        self.engine.name().as_str()
     }
 
     fn refuse_observer(&self, operation: &'static str) -> Result<(), Error> {
-        if self.shared.identity().observer {
-            return Err(Error::new(ErrorKind::Unsupported, operation)
-                .on(format_args!("\"{}\"", self.name))
-                .because(
-                    "this coordinator is an observer and can change nothing; connect without `observer()`",
-                ));
+        if !self.engine.shared().identity().observer {
+            return Ok(());
         }
-        Ok(())
+        Err(Error::new(ErrorKind::Unsupported, operation)
+            .on(format_args!("\"{}\"", self.engine.name()))
+            .because("this coordinator is an observer and can change nothing; connect without `observer()`"))
     }
 }
 
+// Adding.
 impl<T: Serialize> WorkSet<T> {
-    /// Adds an item, unless there is one of this id: see [`add_all`](Self::add_all).
+    /// Adds an item, unless its id exists: see [`add_all`](Self::add_all).
     ///
     /// # Errors
     /// As [`add_all`](Self::add_all).
@@ -211,19 +183,25 @@ impl<T: Serialize> WorkSet<T> {
         added.into_iter().next().ok_or_else(|| closed("add items", self.name()))
     }
 
-    /// Adds items, in as few requests as they fit in. For each says whether it is new; of several with one id the first counts.
+    /// Adds items in as few requests as possible, and returns for each whether it is new. Of
+    /// several items with one id, the first counts.
     ///
     /// # Guarantees
-    /// An id that is there, in any state, or that was done within the [`Retention`], is not begun again. Where the store fails over meanwhile, an item may be called known that
-    /// this very call has added.
+    /// An item does not begin again if its id exists in any state, or was done within the
+    /// [`Retention`]. If the store fails over during the call, an item that this call has added may
+    /// be reported as known.
     ///
     /// # Errors
-    /// `TooLarge` for a payload of more than [`PAYLOAD_BYTES`](Self::PAYLOAD_BYTES), `InvalidInput` for a bad id or a payload that has no JSON form: nothing was added.
-    /// `Unavailable`, `Recovering`: add them again, which adds none twice; with effect [`Unknown`](crate::Effect::Unknown) some may be there. `SessionLost` with that effect: the same.
-    /// `Unsupported` on an observer. `Closed` after a shutdown. While there is no session it waits for the next one.
+    /// * `TooLarge` for a payload above [`PAYLOAD_BYTES`](Self::PAYLOAD_BYTES), and `InvalidInput`
+    ///   for a bad id or a payload without a JSON form. Nothing was added.
+    /// * `Unavailable`, `Recovering`, `SessionLost`: add the items again, which adds none twice.
+    ///   With effect [`Unknown`](crate::Effect::Unknown), some may have been added.
+    /// * `Unsupported` on an observer, and `Closed` after a shutdown.
+    ///
+    /// Without a session, the call waits for the next one.
     ///
     /// # Cancel safety
-    /// The adding goes on in the background.
+    /// The addition goes on in the background.
     pub async fn add_all(&self, items: impl IntoIterator<Item = Item<T>>) -> Result<Vec<Added>, Error> {
         let record = |item: Item<T>| self.record(&item.id, &item.payload, item.priority, item.start);
         let records = items.into_iter().map(record).collect::<Result<Vec<_>, _>>()?;
@@ -231,11 +209,10 @@ impl<T: Serialize> WorkSet<T> {
     }
 
     fn record(&self, id: &str, payload: &T, priority: i8, start: Start) -> Result<(Name, Record), Error> {
-        let payload = encode("add item", id, payload)?;
-        refuse_size("add item", id, &payload)?;
+        let payload = encode(&mut BytesMut::new(), "add item", id, payload)?;
         let since_1970 = match start {
             Start::Now => Duration::ZERO,
-            Start::After(delay) => self.shared.runtime().wall_clock().saturating_add(delay),
+            Start::After(delay) => self.engine.shared().runtime().wall_clock().saturating_add(delay),
             Start::At(time) => time.duration_since(std::time::UNIX_EPOCH).unwrap_or_default(),
         };
         let due = u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX).min(Record::DUE_MAX);
@@ -244,50 +221,55 @@ impl<T: Serialize> WorkSet<T> {
 
     async fn add_records(&self, items: Vec<(Name, Record)>) -> Result<Vec<Added>, Error> {
         self.refuse_observer("add items")?;
-        let policy = self.policy;
-        match ask(&self.engine, "add items", |caller| Request::Add { caller, items, policy }).await? {
-            Answer::Added(known) => {
-                let there: Vec<_> = known.iter().flatten().map(|(id, record)| (id, record)).collect();
-                // Also what is known may have been added by this very call, when an answer was void.
-                let statuses = self.statuses(&there).await;
-                let mut statuses = statuses.map_err(|error| error.with_effect(Effect::Unknown))?.into_iter();
-                let added = |known: &Option<_>| match known {
-                    Some(_) => statuses.next().map_or(Added::New, Added::Known),
-                    None => Added::New,
-                };
-                Ok(known.iter().map(added).collect())
-            }
-            _ => Err(closed("add items", self.name())),
-        }
+        let request = |caller| Request::Add { caller, items, policy: self.policy };
+        let existing = self.engine.call("add items", &self.engine.callers.adds, request).await?;
+        let known: Vec<_> = existing.iter().flatten().map(|item| (&item.id, &item.record)).collect();
+        // This call may have added even the known items, if the answer to a request was stale.
+        let statuses = self.statuses(&known).await.map_err(|error| error.with_effect(Effect::Unknown))?;
+        let mut statuses = statuses.into_iter();
+        let added = |existing: &Option<_>| match existing {
+            Some(_) => statuses.next().map_or(Added::New, Added::Known),
+            None => Added::New,
+        };
+        Ok(existing.iter().map(added).collect())
     }
 }
 
+// Claiming.
 impl<T: DeserializeOwned> WorkSet<T> {
-    /// Claims up to `limit` items for this process, without waiting for any: the most urgent first, and among those the oldest, about.
+    /// Claims up to `limit` items, without waiting for any. The most urgent ones come first, and
+    /// among those roughly the oldest.
     ///
     /// # Guarantees
-    /// Those of [`next`](Self::next). Empty if nothing was ready that others had not just taken. Fewer than `limit`, though more are ready, where the rest does not fit into the request, or
-    /// would be taken out of what another worker is about to take: ask again. Of
-    /// [suspects](crate::guide::work_sets#items-that-kill-their-worker)
-    /// it takes one at a time.
+    /// Those of [`next`](Self::next). The result is empty if nothing was ready, or if other workers
+    /// have just taken it.
+    ///
+    /// The result can be shorter than `limit` though more items are ready; then ask again. That
+    /// happens if the rest does not fit into the request, or if another worker is about to take it.
+    /// A process takes one [suspect](crate::guide::work_sets#items-that-kill-their-worker) at a
+    /// time.
     ///
     /// # Errors
-    /// `Unavailable`, `Recovering` while the store holds back grants: nothing was claimed. `Unsupported` on an observer. `Closed` after a shutdown.
+    /// * `Unavailable`, or `Recovering` while the store holds back grants. Nothing was claimed.
+    /// * `Unsupported` on an observer, and `Closed` after a shutdown.
     ///
     /// # Cancel safety
-    /// Dropping the future leaves no claim behind: one that was made is given back in the background.
+    /// Dropping the future leaves no claim behind. A claim that was already made is given back in
+    /// the background.
     pub async fn claim(&self, limit: usize) -> Result<Vec<Claim<T>>, Error> {
         self.claims(limit, false).await
     }
 
-    /// Claims up to `limit` items for this process, and waits until there is one at least. Waiting asks for nothing: it is woken.
+    /// Claims up to `limit` items, and waits until there is at least one. Waiting sends no
+    /// requests.
     ///
     /// # Guarantees
-    /// At most one claim of an item is valid; each has a larger [`Token`](crate::Token) than those before. An item that is no `T` is made a dead letter that says so, and not claimed
-    /// again.
+    /// At most one claim of an item is valid, and each has a larger [`Token`](crate::Token) than
+    /// the earlier ones. An item whose payload is no `T` becomes a dead letter with that reason,
+    /// and is not claimed again.
     ///
     /// # Errors
-    /// `Unsupported` on an observer. `Closed` after a shutdown.
+    /// `Unsupported` on an observer, and `Closed` after a shutdown.
     ///
     /// # Cancel safety
     /// As [`claim`](Self::claim).
@@ -295,9 +277,10 @@ impl<T: DeserializeOwned> WorkSet<T> {
         self.claims(limit, true).await
     }
 
-    /// A stream of claims of which at most `max_in_flight`, and at least 1, are held at once: the
-    /// next one comes when an earlier one is dropped or lost. The [deadline](Self::deadline) of
-    /// a claim begins when it is handed out.
+    /// Returns a stream that holds at most `max_in_flight` claims at once; 0 counts as 1.
+    ///
+    /// The next claim comes when an earlier one is dropped or lost. The [deadline](Self::deadline)
+    /// of a claim begins when the stream hands it out.
     pub fn stream(&self, max_in_flight: usize) -> Claims<T> {
         Claims::new(self.clone(), max_in_flight)
     }
@@ -307,87 +290,325 @@ impl<T: DeserializeOwned> WorkSet<T> {
         if limit == 0 {
             return Ok(Vec::new());
         }
+        let (engine, callers) = (&self.engine, &self.engine.callers.claims);
         loop {
             let request = |caller| Request::Claim(Want { caller, limit, waits, policy: self.policy });
-            let tickets = driver::claim(&self.engine, request).await?;
+            let cancel = |caller| Request::Cancel { caller };
+            let tickets = engine.call_or_cancel("claim items", callers, request, cancel).await?;
             let is_nothing = tickets.is_empty();
             let mut claims = Vec::with_capacity(tickets.len());
-            claims.extend(tickets.into_iter().filter_map(|ticket| self.open(ticket)));
-            // Behind what cannot be read there may be more.
+            claims.extend(tickets.into_iter().filter_map(|ticket| self.decode(ticket)));
+            // If all payloads were unreadable, readable items may stand behind them.
             if is_nothing || !claims.is_empty() {
                 return Ok(claims);
             }
         }
     }
 
-    /// Reads what is to be done. What cannot be read is put aside, so that it is in no worker's way.
-    fn open(&self, ticket: Ticket) -> Option<Claim<T>> {
+    /// Decodes the payload. An unreadable item becomes a dead letter, so that it blocks no worker.
+    fn decode(&self, ticket: Ticket) -> Option<Claim<T>> {
         match serde_json::from_slice(ticket.payload()) {
             Ok(item) => Some(Claim::new(ticket, item)),
             Err(error) => {
-                let (id, reason) =
-                    (ticket.place().1, shorten(&format!("its payload cannot be read: {error}")));
+                let reason = shorten(&format!("its payload cannot be read: {error}"));
                 tracing::warn!(
-                    work_set = %Visible(&self.name),
-                    id = %Visible(&id),
+                    work_set = %Visible(self.engine.name()),
+                    id = %Visible(ticket.id()),
                     reason = %Visible(&reason),
                     "an item is put aside as a dead letter"
                 );
-                ticket.end_by(Verdict::Bury(reason));
+                ticket.settle_in_background(Verdict::Bury(reason));
                 None
             }
         }
     }
 }
 
-fn encode<V: Serialize + ?Sized>(operation: &'static str, id: &str, value: &V) -> Result<Bytes, Error> {
-    encode_in(&mut BytesMut::new(), operation, id, value)
-}
-
-/// Writes one of several values that are of use for the same time only: they share their memory.
-fn encode_in<V: Serialize + ?Sized>(
-    buffer: &mut BytesMut,
-    operation: &'static str,
-    id: &str,
-    value: &V,
-) -> Result<Bytes, Error> {
-    let written = json::write(buffer, value);
-    let json = buffer.split().freeze();
-    written.map(|()| json).map_err(|error| {
-        Error::new(ErrorKind::InvalidInput, operation)
-            .on(format_args!("{id:?}"))
-            .because(format_args!("the value cannot be written as JSON: {error}"))
-            .with_source(error)
-    })
-}
-
-fn refuse_size(operation: &'static str, id: &str, json: &Bytes) -> Result<(), Error> {
-    let most = WorkSet::<()>::PAYLOAD_BYTES;
-    if json.len() > most {
-        return Err(Error::new(ErrorKind::TooLarge, operation).on(format_args!("{id:?}")).because(
-            format_args!(
-                "{} bytes as JSON, at most {most} fit; store the rest elsewhere, and its place here",
-                json.len()
-            ),
-        ));
+// Many claims at once, and changes by hand.
+impl<T> WorkSet<T> {
+    /// Completes many claims in as few requests as possible.
+    ///
+    /// Each claim gets the result of [`complete`](Claim::complete). A claim of another work-set or
+    /// another coordinator gets `InvalidInput`.
+    ///
+    /// # Cancel safety
+    /// The completions go on in the background.
+    pub async fn complete_all<'a, R: Serialize + 'a>(
+        &self,
+        done: impl IntoIterator<Item = (&'a Claim<T>, R)>,
+    ) -> Vec<Result<Settled, Error>>
+    where
+        T: 'a,
+    {
+        let mut buffer = BytesMut::with_capacity(4_096);
+        let prepare = |(claim, result): (&'a Claim<T>, R)| {
+            claim.ticket().refuse_foreign("complete item", &self.engine)?;
+            let result = encode(&mut buffer, "complete item", claim.id(), &result)?;
+            Ok((claim.ticket(), result))
+        };
+        let prepared: Vec<Result<_, Error>> = done.into_iter().map(prepare).collect();
+        let (mut tickets, mut endings) =
+            (Vec::with_capacity(prepared.len()), Vec::with_capacity(prepared.len()));
+        let mut refusals = Vec::with_capacity(prepared.len());
+        for one in prepared {
+            match one {
+                Ok((ticket, result)) => {
+                    tickets.push(ticket);
+                    endings.push(ticket.ending(Verdict::Complete(result)));
+                    refusals.push(None);
+                }
+                Err(error) => refusals.push(Some(error)),
+            }
+        }
+        let request = |caller| Request::Settle { caller: Some(caller), policy: self.policy, endings };
+        let results = match self.engine.call("complete items", &self.engine.callers.settles, request).await {
+            Ok(results) => results,
+            Err(error) => tickets.iter().map(|_| Err(error.duplicate())).collect(),
+        };
+        for (ticket, _) in tickets.iter().zip(&results).filter(|(_, result)| result.is_ok()) {
+            ticket.end_grant();
+        }
+        let mut results = results.into_iter();
+        let mut next = || results.next().unwrap_or_else(|| Err(closed("complete items", self.name())));
+        refusals.into_iter().map(|refusal| refusal.map_or_else(&mut next, Err)).collect()
     }
-    Ok(())
+
+    /// Sets the [deadline](Self::deadline) of many claims to `span` from now. Each claim gets the
+    /// result of [`extend`](Claim::extend).
+    ///
+    /// # Errors
+    /// * The first error of [`extend`](Claim::extend).
+    /// * `InvalidInput` if a claim belongs to another work-set or another coordinator. Nothing was
+    ///   done.
+    ///
+    /// # Cancel safety
+    /// The deadlines may or may not be moved.
+    pub async fn extend_all<'a>(
+        &self,
+        claims: impl IntoIterator<Item = &'a Claim<T>>,
+        span: Duration,
+    ) -> Result<Vec<Settled>, Error>
+    where
+        T: 'a,
+    {
+        let identify = |claim: &'a Claim<T>| {
+            let ticket = claim.ticket();
+            ticket.refuse_foreign("extend claims", &self.engine).map(|()| ticket.number_and_id())
+        };
+        let claims = claims.into_iter().map(identify).collect::<Result<Vec<_>, _>>()?;
+        let mut settled = Vec::with_capacity(claims.len());
+        // Each claim may need two guards: one for its item, and one for its list.
+        for chunk in claims.chunks((self.engine.shared().capabilities().operations_max / 2).max(1)) {
+            let request = |caller| Request::Extend { caller, claims: chunk.to_vec(), span };
+            settled.extend(self.engine.call("extend claims", &self.engine.callers.extends, request).await?);
+        }
+        Ok(settled)
+    }
+
+    /// Makes dead letters ready again, as if they had never failed. Returns for each id whether it
+    /// was a dead letter.
+    ///
+    /// # Errors
+    /// * `Unavailable`, `Recovering`, `SessionLost`: try again. With effect
+    ///   [`Unknown`](crate::Effect::Unknown), some items may have been redriven.
+    /// * `InvalidInput` for a bad id, `Unsupported` on an observer, and `Closed` after a shutdown.
+    ///
+    /// Without a session, the call waits for the next one.
+    ///
+    /// # Cancel safety
+    /// The change goes on in the background.
+    pub async fn redrive<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
+        self.edit("redrive items", ids, Edit::Redrive).await
+    }
+
+    /// Deletes items in any state. Returns for each id whether it existed.
+    ///
+    /// If a worker holds a claim of such an item, its next call on that claim answers
+    /// [`Stale`](Settled::Stale). Until then its grant stays valid. That holds also if the id is
+    /// added again and another worker claims it, with a larger token.
+    ///
+    /// # Errors
+    /// As [`redrive`](Self::redrive).
+    ///
+    /// # Cancel safety
+    /// The change goes on in the background.
+    pub async fn remove<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
+        self.edit("remove items", ids, Edit::Remove).await
+    }
+
+    async fn edit<'a>(
+        &self,
+        operation: &'static str,
+        ids: impl IntoIterator<Item = &'a str>,
+        edit: Edit,
+    ) -> Result<Vec<bool>, Error> {
+        self.refuse_observer(operation)?;
+        let ids = ids.into_iter().map(Name::parse).collect::<Result<Vec<_>, _>>()?;
+        let request = |caller| Request::Edit { caller, ids, edit };
+        self.engine.call(operation, &self.engine.callers.edits, request).await
+    }
+}
+
+// Reading. Observers may do this too.
+impl<T> WorkSet<T> {
+    /// Reads an item. Returns `None` if it was never added, was removed, or has expired.
+    ///
+    /// # Errors
+    /// * `Unavailable` while the backend cannot be reached, or there is no session.
+    /// * `InvalidInput` for a bad id, and `Closed` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// It only reads.
+    pub async fn get(&self, id: &str) -> Result<Option<Seen<T>>, Error> {
+        let (id, keys) = (Name::parse(id)?, self.keys());
+        let mut entry = self.read(&keys.items, &id).await?;
+        while let Some(found) = entry {
+            let record = Record::read(&found);
+            let is_claimed = self.statuses(&[(&id, &record)]).await?.contains(&Status::Claimed);
+            // A removal also takes an id out of its list. Only an unchanged item proves a claim.
+            entry = if is_claimed { self.read(&keys.items, &id).await? } else { Some(found.clone()) };
+            if entry.as_ref().is_some_and(|now| now.stamp() == found.stamp()) {
+                return Ok(Some(Seen::new(id.as_str(), record, is_claimed)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Counts the items in each state, with one request however many items there are.
+    ///
+    /// The counts are of one instant, unless more than a thousand processes have changed the
+    /// work-set lately.
+    ///
+    /// # Errors
+    /// As [`get`](Self::get).
+    ///
+    /// # Cancel safety
+    /// It only reads.
+    pub async fn stats(&self) -> Result<Stats, Error> {
+        let (keys, mut tallies) = (self.keys(), Vec::<Entry>::new());
+        loop {
+            let after = tallies.last().map(|entry| entry.key().name().clone());
+            let listing = self.list(&keys.tallies, Page::new(Order::Name { after }, Page::MAX_LIMIT)).await?;
+            let has_more = listing.has_more();
+            tallies.extend(listing.into_entries());
+            if !has_more {
+                return Ok(Stats::of(&tallies));
+            }
+        }
+    }
+
+    /// Waits until every item is done or a dead letter.
+    ///
+    /// # Errors
+    /// `Closed` after a shutdown, and the lasting errors of [`stats`](Self::stats). The call waits
+    /// through transient ones.
+    ///
+    /// # Cancel safety
+    /// It only reads.
+    pub async fn wait_drained(&self) -> Result<Stats, Error> {
+        let target = WatchTarget::Collection(self.keys().tallies);
+        let (mut watch, mut view) = (Watch::open(self.engine.shared(), target), View::default());
+        while let Some(event) = watch.next().await {
+            let is_news = !matches!(event, WatchEvent::Interrupted);
+            view.apply(event);
+            if is_news && view.is_known() && Stats::of(view.entries()).is_drained() {
+                // A watch can show tallies of different instants, and so miss an addition.
+                let stats = self.stats_with_retries().await?;
+                if stats.is_drained() {
+                    return Ok(stats);
+                }
+            }
+        }
+        Err(closed("wait for work-set", self.name()))
+    }
+
+    /// Lists up to `limit` dead letters in the order of their ids, beginning behind `after`.
+    ///
+    /// # Errors
+    /// As [`get`](Self::get).
+    ///
+    /// # Cancel safety
+    /// It only reads.
+    pub async fn dead_letters(&self, after: Option<&str>, limit: usize) -> Result<Vec<Seen<T>>, Error> {
+        let page = Page::new(Order::Name { after: after.map(Name::parse).transpose()? }, limit);
+        let mut letters = Vec::new();
+        for entry in self.list(&self.keys().dead, page).await?.into_entries() {
+            letters.extend(self.get(entry.key().name().as_str()).await?);
+        }
+        Ok(letters)
+    }
+
+    /// Finds the status of items that were read. An open item is claimed if its list lacks its id.
+    async fn statuses(&self, items: &[(&Name, &Record)]) -> Result<Vec<Status>, Error> {
+        let (keys, mut lists) = (self.keys(), BTreeMap::new());
+        for (_, record) in items {
+            let (Stage::Open { due }, Some(name)) = (&record.stage, &record.list) else { continue };
+            if !lists.contains_key(name) {
+                let entry = self.read(keys.lists(*due), name).await?;
+                lists.insert(name, entry.and_then(|entry| List::decode(entry.value())).unwrap_or_default());
+            }
+        }
+        let status = |(id, record): &(&Name, &Record)| {
+            let list = record.list.as_ref().and_then(|name| lists.get(name));
+            Status::of(record, list.is_some_and(|list| !list.ids.contains(id)))
+        };
+        Ok(items.iter().map(status).collect())
+    }
+
+    async fn stats_with_retries(&self) -> Result<Stats, Error> {
+        let mut backoff = Backoff::urgent();
+        loop {
+            match self.stats().await {
+                Err(error) if error.is_transient() => backoff.wait(&**self.engine.shared().runtime()).await,
+                result => return result,
+            }
+        }
+    }
+
+    fn keys(&self) -> Keys {
+        Keys::new(self.engine.name())
+    }
+
+    async fn read(&self, collection: &Collection, name: &Name) -> Result<Option<Entry>, Error> {
+        Ok(self.list(collection, Page::only(name.clone())).await?.into_entries().pop())
+    }
+
+    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
+        Client::of(self.engine.shared()).list(collection.clone(), page).await
+    }
 }
 
 impl<T> Clone for WorkSet<T> {
     fn clone(&self) -> Self {
-        Self {
-            shared: Arc::clone(&self.shared),
-            name: self.name.clone(),
-            engine: Arc::clone(&self.engine),
-            policy: self.policy,
-            payload: PhantomData,
-        }
+        Self { engine: Arc::clone(&self.engine), policy: self.policy, payload: PhantomData }
     }
 }
 
 impl<T> fmt::Debug for WorkSet<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("WorkSet").field("name", &self.name()).finish_non_exhaustive()
+    }
+}
+
+/// Writes a payload or a result as JSON, and checks its size. Values of one `buffer` share their
+/// memory, so they should live for about the same time.
+fn encode<V: Serialize + ?Sized>(
+    buffer: &mut BytesMut,
+    operation: &'static str,
+    id: &str,
+    value: &V,
+) -> Result<Bytes, Error> {
+    let written = json::write(buffer, value);
+    let (json, most) = (buffer.split().freeze(), WorkSet::<()>::PAYLOAD_BYTES);
+    let error = |kind| Error::new(kind, operation).on(format_args!("{id:?}"));
+    match written {
+        Err(source) => Err(error(ErrorKind::InvalidInput)
+            .because(format_args!("the value cannot be written as JSON: {source}"))
+            .with_source(source)),
+        Ok(()) if json.len() > most => Err(error(ErrorKind::TooLarge).because(format_args!(
+            "{} bytes as JSON, at most {most} fit; store the data elsewhere, and a reference to it here",
+            json.len()
+        ))),
+        Ok(()) => Ok(json),
     }
 }

@@ -1,4 +1,6 @@
-//! What the entries of a work-set say of items and workers, and where they are.
+//! The stored format of a work-set: its collections, items, workers and tallies.
+//!
+//! [`lists`](super::lists) has the lists. All times are in milliseconds since 1970.
 
 use bytes::Bytes;
 
@@ -8,7 +10,7 @@ use crate::defects::{Bug, planted};
 use crate::names::{Collection, Name};
 use crate::spi::Entry;
 
-/// The first byte of every value: the form of the rest.
+/// The first byte of every value: the version of its format.
 pub(super) const FORMAT: u8 = 1;
 
 /// The collections of one work-set.
@@ -18,13 +20,13 @@ pub(super) struct Keys {
     pub(super) items: Collection,
     /// Lists of items that can be claimed, the most urgent first, then the oldest.
     pub(super) ready: Collection,
-    /// Lists of items that can be claimed from some time on, the earliest first.
+    /// Lists of delayed items, the earliest first.
     pub(super) later: Collection,
-    /// What was claimed together, by worker.
+    /// The claim lists, by worker. Each names the items of one claim.
     pub(super) claims: Collection,
-    /// The workers: entries that vanish with their sessions, under names that are never used again.
+    /// One session-owned entry for each worker, under a name that is never used again.
     pub(super) workers: Collection,
-    /// The workers that sleep until a lookout deletes their entry. Each vanishes with its session.
+    /// One session-owned entry for each idle worker. A dispatcher deletes it to wake the worker.
     pub(super) idle: Collection,
     /// Lists of items that were completed together, the earliest first.
     pub(super) done: Collection,
@@ -50,21 +52,21 @@ impl Keys {
         }
     }
 
-    /// Where the lists are of what is open and due then.
+    /// The collection that lists an open item with this due time.
     pub(super) fn lists(&self, due: u64) -> &Collection {
         if due == 0 { &self.ready } else { &self.later }
     }
 }
 
-/// What has become of an item.
+/// The stored state of an item.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// It is to be done: it can be claimed once `due`, in milliseconds since 1970, has passed, or is claimed.
+    /// The item is claimed, or can be claimed from `due` on. 0 means at once.
     Open { due: u64 },
-    /// It was completed at `at` under the claim that the commit of revision `token` made. Its worker
-    /// wants it remembered `until` then; earlier releases do not say.
+    /// The claim with `token` completed the item at `at`. `until` is the end of its retention,
+    /// which earlier releases do not store.
     Done { at: u64, token: u64, until: Option<u64> },
-    /// It is a dead letter since `at`.
+    /// The item is a dead letter since `at`.
     Dead { at: u64 },
 }
 
@@ -77,25 +79,26 @@ pub(super) enum Counted {
     Dead,
 }
 
-/// The value of an item. Its payload is borrowed where a record is only made to be written.
+/// The value of an item. A record that is made only to be written borrows its payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Record<P = Bytes> {
     pub(super) stage: Stage,
-    /// The list that was created with it, if it is open. Whoever claims the item takes it out of there, and writes nothing here.
+    /// The list of an open item. A claim takes the id out of that list, and does not write the
+    /// item.
     pub(super) list: Option<Name>,
     pub(super) priority: i8,
-    /// How often it was claimed. Of one that is open, not counting the present claim.
+    /// How often the item was claimed. In the store, this omits the present claim of an open item.
     pub(super) claims: u32,
     pub(super) failures: u32,
     pub(super) abandons: u32,
-    /// Why it failed last.
+    /// The reason of the last failure.
     pub(super) reason: String,
-    /// What is to be done; once it is done, the result.
+    /// The payload, or the result once the item is done.
     pub(super) payload: P,
 }
 
 impl Stage {
-    /// What it counts as, unless it is claimed.
+    /// The state that the item is counted in, unless it is claimed.
     pub(super) fn counted(&self) -> Counted {
         match self {
             Self::Open { .. } => Counted::Ready,
@@ -119,21 +122,24 @@ impl Record {
         Record::parse(value, |text| Name::parse(text).ok()).map(|record| record.own(value))
     }
 
-    /// What an entry says, if `list` is where the item was to be claimed. Another list may name it as well: of an earlier life of the item, or what is not there any more.
+    /// Decodes an item that is open in `list`. Returns `None` for any other item: a list can still
+    /// name an id that was removed and added again.
     pub(super) fn of_list(list: &Name, entry: &Entry) -> Option<Self> {
         let name =
             |text: &str| if text == list.as_str() { Some(list.clone()) } else { Name::parse(text).ok() };
         let record = Record::parse(entry.value(), name)?;
-        let is_it = record.is_open_in(list) || planted(Bug::NamedMeansOpen);
-        is_it.then(|| record.own(entry.value()))
+        if planted(Bug::NamedMeansOpen) {
+            return Some(record.own(entry.value()));
+        }
+        record.is_open_in(list).then(|| record.own(entry.value()))
     }
 
-    /// What an entry says.
+    /// Like [`view`](Record::view), with a payload that outlives the entry.
     pub(super) fn read(entry: &Entry) -> Self {
         Record::view(entry).own(entry.value())
     }
 
-    /// The same, to be written in another form.
+    /// A copy that borrows the payload, as the base of the item's next value.
     pub(super) fn borrowed(&self) -> Record<&[u8]> {
         let Self { stage, list, priority, claims, failures, abandons, reason, payload } = self;
         Record {
@@ -170,7 +176,8 @@ impl<'a> Record<&'a [u8]> {
         Some(Self { stage, list, priority, claims, failures, abandons, reason, payload: reader.rest() })
     }
 
-    /// What an entry says. One that says nothing that this release understands is shown as a dead letter, so that nobody works on it.
+    /// Decodes an item without copying. An unreadable one becomes a dead letter, so that no worker
+    /// handles it.
     pub(super) fn view(entry: &'a Entry) -> Self {
         Self::parse(entry.value(), |text| Name::parse(text).ok()).unwrap_or_else(|| Self {
             stage: Stage::Dead { at: 0 },
@@ -185,7 +192,7 @@ impl<'a> Record<&'a [u8]> {
         })
     }
 
-    /// The same, with a payload that is a part of `value`.
+    /// Makes the payload a slice of `value`, which the record was parsed from.
     fn own(self, value: &Bytes) -> Record {
         let Self { stage, list, priority, claims, failures, abandons, reason, payload } = self;
         let payload = value.slice_ref(payload);
@@ -194,14 +201,14 @@ impl<'a> Record<&'a [u8]> {
 }
 
 impl<P: AsRef<[u8]> + Clone> Record<P> {
-    /// The value of an item that is filed in `list`, if it is open.
+    /// Encodes the item. `list` is its new list, if it is open.
     pub(super) fn encode(&self, list: Option<&Name>) -> Bytes {
         let (tag, one, two) = match self.stage {
             Stage::Open { due } => (0, due, 0),
             Stage::Done { at, token, .. } => (1, at, token),
             Stage::Dead { at } => (2, at, 0),
         };
-        // In the place of the list, which earlier releases skip once an item is done.
+        // This uses the field of the list, which earlier releases ignore in a done item.
         let until = match self.stage {
             Stage::Done { until: Some(until), .. } => format!("{until:x}"),
             _ => String::new(),
@@ -212,7 +219,7 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         let numbers = [u64::from(FORMAT), tag, priority, claims, failures, abandons, one, two];
         let texts = [text, self.reason.as_str()];
         let payload = self.payload.as_ref();
-        // As long as it is to be: what is spare would have to be remembered apart.
+        // With the exact capacity, `Bytes` needs no second allocation to remember the spare room.
         let length = numbers.into_iter().map(Writer::length_of).sum::<usize>()
             + texts.iter().map(|text| Writer::length_of(text.len() as u64) + text.len()).sum::<usize>()
             + payload.len();
@@ -223,42 +230,44 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         writer.finish().into()
     }
 
-    /// What it is to whoever has claimed it.
+    /// Counts the present claim.
     pub(super) fn claimed(self) -> Self {
         Self { claims: self.claims.saturating_add(1), ..self }
     }
 
-    /// What becomes of one that is claimed when whoever had it did not settle it: ready again, or a dead letter.
+    /// Counts an abandoned claim. The item is ready again, or a dead letter after `most` of them.
     pub(super) fn abandoned(self, most: u32, now: u64, reason: &str) -> Self {
         let abandons = self.abandons.saturating_add(1);
-        let (stage, reason) = match abandons >= most.max(1) {
-            true => (Stage::Dead { at: now }, reason.into()),
-            false => (Stage::Open { due: 0 }, self.reason),
+        let (stage, reason) = if abandons >= most.max(1) {
+            (Stage::Dead { at: now }, reason.into())
+        } else {
+            (Stage::Open { due: 0 }, self.reason)
         };
         Self { stage, reason, abandons, ..self }
     }
 
-    /// Whether it was filed as an item that may be what its workers die of.
+    /// Whether the item is in a list of suspects.
     pub(super) fn is_suspect(&self) -> bool {
         self.list.as_ref().is_some_and(has_suspects)
     }
 
-    /// Whether it is to be done, and was to be claimed from `list`.
+    /// Whether the item is open and names `list`.
     pub(super) fn is_open_in(&self, list: &Name) -> bool {
         matches!(self.stage, Stage::Open { .. }) && self.list.as_ref() == Some(list)
     }
 }
 
-/// What a worker says of itself.
+/// The value of a worker entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Worker {
-    /// Whether it claims: the others then leave it its share.
+    /// Whether the worker claims items. Other workers then leave it a share.
     pub(super) claims: bool,
-    /// When something is due that it has put off, in milliseconds since 1970; 0 for nothing. Whoever waits looks then.
+    /// When an item is due that this worker has delayed; 0 for none. A change makes waiting workers
+    /// read `later`.
     pub(super) due: u64,
-    /// Whether it wakes sleepers for what is ready. Written last and only if so: releases without
-    /// lookouts read no further.
-    pub(super) is_lookout: bool,
+    /// Whether the worker wakes idle workers. The field is written last, and only if it is true.
+    /// Releases without dispatchers do not read that far.
+    pub(super) is_dispatcher: bool,
 }
 
 impl Worker {
@@ -266,7 +275,7 @@ impl Worker {
         let mut writer = Writer::default();
         [u64::from(FORMAT), u64::from(self.claims), self.due]
             .into_iter()
-            .chain(self.is_lookout.then_some(1))
+            .chain(self.is_dispatcher.then_some(1))
             .for_each(|number| writer.number(number));
         writer.finish().into()
     }
@@ -275,18 +284,18 @@ impl Worker {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
         let (claims, due) = (reader.number()? == 1, reader.number()?);
-        is_known.then_some(Self { claims, due, is_lookout: reader.number() == Some(1) })
+        is_known.then_some(Self { claims, due, is_dispatcher: reader.number() == Some(1) })
     }
 }
 
-/// What a worker says while it sleeps.
+/// The value of an entry in `idle`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Sleeper {
-    /// How many items it takes when it is woken.
+pub(super) struct IdleWorker {
+    /// How many items the worker takes when it is woken.
     pub(super) wanted: usize,
 }
 
-impl Sleeper {
+impl IdleWorker {
     pub(super) fn encode(self) -> Bytes {
         let mut writer = Writer::default();
         writer.number(u64::from(FORMAT));
@@ -301,7 +310,7 @@ impl Sleeper {
     }
 }
 
-/// How many items are in each state; of one worker, by how much it changed that.
+/// By how much one worker has changed the number of items in each state, or the sum of those.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Tally {
     pub(super) ready: i64,
@@ -311,6 +320,15 @@ pub(super) struct Tally {
 }
 
 impl Tally {
+    /// Sums the readable ones among these entries.
+    pub(super) fn sum<'a>(tallies: impl IntoIterator<Item = &'a Entry>) -> Self {
+        let mut sum = Self::default();
+        for tally in tallies.into_iter().filter_map(|entry| Self::decode(entry.value())) {
+            sum.add(tally);
+        }
+        sum
+    }
+
     /// Saturates, because the numbers come from the store.
     pub(super) fn add(&mut self, other: Self) {
         self.ready = self.ready.saturating_add(other.ready);
@@ -338,7 +356,7 @@ impl Tally {
         let mut writer = Writer::default();
         writer.number(u64::from(FORMAT));
         for number in [self.ready, self.claimed, self.done, self.dead] {
-            // The sign in the lowest bit, so that small numbers are short.
+            // Zigzag encoding keeps small negative numbers short.
             writer.number(((number << 1) ^ (number >> 63)).cast_unsigned());
         }
         writer.finish().into()

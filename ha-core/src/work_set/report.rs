@@ -6,7 +6,6 @@ use std::ops::Bound;
 use serde::Serialize;
 
 use super::Stats;
-use super::inspect::count;
 use super::lists::{Bundle, worker_of};
 use super::record::{Keys, Record, Stage};
 use crate::error::Error;
@@ -22,7 +21,7 @@ use crate::token::Token;
 pub struct WorkSetInfo {
     /// How many items are in each state.
     pub counts: Stats,
-    /// Whether an operator has paused it.
+    /// Whether an operator has paused the work-set.
     pub paused: bool,
     /// The processes that add or claim items.
     pub workers: Vec<Worker>,
@@ -32,9 +31,9 @@ pub struct WorkSetInfo {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Worker {
-    /// Its node. `None` if it has just ended, or if the backend cannot list nodes.
+    /// The node of the process. `None` if it has just ended, or if the backend cannot list nodes.
     pub node: Option<String>,
-    /// Its session.
+    /// The session of the process.
     pub session: String,
 }
 
@@ -43,59 +42,61 @@ pub struct Worker {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum ItemState {
-    /// It can be claimed.
+    /// The item can be claimed.
     Ready,
-    /// It can be claimed once it is due. [`Stats`] counts it as ready.
+    /// The item can be claimed once it is due. [`Stats`] counts it as ready.
     Delayed,
-    /// A worker has it.
+    /// A worker holds the item.
     Claimed,
-    /// It was completed.
+    /// The item was completed.
     Done,
-    /// It is a dead letter.
+    /// The item is a dead letter.
     Dead,
 }
 
-/// An item, without its payload. [`WorkSet::get`](crate::work_set::WorkSet::get) has that.
+/// An item without its payload. [`WorkSet::get`](crate::work_set::WorkSet::get) reads the payload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ItemInfo {
-    /// Its id.
+    /// The id of the item.
     pub id: String,
-    /// Its state.
+    /// The state of the item.
     pub state: ItemState,
-    /// The worker that has it. A claimed item without one is about to be taken back from the dead.
+    /// The worker that holds the item. `None` for a claimed item means that its worker has died,
+    /// and that another one is about to take the item back.
     pub worker: Option<Worker>,
-    /// The token of the claim that has it, or that completed it.
+    /// The token of the claim that holds the item, or that completed it.
     pub token: Option<Token>,
-    /// How often it was claimed, the present claim included.
+    /// How often the item was claimed, the present claim included.
     pub attempts: u32,
-    /// The higher one is claimed first.
+    /// An item with a higher priority is claimed first.
     pub priority: i8,
-    /// From when on it can be claimed, if it was put off.
+    /// When the item is due, if it was delayed.
     pub due: Option<Timestamp>,
-    /// When it was completed, or became a dead letter.
+    /// When the item was completed, or became a dead letter.
     pub ended: Option<Timestamp>,
-    /// Why it failed last.
+    /// The reason of the last failure.
     pub reason: Option<String>,
 }
 
-/// A list of claims names an item. The claim stands while the item is still open in `list`.
+/// An id in a claim list. The claim stands while the item is still open in `list`.
 struct Claimed {
     list: Name,
     worker: Option<Worker>,
     token: Token,
 }
 
-/// By id. An item that was given back and claimed again can stand in several lists.
+/// The claims by id. An item that was given back and claimed again can stand in several claim
+/// lists.
 type Claims = BTreeMap<Name, Vec<Claimed>>;
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSetInfo>, Error> {
     let keys = Keys::new(name);
     let tallies = reading.all(&keys.tallies).await?;
     let workers: Vec<Worker> = workers(reading, &keys).await?.into_values().collect();
-    let paused = reading.commands().await?.iter().any(|wish| wish.pauses(name.as_str()));
+    let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
     let is_there = paused || !tallies.is_empty() || !workers.is_empty();
-    Ok(is_there.then(|| WorkSetInfo { counts: count(tallies.iter()), paused, workers }))
+    Ok(is_there.then(|| WorkSetInfo { counts: Stats::of(&tallies), paused, workers }))
 }
 
 async fn workers(reading: &Reading, keys: &Keys) -> Result<BTreeMap<Name, Worker>, Error> {
@@ -128,7 +129,7 @@ async fn claims(reading: &Reading, keys: &Keys) -> Result<Claims, Error> {
     Ok(claims)
 }
 
-/// Looks at up to `limit` ids behind `after`. Claimed and dead items have an index of their own.
+/// Reads up to `limit` ids behind `after`. Claimed and dead items have an index of their own.
 pub(crate) async fn items(
     reading: &Reading,
     name: &Name,
@@ -157,7 +158,7 @@ pub(crate) async fn items(
     Ok(Paged { items: items.filter(|item| state.is_none_or(|state| state == item.state)).collect(), next })
 }
 
-/// The items that the nodes have claimed for which `is_meant` holds.
+/// The claimed items of the nodes for which `is_meant` holds.
 pub(crate) async fn claimed_by(
     reading: &Reading,
     name: &Name,

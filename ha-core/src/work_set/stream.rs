@@ -16,16 +16,16 @@ use crate::error::Error;
 use crate::runtime::BoxFuture;
 use crate::session::{Grant, LossReason};
 
-/// Claims, one after the other: see [`WorkSet::stream`].
+/// Hands out claims one by one: see [`WorkSet::stream`].
 #[must_use = "items are claimed by `next`"]
 pub struct Claims<T> {
     work: WorkSet<T>,
-    /// It begins when a claim is handed out, not while it waits here.
+    /// The handle's deadline. It begins when a claim is handed out, not while it waits in `ready`.
     deadline: Option<Duration>,
     max_in_flight: usize,
-    /// A future for each place that is taken, which ends when the place is free again. In a mutex, so
-    /// that the stream can be shared; it is never locked.
-    places: Mutex<FuturesUnordered<BoxFuture<'static, ()>>>,
+    /// One future for each claim in flight, which ends when the claim no longer counts. The mutex
+    /// only makes the stream `Sync`, and is never locked.
+    in_flight: Mutex<FuturesUnordered<BoxFuture<'static, ()>>>,
     ready: VecDeque<InFlight<T>>,
 }
 
@@ -33,47 +33,56 @@ impl<T: DeserializeOwned> Claims<T> {
     pub(super) fn new(mut work: WorkSet<T>, max_in_flight: usize) -> Self {
         let max_in_flight = max_in_flight.max(1);
         let deadline = work.policy.deadline.take();
-        Self { work, deadline, max_in_flight, places: Mutex::default(), ready: VecDeque::new() }
+        Self { work, deadline, max_in_flight, in_flight: Mutex::default(), ready: VecDeque::new() }
     }
 
-    /// The next item. Waits while as many are held as may be, and while there is none. A claim that
-    /// is lost does not count, so a handler that hangs beyond its deadline keeps no item out.
+    /// Returns the next claim. Waits while the limit is reached, and while no item is ready.
+    ///
+    /// A lost claim does not count, so a handler that hangs beyond its deadline keeps no item out.
     ///
     /// # Errors
     /// As [`WorkSet::next`].
     ///
     /// # Cancel safety
-    /// Nothing is lost when the future is dropped: what was claimed for it comes next, or is given back.
+    /// Dropping the future loses nothing. An item that was claimed for it comes with the next call,
+    /// or is given back.
     pub async fn next(&mut self) -> Result<InFlight<T>, Error> {
         loop {
-            // One that was lost while it waited here is another's by now.
+            // A claim that was lost while it waited here may belong to another worker by now.
             while let Some(claim) = self.ready.pop_front() {
                 if claim.is_valid() {
-                    self.deadline.into_iter().for_each(|span| claim.ticket().begin(span));
-                    return Ok(claim);
+                    return Ok(self.start_deadline(claim));
                 }
             }
-            let places = self.places.get_mut().unwrap_or_else(PoisonError::into_inner);
-            if places.len() >= self.max_in_flight {
-                places.next().await;
+            let in_flight = self.in_flight.get_mut().unwrap_or_else(PoisonError::into_inner);
+            if in_flight.len() >= self.max_in_flight {
+                in_flight.next().await;
             }
-            while let Some(Some(())) = places.next().now_or_never() {}
-            for claim in self.work.next(self.max_in_flight - places.len()).await? {
-                let (place, left) = oneshot::channel();
-                places.push(Box::pin(until_free(claim.grant(), left)));
-                self.ready.push_back(InFlight { claim, place });
+            while let Some(Some(())) = in_flight.next().now_or_never() {}
+            for claim in self.work.next(self.max_in_flight - in_flight.len()).await? {
+                let (permit, dropped) = oneshot::channel();
+                in_flight.push(Box::pin(until_free(claim.grant(), dropped)));
+                self.ready.push_back(InFlight { claim, permit });
             }
         }
     }
 
-    /// The same as a [`Stream`], for `try_for_each_concurrent` and its like. It ends after an error.
+    /// Turns this into a [`Stream`], for `try_for_each_concurrent` and similar. It ends after an
+    /// error.
     pub fn into_stream(self) -> impl Stream<Item = Result<InFlight<T>, Error>> {
         futures_util::stream::try_unfold(self, async |mut claims| Ok(Some((claims.next().await?, claims))))
     }
+
+    fn start_deadline(&self, claim: InFlight<T>) -> InFlight<T> {
+        if let Some(span) = self.deadline {
+            claim.ticket().start_deadline(span);
+        }
+        claim
+    }
 }
 
-/// Waits until a claim has left its place, or is lost. A completed one keeps it until it is dropped.
-async fn until_free(grant: Grant, left: oneshot::Receiver<()>) {
+/// Waits until the `InFlight` is dropped, or its claim is lost. A completed claim still counts.
+async fn until_free(grant: Grant, dropped: oneshot::Receiver<()>) {
     let lost = async {
         if grant.lost().await == LossReason::Released {
             std::future::pending::<()>().await;
@@ -81,7 +90,7 @@ async fn until_free(grant: Grant, left: oneshot::Receiver<()>) {
     };
     tokio::select! {
         biased;
-        _ = left => {}
+        _ = dropped => {}
         () = lost => {}
     }
 }
@@ -92,50 +101,50 @@ impl<T> fmt::Debug for Claims<T> {
     }
 }
 
-/// A claim of a stream. Derefs to [`Claim`]; dropping it makes room for the next one.
+/// A claim of a stream. It derefs to [`Claim`], and dropping it makes room for the next one.
 #[derive(Debug)]
 #[must_use = "dropping a claim gives the item back; complete it, or take the claim out"]
 pub struct InFlight<T> {
     claim: Claim<T>,
-    place: oneshot::Sender<()>,
+    permit: oneshot::Sender<()>,
 }
 
 impl<T> InFlight<T> {
-    /// The claim, which makes room for the next one at once.
+    /// Takes the claim out, which makes room for the next one at once.
     pub fn into_claim(self) -> Claim<T> {
-        drop(self.place);
+        drop(self.permit);
         self.claim
     }
 
-    /// Ends it by [`Claim::fail`].
+    /// Ends the claim by [`Claim::fail`].
     ///
     /// # Errors
     /// As [`Claim::fail`].
     ///
     /// # Cancel safety
-    /// It goes on in the background.
+    /// The request goes on in the background.
     pub async fn fail(self, reason: impl fmt::Display) -> Result<Settled, Error> {
         self.into_claim().fail(reason).await
     }
 
-    /// Ends it by [`Claim::bury`].
+    /// Ends the claim by [`Claim::bury`].
     ///
     /// # Errors
     /// As [`Claim::fail`].
     ///
     /// # Cancel safety
-    /// It goes on in the background.
+    /// The request goes on in the background.
     pub async fn bury(self, reason: impl fmt::Display) -> Result<Settled, Error> {
         self.into_claim().bury(reason).await
     }
 
-    /// Ends it by [`Claim::release`].
+    /// Ends the claim by [`Claim::release`].
     ///
     /// # Errors
     /// As [`Claim::fail`].
     ///
     /// # Cancel safety
-    /// It goes on in the background.
+    /// The request goes on in the background.
     pub async fn release(self) -> Result<Settled, Error> {
         self.into_claim().release().await
     }

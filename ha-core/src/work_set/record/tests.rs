@@ -37,20 +37,20 @@ fn records_are_read_as_they_were_written() {
     for record in records() {
         assert_eq!(Record::decode(&encoded(&record)), Some(record));
     }
-    let worker = Worker { claims: true, due: 1 << 41, is_lookout: false };
+    let worker = Worker { claims: true, due: 1 << 41, is_dispatcher: false };
     assert_eq!(Worker::decode(&worker.encode()), Some(worker));
     let tally = Tally { ready: -5, claimed: i64::MIN, done: i64::MAX, dead: 0 };
     assert_eq!(Tally::decode(&tally.encode()), Some(tally));
 }
 
 #[test]
-fn a_lookout_adds_one_number_behind_what_earlier_releases_read() {
-    let worker = Worker { claims: true, due: 5, is_lookout: false };
+fn a_dispatcher_adds_one_number_behind_what_earlier_releases_read() {
+    let worker = Worker { claims: true, due: 5, is_dispatcher: false };
     assert_eq!(&worker.encode()[..], b"\x01\x01\x05");
-    assert_eq!(&Worker { is_lookout: true, ..worker }.encode()[..], b"\x01\x01\x05\x01");
+    assert_eq!(&Worker { is_dispatcher: true, ..worker }.encode()[..], b"\x01\x01\x05\x01");
 }
 
-/// Scripts of stores write these, as `spi::Wanted` says: with another layout the first number is another one.
+/// Scripts of stores use this layout, as `spi::Wanted` says. Another layout needs another `FORMAT`.
 #[test]
 fn tallies_are_laid_out_as_the_contract_says() {
     let tally = Tally { ready: -1, claimed: 1, done: 0, dead: 64 };

@@ -1,248 +1,300 @@
-//! Adding items: each id once, however often it is asked for.
+//! Adds items.
+//!
+//! The adder creates the items of all callers in one request, without reading first. The store
+//! refuses to create an id that exists, so each id is added once, however often it is sent. After
+//! such a conflict the adder reads the ids of one caller, and sends those that are missing.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::retention::retention_in;
-use super::txn::{Draft, Sent, Standing, millis};
-use super::{Answer, Asked, Outputs, State, answered, pop_if};
+use super::retention::{Cleaner, longest_retention, read_recent_lists};
+use super::txn::{Position, found_items, millis, read_items};
+use super::workers::OwnWrites;
+use super::{Core, Delivery, Outputs, Purpose, Reply, pop_if, session_lost};
 use crate::defects::{Bug, planted};
-use crate::engine::Context;
+use crate::engine::{Context, Output};
 use crate::error::{Effect, Error};
 use crate::names::Name;
-use crate::spi::{Committed, Page, Stamp, Txn};
+use crate::spi::{Committed, Stamp, Txn};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Record, Stage};
 
-/// What a caller adds, and what has become of it so far.
+/// An item that was not added, because its id is taken.
 #[derive(Debug)]
-pub(super) struct Add {
-    pub(super) caller: u64,
-    items: Vec<(Name, Record)>,
-    /// What the handle remembers items for. It counts only where no worker has said.
-    retention: Retention,
-    /// Of each item: `None` while it is to be added.
-    known: Vec<Option<Known>>,
-    /// Some of them were added, or may have been: an answer was void.
-    may_be_applied: bool,
+pub(in crate::work_set) struct Existing {
+    pub(in crate::work_set) id: Name,
+    pub(in crate::work_set) record: Record,
 }
 
-/// What is known about an item to be added.
-#[derive(Clone, Debug)]
-enum Known {
-    Added,
-    There(Record),
-    /// The same as of the item at this place, which has the same id.
-    Like(usize),
-    /// It is done for so long that it is begun anew.
-    Forgotten(Stamp),
+#[derive(Debug, Default)]
+pub(super) struct Adder {
+    calls: VecDeque<Call>,
+    /// How many of the first calls are sent one by one. After a conflict that shows whose ids to
+    /// read.
+    one_by_one: usize,
+    /// Whether the next request reads the ids of the first call.
+    must_read: bool,
 }
 
-impl Add {
-    pub(super) fn new(caller: u64, items: Vec<(Name, Record)>, retention: Retention) -> Self {
-        let known = vec![None; items.len()];
-        let mut add = Self { caller, items, retention, known, may_be_applied: false };
-        add.find_duplicates();
-        add
+#[derive(Debug)]
+pub(super) enum Step {
+    /// Creates items.
+    Write(Write),
+    /// Reads which ids of the first call exist.
+    Read,
+}
+
+#[derive(Debug)]
+pub(super) struct Write {
+    /// The caller of each item, and the item's index in that call.
+    items: Vec<(u64, usize)>,
+    own: OwnWrites,
+}
+
+impl Write {
+    fn callers(&self) -> BTreeSet<u64> {
+        self.items.iter().map(|(caller, _)| *caller).collect()
+    }
+}
+
+impl Adder {
+    pub(super) fn push(&mut self, caller: u64, items: Vec<(Name, Record)>, retention: Retention) {
+        self.calls.push_back(Call::new(caller, items, retention));
     }
 
-    /// Of several items with one id the first counts.
-    fn find_duplicates(&mut self) {
-        let mut seen: BTreeMap<&Name, usize> = BTreeMap::new();
-        for (at, (id, _)) in self.items.iter().enumerate() {
-            match seen.get(id) {
-                Some(first) => self.known[at] = Some(Known::Like(*first)),
-                None => drop(seen.insert(id, at)),
-            }
+    pub(super) fn is_empty(&self) -> bool {
+        self.calls.is_empty()
+    }
+
+    pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+        if std::mem::take(&mut self.must_read)
+            && let Some(call) = self.calls.front()
+        {
+            let ids = call.unfinished().take(core.limits.items).map(|at| &call.items[at].0);
+            let txn = read_recent_lists(read_items(Txn::new(), &core.keys, ids), &core.keys, context);
+            core.send(Purpose::Add(Step::Read), txn, out);
+            return true;
         }
+        self.answer_finished(out);
+        !self.calls.is_empty() && self.send_write(core, context, out)
     }
 
-    fn open(&self) -> impl Iterator<Item = usize> {
-        self.known
-            .iter()
-            .enumerate()
-            .filter(|(_, known)| !matches!(known, Some(Known::Added | Known::There(_) | Known::Like(_))))
-            .map(|(at, _)| at)
-    }
-
-    fn answer(self) -> Answer {
-        let answer = |((id, _), known): (&(Name, Record), &Option<Known>)| match known {
-            Some(Known::There(record)) => Some((id.clone(), record.clone())),
-            Some(Known::Like(first)) => Some((
-                id.clone(),
-                match &self.known[*first] {
-                    Some(Known::There(record)) => record.clone(),
-                    _ => self.items[*first].1.clone(),
-                },
-            )),
-            _ => None,
-        };
-        Answer::Added(self.items.iter().zip(&self.known).map(answer).collect())
-    }
-}
-
-/// Items on their way: which ones, of which callers.
-#[derive(Debug)]
-pub(super) struct Sending {
-    places: Vec<(u64, usize)>,
-    sent: Sent,
-}
-
-impl Sending {
-    pub(super) fn callers(&self) -> BTreeSet<u64> {
-        self.places.iter().map(|(caller, _)| *caller).collect()
-    }
-}
-
-impl State {
-    /// Adds what fits of what callers want.
-    pub(super) fn add(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
-        self.answer_adds(out);
-        let Some(me) = self.me.as_ref().filter(|_| !self.adds.is_empty()) else { return false };
-        let mut draft = Draft::new(&self.keys, me, self.limits, context);
-        let (mut places, mut ids) = (Vec::new(), BTreeSet::new());
-        // After a conflict one after the other, so that it is clear whose ids are to be looked at.
-        let together = if self.add_alone > 0 { 1 } else { usize::MAX };
-        let open = self.adds.iter().take(together).flat_map(|add| add.open().map(move |at| (add, at)));
-        for (add, at) in open {
-            let (id, record) = &add.items[at];
-            if places.len() >= self.limits.reads || !draft.fits(record, Standing::Last, 0) {
+    /// Sends as many items as fit into one request.
+    fn send_write(&self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+        let Some(mut draft) = core.draft(context) else { return false };
+        let (mut items, mut ids) = (Vec::new(), BTreeSet::new());
+        let calls = self.calls.iter().take(if self.one_by_one > 0 { 1 } else { usize::MAX });
+        for (call, at) in calls.flat_map(|call| call.unfinished().map(move |at| (call, at))) {
+            let (id, record) = &call.items[at];
+            if items.len() >= core.limits.items || !draft.fits(record, Position::Last, 0) {
                 break;
             }
-            // Two callers may add the same id: the second one looks after the first.
+            // If two callers add the same id, the second one waits for the next request.
             if !ids.insert(id) {
                 continue;
             }
-            match &add.known[at] {
-                Some(Known::Forgotten(stamp)) => {
-                    draft.update(stamp.clone(), Counted::Done, record, Standing::Last)
+            match &call.progress[at] {
+                Progress::Expired(stamp) => {
+                    draft.update_item(stamp.clone(), Counted::Done, record, Position::Last);
                 }
-                _ => draft.create(id, record),
+                _ => draft.create_item(id, record),
             }
-            places.push((add.caller, at));
+            items.push((call.caller, at));
         }
-        let (txn, sent) = draft.finish();
-        self.ask(Asked::Add(Sending { places, sent }), txn, out);
+        let (txn, own) = draft.finish();
+        core.send(Purpose::Add(Step::Write(Write { items, own })), txn, out);
         true
     }
 
-    pub(super) fn added(
+    pub(super) fn on_reply(
         &mut self,
-        sending: Sending,
-        committed: &Committed,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        cleaner: &mut Cleaner,
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
-        if let Some(me) = &mut self.me {
-            me.sent(&sending.sent, committed);
-        }
-        for (caller, at) in sending.places {
-            if let Some(add) = self.adds.iter_mut().find(|add| add.caller == caller) {
-                add.known[at] = Some(Known::Added);
-                add.may_be_applied = true;
+        match (step, reply) {
+            (Step::Write(write), Reply::Committed(committed)) => {
+                core.workers.on_written(&write.own, &committed);
+                self.on_written(&write, out);
+                cleaner.start_if_due(context.now);
             }
-        }
-        self.answer_adds(out);
-        self.sweep.begin_when_due(context.now);
-    }
-
-    /// The answer belongs to a history that is over: the items are added again, or found.
-    pub(super) fn add_voided(&mut self, sending: &Sending) {
-        let callers = sending.callers();
-        let sent = self.adds.iter_mut().filter(|add| callers.contains(&add.caller));
-        sent.for_each(|add| add.may_be_applied = true);
-    }
-
-    pub(super) fn answer_adds(&mut self, out: &mut Outputs) {
-        while let Some(add) = pop_if(&mut self.adds, |add| add.open().next().is_none()) {
-            self.add_alone = self.add_alone.saturating_sub(1);
-            out.push(answered(add.caller, Ok(add.answer())));
-        }
-    }
-
-    /// Some of the ids are taken: looks which.
-    pub(super) fn add_conflicted(&mut self) {
-        if let Some(add) = self.adds.front_mut() {
-            for known in &mut add.known {
-                known.take_if(|known| matches!(known, Known::Forgotten(..)));
+            (Step::Write(_), Reply::Conflict(_)) => self.on_conflict(),
+            (Step::Write(write), Reply::Failed(error)) => self.fail_write(&write, &error, out),
+            (Step::Write(write), Reply::SessionLost) => {
+                self.fail_write(&write, &session_lost("add items"), out);
             }
-        }
-        self.add_alone = self.adds.len();
-        self.look_at_ids = true;
-    }
-
-    /// Looks which ids of the first caller are there.
-    pub(super) fn read_ids(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
-        if !std::mem::take(&mut self.look_at_ids) {
-            return false;
-        }
-        let Some(add) = self.adds.front() else { return false };
-        let txn = self.read_items(add.open().take(self.limits.reads).map(|at| &add.items[at].0));
-        self.ask(Asked::AddRead, self.reading_retention(txn, context), out);
-        true
-    }
-
-    pub(super) fn add_read(&mut self, mut committed: Committed, context: &Context<'_>, out: &mut Outputs) {
-        let of_workers = committed.reads.pop().as_ref().and_then(retention_in);
-        let (found, now) = (found(committed), millis(context));
-        let Some(add) = self.adds.front_mut() else { return };
-        let retention = of_workers.map_or(add.retention, |it| it.or_longer(add.retention));
-        let open: Vec<_> = add.open().collect();
-        for at in open {
-            let Some((stamp, record)) = found.get(&add.items[at].0) else { continue };
-            add.known[at] = Some(match record.stage {
-                Stage::Done { at, until, .. }
-                    if until.unwrap_or(retention.end(at)) < now || planted(Bug::DoneBegunAnew) =>
-                {
-                    Known::Forgotten(stamp.clone())
+            (Step::Write(write), Reply::Stale) => {
+                // The next request adds the items again, or has a conflict with them.
+                let callers = write.callers();
+                for call in self.calls.iter_mut().filter(|call| callers.contains(&call.caller)) {
+                    call.may_be_applied = true;
                 }
-                _ => Known::There(record.clone()),
-            });
-        }
-        self.answer_adds(out);
-    }
-
-    /// Nothing of what these callers asked last was done, or nobody knows.
-    pub(super) fn add_failed(&mut self, sending: &Sending, error: &Error, out: &mut Outputs) {
-        let callers = sending.callers();
-        self.fail_adds(error, |add| callers.contains(&add.caller), out);
-    }
-
-    /// Tells those who add that it cannot be done now.
-    pub(super) fn fail_adds(&mut self, error: &Error, whose: impl Fn(&Add) -> bool, out: &mut Outputs) {
-        let (failed, rest) = std::mem::take(&mut self.adds).into_iter().partition(whose);
-        (self.adds, self.add_alone) = (rest, 0);
-        let failed: VecDeque<Add> = failed;
-        for add in failed {
-            if add.open().next().is_none() {
-                out.push(answered(add.caller, Ok(add.answer())));
-                continue;
             }
-            let mut error = error.duplicate();
-            if add.may_be_applied {
-                error = error.with_effect(Effect::Unknown);
-            }
-            out.push(answered(add.caller, Err(error)));
+            (Step::Read, Reply::Committed(committed)) => self.on_read(committed, millis(context.wall), out),
+            (Step::Read, Reply::Conflict(_)) => core.back_off(context.now),
+            (Step::Read, Reply::Failed(error)) => self.fail_all(&error, out),
+            (Step::Read, Reply::Stale | Reply::SessionLost) => {}
         }
     }
 
-    /// A request that reads these items and changes nothing.
-    pub(super) fn read_items<'a>(&self, ids: impl IntoIterator<Item = &'a Name>) -> Txn {
-        self.reading_items(Txn::new(), ids)
+    fn on_written(&mut self, write: &Write, out: &mut Outputs) {
+        for &(caller, at) in &write.items {
+            if let Some(call) = self.calls.iter_mut().find(|call| call.caller == caller) {
+                call.progress[at] = Progress::Added;
+                call.may_be_applied = true;
+            }
+        }
+        self.answer_finished(out);
     }
 
-    /// The same, behind what `txn` does.
-    pub(super) fn reading_items<'a>(&self, txn: Txn, ids: impl IntoIterator<Item = &'a Name>) -> Txn {
-        let page = |id: &Name| Page::only(id.clone());
-        ids.into_iter().fold(txn, |txn, id| txn.read_back(self.keys.items.clone(), page(id)))
+    /// Some id exists, or an expired item has changed.
+    fn on_conflict(&mut self) {
+        if let Some(call) = self.calls.front_mut() {
+            for progress in call.progress.iter_mut().filter(|it| matches!(it, Progress::Expired(_))) {
+                *progress = Progress::Unknown;
+            }
+        }
+        self.one_by_one = self.calls.len();
+        self.must_read = true;
+    }
+
+    fn on_read(&mut self, mut committed: Committed, now: u64, out: &mut Outputs) {
+        let of_workers = committed.reads.pop().as_ref().and_then(longest_retention);
+        let found = found_items(committed);
+        let Some(call) = self.calls.front_mut() else { return };
+        let retention = of_workers.map_or(call.retention, |it| it.or_longer(call.retention));
+        for ((id, _), progress) in call.items.iter().zip(&mut call.progress) {
+            let Some((stamp, record)) = found.get(id).filter(|_| !progress.is_final()) else { continue };
+            *progress = match record.stage {
+                Stage::Done { .. } if planted(Bug::DoneBegunAnew) => Progress::Expired(stamp.clone()),
+                Stage::Done { at, until, .. } if until.unwrap_or(retention.end(at)) < now => {
+                    Progress::Expired(stamp.clone())
+                }
+                _ => Progress::Exists(record.clone()),
+            };
+        }
+        self.answer_finished(out);
+    }
+
+    /// Answers the finished calls at the head of the queue.
+    pub(super) fn answer_finished(&mut self, out: &mut Outputs) {
+        while let Some(call) = pop_if(&mut self.calls, Call::is_finished) {
+            self.one_by_one = self.one_by_one.saturating_sub(1);
+            out.push(call.answer());
+        }
+    }
+
+    pub(super) fn fail_all(&mut self, error: &Error, out: &mut Outputs) {
+        self.fail(error, |_| true, out);
+    }
+
+    /// Fails the calls that have no item in the write under way.
+    pub(super) fn fail_unsent(&mut self, error: &Error, core: &Core, out: &mut Outputs) {
+        let sent = match core.under_way() {
+            Some(Purpose::Add(Step::Write(write))) => write.callers(),
+            _ => BTreeSet::new(),
+        };
+        self.fail(error, |caller| !sent.contains(&caller), out);
+    }
+
+    fn fail_write(&mut self, write: &Write, error: &Error, out: &mut Outputs) {
+        let callers = write.callers();
+        self.fail(error, |caller| callers.contains(&caller), out);
+    }
+
+    fn fail(&mut self, error: &Error, is_meant: impl Fn(u64) -> bool, out: &mut Outputs) {
+        self.one_by_one = 0;
+        for call in std::mem::take(&mut self.calls) {
+            if !is_meant(call.caller) {
+                self.calls.push_back(call);
+            } else if call.is_finished() {
+                out.push(call.answer());
+            } else {
+                out.push(call.fail(error));
+            }
+        }
     }
 }
 
-pub(super) fn millis_of(span: std::time::Duration) -> u64 {
-    u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
+/// The items of one caller.
+#[derive(Debug)]
+struct Call {
+    caller: u64,
+    items: Vec<(Name, Record)>,
+    /// One element for each item.
+    progress: Vec<Progress>,
+    /// The handle's retention. It applies only to a done item that stores none.
+    retention: Retention,
+    /// Whether some of the items were added, or may have been.
+    may_be_applied: bool,
 }
 
-/// The items that were read, by id.
-pub(super) fn found(committed: Committed) -> BTreeMap<Name, (Stamp, Record)> {
-    let entries = committed.reads.into_iter().flat_map(|listing| listing.into_entries());
-    entries.map(|entry| (entry.key().name().clone(), (entry.stamp().clone(), Record::read(&entry)))).collect()
+/// How far the addition of one item is.
+#[derive(Clone, Debug)]
+enum Progress {
+    /// The item is to be created.
+    Unknown,
+    /// The id belongs to a done item whose retention is over. The new item replaces it.
+    Expired(Stamp),
+    /// This call has added the item.
+    Added,
+    /// The id belongs to this other item.
+    Exists(Record),
+    /// The item at this index of the call has the same id, and counts instead.
+    Duplicate(usize),
+}
+
+impl Progress {
+    fn is_final(&self) -> bool {
+        !matches!(self, Self::Unknown | Self::Expired(_))
+    }
+}
+
+impl Call {
+    fn new(caller: u64, items: Vec<(Name, Record)>, retention: Retention) -> Self {
+        let mut first_of: BTreeMap<&Name, usize> = BTreeMap::new();
+        let mut progress = Vec::with_capacity(items.len());
+        for (at, (id, _)) in items.iter().enumerate() {
+            let first = *first_of.entry(id).or_insert(at);
+            progress.push(if first == at { Progress::Unknown } else { Progress::Duplicate(first) });
+        }
+        Self { caller, items, progress, retention, may_be_applied: false }
+    }
+
+    /// The indexes of the items that are still to be written.
+    fn unfinished(&self) -> impl Iterator<Item = usize> {
+        self.progress.iter().enumerate().filter(|(_, progress)| !progress.is_final()).map(|(at, _)| at)
+    }
+
+    fn is_finished(&self) -> bool {
+        self.progress.iter().all(Progress::is_final)
+    }
+
+    fn answer(self) -> Output<Delivery> {
+        let existing = (0..self.items.len()).map(|at| self.existing(at)).collect();
+        Output::Deliver(Delivery::Added { caller: self.caller, result: Ok(existing) })
+    }
+
+    /// The item that was in the way of the one at index `at`.
+    fn existing(&self, at: usize) -> Option<Existing> {
+        let record = match &self.progress[at] {
+            Progress::Exists(record) => record,
+            Progress::Duplicate(first) => match &self.progress[*first] {
+                Progress::Exists(record) => record,
+                _ => &self.items[*first].1,
+            },
+            _ => return None,
+        };
+        Some(Existing { id: self.items[at].0.clone(), record: record.clone() })
+    }
+
+    fn fail(self, error: &Error) -> Output<Delivery> {
+        let mut error = error.duplicate();
+        if self.may_be_applied {
+            error = error.with_effect(Effect::Unknown);
+        }
+        Output::Deliver(Delivery::Added { caller: self.caller, result: Err(error) })
+    }
 }

@@ -1,54 +1,67 @@
-//! Which lists are taken, and what is written then. It is the same whoever chooses: this process, of what it has looked at before, or the store, of what is there at the instant
-//! of the commit.
+//! Chooses the lists of a claim, and builds its transaction.
+//!
+//! These are pure functions. A worker calls them on the lists that it has read. A store that can
+//! choose calls them on the lists that exist at the instant of the commit: see
+//! [`take`](super::take).
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
-use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 
-use super::txn::{Draft, Moment, Sent};
-use super::{Limits, Me, pop_if};
+use super::pop_if;
+use super::txn::{Draft, Limits};
+use super::workers::OwnWrites;
 use crate::defects::{Bug, planted};
-use crate::names::{Collection, Key, Name};
-use crate::spi::{Choice, Entry, Operation, Order, Page, Reads, Stamp, Txn, Wanted};
-use crate::work_set::lists::{
-    Bundle, List, Part, claims_name, has_suspects, priority_of, ready_since, time_of,
-};
-use crate::work_set::record::{Keys, Tally, Worker};
+use crate::names::Name;
+use crate::spi::{Entry, Stamp, Txn};
+use crate::work_set::lists::{Bundle, List, Part, has_suspects, priority_of, ready_since, time_of};
 
-/// A list of items that may be ready.
+/// A list of open items from which a claim may take.
 #[derive(Clone, Debug)]
 pub(super) struct Candidate {
     pub(super) stamp: Stamp,
     pub(super) priority: i8,
-    /// When what it names is due; 0 for at once.
+    /// When its items are due; 0 for at once.
     pub(super) due: u64,
-    /// Since when that can be claimed: its age.
+    /// Since when its items can be claimed. This is their age.
     pub(super) since: u64,
-    /// It is in the share of this worker.
-    pub(super) mine: bool,
-    /// How long the payloads of what it names are together.
+    /// Whether it is in the [share](super::shares) of this worker.
+    pub(super) is_mine: bool,
+    /// The size of the payloads of its items.
     pub(super) bytes: u64,
     /// How many items it names.
     pub(super) items: usize,
+    /// The encoded [`List`].
     pub(super) value: Bytes,
 }
 
 impl Candidate {
-    pub(super) fn of(entry: &Entry, is_later: bool, mine: bool) -> Self {
+    /// Reads a list in `ready`.
+    pub(super) fn ready(entry: &Entry) -> Self {
         let name = entry.key().name();
-        let priority = priority_of(name, is_later).unwrap_or(i8::MIN);
-        // A list that cannot be read names nothing, and is removed by whoever takes it.
+        Self::new(entry, priority_of(name, false), 0, ready_since(name).unwrap_or(0))
+    }
+
+    /// Reads a list in `later`. A name without a time is never due.
+    pub(super) fn later(entry: &Entry) -> Self {
+        let name = entry.key().name();
+        let (priority, due) = (priority_of(name, true), time_of(name).unwrap_or(u64::MAX));
+        if planted(Bug::DueItemsLast) {
+            return Self::new(entry, priority, due, u64::MAX);
+        }
+        Self::new(entry, priority, due, due)
+    }
+
+    fn new(entry: &Entry, priority: Option<i8>, due: u64, since: u64) -> Self {
+        // An unreadable list counts as empty. The claim that takes it deletes it.
         let (bytes, items) = List::measure(entry.value()).unwrap_or_default();
-        let due = if is_later { time_of(name).unwrap_or(u64::MAX) } else { 0 };
-        let since = match is_later {
-            true if planted(Bug::DueItemsLast) => u64::MAX,
-            true => due,
-            false => ready_since(name).unwrap_or(0),
-        };
         let (stamp, value) = (entry.stamp().clone(), entry.value().clone());
-        Self { stamp, priority, due, since, mine, bytes, items, value }
+        Self { stamp, priority: priority.unwrap_or(i8::MIN), due, since, is_mine: true, bytes, items, value }
+    }
+
+    pub(super) fn name(&self) -> &Name {
+        self.stamp.key().name()
     }
 
     /// The order in which lists are taken: the most urgent first, then the oldest.
@@ -56,9 +69,8 @@ impl Candidate {
         (Reverse(self.priority), self.since)
     }
 
-    /// Whether it names suspects, of which a process holds one at a time.
     pub(super) fn has_suspects(&self) -> bool {
-        has_suspects(self.stamp.key().name())
+        has_suspects(self.name())
     }
 
     /// How many of its items one claim can take.
@@ -66,13 +78,15 @@ impl Candidate {
         if self.has_suspects() { self.items.min(1) } else { self.items }
     }
 
-    /// Whether what it names can be claimed.
     pub(super) fn is_due(&self, now: u64) -> bool {
-        self.due <= now || planted(Bug::ClaimedBeforeItsTime)
+        if planted(Bug::ClaimedBeforeItsTime) {
+            return true;
+        }
+        self.due <= now
     }
 }
 
-/// What the callers of this process want of one claim.
+/// What the callers of this process want from one claim.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Demand {
     pub(super) items: usize,
@@ -81,24 +95,37 @@ pub(super) struct Demand {
     pub(super) takes_suspect: bool,
 }
 
-/// Whether a claim may take of `list`. It takes of one list of suspects at most.
+/// The effects of a claim's transaction.
+#[derive(Debug, Default)]
+pub(super) struct Plan {
+    pub(super) own: OwnWrites,
+    /// The ids that it takes.
+    pub(super) bundle: Bundle,
+    /// The new claim list and the index of its operation; `None` if the chosen lists are empty.
+    pub(super) list: Option<(Name, usize)>,
+}
+
+/// Whether a claim may take from `list`. The first list of suspects uses `takes_suspect` up.
 pub(super) fn admits(list: &Candidate, takes_suspect: &mut bool) -> bool {
     !list.has_suspects() || std::mem::take(takes_suspect)
 }
 
-/// The first of the lists, as many as have what is wanted. If little is missing, a long list is left whole: whoever takes some of it is in the way of those who want the rest.
+/// Takes the first candidates, until they offer `wanted` items or fill a request.
+///
+/// If few items are missing, a long list is left whole. A worker that shortens a list causes a
+/// conflict for the workers that want the rest of it.
 pub(super) fn choose(candidates: &mut VecDeque<Candidate>, wanted: usize, limits: Limits) -> Vec<Candidate> {
     let (mut items, mut bytes) = (0, 0_u64);
     let mut chosen: Vec<Candidate> = Vec::new();
     while items < wanted {
         let fits = |candidate: &Candidate| {
             let missing = wanted - items;
-            let is_left = missing <= wanted / 4 && candidate.offers() > missing;
-            // Each list is changed, and each item is read.
+            let is_left_whole = missing <= wanted / 4 && candidate.offers() > missing;
+            // The request changes each list and reads each item.
             let steps = chosen.len() + 1 + (items + candidate.offers()).min(wanted);
             let has_room =
                 steps <= limits.steps && bytes.saturating_add(candidate.bytes) <= limits.bytes as u64;
-            chosen.is_empty() || !is_left && has_room
+            chosen.is_empty() || (!is_left_whole && has_room)
         };
         let Some(candidate) = pop_if(candidates, fits) else { break };
         items += candidate.offers();
@@ -108,158 +135,23 @@ pub(super) fn choose(candidates: &mut VecDeque<Candidate>, wanted: usize, limits
     chosen
 }
 
-/// What is written to take items.
-pub(super) struct Picked {
-    pub(super) txn: Txn,
-    pub(super) sent: Sent,
-    pub(super) bundle: Bundle,
-    /// The list of what is taken, and which operation creates it.
-    pub(super) list: Option<(Name, usize)>,
-}
-
-/// Takes as many items as are wanted out of these lists. Who has claimed them is said by another list that names them from then on: nothing is written to the items.
-pub(super) fn pick(mut draft: Draft<'_>, chosen: &[Candidate], demand: Demand) -> Picked {
+/// Builds the transaction that moves the wanted ids from the chosen lists into a new claim list.
+pub(super) fn plan(mut draft: Draft<'_>, chosen: &[Candidate], demand: Demand) -> (Txn, Plan) {
     let (mut bundle, mut wanted) = (Bundle::default(), demand.items);
-    for candidate @ Candidate { stamp, value, .. } in chosen {
-        let List { bytes, ids } = List::decode(value).unwrap_or_default();
+    for candidate in chosen {
+        let List { bytes, ids } = List::decode(&candidate.value).unwrap_or_default();
         let (taken, rest) = ids.split_at(ids.len().min(candidate.offers()).min(wanted));
         wanted -= taken.len();
-        // About as many for each of them.
+        // An estimate, which assumes that all payloads have the same size.
         let bytes = bytes.saturating_mul(rest.len() as u64) / ids.len().max(1) as u64;
-        draft.shorten(stamp, List { bytes, ids: rest.to_vec() }.rest());
+        draft.shorten(&candidate.stamp, List { bytes, ids: rest.to_vec() }.encode_unless_empty());
         if !taken.is_empty() {
-            bundle.parts.push(Part { list: stamp.key().name().clone(), ids: taken.to_vec() });
+            bundle.parts.push(Part { list: candidate.name().clone(), ids: taken.to_vec() });
         }
     }
     let list = (!bundle.parts.is_empty()).then(|| draft.claim(&bundle, demand.max_abandons));
-    let (txn, sent) = draft.finish();
-    Picked { txn, sent, bundle, list }
-}
-
-/// The choice as it is left to the store.
-#[derive(Debug)]
-pub(super) struct Choosing {
-    keys: Keys,
-    me: Me,
-    limits: Limits,
-    now: u64,
-    demand: Demand,
-    /// Whether this process has sorted `later`, so that a backlog there does not stop the claim.
-    is_sorted: bool,
-    /// The number in the name of the list of what is taken.
-    number: u64,
-    record: Key,
-    reads_from: [Collection; 3],
-}
-
-impl Choosing {
-    pub(super) fn new(
-        keys: &Keys,
-        me: &Me,
-        limits: Limits,
-        demand: Demand,
-        is_sorted: bool,
-        (now, number): (u64, u64),
-    ) -> Self {
-        let record = keys.claims.key(claims_name(&me.name, number, demand.max_abandons));
-        let reads_from = [&keys.ready, &keys.later, &keys.items].map(Clone::clone);
-        Self {
-            keys: keys.clone(),
-            me: me.clone(),
-            limits,
-            now,
-            demand,
-            is_sorted,
-            number,
-            record,
-            reads_from,
-        }
-    }
-
-    /// The first lists of `ready` that have what is wanted.
-    fn ready(&self, reads: &dyn Reads) -> Vec<Candidate> {
-        /// How many lists are looked at together: mostly the first one has all that is wanted.
-        const PAGE: usize = 4;
-        let (mut lists, mut ids, mut after) = (Vec::new(), 0, None);
-        let mut takes_suspect = self.demand.takes_suspect;
-        loop {
-            let page = reads.page(&self.keys.ready, &Page::new(Order::Name { after }, PAGE));
-            let found = page.entries().iter().map(|entry| Candidate::of(entry, false, true));
-            for list in found.filter(|list| admits(list, &mut takes_suspect)) {
-                ids += list.offers();
-                lists.push(list);
-                if ids >= self.demand.items || lists.len() >= self.limits.steps / 2 {
-                    return lists;
-                }
-            }
-            if !page.has_more() {
-                return lists;
-            }
-            after = page.entries().last().map(|entry| entry.key().name().clone());
-        }
-    }
-
-    /// The first lists of `later` that are due; `None` if they have to be sorted first.
-    fn due(&self, reads: &dyn Reads) -> Option<Vec<Candidate>> {
-        let most = self.demand.items.max(Wanted::LATER_LISTS);
-        // Mostly nothing is due, and one list tells so.
-        let lists = |limit| {
-            let page = reads.page(&self.keys.later, &Page::by_name(limit));
-            let lists = page.entries().iter().map(|entry| Candidate::of(entry, true, true));
-            lists.take_while(|list| list.is_due(self.now)).collect::<Vec<_>>()
-        };
-        let due = if lists(1).is_empty() { Vec::new() } else { lists(most + 1) };
-        (self.is_sorted || due.len() <= most).then_some(due)
-    }
-}
-
-impl Choice for Choosing {
-    fn record(&self) -> &Key {
-        &self.record
-    }
-
-    fn reads_from(&self) -> &[Collection] {
-        &self.reads_from
-    }
-
-    fn plan(&self, reads: &dyn Reads) -> Vec<Operation> {
-        let Some(due) = self.due(reads) else { return Vec::new() };
-        let mut candidates = self.ready(reads);
-        candidates.extend(due);
-        candidates.sort_by_key(Candidate::rank);
-        let chosen = choose(&mut candidates.into(), self.demand.items, self.limits);
-        let numbers = AtomicU64::new(self.number);
-        let moment = Moment { now: self.now, numbers: &numbers };
-        let draft = Draft::new(&self.keys, &self.me, self.limits, moment);
-        pick(draft, &chosen, self.demand).txn.into_operations()
-    }
-
-    fn wanted(&self) -> Wanted {
-        let Self { keys, me, limits, .. } = self;
-        let says = Worker { claims: true, ..me.record };
-        let Tally { ready, claimed, done, dead } = me.tally;
-        Wanted {
-            ready: keys.ready.clone(),
-            later: keys.later.clone(),
-            items: keys.items.clone(),
-            items_max: self.demand.items,
-            takes_suspect: self.demand.takes_suspect,
-            is_sorted: self.is_sorted,
-            operations_max: limits.steps,
-            bytes_max: limits.bytes,
-            now: self.now,
-            entry: me.stamp.clone(),
-            announcement: (says != me.record).then(|| says.encode()),
-            tally: keys.tallies.key(me.name.clone()),
-            tally_stamp: me.tally_stamp.clone(),
-            counts: [ready, claimed, done, dead],
-        }
-    }
-
-    fn named(&self, record: &[u8]) -> Vec<Key> {
-        let bundle = Bundle::decode(record).unwrap_or_default();
-        bundle.items().map(|(_, id)| self.keys.items.key(id.clone())).collect()
-    }
+    let (txn, own) = draft.finish();
+    (txn, Plan { own, bundle, list })
 }
 
 #[cfg(test)]
@@ -269,8 +161,8 @@ mod tests {
     #[test]
     fn a_stored_list_that_tells_of_endless_payloads_is_taken_alone() {
         let list = List { bytes: u64::MAX, ids: vec![Name::internal("item")] };
-        let candidate = Candidate::of(&crate::fuzz::entry(list.encode()), false, true);
-        let limits = Limits { steps: 100, reads: 100, bytes: 1_000 };
+        let candidate = Candidate::ready(&crate::fuzz::entry(list.encode()));
+        let limits = Limits { steps: 100, items: 100, bytes: 1_000 };
         assert_eq!(choose(&mut [candidate.clone(), candidate].into(), 2, limits).len(), 1);
     }
 }

@@ -1,453 +1,651 @@
-//! Claiming: looks what is ready, and takes it. Or leaves the choice to the store, where that can choose.
+//! Claims items for the callers of this process.
 //!
-//! Several workers look at the same lists. Each begins with its own share of them, by a hash of their names, so that they seldom want the same; which one gets an item is
-//! decided by the store.
+//! A claim takes two requests. The *search* reads the first lists of `ready` and `later`. The
+//! *claim* moves ids from some of them into a new claim list, and reads their items. It requires
+//! the lists to be unchanged, so only one worker gets each id. The loser of a conflict goes on with
+//! the other lists of its search. A store that can choose does both in one request: see [`take`].
+//!
+//! If the search finds nothing, the claimer sends no more requests. It searches again when the
+//! watch shows a list in `ready`, when a worker announces a delayed item, or when such an item is
+//! due.
 
 use std::collections::VecDeque;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::candidate::{Candidate, Choosing, Demand, Picked, admits, choose, pick};
-use super::sort::{Backlog, is_backlog};
-use super::txn::{Draft, Sent, millis};
-use super::{Asked, Attempts, Delivery, Held, Outputs, State, Taken, Want, answered};
-use crate::engine::{Context, Output};
+use bytes::Bytes;
+
+use super::candidate::{Candidate, Demand, Plan, admits, choose, plan};
+use super::held::{ClaimList, Held};
+use super::settle::Settler;
+use super::shares::{HEAD_START, Share, Sightings};
+use super::sort::{self, Sorter, is_backlog};
+use super::txn::{millis, read_items};
+use super::{Core, Delivery, Outputs, Purpose, READY_WATCH, Reply, take};
+use crate::engine::{Context, Output, SAMPLE, invariant};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
-use crate::runtime::Instant;
+use crate::session::LossReason;
 use crate::session::commands::Restraint;
 use crate::spi::{
-    Change, Committed, Conflict, Entry, Key, Listing, Operation, Page, Take, Txn, Wanted, WatchEvent,
+    Capabilities, Committed, Conflict, Entry, Listing, Page, Stamp, Txn, Wanted, WatchEvent, WatchTarget,
 };
+use crate::time::Instant;
 use crate::view::View;
-use crate::work_set::lists::{Bundle, time_of};
+use crate::work_set::lists::{Bundle, has_suspects, time_of};
 use crate::work_set::options::Policy;
-use crate::work_set::record::{Record, Tally, Worker};
-use crate::work_set::state::settle::OwnList;
-use crate::work_set::state::shares::{Shares, Sightings};
+use crate::work_set::record::Record;
 
-/// How many items the lists have that are looked at together, at most, about: they are read again and again while others take them.
+/// A search reads lists of about this many items at most. Each search reads them anew, while other
+/// workers take them.
 const WINDOW_ITEMS: usize = 12_800;
-/// Beside other workers, a new claim goes on with what a look has shown for so long. That saves
-/// busy workers a request. The trade-off: an urgent item can be overtaken for so long.
-const LOOK_LASTS: Duration = Duration::from_millis(50);
+/// Beside other workers, a new caller uses the lists of the last search for this long. That saves a
+/// busy worker a request. The trade-off: an urgent item can be overtaken for this long.
+const SEARCH_LASTS: Duration = Duration::from_millis(50);
 
-/// What this process knows of what is ready.
+/// A caller that wants items.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::work_set) struct Want {
+    pub(in crate::work_set) caller: u64,
+    pub(in crate::work_set) limit: usize,
+    /// Whether it waits for an item. Otherwise it is *non-blocking*.
+    pub(in crate::work_set) waits: bool,
+    pub(in crate::work_set) policy: Policy,
+}
+
+/// A claim on its way to its caller.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::work_set) struct NewClaim {
+    pub(in crate::work_set) claim: u64,
+    pub(in crate::work_set) id: Name,
+    /// The item. It stays unchanged for as long as the claim lasts.
+    pub(in crate::work_set) item: Stamp,
+    /// The claim list. The revision of its creation is the token.
+    pub(in crate::work_set) list: Stamp,
+    pub(in crate::work_set) payload: Bytes,
+    pub(in crate::work_set) attempts: Attempts,
+}
+
+/// The counters of an item. `claims` includes the present claim.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::work_set) struct Attempts {
+    pub(in crate::work_set) claims: u32,
+    pub(in crate::work_set) failures: u32,
+    pub(in crate::work_set) abandons: u32,
+}
+
 #[derive(Debug)]
-pub(super) struct Hunt {
-    candidates: VecDeque<Candidate>,
-    /// When the look was answered that showed them.
-    looked_at: Option<Instant>,
-    sightings: Sightings,
-    /// How many lists of suspects the last look passed over: the next one reads so many more.
-    skipped: usize,
-    pub(super) backlog: Option<Backlog>,
-    /// How many items a list has, about.
-    density: usize,
-    /// There was nothing when it looked last, and nothing has changed since.
-    pub(super) idle: bool,
-    stirred: bool,
-    pub(super) watching: bool,
-    pub(super) seen: View,
-    /// When something is due that was put off.
-    wake_at: Option<Instant>,
-    /// When others have had the time to take what is in their shares.
-    courtesy: Option<Instant>,
-    /// The latest caller that there was when it was looked last.
-    asked_for: u64,
+pub(super) struct Claimer {
+    /// The callers, in the order in which they get items.
+    wants: VecDeque<Want>,
+    /// Whether the store has the capability `takes`.
+    store_chooses: bool,
+    search: Search,
+    sorter: Sorter,
+    is_watching_ready: bool,
+    ready: View,
 }
 
-impl Default for Hunt {
-    fn default() -> Self {
+#[derive(Debug)]
+pub(super) enum Step {
+    /// Reads the first lists.
+    Search,
+    /// Takes ids from the `chosen` lists.
+    Claim { plan: Plan, chosen: Vec<Candidate> },
+    /// Lets the store choose and take.
+    Take,
+    /// Sorts a backlog in `later`.
+    Sort(sort::Step),
+}
+
+impl Step {
+    /// Whether the request may create a claim list.
+    pub(super) fn is_claim(&self) -> bool {
+        matches!(self, Self::Claim { .. } | Self::Take)
+    }
+}
+
+/// What the claimer needs from other parts to handle a reply.
+pub(super) struct Peers<'a> {
+    /// It gives back the claims that no caller gets.
+    pub(super) settler: &'a mut Settler,
+    /// Whether the rescuer may still find items of dead workers.
+    pub(super) is_rescuing: bool,
+}
+
+impl Claimer {
+    pub(super) fn new(capabilities: &Capabilities) -> Self {
         Self {
-            candidates: VecDeque::new(),
-            looked_at: None,
-            sightings: Sightings::default(),
-            skipped: 0,
-            backlog: None,
-            density: 1,
-            idle: false,
-            stirred: false,
-            watching: false,
-            seen: View::default(),
-            wake_at: None,
-            courtesy: None,
-            asked_for: 0,
+            wants: VecDeque::new(),
+            store_chooses: capabilities.takes,
+            search: Search::default(),
+            sorter: Sorter::default(),
+            is_watching_ready: false,
+            ready: View::default(),
         }
     }
-}
 
-impl Hunt {
-    /// Something may have become ready.
-    pub(super) fn stir(&mut self) {
-        self.idle = false;
-        self.stirred = true;
+    pub(super) fn on_session_down(&mut self) {
+        (self.search, self.sorter) = Default::default();
+        self.is_watching_ready = false;
+        self.ready.reset();
     }
 
-    /// A caller wants items.
-    pub(super) fn begin(&mut self, has_company: bool, now: Instant) {
-        if has_company && self.looked_at.is_some_and(|at| now < at + LOOK_LASTS) {
-            self.stir();
+    pub(super) fn on_rollback(&mut self) {
+        self.search.discard();
+        self.sorter = Sorter::default();
+    }
+
+    pub(super) fn check_invariants(&self, core: &Core) {
+        let session = &core.session;
+        invariant(!session.is_closing() || self.is_empty(), "no caller waits for items during a shutdown");
+        let is_barred = session.is_down() || session.is_on_hold() || core.restraint == Restraint::Stopped;
+        invariant(
+            !is_barred || self.wants.iter().take(SAMPLE).all(|want| want.waits),
+            "a non-blocking claim is answered at once while the worker may claim nothing",
+        );
+    }
+
+    // Callers -------------------------------------------------------------------------------------
+
+    pub(super) fn push(&mut self, want: Want, core: &Core, now: Instant) {
+        self.wants.push_back(want);
+        let has_company = core.workers.claimers().nth(1).is_some();
+        if has_company && self.search.answered_at.is_some_and(|at| now < at + SEARCH_LASTS) {
+            self.search_again();
         } else {
-            self.forget();
+            self.search.discard();
         }
     }
 
-    /// Whether a look has shown lists that are still to be tried.
-    pub(super) fn has_candidates(&self) -> bool {
-        !self.candidates.is_empty()
+    /// Puts a caller back whose claims did not reach it.
+    pub(super) fn push_front(&mut self, want: Want) {
+        self.wants.push_front(want);
+        self.search_again();
     }
 
-    pub(super) fn forget(&mut self) {
-        self.candidates.clear();
-        self.stir();
+    pub(super) fn cancel(&mut self, caller: u64) {
+        self.wants.retain(|want| want.caller != caller);
     }
 
-    pub(super) fn next_wake(&self) -> Option<Instant> {
-        [self.wake_at, self.courtesy].into_iter().flatten().min()
+    /// Whether no caller wants items.
+    pub(super) fn is_empty(&self) -> bool {
+        self.wants.is_empty()
     }
 
-    /// Looks at the time that has come.
-    pub(super) fn tick(&mut self, now: Instant) {
-        let has_come = |at: &mut Option<Instant>| at.take_if(|at| *at <= now).is_some();
-        if has_come(&mut self.wake_at) | has_come(&mut self.courtesy) {
-            self.stir();
-        }
+    /// Whether a caller wants items, and the search has found none.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.search.supply == Supply::Exhausted && !self.is_empty()
     }
 
-    /// Leaves what there is to others until then; `None` once there is nothing.
-    pub(super) fn leave_until(&mut self, until: Option<Instant>) {
-        self.courtesy = until.map(|until| self.courtesy.map_or(until, |before| before.min(until)));
+    pub(super) fn has_non_blocking(&self) -> bool {
+        self.wants.iter().any(|want| !want.waits)
     }
 
-    pub(super) fn wake_by(&mut self, at: Instant) {
-        self.wake_at = Some(self.wake_at.map_or(at, |before| before.min(at)));
-    }
-}
-
-/// Whether something was put off since `before`, or may have been: then it is looked when it is due.
-///
-/// A time that has passed by now says so like any other. So does another one in place of it, and a worker that is gone: what it said last may not have been seen.
-pub(super) fn is_put_off(before: &View, event: &WatchEvent) -> bool {
-    let due = |entry: &Entry| Worker::decode(entry.value()).map_or(0, |worker| worker.due);
-    let says_more = |entry: &Entry| {
-        let known = before.get(entry.key()).filter(|known| known.created() == entry.created());
-        due(entry) != known.map_or(0, due)
-    };
-    match event {
-        WatchEvent::Snapshot { entries, .. } => {
-            let left = |known: &Entry| !entries.iter().any(|entry| entry.stamp().key() == known.key());
-            entries.iter().any(says_more) || before.entries().any(left)
-        }
-        WatchEvent::Changed { changes, .. } => changes.iter().any(|change| match change {
-            Change::Put(entry) => says_more(entry),
-            Change::Removed(_) => true,
-            Change::Touched(_) => false,
-        }),
-        WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => false,
-    }
-}
-
-/// Items that are being taken.
-#[derive(Debug, Default)]
-pub(super) struct Taking {
-    sent: Sent,
-    bundle: Bundle,
-    /// The list that names them from then on, and which operation creates it.
-    list: Option<(Name, usize)>,
-    pub(super) chosen: Vec<Candidate>,
-}
-
-impl State {
-    /// Does the next thing on the way to what callers want.
-    pub(super) fn hunt(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
-        if self.wants.is_empty() || self.hunt.idle || self.hold_until.is_some() || !self.workers.is_known() {
-            return false;
-        }
-        if self.me.is_none() || self.restraint != Restraint::Free || self.is_asleep() {
-            return false;
-        }
-        let demand = self.demand();
-        self.hunt.candidates.retain(|list| demand.takes_suspect || !list.has_suspects());
-        let chosen = choose(&mut self.hunt.candidates, demand.items, self.limits);
-        // By the next time somebody has taken what is in the share of others.
-        self.hunt.candidates.retain(|candidate| candidate.mine);
-        if chosen.is_empty() {
-            if self.sort(context, out) {
-                return true;
-            }
-            self.hunt.stirred = false;
-            self.hunt.asked_for = self.wants.iter().map(|want| want.caller).max().unwrap_or(0);
-            if self.takes {
-                return self.leave_it_to_the_store(context, out);
-            }
-            let txn = Txn::new()
-                .read_back(self.keys.ready.clone(), Page::by_name(self.window() + self.hunt.skipped))
-                .read_back(self.keys.later.clone(), Page::by_name(self.window().max(Wanted::LATER_LISTS)));
-            self.ask(Asked::Look, txn, out);
-            return true;
-        }
-        let Some(me) = &self.me else { return false };
-        let draft = Draft::new(&self.keys, me, self.limits, context);
-        let Picked { txn, sent, bundle, list } = pick(draft, &chosen, demand);
-        let txn = self.reading_items(txn, bundle.items().map(|(_, id)| id));
-        self.ask(Asked::Take(Taking { sent, bundle, list, chosen }), txn, out);
-        true
-    }
-
-    /// Has the store choose. What is there is read back: if nothing was taken, it says when something will be.
-    fn leave_it_to_the_store(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
-        let Some(me) = &self.me else { return false };
-        let (now, number) = (millis(context), context.numbers.fetch_add(1, Ordering::Relaxed));
-        let is_sorted = self.hunt.backlog.is_some();
-        let choosing = Choosing::new(&self.keys, me, self.limits, self.demand(), is_sorted, (now, number));
-        let txn = Txn::new()
-            .held(me.stamp.clone())
-            .take(Take::new(choosing))
-            .read_back(self.keys.ready.clone(), Page::by_name(1))
-            .read_back(self.keys.later.clone(), Page::by_name(1));
-        self.ask(Asked::Choose, txn, out);
-        true
-    }
-
-    /// How many items are taken at once, at most.
-    pub(super) fn wanted(&self) -> usize {
-        self.demand().items
-    }
-
-    /// What the first callers want. They share a claim if they agree on what its list says.
-    fn demand(&self) -> Demand {
+    /// What the first callers want. They share a claim if they agree on `max_abandons`, because the
+    /// name of the claim list stores it.
+    pub(super) fn demand(&self, core: &Core) -> Demand {
         let most = |want: &Want| want.policy.retry.max_abandons;
         let max_abandons = self.wants.front().map_or(0, most);
         let limits = self.wants.iter().take_while(|want| most(want) == max_abandons).map(|want| want.limit);
-        let items = limits.fold(0_usize, usize::saturating_add).min(self.limits.reads);
-        Demand { items, max_abandons, takes_suspect: self.trial.is_none() }
+        let items = limits.fold(0_usize, usize::saturating_add).min(core.limits.items);
+        Demand { items, max_abandons, takes_suspect: core.held.admits_suspect() }
     }
 
-    /// How many lists are looked at: enough for each worker to find its share.
-    fn window(&self) -> usize {
-        let lists = self.wanted().div_ceil(self.hunt.density.max(1));
-        let enough = 2 + lists.saturating_mul(match self.claimers().count() {
-            0 | 1 => 2,
-            several => 3 * several,
-        });
-        enough.min(WINDOW_ITEMS / self.hunt.density.max(1)).max(2)
-    }
-
-    pub(super) fn looked(&mut self, committed: &Committed, context: &Context<'_>, out: &mut Outputs) {
-        let [ready, later] = committed.reads.as_slice() else { return };
-        let now = millis(context);
-        if self.meets_backlog(later, now) {
-            return;
-        }
-        let due = later.entries().iter().filter_map(|entry| time_of(entry.key().name()));
-        if let Some(due) = due.filter(|due| *due > now).min() {
-            self.hunt.wake_by(context.now + Duration::from_millis(due - now));
-        }
-        let (shares, skipped_before) = (Shares::of(self), self.hunt.skipped);
-        let mut candidates = self.candidates(&shares, ready, later, now);
-        self.hunt.sightings.adopt(&mut candidates);
-        self.hunt.candidates = shares.chosen(candidates, self.wanted()).into();
-        self.hunt.looked_at = Some(context.now);
-        let is_hidden = !self.takes && ready.has_more() && self.hunt.skipped > skipped_before;
-        if self.hunt.candidates.is_empty() && !is_hidden {
-            self.hunt.idle = !self.hunt.stirred;
-            self.give_nothing(out);
+    /// Answers the non-blocking callers while this process may claim nothing.
+    pub(super) fn answer_if_barred(&mut self, core: &Core, out: &mut Outputs) {
+        if core.session.is_down() {
+            let reason = "there is no session now; one is being opened, try again later";
+            self.refuse_non_blocking(&core.error("claim items", ErrorKind::Unavailable, reason), out);
+        } else if let Some(until) = core.session.hold_until() {
+            let reason = "the store may have forgotten grants and holds back new ones; try again later";
+            let error = core.error("claim items", ErrorKind::Recovering, reason).with_until(until);
+            self.refuse_non_blocking(&error, out);
+        } else if core.restraint == Restraint::Stopped {
+            // The node is drained, or the work-set is paused.
+            self.answer_where(|want| !want.waits, nothing, out);
         }
     }
 
-    /// Whether the look has shown a backlog in `later` that has to be sorted first.
-    fn meets_backlog(&mut self, later: &Listing, now: u64) -> bool {
-        if let Some(backlog) = self.hunt.backlog.take() {
-            self.hunt.backlog = backlog.passed();
+    pub(super) fn refuse_non_blocking(&mut self, error: &Error, out: &mut Outputs) {
+        self.answer_where(|want| !want.waits, |want| refusal(want, error), out);
+    }
+
+    pub(super) fn refuse_all(&mut self, error: &Error, out: &mut Outputs) {
+        self.answer_where(|_| true, |want| refusal(want, error), out);
+    }
+
+    fn answer_where(
+        &mut self,
+        is_meant: impl Fn(&Want) -> bool,
+        answer: impl Fn(Want) -> Delivery,
+        out: &mut Outputs,
+    ) {
+        let meant = self.wants.iter().filter(|want| is_meant(want));
+        out.extend(meant.map(|want| Output::Deliver(answer(*want))));
+        self.wants.retain(|want| !is_meant(want));
+    }
+
+    // Requests ------------------------------------------------------------------------------------
+
+    pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+        let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
+        let has_joined = core.workers.me.is_some() && core.workers.is_known();
+        if self.is_empty() || self.search.supply == Supply::Exhausted || !may_claim || !has_joined {
             return false;
         }
-        self.hunt.backlog = is_backlog(later, now).then(|| Backlog::new(now));
-        self.hunt.backlog.is_some()
+        let Some((step, txn)) = self.next_request(core, context) else { return false };
+        core.send(Purpose::Claim(step), txn, out);
+        true
     }
 
-    /// The lists of a look that this process may take, in their order.
-    fn candidates(&mut self, shares: &Shares, ready: &Listing, later: &Listing, now: u64) -> Vec<Candidate> {
-        let mut lists: Vec<_> = shares.candidates(ready, false).collect();
-        let due: Vec<_> = shares.candidates(later, true).filter(|list| list.is_due(now)).collect();
-        // Behind a page there may be lists that come before the rest of the other page.
+    fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+        let demand = self.demand(core);
+        let chosen = self.search.choose(demand, core);
+        if !chosen.is_empty() {
+            let (txn, plan) = plan(core.draft(context)?, &chosen, demand);
+            let txn = read_items(txn, &core.keys, plan.bundle.items().map(|(_, id)| id));
+            return Some((Step::Claim { plan, chosen }, txn));
+        }
+        if let Some((step, txn)) = self.sorter.next_request(core, context) {
+            return Some((Step::Sort(step), txn));
+        }
+        self.search.supply = Supply::Unchanged;
+        self.search.last_caller = self.wants.iter().map(|want| want.caller).max().unwrap_or(0);
+        if self.store_chooses {
+            return Some((Step::Take, take::request(core, demand, self.sorter.has_backlog(), context)?));
+        }
+        Some((Step::Search, self.search.request(demand, core)))
+    }
+
+    // Replies -------------------------------------------------------------------------------------
+
+    pub(super) fn on_reply(
+        &mut self,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        peers: Peers<'_>,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        match (step, reply) {
+            (Step::Sort(step), reply) => {
+                if let Reply::Failed(error) = &reply {
+                    self.refuse_non_blocking(error, out);
+                }
+                self.sorter.on_reply(step, reply, core, context, out);
+            }
+            (Step::Search, Reply::Committed(committed)) => {
+                self.on_searched(&committed, core, peers.is_rescuing, context, out);
+            }
+            (Step::Claim { plan, .. }, Reply::Committed(committed)) => {
+                self.on_claimed(plan, committed, core, peers.settler, context.now, out);
+            }
+            (Step::Take, Reply::Committed(mut committed)) => {
+                let Some(plan) = take::into_plain_claim(&mut committed, &core.keys) else {
+                    return self.on_searched(&committed, core, peers.is_rescuing, context, out);
+                };
+                self.sorter.after_claim();
+                self.on_claimed(plan, committed, core, peers.settler, context.now, out);
+            }
+            (Step::Search, Reply::Conflict(_)) => core.back_off(context.now),
+            (Step::Claim { chosen, .. }, Reply::Conflict(conflict)) => {
+                self.on_conflict(chosen, &conflict, core, out);
+            }
+            (Step::Take, Reply::Conflict(conflict)) => self.on_conflict(Vec::new(), &conflict, core, out),
+            (_, Reply::Failed(error)) => {
+                self.search.discard();
+                self.refuse_non_blocking(&error, out);
+            }
+            // The rescuer finds a claim list that such a request may have created.
+            (_, Reply::Stale | Reply::SessionLost) => {}
+        }
+    }
+
+    fn on_searched(
+        &mut self,
+        committed: &Committed,
+        core: &Core,
+        is_rescuing: bool,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let [ready, later] = committed.reads.as_slice() else { return };
+        if self.sorter.must_sort_first(later, millis(context.wall)) {
+            return;
+        }
+        let (demand, skipped_before) = (self.demand(core), self.search.skipped);
+        self.search.on_answered(ready, later, demand, core, context);
+        // Lists of suspects may have filled the page. The next search reads a longer one.
+        let may_hide_lists = !self.store_chooses && ready.has_more() && self.search.skipped > skipped_before;
+        if self.has_candidates() || may_hide_lists {
+            return;
+        }
+        if self.search.supply != Supply::Changed {
+            self.search.supply = Supply::Exhausted;
+        }
+        // The search proves nothing to a caller that came after it, or while items may be rescued.
+        let last_caller = self.search.last_caller;
+        self.answer_where(|want| !want.waits && want.caller <= last_caller && !is_rescuing, nothing, out);
+    }
+
+    fn on_claimed(
+        &mut self,
+        plan: Plan,
+        mut committed: Committed,
+        core: &mut Core,
+        settler: &mut Settler,
+        now: Instant,
+        out: &mut Outputs,
+    ) {
+        core.workers.on_written(&plan.own, &committed);
+        let Some((name, at)) = plan.list else { return };
+        let Some(list) = committed.stamps.get_mut(at).and_then(Option::take) else { return };
+        let items = claimed_items(&plan.bundle, committed.reads);
+        // If the list names an item that was removed, or belongs to another list, it is in doubt.
+        let open = (items.len() == plan.bundle.len()).then_some(items.len());
+        core.held.put_list(name.clone(), ClaimList { stamp: list.clone(), open });
+        core.held.lose_older(items.iter().map(|(entry, _)| entry.key().name()), out);
+        let mut claims = self.hold(items, &name, &list, core, now);
+        // During a hold, an earlier holder may still work on the items. Or an operator has drained
+        // the node or paused the work-set since the request was sent.
+        let is_on_hold = core.session.hold_until().is_some_and(|until| now < until);
+        let may_hand_out = !is_on_hold && core.restraint != Restraint::Stopped;
+        if may_hand_out {
+            self.hand_out(&mut claims, out);
+        }
+        settler.release(claims.into_iter().map(|new| (new.claim, new.id)), core, out);
+        if may_hand_out && core.workers.me.is_none() {
+            // The worker entry was deleted before this reply arrived.
+            core.notice_deleted_entries(out);
+        }
+    }
+
+    /// Records the new claims. Each gets the options of the caller that will receive it.
+    fn hold(
+        &self,
+        items: Vec<(Entry, Record)>,
+        list_name: &Name,
+        list: &Stamp,
+        core: &mut Core,
+        now: Instant,
+    ) -> VecDeque<NewClaim> {
+        let policies = self.wants.iter().flat_map(|want| std::iter::repeat_n(want.policy, want.limit));
+        let policies = policies.chain(std::iter::repeat(core.policy));
+        let mut claims = VecDeque::with_capacity(items.len());
+        for ((entry, record), policy) in items.into_iter().zip(policies) {
+            let (id, item) = (entry.key().name().clone(), entry.stamp().named_in(&core.keys.items));
+            let attempts =
+                Attempts { claims: record.claims, failures: record.failures, abandons: record.abandons };
+            let payload = record.payload.clone();
+            let held = Held {
+                id: id.clone(),
+                stamp: item.clone(),
+                record,
+                list: list_name.clone(),
+                token: list.created().as_u64(),
+                deadline: policy.deadline.map(|span| now + span),
+                policy,
+            };
+            let claim = core.held.add(held, now);
+            claims.push_back(NewClaim { claim, id, item, list: list.clone(), payload, attempts });
+        }
+        claims
+    }
+
+    /// Gives claims to the callers, in their order. Some are left if a caller has stopped waiting.
+    fn hand_out(&mut self, claims: &mut VecDeque<NewClaim>, out: &mut Outputs) {
+        while !claims.is_empty()
+            && let Some(want) = self.wants.pop_front()
+        {
+            let claims = claims.drain(..want.limit.min(claims.len())).collect();
+            out.push(Output::Deliver(Delivery::Claimed { want, claims }));
+        }
+    }
+
+    /// Another worker has changed some of the chosen lists, or the own worker entry is gone.
+    fn on_conflict(
+        &mut self,
+        chosen: Vec<Candidate>,
+        conflict: &Conflict,
+        core: &mut Core,
+        out: &mut Outputs,
+    ) {
+        let has_changed = |stamp: &Stamp| conflict.keys.contains(stamp.key());
+        for list in chosen.into_iter().rev().filter(|list| list.is_mine && !has_changed(&list.stamp)) {
+            self.search.candidates.push_front(list);
+        }
+        if core.workers.me.take_if(|me| has_changed(&me.stamp)).is_some() {
+            core.held.lose_all(LossReason::Removed, out);
+            core.held.doubt_lists();
+        }
+    }
+
+    // Waiting -------------------------------------------------------------------------------------
+
+    /// Notes that an item may have become ready.
+    pub(super) fn search_again(&mut self) {
+        self.search.supply = Supply::Changed;
+    }
+
+    /// Whether the last search has left lists to try.
+    pub(super) fn has_candidates(&self) -> bool {
+        !self.search.candidates.is_empty()
+    }
+
+    pub(super) fn next_wake(&self) -> Option<Instant> {
+        let timers = [self.search.next_due, self.search.head_start_ends];
+        timers.into_iter().flatten().min().filter(|_| !self.is_empty())
+    }
+
+    /// Searches again if a timer has fired, or if the process may take the next suspect.
+    pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
+        for timer in [&mut self.search.next_due, &mut self.search.head_start_ends] {
+            if timer.take_if(|at| *at <= now).is_some() {
+                self.search.supply = Supply::Changed;
+            }
+        }
+        if core.held.end_trial(now) {
+            self.search.discard();
+        }
+    }
+
+    /// Starts or stops the watch on `ready`.
+    pub(super) fn watch_ready(&mut self, is_wanted: bool, core: &Core, out: &mut Outputs) {
+        if is_wanted == self.is_watching_ready {
+            return;
+        }
+        self.is_watching_ready = is_wanted;
+        self.ready.reset();
+        out.push(if is_wanted {
+            Output::Watch { slot: READY_WATCH, target: WatchTarget::Collection(core.keys.ready.clone()) }
+        } else {
+            Output::Unwatch { slot: READY_WATCH }
+        });
+    }
+
+    #[cfg(test)]
+    pub(super) fn is_watching_ready(&self) -> bool {
+        self.is_watching_ready
+    }
+
+    pub(super) fn on_ready_changed(&mut self, event: WatchEvent) {
+        self.ready.apply(event);
+    }
+
+    /// The lists that the watch shows.
+    pub(super) fn ready_lists(&self) -> impl Iterator<Item = &Entry> {
+        self.ready.entries()
+    }
+
+    /// Searches at once if the watch shows a list of the own share, and soon if it shows another.
+    pub(super) fn pursue_ready_lists(&mut self, core: &Core, now: Instant) {
+        let lists = self.ready.entries().map(|entry| entry.key().name());
+        let mut lists = lists.filter(|list| core.held.admits_suspect() || !has_suspects(list)).peekable();
+        if lists.peek().is_none() {
+            self.search.head_start_ends = None;
+            return;
+        }
+        let share = Share::among_claimers(&core.workers);
+        if lists.any(|list| share.contains(list)) {
+            self.search.supply = Supply::Changed;
+        } else {
+            not_after(&mut self.search.head_start_ends, now + HEAD_START);
+        }
+    }
+
+    /// Stops waiting for the lists of other shares, because dispatchers assign them.
+    pub(super) fn ignore_ready_lists(&mut self) {
+        self.search.head_start_ends = None;
+    }
+}
+
+/// The results of the last search, and the reasons for the next one.
+#[derive(Debug)]
+struct Search {
+    supply: Supply,
+    /// The lists that are still to be tried, in order.
+    candidates: VecDeque<Candidate>,
+    answered_at: Option<Instant>,
+    /// The youngest caller at the time when the search was sent.
+    last_caller: u64,
+    sightings: Sightings,
+    /// How many lists the next search reads in addition, to get past lists of suspects.
+    skipped: usize,
+    /// The mean number of items in a list. At least 1.
+    density: usize,
+    /// When the first delayed item is due.
+    next_due: Option<Instant>,
+    /// When other workers have had the time to take the lists of their shares.
+    head_start_ends: Option<Instant>,
+}
+
+/// Whether a search may find items.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Supply {
+    /// Nothing has happened since the last search was sent.
+    Unchanged,
+    /// An item may have become ready since then. An empty answer does not end the searching.
+    Changed,
+    /// The last search has found nothing, and nothing has happened since it was sent.
+    Exhausted,
+}
+
+impl Default for Search {
+    fn default() -> Self {
+        Self {
+            supply: Supply::Unchanged,
+            candidates: VecDeque::new(),
+            answered_at: None,
+            last_caller: 0,
+            sightings: Sightings::default(),
+            skipped: 0,
+            density: 1,
+            next_due: None,
+            head_start_ends: None,
+        }
+    }
+}
+
+impl Search {
+    /// Drops the candidates, so that the next claim begins with a search.
+    fn discard(&mut self) {
+        self.candidates.clear();
+        self.supply = Supply::Changed;
+    }
+
+    /// Takes the lists for the next claim from the candidates.
+    fn choose(&mut self, demand: Demand, core: &Core) -> Vec<Candidate> {
+        self.candidates.retain(|list| demand.takes_suspect || !list.has_suspects());
+        let chosen = choose(&mut self.candidates, demand.items, core.limits);
+        // By the next claim, other workers will have taken the lists of their shares.
+        self.candidates.retain(|list| list.is_mine);
+        chosen
+    }
+
+    /// Reads enough lists for each worker to find some of its share.
+    fn request(&self, demand: Demand, core: &Core) -> Txn {
+        let factor = match core.workers.claimers().count() {
+            0 | 1 => 2,
+            several => 3 * several,
+        };
+        let enough = 2 + demand.items.div_ceil(self.density).saturating_mul(factor);
+        let window = enough.min(WINDOW_ITEMS / self.density).max(2);
+        Txn::new()
+            .read_back(core.keys.ready.clone(), Page::by_name(window + self.skipped))
+            .read_back(core.keys.later.clone(), Page::by_name(window.max(Wanted::LATER_LISTS)))
+    }
+
+    fn on_answered(
+        &mut self,
+        ready: &Listing,
+        later: &Listing,
+        demand: Demand,
+        core: &Core,
+        context: &Context<'_>,
+    ) {
+        let now = millis(context.wall);
+        let times = later.entries().iter().filter_map(|entry| time_of(entry.key().name()));
+        if let Some(due) = times.filter(|due| *due > now).min() {
+            not_after(&mut self.next_due, context.now + Duration::from_millis(due - now));
+        }
+        let share = Share::among_claimers(&core.workers);
+        let mut lists = self.merge(ready, later, &share, demand.takes_suspect, now);
+        self.sightings.adopt(&mut lists);
+        self.candidates = share.order(lists, demand.items).into();
+        self.answered_at = Some(context.now);
+    }
+
+    /// Returns the lists of both pages that this process may take now.
+    fn merge(
+        &mut self,
+        ready: &Listing,
+        later: &Listing,
+        share: &Share,
+        mut takes_suspect: bool,
+        now: u64,
+    ) -> Vec<Candidate> {
+        let mut lists: Vec<_> =
+            ready.entries().iter().map(|entry| share.mark(Candidate::ready(entry))).collect();
+        let due = later.entries().iter().map(|entry| share.mark(Candidate::later(entry)));
+        let due: Vec<_> = due.filter(|list| list.is_due(now)).collect();
+        // Unread lists behind one page may rank before the end of the other page.
         let ends = [lists.last().filter(|_| ready.has_more()), due.last().filter(|_| is_backlog(later, now))];
         let end = ends.into_iter().flatten().map(Candidate::rank).min();
-        let (seen, mut takes_suspect) = (lists.len(), self.trial.is_none());
         lists.retain(|list| admits(list, &mut takes_suspect));
-        self.hunt.skipped = (2 * (seen - lists.len())).min(Page::MAX_LIMIT);
+        self.skipped = (2 * (ready.entries().len() - lists.len())).min(Page::MAX_LIMIT);
         if !lists.is_empty() {
-            self.hunt.density = (lists.iter().map(Candidate::offers).sum::<usize>() / lists.len()).max(1);
+            self.density = (lists.iter().map(Candidate::offers).sum::<usize>() / lists.len()).max(1);
         }
         lists.extend(due);
         lists.retain(|list| end.is_none_or(|end| list.rank() <= end));
         lists
     }
-
-    /// Answers those who do not wait, unless they came after it was looked, or there may be claims of the dead to take back first.
-    fn give_nothing(&mut self, out: &mut Outputs) {
-        let (asked_for, is_all) = (self.hunt.asked_for, !self.rescue.is_taking());
-        for want in std::mem::take(&mut self.wants) {
-            match want.waits || want.caller > asked_for || !is_all {
-                true => self.wants.push_back(want),
-                false => out.push(Output::Deliver(Delivery::Claimed { want, claims: Vec::new() })),
-            }
-        }
-    }
-
-    /// The store has chosen.
-    pub(super) fn chosen(&mut self, mut committed: Committed, context: &Context<'_>, out: &mut Outputs) {
-        if committed.taken.is_empty() {
-            return self.looked(&committed, context, out);
-        }
-        self.hunt.backlog = self.hunt.backlog.take().and_then(Backlog::passed);
-        // Behind the two that were asked for comes what was taken.
-        committed.reads.drain(..committed.reads.len().min(2));
-        let mut taking = Taking::default();
-        for (at, operation) in committed.taken.iter().enumerate() {
-            let (Operation::Create { value, .. } | Operation::Update { value, .. }) = operation else {
-                continue;
-            };
-            let (of, name) = (operation.key().collection(), operation.key().name());
-            if *of == self.keys.claims {
-                taking.bundle = Bundle::decode(value).unwrap_or_default();
-                taking.list = Some((name.clone(), at));
-            } else if *of == self.keys.tallies {
-                taking.sent.tally = Tally::decode(value).map(|tally| (at, tally));
-            } else if *of == self.keys.workers {
-                taking.sent.worker = Worker::decode(value).map(|worker| (at, worker));
-            }
-        }
-        self.took(taking, committed, context, out);
-    }
-
-    pub(super) fn took(
-        &mut self,
-        taking: Taking,
-        mut committed: Committed,
-        context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
-        if let Some(me) = &mut self.me {
-            me.sent(&taking.sent, &committed);
-        }
-        let Some((list, at)) = taking.list else { return };
-        let Some(stamp) = committed.stamps.get_mut(at).and_then(Option::take) else { return };
-        let items = claimed(&taking.bundle, committed.reads);
-        // What it names and is not there was removed meanwhile, or is of an earlier life of the item. Nobody deletes such a list before it was looked at.
-        let is_whole = items.len() == taking.bundle.len();
-        let left = is_whole.then_some(items.len());
-        self.lists.insert(list.clone(), OwnList { stamp: stamp.clone(), left });
-        if !is_whole {
-            self.rescue.begin_own();
-        }
-        self.end_older(&items, out);
-        // In the order in which they will be handed out. What is left over goes back at once.
-        let wants: Vec<(Policy, usize)> = self.wants.iter().map(|want| (want.policy, want.limit)).collect();
-        let policies = wants.into_iter().flat_map(|(policy, limit)| std::iter::repeat_n(policy, limit));
-        let policies = policies.chain(std::iter::repeat(self.policy));
-        let mut claims = VecDeque::with_capacity(items.len());
-        for ((entry, record), policy) in items.into_iter().zip(policies) {
-            let deadline = policy.deadline.map(|span| context.now + span);
-            self.due_by(deadline);
-            let claim = self.number();
-            let Record { claims: times, failures, abandons, .. } = record;
-            let attempts = Attempts { claims: times, failures, abandons };
-            let (id, item) = (entry.key().name().clone(), entry.stamp().named_in(&self.keys.items));
-            claims.push_back(Taken {
-                claim,
-                id: id.clone(),
-                item: item.clone(),
-                list: stamp.clone(),
-                payload: record.payload.clone(),
-                attempts,
-            });
-            let token = stamp.created().as_u64();
-            let held = Held { id, stamp: item, record, list: list.clone(), token, deadline, policy };
-            self.held.insert(claim, Box::new(held));
-            self.begin_trial(claim, context.now);
-        }
-        if self.hold_until.is_some_and(|until| context.now < until) || self.restraint == Restraint::Stopped {
-            // In a hold, the worker that had them before may not know yet. Or an operator was faster.
-            let release =
-                claims.into_iter().map(|taken| (taken.claim, taken.id, super::Verdict::Release)).collect();
-            return self.settle(None, self.policy, release, out);
-        }
-        self.hand_out(claims, out);
-        if self.me.is_none() {
-            // Somebody deleted the entry of the worker before the answer was here.
-            self.look_for_names(out);
-        }
-    }
-
-    /// Gives claims to those who want some, in the order in which they asked.
-    fn hand_out(&mut self, mut claims: VecDeque<Taken>, out: &mut Outputs) {
-        while !claims.is_empty() {
-            let Some(want) = self.wants.pop_front() else { break };
-            let claims: Vec<_> = claims.drain(..want.limit.min(claims.len())).collect();
-            out.push(Output::Deliver(Delivery::Claimed { want, claims }));
-        }
-        // Those who wanted them are gone.
-        let release =
-            claims.into_iter().map(|taken| (taken.claim, taken.id, super::Verdict::Release)).collect();
-        self.settle(None, self.policy, release, out);
-    }
-
-    /// Somebody else was faster with some of it: goes on with the rest.
-    pub(super) fn take_conflicted(&mut self, chosen: Vec<Candidate>, conflict: &Conflict, out: &mut Outputs) {
-        let is_named = |key: &Key| conflict.keys.contains(key);
-        let is_left = |candidate: &Candidate| candidate.mine && !is_named(candidate.stamp.key());
-        let rest: Vec<_> = chosen.into_iter().filter(is_left).collect();
-        rest.into_iter().rev().for_each(|candidate| self.hunt.candidates.push_front(candidate));
-        let gone = self.me.as_ref().is_some_and(|me| is_named(me.stamp.key()));
-        if gone {
-            self.me = None;
-            self.lose_all(crate::session::LossReason::Removed, out);
-            self.rescue.begin_own();
-        }
-    }
-
-    /// Callers that do not wait are told why there is nothing.
-    pub(super) fn refuse_impatient(&mut self, error: &Error, out: &mut Outputs) {
-        let (refused, rest) = std::mem::take(&mut self.wants).into_iter().partition(|want| !want.waits);
-        self.wants = rest;
-        let refused: VecDeque<Want> = refused;
-        for want in refused {
-            out.push(answered(want.caller, Err(error.duplicate())));
-        }
-    }
-
-    /// On a drained node and in a paused work-set there is nothing for callers that do not wait.
-    pub(super) fn answer_while_stopped(&mut self, out: &mut Outputs) {
-        if self.restraint == Restraint::Stopped {
-            let impatient = self.wants.iter().filter(|want| !want.waits);
-            out.extend(
-                impatient.map(|&want| Output::Deliver(Delivery::Claimed { want, claims: Vec::new() })),
-            );
-            self.wants.retain(|want| want.waits);
-        }
-    }
-
-    /// Nothing is granted while the store holds grants back.
-    pub(super) fn refuse_in_hold(&mut self, out: &mut Outputs) {
-        if let Some(until) = self.hold_until {
-            let reason = "the store may have forgotten grants and holds back new ones; try again later";
-            let error = self.reject("claim items", ErrorKind::Recovering, reason).with_until(until);
-            self.refuse_impatient(&error, out);
-        }
-    }
 }
 
-/// What was claimed of what a list names, in its order, as it was read.
-fn claimed(bundle: &Bundle, reads: Vec<Listing>) -> Vec<(Entry, Record)> {
-    let mut read = reads.into_iter().flat_map(Listing::into_entries).peekable();
+/// The items of `bundle` that exist and still belong to the list that their id was taken from.
+fn claimed_items(bundle: &Bundle, reads: Vec<Listing>) -> Vec<(Entry, Record)> {
+    let mut entries = reads.into_iter().flat_map(Listing::into_entries).peekable();
     let mut items = Vec::with_capacity(bundle.len());
     for (list, id) in bundle.items() {
-        let entry = read.next_if(|entry| entry.key().name() == id);
-        items.extend(entry.and_then(|entry| {
-            let record = Record::of_list(list, &entry)?.claimed();
-            Some((entry, record))
-        }));
+        if let Some(entry) = entries.next_if(|entry| entry.key().name() == id)
+            && let Some(record) = Record::of_list(list, &entry)
+        {
+            items.push((entry, record.claimed()));
+        }
     }
     items
+}
+
+/// Sets `timer` to `at`, unless it fires earlier.
+fn not_after(timer: &mut Option<Instant>, at: Instant) {
+    *timer = Some(timer.map_or(at, |before| before.min(at)));
+}
+
+fn nothing(want: Want) -> Delivery {
+    Delivery::Claimed { want, claims: Vec::new() }
+}
+
+fn refusal(want: Want, error: &Error) -> Delivery {
+    Delivery::Refused { caller: want.caller, error: error.duplicate() }
 }

@@ -1,40 +1,64 @@
-//! Dead letters of items that are not dead: somebody deleted the item by hand, and it was added anew. They are deleted, so that the item can have one of its own.
+//! Deletes the dead letters of items that are not dead.
+//!
+//! A dead item has a second entry in `dead`, its dead letter. If an operator deletes the item by
+//! hand and the id is added again, that entry is an orphan. It makes the commit fail in which the
+//! new item dies. The deletion requires the item to be as it was read, so a true dead letter stays.
 
-use super::add::found;
-use super::{Asked, Outputs, State};
+use std::collections::BTreeSet;
+
+use super::txn::found_items;
+use super::{Core, Outputs, Purpose, Reply};
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Page, Txn};
-use crate::work_set::record::{Record, Stage};
+use crate::time::Instant;
+use crate::work_set::record::{Keys, Stage};
 
-impl State {
-    /// A letter is there already that was to be written.
-    pub(super) fn letters_found(&mut self, conflict: &Conflict) {
-        let letters = conflict.keys.iter().filter(|key| *key.collection() == self.keys.dead);
-        self.letters.extend(letters.map(|key| key.name().clone()));
+/// The ids of the dead letters that were in the way of a commit.
+#[derive(Debug, Default)]
+pub(super) struct OrphanLetters(BTreeSet<Name>);
+
+#[derive(Debug)]
+pub(super) enum Step {
+    /// Reads the item and the dead letter of this id.
+    Read(Name),
+    /// Deletes the dead letter.
+    Delete,
+}
+
+impl OrphanLetters {
+    /// Notes the dead letters that the conflict of any part names.
+    pub(super) fn notice(&mut self, conflict: &Conflict, keys: &Keys) {
+        let letters = conflict.keys.iter().filter(|key| *key.collection() == keys.dead);
+        self.0.extend(letters.map(|key| key.name().clone()));
     }
 
-    /// Looks whose the next letter is.
-    pub(super) fn clear_letters(&mut self, out: &mut Outputs) -> bool {
-        let Some(id) = self.letters.pop_first() else { return false };
+    pub(super) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+        let Some(id) = self.0.pop_first() else { return false };
         let txn = Txn::new()
-            .read_back(self.keys.items.clone(), Page::only(id.clone()))
-            .read_back(self.keys.dead.clone(), Page::only(id.clone()));
-        self.ask(Asked::Letter(id), txn, out);
+            .read_back(core.keys.items.clone(), Page::only(id.clone()))
+            .read_back(core.keys.dead.clone(), Page::only(id.clone()));
+        core.send(Purpose::OrphanLetter(Step::Read(id)), txn, out);
         true
     }
 
-    pub(super) fn letter_read(&mut self, id: &Name, mut committed: Committed, out: &mut Outputs) {
-        let letter = committed.reads.pop().and_then(|listing| listing.into_entries().pop());
-        let item = found(committed).remove(id);
-        let is_dead = |record: &Record| matches!(record.stage, Stage::Dead { .. });
-        let Some(letter) = letter.filter(|_| !item.as_ref().is_some_and(|(_, record)| is_dead(record)))
-        else {
+    pub(super) fn on_reply(step: Step, reply: Reply, core: &mut Core, now: Instant, out: &mut Outputs) {
+        match (step, reply) {
+            (Step::Read(id), Reply::Committed(committed)) => Self::send_delete(id, committed, core, out),
+            (Step::Read(_), Reply::Conflict(_)) => core.back_off(now),
+            // Nothing is retried here. If the orphan stays, the next conflict names it again.
+            _ => {}
+        }
+    }
+
+    fn send_delete(id: Name, mut committed: Committed, core: &mut Core, out: &mut Outputs) {
+        let Some(letter) = committed.reads.pop().and_then(|listing| listing.into_entries().pop()) else {
             return;
         };
-        let txn = match item {
+        let txn = match found_items(committed).remove(&id) {
+            Some((_, record)) if matches!(record.stage, Stage::Dead { .. }) => return,
             Some((stamp, _)) => Txn::new().unchanged(stamp),
-            None => Txn::new().absent(self.keys.items.key(id.clone())),
+            None => Txn::new().absent(core.keys.items.key(id)),
         };
-        self.ask(Asked::LetterGone, txn.delete(letter.stamp().clone()), out);
+        core.send(Purpose::OrphanLetter(Step::Delete), txn.delete(letter.stamp().clone()), out);
     }
 }

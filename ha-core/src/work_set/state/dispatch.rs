@@ -1,163 +1,164 @@
-//! Many idle workers: a few lookouts watch what is ready, and wake as many sleepers as it needs.
+//! Wakes only as many idle workers as the ready items need. This exists only for speed.
 //!
-//! In a small fleet each idle worker watches `ready`. In a larger one some workers volunteer as
-//! lookouts, and say so in their entries among the workers. Another worker that finds nothing then
-//! sleeps: it creates an entry in `idle`, and watches only that. A lookout wakes it by deleting the
-//! entry. A lookout does its duty also while it is busy with items of its own.
+//! With it, one item costs 14 requests among 200 idle workers on etcd (`docs/fleets.md`). The same
+//! fleet without it was not measured.
 //!
-//! No wake-up is lost, because lookouts act on a state and not on an event: for as long as a list
-//! and a sleeper are both there, they take turns at waking sleepers, twice as many in each round.
-//! So a frozen lookout or sleeper delays an item by one turn. Nothing here decides who gets an
-//! item. An entry that outlives its sleep, after a rollback of the store, wastes one wake-up.
+//! In a small fleet, each waiting worker watches `ready`. In a larger one, a few workers volunteer
+//! as *dispatchers*, and say so in their worker entries. Any other worker that finds nothing then
+//! *sleeps*: it creates an entry in `idle`, and watches that instead of `ready`. A dispatcher wakes
+//! it by deleting the entry. A dispatcher does that also while it is busy with its own items.
+//!
+//! No wake-up is lost, because dispatchers act on a state and not on an event. While a list and an
+//! idle worker both exist, they take turns at waking workers, twice as many in each round. So a
+//! frozen dispatcher or idle worker delays an item by one turn.
+//!
+//! Nothing here decides which worker gets an item. If a rollback restores an entry in `idle`, that
+//! wastes one wake-up.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::candidate::Candidate;
+use super::claim::Claimer;
 use super::txn::millis;
-use super::{Asked, OWN_SLEEP, Outputs, SLEEPERS, State};
-use crate::engine::{Context, Output};
+use super::workers::unique_name;
+use super::{Core, IDLE_WATCH, OWN_IDLE_WATCH, Outputs, Purpose, Reply};
+use crate::engine::{Context, Output, invariant};
 use crate::names::Name;
-use crate::runtime::Instant;
 use crate::session::commands::Restraint;
-use crate::spi::{Change, Committed, Conflict, Entry, Naming, Page, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::spi::{Change, Committed, Entry, Listing, Naming, Page, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::time::Instant;
 use crate::view::View;
 use crate::work_set::options::hash;
-use crate::work_set::record::{Sleeper, Worker};
+use crate::work_set::record::{IdleWorker, Worker};
 
-/// Up to so many workers have no lookouts: waking all of them costs less than sleeping.
+/// A fleet of up to this many workers has no dispatchers. Waking all of them costs less than sleep.
 const SMALL_FLEET: usize = 4;
-/// A fleet has so many lookouts at least, and one more each time that it doubles from 16 on.
-const LOOKOUTS_MIN: usize = 3;
-/// A worker sleeps only beside so many lookouts. One less than there are: the loss of one wakes no worker.
-const LOOKOUTS_TO_SLEEP: usize = LOOKOUTS_MIN - 1;
-/// The mean time between two volunteers, so that one vacancy gets one.
+/// A larger fleet has this many dispatchers. It gets one more at 16 workers, and at each doubling.
+const DISPATCHERS_MIN: usize = 3;
+/// A worker sleeps only beside this many dispatchers. So the loss of one wakes no worker.
+const DISPATCHERS_TO_SLEEP: usize = DISPATCHERS_MIN - 1;
+/// The mean time between two volunteers, so that one vacancy gets one volunteer.
 const VOLUNTEER_GAP: Duration = Duration::from_millis(20);
-/// How long a woken worker has for its claim, before the next lookout wakes another one.
+/// How long a woken worker has for its claim, before the next dispatcher wakes another one.
 const TURN: Duration = Duration::from_millis(100);
-/// A lookout resigns when it has had no caller and no claim for so long: its handles may be gone.
+/// A dispatcher resigns after this long without a caller or a claim. Its handles may be gone.
 const RESIGN_AFTER: Duration = Duration::from_secs(30);
-/// A worker that could not sleep or volunteer watches by itself for so long.
+/// A worker that could not sleep or volunteer watches `ready` by itself for this long.
 const AFTER_REFUSAL: Duration = Duration::from_secs(10);
-/// How many lists of delayed items a lookout reads at once.
+/// How many lists of `later` a dispatcher reads at once.
 const LATER_LISTS: usize = 16;
 
-/// What this process does about idle workers, itself included.
+/// The role of this process: dispatcher, idle worker, or neither.
 #[derive(Debug, Default)]
-pub(super) struct Standby {
-    /// By the entries of the workers, in the order of their ranks.
-    lookouts: BTreeSet<Name>,
+pub(super) struct Dispatch {
+    /// The workers whose entries say that they are dispatchers, in the order of their ranks.
+    dispatchers: BTreeSet<Name>,
     is_large_fleet: bool,
     volunteer: Timer,
     resign: Timer,
-    /// Pending after the store has refused a write.
+    /// Runs after the store has refused a write of this part.
     refused: Timer,
-    /// The entry by which this process sleeps.
-    sleep: Option<Stamp>,
-    /// The store went back, and may have forgotten that entry.
-    doubts_sleep: bool,
+    sleep: Sleep,
+    /// `Some` while this process is a dispatcher.
     duty: Option<Duty>,
 }
 
-/// What a lookout knows.
+/// Whether this process has an entry in `idle`.
 #[derive(Debug, Default)]
-struct Duty {
-    sleepers: View,
-    /// The lists that are ready while there are sleepers.
-    lists: BTreeMap<Name, Turn>,
-    /// For how many items sleepers are to be woken.
-    owed: usize,
-    /// When to read the delayed items.
-    later: Timer,
-    /// How often in a row some of those were due.
-    later_round: u32,
-}
-
-/// When this lookout acts on a list next.
-#[derive(Debug)]
-struct Turn {
-    at: Instant,
-    round: u32,
-    items: usize,
-    /// The list falls to this lookout as a worker, so that lookouts get their share of the items.
-    is_own: bool,
-}
-
-/// An instant, and whether it has come.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Timer {
+enum Sleep {
+    /// It has none.
     #[default]
-    Off,
-    At(Instant),
-    Due,
+    Awake,
+    /// It has this entry, and watches it.
+    Asleep(Stamp),
+    /// A rollback may have lost this entry. No dispatcher would wake the process, so it deletes it.
+    InDoubt(Stamp),
 }
 
-/// What is asked on the way.
+impl Sleep {
+    fn entry(&self) -> Option<&Stamp> {
+        match self {
+            Self::Awake => None,
+            Self::Asleep(entry) | Self::InDoubt(entry) => Some(entry),
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Becomes a lookout, or resigns.
+    /// Writes this worker entry, to volunteer or to resign.
     Announce(Worker),
-    /// Resigns under a name that this process has given up.
-    Disown(Stamp),
-    Sleep,
-    /// Deletes the own entry.
-    Rise,
-    /// Deletes the entries of sleepers that want so many items.
-    Wake(Vec<Stamp>, usize),
-    Later,
+    /// Resigns in this entry, which has an earlier name of this process.
+    ResignEarlierName(Stamp),
+    /// Creates the own entry in `idle`.
+    FallAsleep,
+    /// Deletes that entry.
+    GetUp,
+    /// Deletes the entries of idle workers, for this many items.
+    Wake { workers: Vec<Stamp>, items: usize },
+    /// Reads the first lists of `later`.
+    ReadLater,
 }
 
-impl Standby {
+impl Dispatch {
+    // Questions of the state ----------------------------------------------------------------------
+
+    /// Whether this process may leave the watch on `ready` to the dispatchers.
+    pub(super) fn relies_on_dispatchers(&self, core: &Core, claimer: &Claimer) -> bool {
+        let has_dispatchers = core.workers.is_known() && self.dispatchers.len() >= DISPATCHERS_TO_SLEEP;
+        let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
+        has_dispatchers
+            && may_claim
+            && core.workers.me.as_ref().is_some_and(|me| !me.record.is_dispatcher)
+            && !matches!(self.sleep, Sleep::InDoubt(_))
+            // Dispatchers would wake it again and again for suspects that it may not take.
+            && core.held.admits_suspect()
+            && !self.refused.is_running()
+            && !claimer.is_empty()
+            && !claimer.has_non_blocking()
+    }
+
+    /// Whether this process claims nothing until a dispatcher wakes it.
+    pub(super) fn is_asleep(&self, core: &Core, claimer: &Claimer) -> bool {
+        self.sleep.entry().is_some() && self.relies_on_dispatchers(core, claimer)
+    }
+
+    /// Whether this process is a dispatcher or an idle worker, so that other workers rely on it.
+    pub(super) fn has_role(&self) -> bool {
+        self.duty.is_some() || self.sleep.entry().is_some()
+    }
+
+    /// Whether this process is a dispatcher, and knows of idle workers.
+    pub(super) fn has_idle_workers(&self) -> bool {
+        self.duty.as_ref().is_some_and(|duty| duty.idle.len() > 0)
+    }
+
     pub(super) fn next_wake(&self) -> Option<Instant> {
-        let of_duty = self.duty.iter().flat_map(|duty| {
-            let turns = duty.lists.values().map(|turn| turn.at);
-            turns.chain(duty.later.pending())
-        });
-        of_duty
-            .chain([self.volunteer, self.resign, self.refused].into_iter().filter_map(Timer::pending))
-            .min()
+        let of_duty =
+            self.duty.iter().flat_map(|duty| duty.lists.values().map(|turn| turn.at).chain(duty.later.at()));
+        of_duty.chain([self.volunteer, self.resign, self.refused].into_iter().filter_map(Timer::at)).min()
     }
 
-    /// Whether this process has a part that other workers rely on.
-    pub(super) fn has_part(&self) -> bool {
-        self.duty.is_some() || self.sleep.is_some()
+    pub(super) fn check_invariants(&self, core: &Core) {
+        invariant(
+            self.duty.is_none() || is_dispatcher(core),
+            "a worker dispatches only while its entry says so",
+        );
     }
 
-    /// Whether this process is a lookout, and knows of sleepers.
-    pub(super) fn guards_sleepers(&self) -> bool {
-        self.duty.as_ref().is_some_and(|duty| duty.sleepers.len() > 0)
-    }
+    // The fleet -----------------------------------------------------------------------------------
 
-    /// The store may have forgotten commits: a lookout watches anew, and a sleeper rises.
-    pub(super) fn doubt(&mut self, out: &mut Outputs) {
-        self.doubts_sleep = self.sleep.is_some();
-        self.end_duty(out);
-    }
-
-    fn end_duty(&mut self, out: &mut Outputs) {
-        if self.duty.take().is_some() {
-            out.push(Output::Unwatch { slot: SLEEPERS });
-        }
-    }
-
-    fn end_sleep(&mut self, out: &mut Outputs) {
-        self.doubts_sleep = false;
-        if self.sleep.take().is_some() {
-            out.push(Output::Unwatch { slot: OWN_SLEEP });
-        }
-    }
-
-    /// Takes what the watch of the workers tells.
-    pub(super) fn note_lookouts(&mut self, event: &WatchEvent) {
+    /// Updates the set of dispatchers from an event of the watch on the workers.
+    pub(super) fn note_dispatchers(&mut self, event: &WatchEvent) {
         match event {
             WatchEvent::Snapshot { entries, .. } => {
-                self.lookouts.clear();
+                self.dispatchers.clear();
                 entries.iter().for_each(|entry| self.note_worker(entry));
             }
             WatchEvent::Changed { changes, .. } => changes.iter().for_each(|change| match change {
                 Change::Put(entry) => self.note_worker(entry),
-                Change::Removed(stamp) => drop(self.lookouts.remove(stamp.key().name())),
+                Change::Removed(stamp) => drop(self.dispatchers.remove(stamp.key().name())),
                 Change::Touched(_) => {}
             }),
             WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => {}
@@ -165,130 +166,136 @@ impl Standby {
     }
 
     fn note_worker(&mut self, entry: &Entry) {
-        if Worker::decode(entry.value()).is_some_and(|worker| worker.is_lookout) {
-            self.lookouts.insert(entry.key().name().clone());
+        if Worker::decode(entry.value()).is_some_and(|worker| worker.is_dispatcher) {
+            self.dispatchers.insert(entry.key().name().clone());
         } else {
-            self.lookouts.remove(entry.key().name());
+            self.dispatchers.remove(entry.key().name());
         }
     }
-}
 
-impl State {
-    /// Whether this process leaves it to the lookouts to watch what is ready.
-    pub(super) fn relies_on_lookouts(&self) -> bool {
-        let has_lookouts = self.workers.is_known() && self.standby.lookouts.len() >= LOOKOUTS_TO_SLEEP;
-        let may_claim = self.restraint == Restraint::Free && self.hold_until.is_none();
-        has_lookouts
-            && may_claim
-            && self.me.as_ref().is_some_and(|me| !me.record.is_lookout)
-            && !self.standby.doubts_sleep
-            // It would be woken again and again for suspects that it may not take.
-            && self.trial.is_none()
-            && self.standby.refused.pending().is_none()
-            && !self.wants.is_empty()
-            && self.wants.iter().all(|want| want.waits)
-    }
-
-    /// Whether it asks for nothing until a lookout wakes it.
-    pub(super) fn is_asleep(&self) -> bool {
-        self.standby.sleep.is_some() && self.relies_on_lookouts()
-    }
-
-    /// The workers have changed. One of them may have put something off.
-    pub(super) fn fleet_changed(&mut self, is_put_off: bool, now: Instant) {
-        let is_large_fleet = self.claimers().nth(SMALL_FLEET).is_some();
-        self.standby.is_large_fleet = is_large_fleet;
-        let own_turn = now + turns(self.rank());
-        if let Some(duty) = self.standby.duty.as_mut().filter(|_| is_put_off) {
+    /// The view of the workers has changed. If a worker `announces_delay`, a dispatcher reads
+    /// `later`.
+    pub(super) fn on_fleet_changed(&mut self, announces_delay: bool, core: &Core, now: Instant) {
+        self.is_large_fleet = core.workers.claimers().nth(SMALL_FLEET).is_some();
+        let own_turn = now + turns(self.rota(core).rank);
+        if announces_delay && let Some(duty) = &mut self.duty {
             duty.later.not_after(own_turn);
         }
     }
 
-    /// Lets time pass, and begins or ends the duty of a lookout.
-    pub(super) fn keep_standby(&mut self, now: Instant, out: &mut Outputs) {
-        self.standby.refused.tick(now);
-        if self.me.as_ref().is_some_and(|me| me.record.is_lookout) {
-            self.standby.volunteer = Timer::Off;
-            self.keep_duty(now, out);
-            return;
-        }
-        self.standby.end_duty(out);
-        self.standby.resign = Timer::Off;
-        let has_vacancy = self.standby.is_large_fleet && self.standby.lookouts.len() < self.lookouts_wanted();
-        let is_waiting = !self.wants.is_empty() && (self.hunt.idle || self.standby.sleep.is_some());
-        match &self.me {
-            Some(me) if has_vacancy && is_waiting => {
-                let span = VOLUNTEER_GAP.as_micros() as u64 * self.workers.len().max(1) as u64;
-                let delay = Duration::from_micros(hash(me.name.as_str().as_bytes(), 0) % span);
-                self.standby.volunteer.not_after(now + delay);
-            }
-            Some(_) if has_vacancy => {}
-            _ => self.standby.volunteer = Timer::Off,
-        }
-        self.standby.volunteer.tick(now);
+    fn rota(&self, core: &Core) -> Rota {
+        let rank = core.workers.own_name().map_or(0, |me| self.dispatchers.range::<Name, _>(..me).count());
+        // The watch may not have shown the own entry yet.
+        Rota { rank, of: self.dispatchers.len().max(rank + 1) }
     }
 
-    fn keep_duty(&mut self, now: Instant, out: &mut Outputs) {
-        if self.wants.is_empty() && self.held.is_empty() {
-            self.standby.resign.not_after(now + RESIGN_AFTER);
-            self.standby.resign.tick(now);
+    // Roles ---------------------------------------------------------------------------------------
+
+    /// Runs the timers, and begins or ends the duty of a dispatcher.
+    pub(super) fn tick(&mut self, core: &Core, claimer: &mut Claimer, now: Instant, out: &mut Outputs) {
+        self.refused.tick(now);
+        if is_dispatcher(core) {
+            self.volunteer = Timer::Off;
+            self.tick_as_dispatcher(core, claimer, now, out);
         } else {
-            self.standby.resign = Timer::Off;
+            self.end_duty(out);
+            self.resign = Timer::Off;
+            self.tick_as_volunteer(core, claimer, now);
         }
-        let (round_trip, may_claim) = (turns(self.lookouts()), self.restraint == Restraint::Free);
-        let mut own_room = if may_claim && self.standby.guards_sleepers() { self.wanted() } else { 0 };
-        let duty = self.standby.duty.get_or_insert_with(|| {
-            let target = WatchTarget::Collection(self.keys.idle.clone());
-            out.push(Output::Watch { slot: SLEEPERS, target });
+    }
+
+    /// A waiting worker volunteers for a vacancy, after a delay that depends on its name.
+    fn tick_as_volunteer(&mut self, core: &Core, claimer: &Claimer, now: Instant) {
+        let has_vacancy = self.is_large_fleet && self.dispatchers.len() < dispatchers_wanted(core);
+        let Some(me) = core.workers.own_name().filter(|_| has_vacancy) else {
+            self.volunteer = Timer::Off;
+            return;
+        };
+        if claimer.is_waiting() || (!claimer.is_empty() && self.sleep.entry().is_some()) {
+            let span = VOLUNTEER_GAP.as_micros() as u64 * core.workers.view().len().max(1) as u64;
+            self.volunteer.not_after(now + Duration::from_micros(hash(me.as_str().as_bytes(), 0) % span));
+        }
+        self.volunteer.tick(now);
+    }
+
+    fn tick_as_dispatcher(&mut self, core: &Core, claimer: &mut Claimer, now: Instant, out: &mut Outputs) {
+        if claimer.is_empty() && core.held.is_empty() {
+            self.resign.not_after(now + RESIGN_AFTER);
+            self.resign.tick(now);
+        } else {
+            self.resign = Timer::Off;
+        }
+        let may_claim = core.restraint == Restraint::Free && self.has_idle_workers();
+        let own_demand = if may_claim { claimer.demand(core).items } else { 0 };
+        let rota = self.rota(core);
+        let duty = self.duty.get_or_insert_with(|| {
+            let target = WatchTarget::Collection(core.keys.idle.clone());
+            out.push(Output::Watch { slot: IDLE_WATCH, target });
             Duty { later: Timer::Due, ..Duty::default() }
         });
         duty.later.tick(now);
-        for turn in duty.lists.values_mut().filter(|turn| turn.at <= now) {
-            let own = if std::mem::take(&mut turn.is_own) { turn.items.min(own_room) } else { 0 };
-            if own > 0 {
-                own_room -= own;
-                self.hunt.stir();
-            }
-            duty.owed = duty.owed.saturating_add(doubled(turn.items - own, turn.round));
-            (turn.at, turn.round) = (now + round_trip, turn.round.saturating_add(1));
+        if duty.take_turns(own_demand, rota, now) {
+            claimer.search_again();
         }
     }
 
-    /// Gives each list that is ready a turn of this lookout, if there are sleepers. Returns whether there are.
-    pub(super) fn plan_turns(&mut self, now: Instant) -> bool {
-        let (rank, lookouts) = (self.rank() as u64, self.lookouts() as u64);
-        let Some(duty) = &mut self.standby.duty else { return false };
-        let mut before = std::mem::take(&mut duty.lists);
-        let sleepers = duty.sleepers.len() as u64;
-        if sleepers == 0 {
-            duty.owed = 0;
-            return false;
+    /// A dispatcher watches anew after a rollback, and an idle worker gets up.
+    pub(super) fn on_rollback(&mut self, out: &mut Outputs) {
+        if let Sleep::Asleep(entry) = &self.sleep {
+            self.sleep = Sleep::InDoubt(entry.clone());
         }
-        for entry in self.hunt.seen.entries() {
-            let name = entry.key().name();
-            let mut turn = before.remove(name).unwrap_or_else(|| {
-                let drawn = hash(name.as_str().as_bytes(), 0);
-                let ahead = (rank + drawn % lookouts) % lookouts;
-                let is_own = ahead == 0 && drawn / lookouts % (lookouts + sleepers) < lookouts;
-                Turn { at: now + turns(ahead as usize), round: 0, items: 0, is_own }
-            });
-            // A list that cannot be read needs a worker too, which removes it.
-            turn.items = Candidate::of(entry, false, true).items.max(1);
-            duty.lists.insert(name.clone(), turn);
-        }
-        true
+        self.end_duty(out);
     }
 
-    pub(super) fn sleepers_changed(&mut self, event: WatchEvent, now: Instant) {
-        if let Some(duty) = &mut self.standby.duty {
-            duty.sleepers.apply(event);
-            self.attend_to_ready(now);
+    fn end_duty(&mut self, out: &mut Outputs) {
+        if self.duty.take().is_some() {
+            out.push(Output::Unwatch { slot: IDLE_WATCH });
         }
     }
 
-    /// Wakes up if the own entry is gone.
-    pub(super) fn own_sleep_changed(&mut self, event: &WatchEvent, out: &mut Outputs) {
-        let Some(own) = &self.standby.sleep else { return };
+    fn end_sleep(&mut self, out: &mut Outputs) {
+        if std::mem::take(&mut self.sleep).entry().is_some() {
+            out.push(Output::Unwatch { slot: OWN_IDLE_WATCH });
+        }
+    }
+
+    // Watches -------------------------------------------------------------------------------------
+
+    /// Makes sure that some worker takes the lists that the watch on `ready` shows. Without idle
+    /// workers to wake, that is the job of the own claimer.
+    pub(super) fn assign_ready_lists(&mut self, core: &Core, claimer: &mut Claimer, now: Instant) {
+        let rota = self.rota(core);
+        if let Some(duty) = &mut self.duty {
+            duty.plan_turns(claimer.ready_lists(), rota, now);
+        }
+        if self.has_idle_workers() {
+            claimer.ignore_ready_lists();
+        } else {
+            claimer.pursue_ready_lists(core, now);
+        }
+    }
+
+    pub(super) fn on_idle_workers_changed(
+        &mut self,
+        event: WatchEvent,
+        core: &Core,
+        claimer: &mut Claimer,
+        now: Instant,
+    ) {
+        if let Some(duty) = &mut self.duty {
+            duty.idle.apply(event);
+            self.assign_ready_lists(core, claimer, now);
+        }
+    }
+
+    /// Wakes this process if its entry in `idle` is gone.
+    pub(super) fn on_own_entry_changed(
+        &mut self,
+        event: &WatchEvent,
+        claimer: &mut Claimer,
+        out: &mut Outputs,
+    ) {
+        let Some(own) = self.sleep.entry() else { return };
         let is_gone = match event {
             WatchEvent::Snapshot { entries, revision, .. } => {
                 entries.is_empty() && *revision >= own.created()
@@ -297,193 +304,279 @@ impl State {
             WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => false,
         };
         if is_gone {
-            self.standby.end_sleep(out);
-            self.hunt.stir();
+            self.end_sleep(out);
+            claimer.search_again();
         }
     }
 
-    /// Sends the next request of a lookout or a sleeper.
-    pub(super) fn stand_by(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
+    // Requests ------------------------------------------------------------------------------------
+
+    pub(super) fn send(
+        &mut self,
+        core: &mut Core,
+        claimer: &Claimer,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) -> bool {
         let next = self
-            .announcement()
-            .or_else(|| self.disown())
-            .or_else(|| self.wake_sleepers())
-            .or_else(|| self.read_later())
-            .or_else(|| self.sleep_or_rise(context));
+            .announce(core)
+            .or_else(|| self.resign_earlier_name(core))
+            .or_else(|| self.duty.as_mut()?.wake_workers(core))
+            .or_else(|| self.duty.as_mut()?.read_later(core))
+            .or_else(|| self.sleep_or_get_up(core, claimer, context));
         let Some((step, txn)) = next else { return false };
-        self.ask(Asked::Standby(step), txn, out);
+        core.send(Purpose::Dispatch(step), txn, out);
         true
     }
 
-    fn announcement(&self) -> Option<(Step, Txn)> {
-        let me = self.me.as_ref().filter(|_| self.standby.refused.pending().is_none())?;
-        let is_lookout = if me.record.is_lookout {
-            // One too many may stay: the wanted number changes with the fleet.
-            self.standby.resign != Timer::Due && self.rank() <= self.lookouts_wanted()
+    fn announce(&self, core: &Core) -> Option<(Step, Txn)> {
+        let me = core.workers.me.as_ref().filter(|_| !self.refused.is_running())?;
+        let is_dispatcher = if me.record.is_dispatcher {
+            // One dispatcher too many may stay, because the wanted number changes with the fleet.
+            self.resign != Timer::Due && self.rota(core).rank <= dispatchers_wanted(core)
         } else {
-            self.standby.volunteer == Timer::Due
+            self.volunteer == Timer::Due
         };
-        let record = Worker { is_lookout: is_lookout && !self.closing, ..me.record };
+        let record = Worker { is_dispatcher: is_dispatcher && !core.session.is_closing(), ..me.record };
         (record != me.record)
             .then(|| (Step::Announce(record), Txn::new().update(me.stamp.clone(), record.encode())))
     }
 
-    /// An earlier name of this process keeps its entry, and must not pass for a lookout.
-    fn disown(&self) -> Option<(Step, Txn)> {
-        let is_earlier =
-            |name: &&Name| self.is_own(name) && self.me.as_ref().is_none_or(|me| me.name != **name);
-        let name = self.standby.lookouts.iter().find(is_earlier)?;
-        let entry = self.workers.get(&self.keys.workers.key(name.clone()))?;
-        let record = Worker { is_lookout: false, ..Worker::decode(entry.value())? };
-        Some((Step::Disown(entry.stamp().clone()), Txn::new().update(entry.stamp().clone(), record.encode())))
+    /// An earlier name of this process keeps its entry, which must not pass for a dispatcher.
+    fn resign_earlier_name(&self, core: &Core) -> Option<(Step, Txn)> {
+        let is_earlier = |name: &&Name| core.is_own_name(name) && core.workers.own_name() != Some(*name);
+        let entry = core.workers.get(self.dispatchers.iter().find(is_earlier)?)?;
+        let record = Worker { is_dispatcher: false, ..Worker::decode(entry.value())? };
+        let txn = Txn::new().update(entry.stamp().clone(), record.encode());
+        Some((Step::ResignEarlierName(entry.stamp().clone()), txn))
     }
 
-    /// Deletes the entries of those that have slept longest.
-    fn wake_sleepers(&mut self) -> Option<(Step, Txn)> {
-        let duty = self.standby.duty.as_mut().filter(|duty| duty.owed > 0)?;
-        let mut sleepers: Vec<&Entry> = duty.sleepers.entries().collect();
-        sleepers.sort_by_key(|entry| entry.created());
-        let (mut woken, mut items) = (Vec::new(), 0);
-        for entry in sleepers.into_iter().take(self.limits.reads) {
-            if items >= duty.owed {
-                break;
-            }
-            items = items.saturating_add(Sleeper::decode(entry.value()).map_or(1, |it| it.wanted.max(1)));
-            woken.push(entry.stamp().clone());
+    fn sleep_or_get_up(&self, core: &Core, claimer: &Claimer, context: &Context<'_>) -> Option<(Step, Txn)> {
+        let may_sleep = || self.relies_on_dispatchers(core, claimer);
+        if let Some(own) = self.sleep.entry() {
+            return (!may_sleep()).then(|| (Step::GetUp, Txn::new().delete(own.clone())));
         }
-        let items = items.min(duty.owed);
-        duty.owed = if woken.is_empty() { 0 } else { duty.owed - items };
-        let txn = woken.iter().cloned().fold(Txn::new(), Txn::delete);
-        (!woken.is_empty()).then_some((Step::Wake(woken, items), txn))
+        let session = core.session.id().filter(|_| claimer.is_waiting() && may_sleep())?;
+        let key = core.keys.idle.key(unique_name(session, context));
+        let value = IdleWorker { wanted: claimer.demand(core).items }.encode();
+        Some((Step::FallAsleep, Txn::new().create_owned(key, value, Naming::Unique)))
     }
 
-    fn read_later(&mut self) -> Option<(Step, Txn)> {
-        let duty = self.standby.duty.as_mut()?;
-        if duty.later != Timer::Due || duty.sleepers.len() == 0 {
-            return None;
-        }
-        duty.later = Timer::Off;
-        Some((Step::Later, Txn::new().read_back(self.keys.later.clone(), Page::by_name(LATER_LISTS))))
-    }
+    // Replies -------------------------------------------------------------------------------------
 
-    fn sleep_or_rise(&self, context: &Context<'_>) -> Option<(Step, Txn)> {
-        if let Some(own) = &self.standby.sleep {
-            return (!self.relies_on_lookouts()).then(|| (Step::Rise, Txn::new().delete(own.clone())));
-        }
-        let session = self.session.as_ref().filter(|_| self.hunt.idle && self.relies_on_lookouts())?;
-        let number = context.numbers.fetch_add(1, Ordering::Relaxed);
-        let key = self.keys.idle.key(Name::internal(format!("{session}-{number:x}")));
-        let value = Sleeper { wanted: self.wanted() }.encode();
-        Some((Step::Sleep, Txn::new().create_owned(key, value, Naming::Unique)))
-    }
-
-    pub(super) fn stood_by(
+    pub(super) fn on_reply(
         &mut self,
         step: Step,
-        committed: Committed,
+        reply: Reply,
+        core: &mut Core,
+        claimer: &mut Claimer,
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
-        let stamp = committed.stamps.into_iter().next().flatten();
-        match step {
-            Step::Announce(record) => {
-                if let (Some(me), Some(stamp)) = (&mut self.me, stamp) {
+        let now = context.now;
+        let first_stamp = |committed: Committed| committed.stamps.into_iter().next().flatten();
+        match (step, reply) {
+            (Step::Announce(record), Reply::Committed(committed)) => {
+                if let (Some(me), Some(stamp)) = (&mut core.workers.me, first_stamp(committed)) {
                     (me.record, me.stamp) = (record, stamp);
                 }
             }
-            Step::Disown(stamp) => self.forget_lookout(&stamp),
-            Step::Sleep => {
-                let target = stamp.as_ref().map(|stamp| WatchTarget::Entry(stamp.key().clone()));
-                out.extend(target.map(|target| Output::Watch { slot: OWN_SLEEP, target }));
-                self.standby.sleep = stamp;
+            (Step::FallAsleep, Reply::Committed(committed)) => {
+                if let Some(entry) = first_stamp(committed) {
+                    let target = WatchTarget::Entry(entry.key().clone());
+                    out.push(Output::Watch { slot: OWN_IDLE_WATCH, target });
+                    self.sleep = Sleep::Asleep(entry);
+                }
             }
-            Step::Rise => self.standby.end_sleep(out),
-            Step::Wake(woken, _) => self.forget_sleepers(woken.iter(), 0, context.now),
-            Step::Later => {
-                let entries = committed.reads.iter().flat_map(|listing| listing.entries());
-                self.later_read(entries.map(|entry| Candidate::of(entry, true, true)).collect(), context);
+            // The store may be full. Waiting must not turn into polling then.
+            (Step::Announce(_) | Step::FallAsleep, Reply::Failed(_)) => {
+                self.refused = Timer::At(now + AFTER_REFUSAL);
             }
-        }
-    }
-
-    pub(super) fn standby_conflicted(
-        &mut self,
-        step: Step,
-        conflict: &Conflict,
-        now: Instant,
-        out: &mut Outputs,
-    ) {
-        match step {
-            // A lookout was faster.
-            Step::Rise => self.standby.end_sleep(out),
-            Step::Wake(woken, items) => {
-                let gone = woken.iter().filter(|stamp| conflict.keys.contains(stamp.key()));
-                self.forget_sleepers(gone, items, now);
+            (Step::ResignEarlierName(stamp), Reply::Committed(_) | Reply::Conflict(_)) => {
+                self.on_resigned(&stamp, core);
             }
-            Step::Disown(stamp) => self.forget_lookout(&stamp),
-            Step::Announce(_) | Step::Sleep | Step::Later => {}
-        }
-    }
-
-    /// The entry is not as `stamp` says any more. Unless the watch has told how it is, that is to come.
-    fn forget_lookout(&mut self, stamp: &Stamp) {
-        if self.workers.get(stamp.key()).is_none_or(|entry| entry.stamp() == stamp) {
-            self.standby.lookouts.remove(stamp.key().name());
-        }
-    }
-
-    /// The request was not applied. The store may be full, and then waiting must not become polling.
-    pub(super) fn standby_failed(&mut self, step: &Step, now: Instant) {
-        match (step, &mut self.standby.duty) {
-            (Step::Sleep | Step::Announce(_), _) => self.standby.refused = Timer::At(now + AFTER_REFUSAL),
-            (Step::Later, Some(duty)) => duty.later = Timer::Due,
+            // A conflict means that a dispatcher has deleted the entry first.
+            (Step::GetUp, Reply::Committed(_) | Reply::Conflict(_)) => self.end_sleep(out),
+            (Step::Wake { workers, .. }, Reply::Committed(_)) => {
+                self.on_awake(&workers, 0, core, claimer, now)
+            }
+            (Step::Wake { mut workers, items }, Reply::Conflict(conflict)) => {
+                workers.retain(|worker| conflict.keys.contains(worker.key()));
+                self.on_awake(&workers, items, core, claimer, now);
+            }
+            (Step::ReadLater, reply) => {
+                let rota = self.rota(core);
+                match (&mut self.duty, reply) {
+                    (Some(duty), Reply::Committed(committed)) => {
+                        duty.on_later_read(&committed, rota, context)
+                    }
+                    (Some(duty), Reply::Failed(_)) => duty.later = Timer::Due,
+                    _ => {}
+                }
+            }
             _ => {}
         }
     }
 
-    /// These entries are gone, before the watch says so. Sleepers are still owed for so many items.
-    fn forget_sleepers<'a>(&mut self, gone: impl Iterator<Item = &'a Stamp>, owed: usize, now: Instant) {
-        let Some(duty) = &mut self.standby.duty else { return };
-        gone.for_each(|stamp| duty.sleepers.remove(stamp));
-        duty.owed = duty.owed.saturating_add(owed);
-        self.attend_to_ready(now);
-    }
-
-    /// Wakes sleepers for the delayed items that are due, or waits for the first one.
-    fn later_read(&mut self, lists: Vec<Candidate>, context: &Context<'_>) {
-        let (own_turn, round_trip, now) = (turns(self.rank()), turns(self.lookouts()), millis(context));
-        let Some(duty) = &mut self.standby.duty else { return };
-        let (due, waiting): (Vec<_>, Vec<_>) = lists.into_iter().partition(|list| list.due <= now);
-        if due.is_empty() {
-            duty.later_round = 0;
-        } else {
-            let items = due.iter().map(|list| list.items.max(1)).sum();
-            duty.owed = duty.owed.saturating_add(doubled(items, duty.later_round));
-            duty.later_round = duty.later_round.saturating_add(1);
-            duty.later.not_after(context.now + round_trip);
-        }
-        // A name without a time is never due.
-        if let Some(first) = waiting.iter().map(|list| list.due).min().filter(|due| *due != u64::MAX) {
-            duty.later.not_after(context.now + Duration::from_millis(first - now) + own_turn);
+    /// The entry of an earlier name has changed since `stamp`. If the watch has not yet shown how,
+    /// this drops the name from the dispatchers ahead of it.
+    fn on_resigned(&mut self, stamp: &Stamp, core: &Core) {
+        if core.workers.view().get(stamp.key()).is_none_or(|entry| entry.stamp() == stamp) {
+            self.dispatchers.remove(stamp.key().name());
         }
     }
 
-    /// The place of this process among the lookouts.
-    fn rank(&self) -> usize {
-        self.me.as_ref().map_or(0, |me| self.standby.lookouts.range(..me.name.clone()).count())
-    }
-
-    /// How many lookouts take turns. The own entry may not have been seen yet.
-    fn lookouts(&self) -> usize {
-        self.standby.lookouts.len().max(self.rank() + 1)
-    }
-
-    fn lookouts_wanted(&self) -> usize {
-        (self.workers.len().max(1).ilog2() as usize).max(LOOKOUTS_MIN)
+    /// Drops idle workers whose entries are gone, ahead of the watch. `items` still need a worker.
+    fn on_awake(
+        &mut self,
+        workers: &[Stamp],
+        items: usize,
+        core: &Core,
+        claimer: &mut Claimer,
+        now: Instant,
+    ) {
+        let Some(duty) = &mut self.duty else { return };
+        for worker in workers {
+            duty.idle.remove(worker);
+        }
+        duty.unassigned = duty.unassigned.saturating_add(items);
+        self.assign_ready_lists(core, claimer, now);
     }
 }
 
+/// The state of a dispatcher.
+#[derive(Debug, Default)]
+struct Duty {
+    /// The entries of the idle workers.
+    idle: View,
+    /// The lists in `ready`, while there are idle workers.
+    lists: BTreeMap<Name, ListTurn>,
+    /// For how many items workers are to be woken.
+    unassigned: usize,
+    /// When to read `later`.
+    later: Timer,
+    /// How many of those reads in a row have shown items that are due.
+    later_round: u32,
+}
+
+/// The next turn of this dispatcher on one list.
+#[derive(Debug)]
+struct ListTurn {
+    at: Instant,
+    round: u32,
+    items: usize,
+    /// Whether the dispatcher first claims from the list itself, and so gets its share of the
+    /// items.
+    is_own: bool,
+}
+
+/// The position of this process among the dispatchers, which take turns.
+#[derive(Clone, Copy)]
+struct Rota {
+    rank: usize,
+    of: usize,
+}
+
+impl Duty {
+    /// Gives each new list a turn. A hash of its name decides which dispatcher is first.
+    fn plan_turns<'a>(&mut self, ready: impl Iterator<Item = &'a Entry>, rota: Rota, now: Instant) {
+        let mut before = std::mem::take(&mut self.lists);
+        let (rank, dispatchers, idle) = (rota.rank as u64, rota.of as u64, self.idle.len() as u64);
+        if idle == 0 {
+            self.unassigned = 0;
+            return;
+        }
+        for entry in ready {
+            let name = entry.key().name();
+            let mut turn = before.remove(name).unwrap_or_else(|| {
+                let drawn = hash(name.as_str().as_bytes(), 0);
+                let ahead = (rank + drawn % dispatchers) % dispatchers;
+                let is_own = ahead == 0 && drawn / dispatchers % (dispatchers + idle) < dispatchers;
+                ListTurn { at: now + turns(ahead as usize), round: 0, items: 0, is_own }
+            });
+            // An unreadable list needs a worker too, which deletes it.
+            turn.items = Candidate::ready(entry).items.max(1);
+            self.lists.insert(name.clone(), turn);
+        }
+    }
+
+    /// Takes the turns that are due. Returns whether this process keeps some items for its own
+    /// callers, which want `own_demand` items.
+    fn take_turns(&mut self, own_demand: usize, rota: Rota, now: Instant) -> bool {
+        let mut kept = 0;
+        for turn in self.lists.values_mut().filter(|turn| turn.at <= now) {
+            let own = if std::mem::take(&mut turn.is_own) { turn.items.min(own_demand - kept) } else { 0 };
+            kept += own;
+            self.unassigned = self.unassigned.saturating_add(doubled(turn.items - own, turn.round));
+            (turn.at, turn.round) = (now + turns(rota.of), turn.round.saturating_add(1));
+        }
+        kept > 0
+    }
+
+    /// Builds the request that wakes the workers which have slept longest.
+    fn wake_workers(&mut self, core: &Core) -> Option<(Step, Txn)> {
+        if self.unassigned == 0 {
+            return None;
+        }
+        let mut idle: Vec<&Entry> = self.idle.entries().collect();
+        idle.sort_by_key(|entry| entry.created());
+        let (mut workers, mut items) = (Vec::new(), 0);
+        for entry in idle.into_iter().take(core.limits.items) {
+            if items >= self.unassigned {
+                break;
+            }
+            items = items.saturating_add(IdleWorker::decode(entry.value()).map_or(1, |it| it.wanted.max(1)));
+            workers.push(entry.stamp().clone());
+        }
+        if workers.is_empty() {
+            self.unassigned = 0;
+            return None;
+        }
+        let items = items.min(self.unassigned);
+        self.unassigned -= items;
+        let txn = workers.iter().cloned().fold(Txn::new(), Txn::delete);
+        Some((Step::Wake { workers, items }, txn))
+    }
+
+    fn read_later(&mut self, core: &Core) -> Option<(Step, Txn)> {
+        if self.later != Timer::Due || self.idle.len() == 0 {
+            return None;
+        }
+        self.later = Timer::Off;
+        Some((Step::ReadLater, Txn::new().read_back(core.keys.later.clone(), Page::by_name(LATER_LISTS))))
+    }
+
+    /// Has workers woken for the delayed items that are due, and sets the timer for the next one.
+    fn on_later_read(&mut self, committed: &Committed, rota: Rota, context: &Context<'_>) {
+        let now = millis(context.wall);
+        let lists = committed.reads.iter().flat_map(Listing::entries).map(Candidate::later);
+        let (due, waiting): (Vec<_>, Vec<_>) = lists.partition(|list| list.due <= now);
+        if due.is_empty() {
+            self.later_round = 0;
+        } else {
+            let items = due.iter().map(|list| list.items.max(1)).sum();
+            self.unassigned = self.unassigned.saturating_add(doubled(items, self.later_round));
+            self.later_round = self.later_round.saturating_add(1);
+            self.later.not_after(context.now + turns(rota.of));
+        }
+        // A name without a time is never due.
+        if let Some(first) = waiting.iter().map(|list| list.due).min().filter(|due| *due != u64::MAX) {
+            self.later.not_after(context.now + Duration::from_millis(first - now) + turns(rota.rank));
+        }
+    }
+}
+
+/// A timer that remembers that it has fired.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Timer {
+    #[default]
+    Off,
+    At(Instant),
+    Due,
+}
+
 impl Timer {
+    /// Sets the timer to `at`, unless it fires earlier.
     fn not_after(&mut self, at: Instant) {
         *self = match *self {
             Self::Off => Self::At(at),
@@ -493,17 +586,29 @@ impl Timer {
     }
 
     fn tick(&mut self, now: Instant) {
-        if self.pending().is_some_and(|at| at <= now) {
+        if self.at().is_some_and(|at| at <= now) {
             *self = Self::Due;
         }
     }
 
-    fn pending(self) -> Option<Instant> {
+    fn at(self) -> Option<Instant> {
         match self {
             Self::At(at) => Some(at),
             Self::Off | Self::Due => None,
         }
     }
+
+    fn is_running(self) -> bool {
+        self.at().is_some()
+    }
+}
+
+fn is_dispatcher(core: &Core) -> bool {
+    core.workers.me.as_ref().is_some_and(|me| me.record.is_dispatcher)
+}
+
+fn dispatchers_wanted(core: &Core) -> usize {
+    (core.workers.view().len().max(1).ilog2() as usize).max(DISPATCHERS_MIN)
 }
 
 fn turns(count: usize) -> Duration {

@@ -1,80 +1,118 @@
-//! Giving claims more time: first it is looked whether they are still there.
+//! Moves the deadlines of claims.
+//!
+//! A deadline exists only in this process, so an extension writes nothing. Its request has only the
+//! guards of a completion. They show the caller whether its claims still stand.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-use super::{Answer, Asked, Delivery, Outcomes, Outputs, State, answered, pop_if};
+use super::settle::Settler;
+use super::{Core, Delivery, Outputs, Purpose, Reply, pop_if};
 use crate::engine::Output;
+use crate::error::Error;
 use crate::names::Name;
-use crate::runtime::Instant;
 use crate::session::LossReason;
 use crate::spi::{Conflict, Txn};
+use crate::time::Instant;
+use crate::work_set::claim::Settled;
 
-/// Claims that are to have more time.
+#[derive(Debug, Default)]
+pub(super) struct Extender {
+    calls: VecDeque<Call>,
+}
+
+/// The claims of one caller. They are checked in one request.
 #[derive(Debug)]
-pub(super) struct Extend {
+pub(super) struct Call {
     pub(super) caller: u64,
     pub(super) claims: Vec<(u64, Name)>,
     pub(super) span: Duration,
 }
 
-impl State {
-    /// Tells those whose claims are all over: without a session nobody else would.
-    pub(super) fn answer_extends(&mut self, out: &mut Outputs) {
-        let is_over = |extend: &Extend| !extend.claims.iter().any(|(claim, _)| self.held.contains_key(claim));
-        while let Some(Extend { caller, claims, .. }) = pop_if(&mut self.extends, is_over) {
-            let stale = claims.iter().map(|_| Ok(Outcomes::Stale)).collect();
-            out.push(answered(caller, Ok(Answer::Settled(stale))));
+impl Extender {
+    pub(super) fn push(&mut self, call: Call, core: &Core, out: &mut Outputs) {
+        self.calls.push_back(call);
+        self.answer_ended(core, out);
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.calls.is_empty()
+    }
+
+    /// Answers the first calls whose claims have all ended. That needs no request and no session.
+    pub(super) fn answer_ended(&mut self, core: &Core, out: &mut Outputs) {
+        let has_ended = |call: &Call| !call.claims.iter().any(|(claim, _)| core.held.contains(*claim));
+        while let Some(call) = pop_if(&mut self.calls, has_ended) {
+            out.push(call.all_stale());
         }
     }
 
-    /// Sets the deadline of a claim that had none.
-    pub(super) fn begin(&mut self, claim: u64, deadline: Instant) {
-        if let Some(held) = self.held.get_mut(&claim) {
-            held.deadline = Some(deadline);
-            self.due_by(Some(deadline));
-        }
-    }
-
-    /// Asks whether claims are still there that are to have more time.
-    pub(super) fn check(&mut self, out: &mut Outputs) -> bool {
-        self.answer_extends(out);
-        let Some(Extend { caller, claims, span }) = self.extends.pop_front() else { return false };
-        let held: Vec<_> = claims.iter().filter_map(|(claim, _)| self.held.get(claim)).collect();
+    pub(super) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+        self.answer_ended(core, out);
+        let Some(call) = self.calls.pop_front() else { return false };
+        let held: Vec<_> = call.claims.iter().filter_map(|(claim, _)| core.held.get(*claim)).collect();
         let names: BTreeSet<&Name> = held.iter().map(|held| &held.list).collect();
-        let lists = names.into_iter().filter_map(|name| self.lists.get(name));
+        let lists = names.into_iter().filter_map(|name| core.held.list(name));
         let txn = lists.fold(Txn::new(), |txn, list| txn.held(list.stamp.clone()));
         let txn = held.into_iter().fold(txn, |txn, held| txn.unchanged(held.stamp.clone()));
-        self.ask(Asked::Check(Extend { caller, claims, span }), txn, out);
+        core.send(Purpose::Extend(call), txn, out);
         true
     }
 
-    pub(super) fn extended(&mut self, extend: &Extend, now: Instant, out: &mut Outputs) {
-        let until = now + extend.span;
-        self.due_by(Some(until));
-        let mut answers = Vec::new();
-        for (claim, _) in &extend.claims {
-            let is_ending = self.settles.iter().any(|settle| settle.claim == *claim);
-            answers.push(Ok(match self.held.get_mut(claim).filter(|_| !is_ending) {
-                Some(held) => {
-                    held.deadline = Some(until);
-                    Outcomes::Applied
-                }
-                None => Outcomes::Stale,
-            }));
+    pub(super) fn on_reply(
+        &mut self,
+        call: Call,
+        reply: Reply,
+        core: &mut Core,
+        settler: &Settler,
+        now: Instant,
+        out: &mut Outputs,
+    ) {
+        match reply {
+            Reply::Committed(_) => out.push(call.extend(core, settler, now)),
+            Reply::Conflict(conflict) => {
+                call.lose_changed(&conflict, core, out);
+                self.calls.push_front(call);
+            }
+            Reply::Failed(error) => out.push(call.answer(Err(error.duplicate()))),
+            Reply::Stale => self.calls.push_front(call),
+            Reply::SessionLost => out.push(call.all_stale()),
         }
-        out.push(answered(extend.caller, Ok(Answer::Settled(answers))));
     }
+}
 
-    /// Some are not there any more: their holders are told, and the others are looked at again.
-    pub(super) fn check_failed(&mut self, extend: Extend, conflict: &Conflict, out: &mut Outputs) {
-        self.lists_conflicted(conflict, out);
-        for (claim, id) in &extend.claims {
-            if conflict.keys.iter().any(|key| key.name() == id) && self.held.contains_key(claim) {
-                self.taken_away(*claim);
-                out.push(Output::Deliver(Delivery::Lost { claim: *claim, reason: LossReason::Removed }));
+impl Call {
+    /// Moves the deadlines of the claims that are held and not about to be settled.
+    fn extend(&self, core: &mut Core, settler: &Settler, now: Instant) -> Output<Delivery> {
+        let deadline = now + self.span;
+        core.held.wake_by(deadline);
+        let mut results = Vec::new();
+        for &(claim, _) in &self.claims {
+            if core.held.contains(claim) && !settler.is_ending(claim) {
+                core.held.start_deadline(claim, deadline);
+                results.push(Settled::Applied);
+            } else {
+                results.push(Settled::Stale);
             }
         }
-        self.extends.push_front(extend);
+        self.answer(Ok(results))
+    }
+
+    /// Ends the claims whose item or list `conflict` names. The next request checks the others.
+    fn lose_changed(&self, conflict: &Conflict, core: &mut Core, out: &mut Outputs) {
+        core.held.on_lists_conflict(conflict, &core.keys.claims, out);
+        for (claim, id) in &self.claims {
+            if conflict.keys.iter().any(|key| key.name() == id) && core.held.contains(*claim) {
+                core.held.lose(*claim, LossReason::Removed, out);
+            }
+        }
+    }
+
+    fn all_stale(&self) -> Output<Delivery> {
+        self.answer(Ok(vec![Settled::Stale; self.claims.len()]))
+    }
+
+    fn answer(&self, result: Result<Vec<Settled>, Error>) -> Output<Delivery> {
+        Output::Deliver(Delivery::Extended { caller: self.caller, result })
     }
 }

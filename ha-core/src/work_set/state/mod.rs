@@ -1,338 +1,664 @@
-//! The work-set of one process, as a state machine: what it holds, what callers want, and the one request that is under way.
+//! The protocol of a work-set in one process.
 //!
-//! One request at a time: what it knows of its own entries is then always what the store has, and what many callers want is done together.
+//! # The life of an item
+//!
+//! An item is one persistent entry. While it is open it names one *list*, and that list names it.
+//! Workers read lists instead of items, so a claim costs the same however many items wait.
+//!
+//! 1. [`add`] creates the item with a new list: in `ready`, or in `later` if the item is delayed.
+//! 2. [`claim`] moves the id from that list into a new *claim list*, whose name is that of the
+//!    worker. It does not write the item. The revision of this commit is the claim's token.
+//! 3. [`settle`] writes the result into the item. The item is then done, a dead letter, or open in
+//!    a new list. A failed item waits in `later` for its back-off: see [`Verdict::apply`].
+//! 4. [`rescue`] opens the item in a new list if its worker dies before step 3.
+//! 5. [`retention`] deletes a done item in the end. Until then its id cannot be added again.
+//!
+//! # Why an item is completed once
+//!
+//! Only one worker gets the id out of a list, because a claim requires the list to be unchanged.
+//! A completion requires the claim list to exist, and the item to be as the claim read it. Every
+//! other end of a claim writes or deletes the item, so the completion of an earlier claim fails
+//! (P4). No wall clock takes part: a claim ends by its own process, or with its session.
+//!
+//! A list may name an item that has left it, but an unclaimed open item is never missing from its
+//! list. So a worker reads the items of a list, and skips those that name another list.
+//!
+//! # The parts
+//!
+//! Each part is a struct that owns its queue, builds its own requests and handles their replies.
+//! The parts share the [`Core`]. [`State`] routes the inputs and decides whose turn it is.
+//!
+//! The machine has one request under way at a time. Its copy of its own entries therefore always
+//! matches the store, and the next request carries everything that callers have asked for
+//! meanwhile.
+//!
+//! | part | its job, besides the five above |
+//! |---|---|
+//! | [`extend`] | moves the deadlines of claims |
+//! | [`edit`] | redrives and removes items |
+//! | [`dead_letters`] | deletes the dead letters of items that are not dead |
+//! | [`reconcile`] | checks the claims after a rollback |
+//! | [`sort`] | finds urgent items in a backlog of delayed ones, on behalf of `claim` |
+//! | [`dispatch`], [`shares`], [`take`] | speed only: few wake-ups, few conflicts, few requests |
+//! | [`workers`], [`held`] | in the core: the workers, and the claims of this process |
+//! | [`txn`], [`candidate`] | helpers: build a transaction; choose the lists of a claim |
+//!
+//! A new part needs a field in [`State`], a variant of [`Purpose`] and a [`Turn`].
 
 mod add;
-mod advance;
-mod answers;
 mod candidate;
 mod claim;
 mod dead_letters;
+mod defects;
 mod dispatch;
 mod edit;
 mod extend;
+mod held;
 mod reconcile;
 mod rescue;
 mod retention;
 mod settle;
 mod shares;
 mod sort;
-mod suspects;
+mod take;
+#[cfg(test)]
+mod tests;
 mod txn;
-mod verdict;
+mod workers;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::engine::Output;
-use crate::error::{Error, ErrorKind};
-use crate::names::Name;
-use crate::runtime::Instant;
-use crate::session::LossReason;
-use crate::session::commands::Restraint;
-use crate::spi::{Capabilities, SessionId, Stamp, Txn};
-use crate::view::View;
-
-use super::options::Policy;
-use super::record::{Keys, Record, Tally, Worker};
-use add::Add;
-use claim::Hunt;
-use dispatch::Standby;
+use add::Adder;
+pub(super) use add::Existing;
+pub(super) use claim::{Attempts, NewClaim, Want};
+use claim::{Claimer, Peers};
+use dead_letters::OrphanLetters;
+use dispatch::Dispatch;
 pub(super) use edit::Edit;
-use edit::Editing;
-use rescue::Rescue;
-use retention::Sweep;
-use settle::{Batch, OwnList, Settle};
-pub(super) use verdict::Verdict;
+use edit::Editor;
+use extend::Extender;
+use held::Holdings;
+use reconcile::Recheck;
+use rescue::Rescuer;
+use retention::Cleaner;
+use settle::Settler;
+pub(super) use settle::{Ending, Verdict};
+use txn::{Draft, Limits};
+use workers::{Joining, Workers};
 
-/// The entries of the workers are watched in this slot.
-const WORKERS: u8 = 0;
-/// The lists of what is ready are watched in this one, while a caller here or a sleeper waits.
-const READY: u8 = 1;
-/// A lookout watches the entries of the sleepers in this one.
-const SLEEPERS: u8 = 2;
-/// A sleeper watches its own entry in this one.
-const OWN_SLEEP: u8 = 3;
-/// How long nothing is asked after an error.
-const PAUSE: Duration = Duration::from_millis(100);
+use super::claim::Settled;
+use super::options::{Policy, Retention};
+use super::record::{Keys, Record};
+use crate::defects::{Bug, planted};
+use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
+use crate::error::{Effect, Error, ErrorKind};
+use crate::names::Name;
+use crate::session::commands::{Commands, Restraint};
+use crate::session::{LossReason, closed};
+use crate::spi::{Capabilities, Committed, Conflict, Outcome, Txn, WatchEvent};
+use crate::time::Instant;
+use crate::visible::Visible;
 
-/// What callers ask for.
+/// How long the machine sends nothing after a failed request. The back-off of a failed *item* is
+/// [`Retry::wait`](super::Retry::wait).
+const REQUEST_BACK_OFF: Duration = Duration::from_millis(100);
+
+/// The slot of the watch on the entries of all workers.
+const WORKERS_WATCH: u8 = 0;
+/// The slot of the watch on `ready`. It runs while a caller waits, or on behalf of idle workers.
+const READY_WATCH: u8 = 1;
+/// The slot of a dispatcher's watch on the entries of the idle workers.
+const IDLE_WATCH: u8 = 2;
+/// The slot of an idle worker's watch on its own entry in `idle`.
+const OWN_IDLE_WATCH: u8 = 3;
+
+/// A call of a handle. The machine knows a claim by its number.
 #[derive(Debug)]
 pub(super) enum Request {
-    /// Adds items.
+    /// Add items.
     Add { caller: u64, items: Vec<(Name, Record)>, policy: Policy },
-    /// Claims up to `limit` items; waits for one if there is none.
+    /// Claim items.
     Claim(Want),
-    /// The caller of a claim waits no more.
+    /// The caller of `Claim` has stopped waiting.
     Cancel { caller: u64 },
-    /// The session ran out before the claims reached their caller.
+    /// The session ran out before these claims reached their caller.
     Undelivered { want: Want, claims: Vec<(u64, Name)> },
-    /// Ends claims in one way or another.
-    Settle { caller: Option<u64>, policy: Policy, list: Vec<(u64, Name, Verdict)> },
-    /// The deadline of a claim begins now, when it is handed out.
-    Begin { claim: u64, span: Duration },
-    /// Gives claims more time, from now on.
+    /// End claims. A claim that is dropped has no caller.
+    Settle { caller: Option<u64>, policy: Policy, endings: Vec<Ending> },
+    /// A stream hands the claim out, so its deadline begins.
+    StartDeadline { claim: u64, span: Duration },
+    /// Set the deadlines of claims to `span` from now.
     Extend { caller: u64, claims: Vec<(u64, Name)>, span: Duration },
-    /// Changes items that nobody need have claimed.
+    /// Redrive or remove items.
     Edit { caller: u64, ids: Vec<Name>, edit: Edit },
 }
 
-/// A caller that wants items.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Want {
-    pub(super) caller: u64,
-    pub(super) limit: usize,
-    pub(super) waits: bool,
-    pub(super) policy: Policy,
-}
-
-/// What callers are given.
+/// An answer to a call, with one element for each of its items, or the news of a lost claim.
 #[derive(Debug)]
 pub(super) enum Delivery {
-    Claimed {
-        want: Want,
-        claims: Vec<Taken>,
-    },
-    Answered {
-        caller: u64,
-        answer: Result<Answer, Error>,
-    },
-    /// A claim is over that nobody ended.
-    Lost {
-        claim: u64,
-        reason: LossReason,
-    },
-}
-
-/// An answer to anything but a claim.
-#[derive(Debug)]
-pub(super) enum Answer {
-    /// For each item: `None` if it was added, else what was there.
-    Added(Vec<Option<(Name, Record)>>),
-    Settled(Vec<Result<Outcomes, Error>>),
-    /// For each item whether it was changed.
-    Edited(Vec<bool>),
-}
-
-/// What became of an attempt to end a claim.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Outcomes {
-    Applied,
-    Stale,
-    AlreadyDone(bytes::Bytes),
-}
-
-/// An item that was claimed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Taken {
-    pub(super) claim: u64,
-    pub(super) id: Name,
-    /// The state of the item. It stays as long as the claim does.
-    pub(super) item: Stamp,
-    /// The list that says who has it. Its creation is the claim.
-    pub(super) list: Stamp,
-    pub(super) payload: bytes::Bytes,
-    pub(super) attempts: Attempts,
-}
-
-/// How it went with an item so far, this claim included.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Attempts {
-    pub(super) claims: u32,
-    pub(super) failures: u32,
-    pub(super) abandons: u32,
-}
-
-/// A claim of this process.
-#[derive(Debug)]
-struct Held {
-    id: Name,
-    stamp: Stamp,
-    record: Record,
-    /// The list that names it.
-    list: Name,
-    /// The revision of the commit that made the claim.
-    token: u64,
-    deadline: Option<Instant>,
-    /// What the handle that claimed it wants.
-    policy: Policy,
-}
-
-/// This process among the workers, in the present session.
-#[derive(Clone, Debug)]
-struct Me {
-    name: Name,
-    stamp: Stamp,
-    record: Worker,
-    tally: Tally,
-    tally_stamp: Option<Stamp>,
-}
-
-/// The request under way.
-#[derive(Debug)]
-enum Asked {
-    Enlist {
-        name: Name,
-        record: Worker,
-    },
-    Add(add::Sending),
-    AddRead,
-    Look,
-    /// The store chooses, and takes.
-    Choose,
-    Take(claim::Taking),
-    /// With the time of the first list that is being moved.
-    Sort(sort::Step, Option<u64>),
-    Settle(settle::Sending),
-    Autopsy(Vec<Settle>),
-    Check(extend::Extend),
-    EditRead,
-    EditLook(edit::Seen),
-    EditWrite(edit::Sending),
-    /// In which round of the search.
-    Rescue((u64, rescue::Step)),
-    Sweep(retention::Step),
-    Standby(dispatch::Step),
-    /// Whose a letter is that is in the way.
-    Letter(Name),
-    LetterGone,
-    Reconcile(reconcile::Step),
-}
-
-/// How much fits into one request.
-#[derive(Clone, Copy, Debug)]
-struct Limits {
-    steps: usize,
-    reads: usize,
-    bytes: usize,
-}
-
-impl Limits {
-    /// What is kept for the entries about the worker itself, and for the list of what is claimed.
-    const RESERVE: usize = 4;
-
-    /// The lists that a claim or a completion changes: one that ends, and one that begins.
-    const LISTS: usize = 2;
-
-    fn of(capabilities: &Capabilities) -> Self {
-        let steps = capabilities.operations_max.saturating_sub(Self::RESERVE).max(1);
-        // What one request adds, another one can claim, and another one end, together with the lists that change: so no remainders are left.
-        let reads = steps.saturating_sub(Self::LISTS).clamp(1, 100);
-        // A request of half a megabyte is well below what servers take.
-        Self { steps, reads, bytes: 512 * 1024 }
-    }
+    /// An item that was new has `None`.
+    Added { caller: u64, result: Result<Vec<Option<Existing>>, Error> },
+    /// The list is empty if the caller does not wait and nothing is ready.
+    Claimed { want: Want, claims: Vec<NewClaim> },
+    /// The caller of `Claim` gets nothing.
+    Refused { caller: u64, error: Error },
+    /// Each claim has its own result, because they may need several requests.
+    Settled { caller: u64, results: Vec<Result<Settled, Error>> },
+    /// A claim that has ended is `Stale`.
+    Extended { caller: u64, result: Result<Vec<Settled>, Error> },
+    /// An item that was changed has `true`.
+    Edited { caller: u64, result: Result<Vec<bool>, Error> },
+    /// A claim has ended against the will of its holder.
+    Lost { claim: u64, reason: LossReason },
 }
 
 type Outputs = Vec<Output<Delivery>>;
 
 #[derive(Debug)]
 pub(super) struct State {
+    core: Core,
+    /// The index in [`Turn::ALL`] of the part that was asked last.
+    turn: usize,
+    adder: Adder,
+    claimer: Claimer,
+    settler: Settler,
+    rescuer: Rescuer,
+    cleaner: Cleaner,
+    extender: Extender,
+    editor: Editor,
+    orphan_letters: OrphanLetters,
+    recheck: Recheck,
+    dispatch: Dispatch,
+}
+
+/// The state that all parts share.
+#[derive(Debug)]
+struct Core {
     name: Name,
     keys: Keys,
     limits: Limits,
-    /// The store can choose what is taken.
-    takes: bool,
-    session: Option<SessionId>,
-    closing: bool,
+    session: SessionState,
     restraint: Restraint,
-    hold_until: Option<Instant>,
-    retry_at: Option<Instant>,
-    me: Option<Me>,
-    asked: Option<(u64, Asked)>,
-    next: u64,
-    turn: usize,
-    /// For what belongs to no claim of this process: what the handle wants that was used last.
+    pending: Pending<Purpose>,
+    /// The options of the handle that was used last. They apply to work that no claim of this
+    /// process has options for.
     policy: Policy,
-    adds: VecDeque<Add>,
-    /// How many of those that add do so one after the other.
-    add_alone: usize,
-    look_at_ids: bool,
-    wants: VecDeque<Want>,
-    hunt: Hunt,
-    standby: Standby,
-    trial: Option<suspects::Trial>,
-    /// Boxed, because a map moves its values when others come and go.
-    held: BTreeMap<u64, Box<Held>>,
-    /// No deadline of a claim is earlier; one that is over may have had this one.
-    first_deadline: Option<Instant>,
-    lists: BTreeMap<Name, OwnList>,
-    settles: VecDeque<Settle>,
-    batches: BTreeMap<u64, Batch>,
-    extends: VecDeque<extend::Extend>,
-    edits: VecDeque<Editing>,
-    /// Dead letters that are in the way of others.
-    letters: BTreeSet<Name>,
-    workers: View,
-    watching: bool,
-    rescue: Rescue,
-    sweep: Sweep,
-    reconcile: Option<reconcile::Progress>,
+    workers: Workers,
+    held: Holdings,
+}
+
+/// The part that has sent the request under way, and what it needs to handle the reply.
+#[derive(Debug)]
+enum Purpose {
+    Join(Joining),
+    Add(add::Step),
+    Claim(claim::Step),
+    Settle(settle::Step),
+    Rescue(rescue::Step),
+    Retention(retention::Step),
+    Extend(extend::Call),
+    Edit(edit::Step),
+    OrphanLetter(dead_letters::Step),
+    Reconcile(reconcile::Step),
+    Dispatch(dispatch::Step),
+}
+
+/// How a request has ended.
+#[derive(Debug)]
+enum Reply {
+    /// The store has applied it.
+    Committed(Committed),
+    /// A guard has failed, so the store has applied nothing.
+    Conflict(Conflict),
+    /// The store has refused it, or was not reached.
+    Failed(Error),
+    /// The answer is from before a rollback. The store may have kept its effect, or not.
+    Stale,
+    /// The session has ended before the answer. The store may have applied it, or not.
+    SessionLost,
+}
+
+/// A part that may send the next request. The parts take turns, so none of them starves.
+#[derive(Clone, Copy, Debug)]
+enum Turn {
+    Settle,
+    Claim,
+    Dispatch,
+    Extend,
+    Rescue,
+    Add,
+    Edit,
+    Retention,
+}
+
+impl Turn {
+    const ALL: [Self; 8] = [
+        Self::Settle,
+        Self::Claim,
+        Self::Dispatch,
+        Self::Extend,
+        Self::Rescue,
+        Self::Add,
+        Self::Edit,
+        Self::Retention,
+    ];
+}
+
+impl Machine for State {
+    type Request = Request;
+    type Delivery = Delivery;
+
+    const OBEYS: bool = true;
+
+    fn obey(&mut self, commands: &Commands) {
+        self.core.restraint = commands.of_work_set(&self.core.name);
+    }
+
+    fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
+        self.core.apply(&input);
+        match input {
+            Input::Request(request) => self.on_request(request, context.now, out),
+            Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context, out),
+            Input::Stale { tag } => {
+                if let Some(purpose) = self.core.pending.take(tag) {
+                    self.on_reply(purpose, Reply::Stale, context, out);
+                }
+            }
+            Input::Watched { slot, event } => self.on_watched(slot, event, context.now, out),
+            Input::Rollback { .. } => self.on_rollback(out),
+            Input::SessionUp { .. } if planted(Bug::DeadWorkersKept) => {}
+            Input::SessionUp { .. } => self.rescuer.restart(),
+            Input::SessionDown => self.on_session_down(context, out),
+            Input::Closing | Input::Tick | Input::Listed { .. } => {}
+        }
+        self.rescuer.notice_doubts(&mut self.core.held);
+        self.advance(context, out);
+    }
+
+    fn check_invariants(&self) {
+        let Core { session, pending, workers, held, .. } = &self.core;
+        session.check_invariants(pending);
+        invariant(pending.iter().count() <= 1, "a work-set has at most one request under way");
+        invariant(
+            !session.is_down() || (workers.me.is_none() && held.is_empty() && self.settler.is_empty()),
+            "a worker has an entry, claims and settlements only while it has a session",
+        );
+        held.check_invariants();
+        self.claimer.check_invariants(&self.core);
+        self.settler.check_invariants();
+        self.editor.check_invariants(&self.core);
+        self.dispatch.check_invariants(&self.core);
+    }
+
+    fn next_wake(&self) -> Option<Instant> {
+        let Core { session, held, .. } = &self.core;
+        let of_parts = [self.claimer.next_wake(), self.dispatch.next_wake(), held.next_wake()];
+        of_parts.into_iter().chain([session.retry_at(), session.hold_until()]).flatten().min()
+    }
+
+    fn is_idle(&self) -> bool {
+        self.core.held.is_empty()
+            && self.settler.is_empty()
+            && self.claimer.is_empty()
+            && self.adder.is_empty()
+            && self.editor.is_empty()
+            && self.extender.is_empty()
+            && !self.is_awaited()
+    }
 }
 
 impl State {
     pub(super) fn new(name: Name, capabilities: &Capabilities) -> Self {
         Self {
-            keys: Keys::new(&name),
-            name,
-            limits: Limits::of(capabilities),
-            takes: capabilities.takes,
-            session: None,
-            closing: false,
-            restraint: Restraint::Free,
-            hold_until: None,
-            retry_at: None,
-            me: None,
-            asked: None,
-            next: 0,
+            core: Core::new(name, capabilities),
             turn: 0,
-            policy: Policy::default(),
-            adds: VecDeque::new(),
-            add_alone: 0,
-            look_at_ids: false,
-            wants: VecDeque::new(),
-            hunt: Hunt::default(),
-            standby: Standby::default(),
-            trial: None,
-            held: BTreeMap::new(),
-            first_deadline: None,
-            lists: BTreeMap::new(),
-            settles: VecDeque::new(),
-            batches: BTreeMap::new(),
-            extends: VecDeque::new(),
-            edits: VecDeque::new(),
-            letters: BTreeSet::new(),
-            workers: View::default(),
-            watching: false,
-            rescue: Rescue::default(),
-            sweep: Sweep::default(),
-            reconcile: None,
+            adder: Adder::default(),
+            claimer: Claimer::new(capabilities),
+            settler: Settler::default(),
+            rescuer: Rescuer::default(),
+            cleaner: Cleaner::default(),
+            extender: Extender::default(),
+            editor: Editor::default(),
+            orphan_letters: OrphanLetters::default(),
+            recheck: Recheck::default(),
+            dispatch: Dispatch::default(),
         }
     }
 
-    fn number(&mut self) -> u64 {
-        self.next += 1;
-        self.next
+    // Inputs --------------------------------------------------------------------------------------
+
+    fn on_request(&mut self, request: Request, now: Instant, out: &mut Outputs) {
+        let core = &mut self.core;
+        match request {
+            Request::Add { caller, items, policy } => {
+                if policy.retention != Retention::default() {
+                    core.policy.retention = policy.retention;
+                }
+                self.adder.push(caller, items, policy.retention);
+            }
+            Request::Claim(want) => {
+                core.policy = want.policy;
+                self.claimer.push(want, core, now);
+            }
+            Request::Cancel { caller } => self.claimer.cancel(caller),
+            Request::Undelivered { want, claims } => {
+                self.settler.release(claims, core, out);
+                self.claimer.push_front(want);
+            }
+            Request::Settle { caller, policy, endings } => {
+                self.settler.push(caller, policy, endings, core, out);
+            }
+            Request::StartDeadline { claim, span } => core.held.start_deadline(claim, now + span),
+            Request::Extend { caller, claims, span } => {
+                self.extender.push(extend::Call { caller, claims, span }, core, out);
+            }
+            Request::Edit { caller, ids, edit } => self.editor.push(caller, ids, edit),
+        }
+        self.settler.expire_overdue(core, now, out);
     }
 
-    fn ask(&mut self, asked: Asked, txn: Txn, out: &mut Outputs) {
-        let tag = self.number();
-        self.asked = Some((tag, asked));
-        out.push(Output::Commit { tag, txn });
+    /// Handles the consequences of a conflict or an error that are the same for all parts.
+    fn on_committed(
+        &mut self,
+        tag: u64,
+        outcome: Result<Outcome, Error>,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let Some(purpose) = self.core.pending.take(tag) else { return };
+        let reply = match outcome {
+            Ok(Outcome::Committed(committed)) => Reply::Committed(committed),
+            Ok(Outcome::Conflict(conflict)) => {
+                self.on_conflict(&purpose, &conflict);
+                Reply::Conflict(conflict)
+            }
+            Err(error) => {
+                self.core.on_failed(&error, context.now);
+                Reply::Failed(error)
+            }
+        };
+        self.on_reply(purpose, reply, context, out);
     }
 
-    fn reject(&self, operation: &'static str, kind: ErrorKind, reason: &str) -> Error {
+    fn on_conflict(&mut self, purpose: &Purpose, conflict: &Conflict) {
+        let Core { keys, workers, held, .. } = &mut self.core;
+        // A claim that misses the worker's entry also ends all claims. The claimer does that.
+        let is_claim = matches!(purpose, Purpose::Claim(step) if step.is_claim());
+        let is_own_tally = workers.is_own_entry_in(conflict, &keys.tallies);
+        if is_own_tally || (!is_claim && workers.is_own_entry_in(conflict, &keys.workers)) {
+            // Only this process may write those entries. It joins again under another name.
+            workers.me = None;
+            held.doubt_lists();
+            self.rescuer.notice_doubts(held);
+        }
+        self.orphan_letters.notice(conflict, keys);
+    }
+
+    /// Passes a reply to the part that has sent the request.
+    fn on_reply(&mut self, purpose: Purpose, reply: Reply, context: &Context<'_>, out: &mut Outputs) {
+        let Self { core, claimer, settler, cleaner, .. } = self;
+        match purpose {
+            Purpose::Join(joining) => self.on_join_reply(joining, reply, context.now, out),
+            Purpose::Add(step) => self.adder.on_reply(step, reply, core, cleaner, context, out),
+            Purpose::Claim(step) => {
+                let peers = Peers { settler, is_rescuing: self.rescuer.may_find_claims() };
+                claimer.on_reply(step, reply, core, peers, context, out);
+            }
+            Purpose::Settle(step) => settler.on_reply(step, reply, core, cleaner, context.now, out),
+            Purpose::Rescue(step) => self.rescuer.on_reply(step, reply, core, claimer, context, out),
+            Purpose::Retention(step) => cleaner.on_reply(step, reply, core, context, out),
+            Purpose::Extend(call) => self.extender.on_reply(call, reply, core, settler, context.now, out),
+            Purpose::Edit(step) => self.editor.on_reply(step, reply, core, claimer, context, out),
+            Purpose::OrphanLetter(step) => OrphanLetters::on_reply(step, reply, core, context.now, out),
+            Purpose::Reconcile(step) => self.recheck.on_reply(step, reply, core, context.now, out),
+            Purpose::Dispatch(step) => self.dispatch.on_reply(step, reply, core, claimer, context, out),
+        }
+    }
+
+    fn on_join_reply(&mut self, joining: Joining, reply: Reply, now: Instant, out: &mut Outputs) {
+        match reply {
+            Reply::Committed(committed) => self.core.workers.on_joined(joining, committed),
+            Reply::Conflict(_) => self.core.back_off(now),
+            Reply::Failed(error) => {
+                self.adder.fail_all(&error, out);
+                self.claimer.refuse_non_blocking(&error, out);
+            }
+            Reply::Stale | Reply::SessionLost => {}
+        }
+    }
+
+    fn on_watched(&mut self, slot: u8, event: WatchEvent, now: Instant, out: &mut Outputs) {
+        let Self { core, claimer, dispatch, .. } = self;
+        match slot {
+            READY_WATCH => {
+                claimer.on_ready_changed(event);
+                dispatch.assign_ready_lists(core, claimer, now);
+            }
+            IDLE_WATCH => dispatch.on_idle_workers_changed(event, core, claimer, now),
+            OWN_IDLE_WATCH => dispatch.on_own_entry_changed(&event, claimer, out),
+            _ => self.on_workers_changed(event, now, out),
+        }
+    }
+
+    fn on_workers_changed(&mut self, event: WatchEvent, now: Instant, out: &mut Outputs) {
+        self.rescuer.on_workers_changed(&event);
+        let announces_delay = self.core.workers.may_announce_delay(&event);
+        if announces_delay {
+            self.claimer.search_again();
+        }
+        self.dispatch.note_dispatchers(&event);
+        self.core.workers.apply(event);
+        self.dispatch.on_fleet_changed(announces_delay, &self.core, now);
+        self.core.notice_deleted_entries(out);
+    }
+
+    /// Drops everything that was read from the store, and has the claims checked.
+    fn on_rollback(&mut self, out: &mut Outputs) {
+        if self.core.session.is_down() {
+            out.push(Output::Reconciled);
+            return;
+        }
+        self.claimer.on_rollback();
+        self.dispatch.on_rollback(out);
+        self.core.workers.on_rollback(out);
+        // The rollback may have restored claims that had ended.
+        self.core.held.doubt_lists();
+        self.recheck = Recheck::Worker;
+    }
+
+    /// The claims have ended with the session. Callers that add, claim or edit wait for the next
+    /// session, unless their write was under way.
+    fn on_session_down(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        self.core.workers.on_session_down();
+        self.claimer.on_session_down();
+        self.rescuer = Rescuer::default();
+        self.cleaner = Cleaner::default();
+        self.orphan_letters = OrphanLetters::default();
+        self.recheck = Recheck::default();
+        self.dispatch = Dispatch::default();
+        while let Some(purpose) = self.core.pending.pop() {
+            self.on_reply(purpose, Reply::SessionLost, context, out);
+        }
+        self.core.held.clear();
+        self.settler.on_session_down(out);
+        self.extender.answer_ended(&self.core, out);
+    }
+
+    // Decisions, after each input -----------------------------------------------------------------
+
+    fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        let now = context.now;
+        if self.core.session.is_closing() {
+            self.refuse_queued(out);
+        }
+        self.core.session.expire_timers(now);
+        self.claimer.tick(&mut self.core, now);
+        self.settler.expire_overdue(&mut self.core, now, out);
+        self.claimer.answer_if_barred(&self.core, out);
+        if self.core.session.is_down() {
+            return;
+        }
+        if !self.claimer.is_empty() {
+            self.core.workers.watch(out);
+        }
+        self.dispatch.tick(&self.core, &mut self.claimer, now, out);
+        self.watch_ready(out);
+        let may_send = self.core.pending.is_empty() && !self.core.session.is_backing_off();
+        if !may_send || self.recheck.send(&mut self.core, out) || self.send_join(context, out) {
+            return;
+        }
+        for _ in 0..Turn::ALL.len() {
+            self.turn = (self.turn + 1) % Turn::ALL.len();
+            if self.take_turn(Turn::ALL[self.turn], context, out) {
+                break;
+            }
+        }
+        self.watch_ready(out);
+    }
+
+    /// Lets one part send its next request. Returns whether it has sent one, as each `send` does.
+    fn take_turn(&mut self, turn: Turn, context: &Context<'_>, out: &mut Outputs) -> bool {
+        let Self { core, claimer, dispatch, .. } = self;
+        match turn {
+            Turn::Settle => self.orphan_letters.send(core, out) || self.settler.send(core, context, out),
+            Turn::Claim => !dispatch.is_asleep(core, claimer) && claimer.send(core, context, out),
+            Turn::Dispatch => dispatch.send(core, claimer, context, out),
+            Turn::Extend => self.extender.send(core, out),
+            Turn::Rescue => {
+                let is_asleep = dispatch.is_asleep(core, claimer);
+                self.rescuer.send(core, is_asleep, out)
+            }
+            Turn::Add => self.adder.send(core, context, out),
+            Turn::Edit => self.editor.send(core, out),
+            Turn::Retention => self.cleaner.send(core, context, out),
+        }
+    }
+
+    /// Joins the workers if a part has to write. During a hold the parts can still read.
+    fn send_join(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
+        let Some(session) = self.core.session.id() else { return false };
+        if self.core.workers.me.is_some() || self.core.session.is_on_hold() || !self.has_to_write() {
+            return false;
+        }
+        let (joining, txn) = self.core.workers.join(session, !self.claimer.is_empty(), context);
+        self.core.send(Purpose::Join(joining), txn, out);
+        true
+    }
+
+    fn has_to_write(&self) -> bool {
+        self.settler.ends_held_claims(&self.core.held)
+            || !(self.adder.is_empty() && self.claimer.is_empty() && self.editor.is_empty())
+    }
+
+    /// Watches `ready` while a caller waits for an item, and on behalf of idle workers.
+    fn watch_ready(&mut self, out: &mut Outputs) {
+        let Self { core, claimer, dispatch, .. } = self;
+        let for_callers = claimer.is_waiting() && !dispatch.relies_on_dispatchers(core, claimer);
+        claimer.watch_ready(for_callers || dispatch.has_idle_workers(), core, out);
+    }
+
+    /// Fails the queued calls during a shutdown. A call whose write is under way gets its answer.
+    fn refuse_queued(&mut self, out: &mut Outputs) {
+        let name = self.core.name.as_str();
+        self.claimer.refuse_all(&closed("claim items", name), out);
+        self.adder.answer_finished(out);
+        self.editor.answer_finished(out);
+        self.adder.fail_unsent(&closed("add items", name), &self.core, out);
+        self.editor.fail_unsent(&closed("edit items", name), &self.core, out);
+    }
+
+    /// Whether a request is under way, or other workers rely on this one. The end of the session
+    /// also ends a role in [`dispatch`], so a shutdown does not wait for that.
+    fn is_awaited(&self) -> bool {
+        let is_closing = self.core.session.is_closing();
+        match self.core.under_way() {
+            Some(Purpose::Dispatch(_)) => !is_closing,
+            Some(_) => true,
+            None => self.dispatch.has_role() && !is_closing,
+        }
+    }
+}
+
+impl Core {
+    fn new(name: Name, capabilities: &Capabilities) -> Self {
+        let keys = Keys::new(&name);
+        Self {
+            workers: Workers::new(keys.workers.clone()),
+            name,
+            keys,
+            limits: Limits::of(capabilities),
+            session: SessionState::default(),
+            restraint: Restraint::Free,
+            pending: Pending::default(),
+            policy: Policy::default(),
+            held: Holdings::default(),
+        }
+    }
+
+    /// Updates the session. Unlike other recipes, a work-set keeps its back-off through a rollback.
+    fn apply(&mut self, input: &Input<Request>) {
+        let retry_at = self.session.retry_at();
+        self.session.apply(input);
+        if let (Input::Rollback { .. }, Some(at)) = (input, retry_at) {
+            self.session.back_off_until(at);
+        }
+    }
+
+    /// Begins a transaction that writes items. Returns `None` until this process has joined.
+    fn draft<'a>(&'a self, context: &'a Context<'_>) -> Option<Draft<'a>> {
+        Some(Draft::new(&self.keys, self.workers.me.as_ref()?, self.limits, context.into()))
+    }
+
+    fn send(&mut self, purpose: Purpose, txn: Txn, out: &mut Outputs) {
+        self.pending.commit(purpose, txn, out);
+    }
+
+    fn under_way(&self) -> Option<&Purpose> {
+        self.pending.iter().next()
+    }
+
+    fn back_off(&mut self, now: Instant) {
+        self.session.back_off_until(now + REQUEST_BACK_OFF);
+    }
+
+    fn on_failed(&mut self, error: &Error, now: Instant) {
+        let work_set = Visible(&self.name);
+        tracing::debug!(%work_set, %error, "a request of a work-set failed; trying again");
+        match error.until().filter(|until| *until > now) {
+            Some(until) => self.session.extend_hold(until),
+            None => self.back_off(now),
+        }
+    }
+
+    /// Whether `worker` is a name that this process has, or had, in its present session.
+    fn is_own_name(&self, worker: &Name) -> bool {
+        let session = self.session.id().map(|session| session.as_str());
+        worker.as_str().rsplit_once('-').map(|(session, _)| session) == session
+    }
+
+    /// Notices that an operator has deleted a worker entry of this process. The claims under that
+    /// name end at once, because other workers may now rescue them.
+    fn notice_deleted_entries(&mut self, out: &mut Outputs) {
+        if self.workers.is_known() {
+            self.workers.notice_own_deletion();
+            self.held.lose_without_worker(&self.workers, out);
+        }
+    }
+
+    fn error(&self, operation: &'static str, kind: ErrorKind, reason: &str) -> Error {
         Error::new(kind, operation).on(format_args!("\"{}\"", self.name)).because(reason)
     }
 }
 
-/// Takes the first one, if it is as wanted.
-fn pop_if<V>(queue: &mut VecDeque<V>, wanted: impl FnOnce(&V) -> bool) -> Option<V> {
-    if queue.front().is_some_and(wanted) { queue.pop_front() } else { None }
+/// The error for a write that got [`Reply::SessionLost`].
+fn session_lost(operation: &'static str) -> Error {
+    Error::new(ErrorKind::SessionLost, operation).with_effect(Effect::Unknown).because(
+        "the session was lost before the answer arrived; read the item to learn whether it was changed",
+    )
 }
 
-fn answered(caller: u64, answer: Result<Answer, Error>) -> Output<Delivery> {
-    Output::Deliver(Delivery::Answered { caller, answer })
+/// Takes the first element of `queue`, if `is_wanted` accepts it.
+fn pop_if<V>(queue: &mut VecDeque<V>, is_wanted: impl FnOnce(&V) -> bool) -> Option<V> {
+    if queue.front().is_some_and(is_wanted) { queue.pop_front() } else { None }
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,364 +1,415 @@
-//! Claims of workers that are gone: found by the names of their lists, taken back under the guard that the worker's entry is absent.
+//! Takes back the items of dead workers.
+//!
+//! A *round* begins with each session, and whenever a worker may have left. It pages through the
+//! claim lists, whose names begin with that of their worker. So it skips all lists of a living
+//! worker at once. For a list of a dead worker it reads the items, and opens them in a new list.
+//!
+//! That commit requires the worker's entry to be absent, and the list and its items to be
+//! unchanged. A worker's name is never used again, so a living worker never loses a claim this way.
+//! The round ends by adding the tallies of dead workers to the own one, under the same guard.
+//!
+//! The rescuer also reads the own claim lists that are [in doubt](super::held). It gives back the
+//! items in them that this process does not hold, without counting an abandoned claim.
 
 use std::collections::{BTreeSet, VecDeque};
 
-use super::add::found;
-use super::suspects::standing_after_death;
-use super::txn::{Draft, Sent, Standing, millis};
-use super::{Asked, Outputs, State};
+use super::claim::Claimer;
+use super::held::{ClaimList, Holdings};
+use super::shares::Share;
+use super::txn::{Draft, Items, Position, found_items, millis, read_items};
+use super::workers::OwnWrites;
+use super::{Core, Outputs, Purpose, Reply};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::session::LossReason;
-use crate::spi::{Committed, Conflict, Entry, Page, Stamp, Txn};
+use crate::spi::{Change, Committed, Conflict, Listing, Order, Page, Stamp, Txn, WatchEvent};
 use crate::work_set::lists::{Bundle, behind, max_abandons_of, worker_of};
-use crate::work_set::options::hash;
 use crate::work_set::record::{Counted, Record, Stage, Tally};
-use crate::work_set::state::settle::OwnList;
 
-/// How many lists are looked at in one request.
+/// The number of claim lists in a page.
 const LISTS: usize = 8;
-/// How many numbers of workers that are gone are taken over in one request.
+/// The number of tallies in a page.
 const TALLIES: usize = 16;
-/// Why an item is a dead letter that too many workers left behind.
+/// The stored reason of an item that has lost too many workers.
 const DIED: &str = "the workers that had it died";
 
-/// How far the search is.
 #[derive(Debug, Default)]
-pub(super) struct Rescue {
-    /// How often it was begun. An answer to what was asked before says nothing of how far it is now.
+pub(super) struct Rescuer {
+    /// The number of the round. A page from an earlier round must not move the cursor.
     round: u64,
     phase: Phase,
+    /// The last name that this phase has read.
     cursor: Option<Name>,
-    found: VecDeque<Left>,
-    /// Something was left to other workers, or did not work: it is looked at again.
-    left: bool,
-    /// Own lists may name what this process does not know of.
-    own: bool,
+    /// The lists that are to be taken back.
+    found: VecDeque<Found>,
+    /// Whether this phase has left a list to another worker, or could not finish one.
+    is_incomplete: bool,
+    /// Whether the round includes the own claim lists.
+    includes_own: bool,
 }
 
-/// A list of what a worker had that is gone.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Phase {
+    /// No worker has left since the last round.
+    #[default]
+    Rest,
+    /// Takes back the lists in the own share, so that the survivors do not all want the same list.
+    OwnShare,
+    /// Takes back all lists that are still there. It repeats until it is complete.
+    All,
+    /// Takes over the tallies.
+    Tallies,
+}
+
+/// A claim list of a dead worker, or an own one that is in doubt.
 #[derive(Debug)]
-pub(super) struct Left {
+struct Found {
     stamp: Stamp,
     worker: Name,
     bundle: Bundle,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Phase {
-    /// Nobody is known to be gone.
-    #[default]
-    Rest,
-    /// Takes back what is in the own share.
-    Share,
-    /// Takes back whatever is there.
-    All,
-    /// Takes over numbers.
-    Tallies,
+#[derive(Debug)]
+pub(super) struct Step {
+    round: u64,
+    action: Action,
 }
 
-impl Rescue {
-    /// Somebody may be gone.
-    pub(super) fn begin(&mut self) {
-        *self = Self { round: self.round + 1, phase: Phase::Share, own: self.own, ..Self::default() };
+#[derive(Debug)]
+enum Action {
+    /// Reads a page of claim lists.
+    ReadLists,
+    /// Reads as many items of this list as fit into a request.
+    ReadItems(Found),
+    /// Opens the items in a new list, and shortens or deletes the claim list of `worker`.
+    TakeBack {
+        own: OwnWrites,
+        worker: Name,
+        /// An own list that is then no longer in doubt, and the index of its operation.
+        cleared: Option<(Name, usize)>,
+    },
+    /// Reads a page of tallies.
+    ReadTallies,
+    /// Adds tallies to the own one, and deletes them.
+    InheritTallies(OwnWrites),
+}
+
+impl Rescuer {
+    // Rounds --------------------------------------------------------------------------------------
+
+    /// Begins a new round.
+    pub(super) fn restart(&mut self) {
+        let (round, includes_own) = (self.round + 1, self.includes_own);
+        *self = Self { round, phase: Phase::OwnShare, includes_own, ..Self::default() };
     }
 
-    /// There may be own claims that this process does not know of.
-    pub(super) fn begin_own(&mut self) {
-        self.own = true;
-        self.begin();
+    /// Begins a new round if an own claim list has come into doubt.
+    pub(super) fn notice_doubts(&mut self, held: &mut Holdings) {
+        if held.take_new_doubts() {
+            self.includes_own = true;
+            self.restart();
+        }
     }
 
-    /// Whether there may be claims to be taken back.
-    pub(super) fn is_taking(&self) -> bool {
-        matches!(self.phase, Phase::Share | Phase::All)
+    /// Begins a new round if a worker has left, or may have.
+    pub(super) fn on_workers_changed(&mut self, event: &WatchEvent) {
+        let is_removal = |change: &Change| matches!(change, Change::Removed(_));
+        match event {
+            _ if planted(Bug::DeadWorkersKept) => {}
+            WatchEvent::Snapshot { .. } => self.restart(),
+            WatchEvent::Changed { changes, .. } if changes.iter().any(is_removal) => self.restart(),
+            _ => {}
+        }
     }
 
-    fn next_phase(&mut self) {
+    /// Whether the round may still make items ready.
+    pub(super) fn may_find_claims(&self) -> bool {
+        matches!(self.phase, Phase::OwnShare | Phase::All)
+    }
+
+    fn next_phase(&mut self, claimer: &mut Claimer) {
         let phase = match self.phase {
-            Phase::Share | Phase::All if self.left => Phase::All,
-            Phase::Share | Phase::All => Phase::Tallies,
+            Phase::OwnShare | Phase::All if self.is_incomplete => Phase::All,
+            Phase::OwnShare | Phase::All => {
+                // Non-blocking callers have waited for this.
+                claimer.search_again();
+                Phase::Tallies
+            }
             Phase::Rest | Phase::Tallies => Phase::Rest,
         };
-        let own = self.own && phase == Phase::All;
-        *self = Self { round: self.round, phase, own, ..Self::default() };
-    }
-}
-
-/// What is asked on the way.
-#[derive(Debug)]
-pub(super) enum Step {
-    List,
-    Read { left: Left, count: usize },
-    Take { sent: Sent, worker: Name, own: Option<Seen> },
-    Tallies,
-    Fold { sent: Sent },
-}
-
-/// An own list that names no more than what this process holds, once it was shortened.
-#[derive(Debug)]
-pub(super) struct Seen {
-    list: Name,
-    shortened_by: usize,
-}
-
-impl State {
-    /// Goes on with the search. Once all is taken back that there was, it is looked for whoever wants some.
-    fn next_phase(&mut self) {
-        let was_taking = self.rescue.is_taking();
-        self.rescue.next_phase();
-        if was_taking && !self.rescue.is_taking() {
-            self.hunt.stir();
-        }
+        let includes_own = self.includes_own && phase == Phase::All;
+        *self = Self { round: self.round, phase, includes_own, ..Self::default() };
     }
 
-    /// Own lists may name what this process does not know of: none is deleted before it has been looked at.
-    pub(super) fn doubt_lists(&mut self) {
-        self.lists.values_mut().for_each(|list| list.left = None);
-        self.rescue.begin_own();
-    }
+    // Requests and replies ------------------------------------------------------------------------
 
-    /// Does the next thing to get back what workers had that are gone.
-    pub(super) fn rescue(&mut self, _: &Context<'_>, out: &mut Outputs) -> bool {
-        if self.rescue.phase == Phase::Rest || !self.workers.is_known() || self.me.is_none() {
+    /// A worker that `is_asleep` leaves dead workers to the dispatchers, until it is woken.
+    pub(super) fn send(&mut self, core: &mut Core, is_asleep: bool, out: &mut Outputs) -> bool {
+        let has_joined = core.workers.me.is_some() && core.workers.is_known();
+        if self.phase == Phase::Rest || !has_joined || (is_asleep && !self.includes_own) {
             return false;
         }
-        if !self.rescue.own && self.is_asleep() {
-            // The lookouts search. This process goes on when it is woken.
-            return false;
-        }
-        if self.rescue.phase == Phase::Tallies {
-            let page = match self.rescue.cursor.clone() {
-                Some(after) => Page::after(after, TALLIES),
-                None => Page::by_name(TALLIES),
+        let keys = &core.keys;
+        let page = |limit| Page::new(Order::Name { after: self.cursor.clone() }, limit);
+        let (action, txn) = if self.phase == Phase::Tallies {
+            (Action::ReadTallies, Txn::new().read_back(keys.tallies.clone(), page(TALLIES)))
+        } else if let Some(found) = self.found.pop_front() {
+            let txn = match found.bundle.len().min(core.limits.items) {
+                // An empty list has no items to read, but the reply leads to its deletion.
+                0 => Txn::new().read_back(keys.claims.clone(), Page::by_name(1)),
+                count => read_items(Txn::new(), keys, found.bundle.items().take(count).map(|(_, id)| id)),
             };
-            let txn = Txn::new().read_back(self.keys.tallies.clone(), page);
-            self.ask_for_rescue(Step::Tallies, txn, out);
-            return true;
-        }
-        if let Some(left) = self.rescue.found.pop_front() {
-            let count = left.bundle.len().min(self.limits.reads);
-            let txn = match count {
-                0 => Txn::new().read_back(self.keys.claims.clone(), Page::by_name(1)),
-                count => self.read_items(left.bundle.items().take(count).map(|(_, id)| id)),
-            };
-            self.ask_for_rescue(Step::Read { left, count }, txn, out);
-            return true;
-        }
-        let page = match self.rescue.cursor.clone() {
-            Some(after) => Page::after(after, LISTS),
-            None => Page::by_name(LISTS),
+            (Action::ReadItems(found), txn)
+        } else {
+            (Action::ReadLists, Txn::new().read_back(keys.claims.clone(), page(LISTS)))
         };
-        let txn = Txn::new().read_back(self.keys.claims.clone(), page);
-        self.ask_for_rescue(Step::List, txn, out);
+        self.commit(action, txn, core, out);
         true
     }
 
-    pub(super) fn rescued(
+    fn commit(&self, action: Action, txn: Txn, core: &mut Core, out: &mut Outputs) {
+        core.send(Purpose::Rescue(Step { round: self.round, action }), txn, out);
+    }
+
+    pub(super) fn on_reply(
         &mut self,
-        (round, step): (u64, Step),
-        committed: Committed,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        claimer: &mut Claimer,
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
-        match step {
-            Step::List | Step::Tallies if round != self.rescue.round => {}
-            Step::List => {
-                let Some(listing) = committed.reads.into_iter().next() else { return };
-                let more = listing.has_more();
-                self.sort_out(&listing.into_entries(), more);
+        match reply {
+            Reply::Committed(committed) => self.on_committed(step, committed, core, claimer, context, out),
+            Reply::Conflict(conflict) if step.round == self.round => {
+                self.on_conflict(step.action, &conflict, core, claimer);
             }
-            Step::Read { left, count } => self.take_back(left, (round, count), committed, context, out),
-            Step::Take { sent, own, .. } => {
-                if let Some(me) = &mut self.me {
-                    me.sent(&sent, &committed);
-                }
-                if let Some(Seen { list, shortened_by }) = own {
-                    let stamp = committed.stamps.get(shortened_by).cloned().flatten();
-                    self.trust(round, list, stamp, out);
-                }
-                self.hunt.stir();
-            }
-            Step::Tallies => {
-                let Some(listing) = committed.reads.into_iter().next() else { return };
-                let more = listing.has_more();
-                self.fold(&listing.into_entries(), more, context, out);
-            }
-            Step::Fold { sent } => {
-                if let Some(me) = &mut self.me {
-                    me.sent(&sent, &committed);
+            Reply::Failed(error) => {
+                self.restart();
+                // Non-blocking claims wait for the round if there is nothing else, so fail them.
+                if !claimer.has_candidates() {
+                    claimer.refuse_non_blocking(&error, out);
                 }
             }
+            Reply::Conflict(_) | Reply::Stale | Reply::SessionLost => {}
         }
     }
 
-    fn ask_for_rescue(&mut self, step: Step, txn: Txn, out: &mut Outputs) {
-        self.ask(Asked::Rescue((self.rescue.round, step)), txn, out);
+    fn on_committed(
+        &mut self,
+        Step { round, action }: Step,
+        committed: Committed,
+        core: &mut Core,
+        claimer: &mut Claimer,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        match action {
+            Action::ReadLists | Action::ReadTallies if round != self.round => {}
+            Action::ReadLists => {
+                if let Some(lists) = committed.reads.first() {
+                    self.on_lists_read(lists, core, claimer);
+                }
+            }
+            Action::ReadItems(found) => {
+                self.take_back(found, &found_items(committed), round, core, context, out);
+            }
+            Action::TakeBack { own, cleared, .. } => {
+                core.workers.on_written(&own, &committed);
+                if let Some((list, at)) = cleared {
+                    match committed.stamps.get(at).cloned().flatten() {
+                        Some(stamp) => self.clear_doubt(round, list, stamp, &mut core.held),
+                        // The list was deleted, because other processes have ended all of its
+                        // claims.
+                        None => core.held.lose_list(&list, LossReason::Removed, out),
+                    }
+                }
+                claimer.search_again();
+            }
+            Action::ReadTallies => {
+                if let Some(tallies) = committed.reads.first() {
+                    self.inherit_tallies(tallies, core, claimer, context, out);
+                }
+            }
+            Action::InheritTallies(own) => core.workers.on_written(&own, &committed),
+        }
     }
 
-    /// Which of these lists are of workers that are gone.
-    fn sort_out(&mut self, entries: &[Entry], more: bool) {
-        for entry in entries {
+    /// Another worker was faster, or the worker that seemed dead exists.
+    fn on_conflict(&mut self, action: Action, conflict: &Conflict, core: &Core, claimer: &mut Claimer) {
+        match action {
+            Action::TakeBack { worker, .. }
+                if conflict.keys.contains(&core.keys.workers.key(worker.clone())) =>
+            {
+                self.found.retain(|found| found.worker != worker);
+                self.cursor = self.cursor.take().max(Some(behind(&worker)));
+            }
+            Action::TakeBack { .. } => self.is_incomplete = true,
+            Action::InheritTallies(_) => self.next_phase(claimer),
+            Action::ReadLists | Action::ReadItems(_) | Action::ReadTallies => {}
+        }
+    }
+
+    // Claim lists ---------------------------------------------------------------------------------
+
+    /// Notes the lists of a page that are to be taken back.
+    fn on_lists_read(&mut self, lists: &Listing, core: &Core, claimer: &mut Claimer) {
+        for entry in lists.entries() {
             let name = entry.key().name();
-            self.rescue.cursor = Some(name.clone());
+            self.cursor = Some(name.clone());
             let Some(worker) = worker_of(name) else { continue };
-            let is_own = self.is_own(&worker);
-            if if is_own { !self.rescue.own } else { self.is_there(&worker) } {
-                // All of its lists are passed over at once.
-                self.rescue.cursor = Some(behind(&worker));
+            let is_own = core.is_own_name(&worker);
+            let is_skipped = if is_own { !self.includes_own } else { core.workers.contains(&worker) };
+            if is_skipped {
+                // The next page begins behind all lists of this worker.
+                self.cursor = Some(behind(&worker));
                 return;
             }
-            if self.rescue.phase == Phase::Share && !is_own && !self.is_mine(name) {
-                self.rescue.left = true;
+            if self.phase == Phase::OwnShare && !is_own && !Share::among_all(&core.workers).contains(name) {
+                self.is_incomplete = true;
                 continue;
             }
-            if self.lists.get(name).is_some_and(|list| list.left.is_some()) {
+            if core.held.list(name).is_some_and(|list| list.open.is_some()) {
                 continue;
             }
             let bundle = Bundle::decode(entry.value()).unwrap_or_default();
-            self.rescue.found.push_back(Left { stamp: entry.stamp().clone(), worker, bundle });
+            self.found.push_back(Found { stamp: entry.stamp().clone(), worker, bundle });
         }
-        if !more && self.rescue.found.is_empty() {
-            self.next_phase();
+        if !lists.has_more() && self.found.is_empty() {
+            self.next_phase(claimer);
         }
     }
 
-    fn is_there(&self, worker: &Name) -> bool {
-        self.workers.get(&self.keys.workers.key(worker.clone())).is_some()
-    }
-
-    /// Whether it is a name of this process in this session: there is nothing of its own that it does not know, unless the store went back.
-    pub(super) fn is_own(&self, worker: &Name) -> bool {
-        let session = self.session.as_ref().map(|session| session.as_str());
-        worker.as_str().rsplit_once('-').map(|(of, _)| of) == session
-    }
-
-    fn is_mine(&self, list: &Name) -> bool {
-        let me = self.me.as_ref().map(|me| &me.name);
-        let there: Vec<_> = self.workers.entries().map(|entry| entry.key().name()).collect();
-        let place = there.iter().position(|name| Some(*name) == me).unwrap_or(0);
-        hash(list.as_str().as_bytes(), 0) % there.len().max(1) as u64 == place as u64
-    }
-
+    /// Sends the write that takes back a list whose `items` were read in `round`.
     fn take_back(
         &mut self,
-        left: Left,
-        (round, count): (u64, usize),
-        committed: Committed,
+        found: Found,
+        items: &Items,
+        round: u64,
+        core: &mut Core,
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
-        let Left { stamp, worker, bundle } = left;
-        let (own, name) = (self.is_own(&worker), stamp.key().name().clone());
-        let Some(me) = &self.me else { return };
-        let held: BTreeSet<&Name> =
-            self.held.values().filter(|held| held.list == name).map(|held| &held.id).collect();
-        let (read, now) = (found(committed), millis(context));
-        // The options of the worker that has died count, if it has left them.
-        let most = (!own).then(|| max_abandons_of(&name).unwrap_or(self.policy.retry.max_abandons));
-        let mut draft = Draft::new(&self.keys, me, self.limits, context);
+        let Some(mut draft) = core.draft(context) else { return };
+        let (name, is_own) = (found.stamp.key().name().clone(), core.is_own_name(&found.worker));
+        let (rest, is_whole) = found.reopen_items(items, &mut draft, core, millis(context.wall));
+        let clears_doubt = is_own && is_whole;
+        if rest.len() == found.bundle.len() && rest.len() > 0 {
+            // The list stays as it is.
+            if clears_doubt {
+                self.clear_doubt(round, name, found.stamp, &mut core.held);
+            }
+            return;
+        }
+        self.is_incomplete |= !is_whole;
+        let at = draft.shorten(&found.stamp, rest.encode_unless_empty());
+        if !is_own {
+            require_dead(&mut draft, &found.worker, core);
+        }
+        let (txn, own) = draft.finish();
+        let cleared = clears_doubt.then_some((name, at));
+        self.commit(Action::TakeBack { own, worker: found.worker, cleared }, txn, core, out);
+    }
+
+    /// Records that an own list names exactly the claims that this process holds. The proof is
+    /// from `round`, and does not count once a new round has begun.
+    fn clear_doubt(&self, round: u64, list: Name, stamp: Stamp, held: &mut Holdings) {
+        if round == self.round {
+            let open = Some(held.in_list(&list).count());
+            held.put_list(list, ClaimList { stamp, open });
+        }
+    }
+
+    // Tallies -------------------------------------------------------------------------------------
+
+    /// Takes over the tallies of dead workers, so that only living workers have one.
+    fn inherit_tallies(
+        &mut self,
+        tallies: &Listing,
+        core: &mut Core,
+        claimer: &mut Claimer,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let Some(mut draft) = core.draft(context) else { return };
+        for entry in tallies.entries() {
+            let name = entry.key().name();
+            let is_alive = core.workers.own_name() == Some(name)
+                || core.workers.contains(name)
+                || core.is_own_name(name);
+            if is_alive || draft.steps_left() < 4 {
+                continue;
+            }
+            draft.delete(entry.stamp());
+            draft.require_absent(core.keys.workers.key(name.clone()));
+            draft.inherit(Tally::decode(entry.value()).unwrap_or_default());
+        }
+        self.cursor = tallies.entries().last().map(|entry| entry.key().name().clone());
+        if !tallies.has_more() {
+            self.next_phase(claimer);
+        }
+        if !draft.is_empty() {
+            let (txn, own) = draft.finish();
+            self.commit(Action::InheritTallies(own), txn, core, out);
+        }
+    }
+}
+
+impl Found {
+    /// Adds the list's items to `draft`, except those that this process holds.
+    ///
+    /// Returns the ids that stay in the list, and whether all items were read and have fitted.
+    fn reopen_items(&self, items: &Items, draft: &mut Draft<'_>, core: &Core, now: u64) -> (Bundle, bool) {
+        let name = self.stamp.key().name();
+        let held: BTreeSet<&Name> = core.held.in_list(name).map(|held| &held.id).collect();
+        // The dead worker's option applies. Earlier releases do not store it.
+        let max_abandons = (!core.is_own_name(&self.worker))
+            .then(|| max_abandons_of(name).unwrap_or(core.policy.retry.max_abandons));
         let (mut rest, mut is_whole) = (Bundle::default(), true);
-        for (at, (list, id)) in bundle.items().enumerate() {
-            let known = read.get(id);
-            let claimed = known.filter(|(_, record)| record.is_open_in(list));
+        for (at, (list, id)) in self.bundle.items().enumerate() {
+            let item = items.get(id);
+            let claimed = item.filter(|(_, record)| record.is_open_in(list));
             if claimed.is_some() && held.contains(id) {
                 rest.add(list, id);
                 continue;
             }
-            let given_back = claimed.map(|(stamp, record)| (stamp, given_back(record, most, now)));
-            let has_room = match &given_back {
-                Some((_, (after, standing))) => draft.fits(after, *standing, 1),
-                None => draft.steps_left() > 1,
-            };
-            match given_back {
-                _ if at >= count || !has_room => {
+            let change = claimed.map(|(stamp, record)| (stamp, reopened(record, max_abandons, now)));
+            let was_read = at < core.limits.items;
+            match change {
+                Some((stamp, (record, position))) if was_read && draft.fits(&record, position, 1) => {
+                    draft.update_item(stamp.clone(), Counted::Claimed, &record, position);
+                }
+                None if was_read && draft.steps_left() > 1 => {
+                    draft.skip_item(id, item.map(|(stamp, _)| stamp))
+                }
+                _ => {
                     rest.add(list, id);
                     is_whole = false;
                 }
-                Some((stamp, (after, standing))) => {
-                    draft.update(stamp.clone(), Counted::Claimed, &after, standing)
-                }
-                None => draft.dismiss(id, known.map(|(stamp, _)| stamp)),
             }
         }
-        let is_seen = own && is_whole;
-        if rest.len() == bundle.len() && rest.len() > 0 {
-            return if is_seen {
-                self.trust(round, name, Some(stamp), out)
-            };
-        }
-        // What did not fit is looked at in the next round.
-        self.rescue.left |= !is_whole;
-        let shortened_by = draft.shorten(&stamp, rest.rest());
-        if !own && !planted(Bug::TakenFromTheLiving) {
-            draft.absent(self.keys.workers.key(worker.clone()));
-        }
-        let (txn, sent) = draft.finish();
-        let own = is_seen.then_some(Seen { list: name, shortened_by });
-        self.ask_for_rescue(Step::Take { sent, worker, own }, txn, out);
-    }
-
-    /// An own list names what this process holds and nothing else, as of what was asked in `round`. It is `None` if it is not there any more, because others have ended all of it.
-    fn trust(&mut self, round: u64, list: Name, stamp: Option<Stamp>, out: &mut Outputs) {
-        let Some(stamp) = stamp else { return self.lose_list(&list, LossReason::Removed, out) };
-        if round == self.rescue.round {
-            let left = self.held.values().filter(|held| held.list == list).count();
-            self.lists.insert(list, OwnList { stamp, left: Some(left) });
-        }
-    }
-
-    /// Takes over the numbers of workers that are gone, so that there are as many as there are workers.
-    fn fold(&mut self, entries: &[Entry], more: bool, context: &Context<'_>, out: &mut Outputs) {
-        let Some(me) = &self.me else { return };
-        let mut draft = Draft::new(&self.keys, me, self.limits, context);
-        for entry in entries {
-            let name = entry.key().name();
-            let is_known = *name == me.name || self.is_there(name) || self.is_own(name);
-            if is_known || draft.steps_left() < 4 {
-                continue;
-            }
-            draft.remove(entry.stamp());
-            draft.absent(self.keys.workers.key(name.clone()));
-            draft.inherit(Tally::decode(entry.value()).unwrap_or_default());
-        }
-        let is_done = draft.is_empty();
-        let (txn, sent) = draft.finish();
-        self.rescue.cursor = entries.last().map(|entry| entry.key().name().clone());
-        if !more {
-            self.next_phase();
-        }
-        if !is_done {
-            self.ask_for_rescue(Step::Fold { sent }, txn, out);
-        }
-    }
-
-    /// Somebody else was faster, or the worker is there after all.
-    pub(super) fn rescue_conflicted(&mut self, (round, step): (u64, Step), conflict: &Conflict) {
-        match step {
-            _ if round != self.rescue.round => {}
-            Step::Take { worker, .. } => {
-                if conflict.keys.contains(&self.keys.workers.key(worker.clone())) {
-                    self.rescue.found.retain(|left| left.worker != worker);
-                    self.rescue.cursor = self.rescue.cursor.take().max(Some(behind(&worker)));
-                } else {
-                    self.rescue.left = true;
-                }
-            }
-            Step::Fold { .. } => self.next_phase(),
-            _ => {}
-        }
+        (rest, is_whole)
     }
 }
 
-/// What becomes of a claimed item that is taken back. `max_abandons` is `None` if its worker lives.
-fn given_back(record: &Record, max_abandons: Option<u32>, now: u64) -> (Record, Standing) {
+/// Returns a claimed item as it is after its rescue. `max_abandons` is `None` if its worker lives.
+fn reopened(record: &Record, max_abandons: Option<u32>, now: u64) -> (Record, Position) {
     let claimed = record.clone().claimed();
-    let Some(most) = max_abandons else {
-        let standing = if record.is_suspect() { Standing::Suspect } else { Standing::Last };
-        return (Record { stage: Stage::Open { due: 0 }, ..claimed }, standing);
+    let Some(max_abandons) = max_abandons else {
+        return (Record { stage: Stage::Open { due: 0 }, ..claimed }, Position::after_release(record));
     };
-    let abandoned = claimed.abandoned(most, now, DIED);
-    let standing = standing_after_death(abandoned.abandons, most);
-    (abandoned, standing)
+    let abandoned = claimed.abandoned(max_abandons, now, DIED);
+    // `held` explains suspects.
+    let position = if abandoned.abandons >= max_abandons / 2 { Position::Suspect } else { Position::Last };
+    (abandoned, position)
+}
+
+/// The view of the workers may lag, so the store has to confirm that `worker` is dead.
+fn require_dead(draft: &mut Draft<'_>, worker: &Name, core: &Core) {
+    if planted(Bug::TakenFromTheLiving) {
+        return;
+    }
+    draft.require_absent(core.keys.workers.key(worker.clone()));
 }

@@ -1,259 +1,264 @@
-//! Forgetting what is done for long, in small steps, by those who add and complete: nobody does it while nothing happens.
+//! Deletes done items at the end of their retention.
 //!
-//! The worker that completes an item decides how long it is remembered, and writes that into the
-//! item and the name of its list. Earlier releases write it nowhere. For their items counts what
-//! later lists say, or else the retention of this process, unless it only adds.
+//! Processes that add or settle items do this in small steps. No timer runs, so a quiet work-set
+//! deletes nothing. The cleaner reads the oldest lists in `done`, then their items. It deletes an
+//! item only if it is unchanged and was done no later than the list was written.
 //!
-//! Lists are in the order of completion. If the first ones have a longer retention than this worker,
-//! as after an edit of the option, it reads on behind them.
+//! The worker that completes an item decides its retention, and stores that in the item and in the
+//! name of the list. Earlier releases store none. Their items get the retention of recent lists, or
+//! that of this process if it is longer. A process that only adds, with the default, has no say.
+//!
+//! The lists are ordered by their completion. After a change of the option, the first ones may have
+//! a longer retention than this worker. The cleaner then skips them, and reads on behind them.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::add::found;
-use super::txn::{Draft, Sent, millis};
-use super::{Asked, Outputs, State};
+use super::txn::{Items, found_items, millis, read_items};
+use super::workers::OwnWrites;
+use super::{Core, Outputs, Purpose, Reply};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
-use crate::runtime::Instant;
 use crate::spi::{Committed, Listing, Page, Stamp, Txn};
+use crate::time::Instant;
 use crate::work_set::lists::{List, behind_time, retention_of, time_of};
 use crate::work_set::options::Retention;
-use crate::work_set::record::{Stage, Tally};
+use crate::work_set::record::{Keys, Stage, Tally};
 
-/// How many lists of what is done are looked at in one request.
+/// The number of lists in a page.
 const LISTS: usize = 8;
-/// How often it is looked whether there is anything to forget, at most and at least.
-const OFTEN: Duration = Duration::from_secs(1);
-const SELDOM: Duration = Duration::from_secs(60);
-/// After how many completions it is looked whether there are too many, at least and at most.
-const FEW: u64 = 16;
-const MANY: u64 = 10_000;
-/// How many lists with a longer retention are passed in one request.
-const PASSED_LISTS: usize = 128;
-/// After so long they are read again, because some may be old by then.
-const PASSED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+/// The cleaner rests for a sixteenth of the retention's time, within these bounds.
+const REST_MIN: Duration = Duration::from_secs(1);
+const REST_MAX: Duration = Duration::from_secs(60);
+/// It also starts after settling a sixteenth of the retention's count, within these bounds.
+const SETTLED_MIN: u64 = 16;
+const SETTLED_MAX: u64 = 10_000;
+/// The number of lists in a page behind the skipped ones.
+const SKIP_PAGE: usize = 128;
+/// Skipped lists are read again after this time, because some may have expired by then.
+const SKIP_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+#[derive(Debug, Default)]
+pub(super) struct Cleaner {
+    is_running: bool,
+    /// The end of the rest. The first write after it starts the cleaner.
+    rests_until: Option<Instant>,
+    /// The number of claims that were settled since the last run.
+    settled: u64,
+    /// The lists that are to be deleted with their items.
+    expired: VecDeque<(Stamp, List)>,
+    skipped: Option<Skipped>,
+}
 
 /// The first lists, which have a longer retention than this worker.
 #[derive(Debug)]
-struct Passed {
+struct Skipped {
     last: Name,
     items: u64,
     since: Instant,
 }
 
-/// What is to become of a list.
-enum Fate {
-    Forget,
-    /// It stays, and so do all that follow.
-    Stop,
-    /// It stays, but lists behind it may be old by the retention of this worker.
-    Pass,
-}
-
-#[derive(Debug, Default)]
-pub(super) struct Sweep {
-    active: bool,
-    next: Option<Instant>,
-    /// How many items were completed since it was looked last.
-    completed: u64,
-    found: VecDeque<(Stamp, List)>,
-    passed: Option<Passed>,
-}
-
-impl Sweep {
-    /// Something was done or added: time to look, if it is long since the last time.
-    pub(super) fn begin_when_due(&mut self, now: Instant) {
-        self.active |= self.next.is_none_or(|next| next <= now);
-    }
-
-    /// So many were completed, of which so many are to be remembered.
-    pub(super) fn count(&mut self, completed: usize, kept: u64) {
-        self.completed += completed as u64;
-        self.active |= self.completed > (kept / 16).clamp(FEW, MANY);
-    }
-
-    /// Looks again after a while.
-    pub(super) fn again(&mut self, now: Instant) {
-        self.rest_until(now + OFTEN);
-    }
-
-    fn rest_until(&mut self, next: Instant) {
-        let passed = self.passed.take().filter(|passed| next < passed.since + PASSED_FOR);
-        *self = Self { next: Some(next), passed, ..Self::default() };
-    }
-}
-
 #[derive(Debug)]
 pub(super) enum Step {
-    List,
-    Read { stamp: Stamp, list: List },
-    Delete { sent: Sent },
+    /// Reads the first lists, the tallies, some recent lists, and the lists behind the skipped
+    /// ones.
+    ReadLists,
+    /// Reads the items of an expired list.
+    ReadItems { stamp: Stamp, list: List },
+    /// Deletes those items, and shortens or deletes the list.
+    Delete(OwnWrites),
 }
 
-impl State {
-    /// Does the next thing to forget what is done for long.
-    pub(super) fn sweep(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
-        if !self.sweep.active || self.me.is_none() {
+impl Cleaner {
+    /// Starts a run if the rest is over. Call it after a write.
+    pub(super) fn start_if_due(&mut self, now: Instant) {
+        self.is_running |= self.rests_until.is_none_or(|until| until <= now);
+    }
+
+    /// Counts settled claims. `kept` is the smallest count among their retentions.
+    pub(super) fn on_settled(&mut self, claims: usize, kept: u64, now: Instant) {
+        self.settled += claims as u64;
+        self.is_running |= self.settled > (kept / 16).clamp(SETTLED_MIN, SETTLED_MAX);
+        self.start_if_due(now);
+    }
+
+    fn rest(&mut self, until: Instant) {
+        let skipped = self.skipped.take().filter(|skipped| until < skipped.since + SKIP_FOR);
+        *self = Self { rests_until: Some(until), skipped, ..Self::default() };
+    }
+
+    pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+        if !self.is_running || core.workers.me.is_none() {
             return false;
         }
-        if let Some((stamp, list)) = self.sweep.found.pop_front() {
+        let keys = &core.keys;
+        if let Some((stamp, list)) = self.expired.pop_front() {
             let txn = match list.ids.as_slice() {
-                [] => Txn::new().read_back(self.keys.done.clone(), Page::by_name(1)),
-                ids => self.read_items(&ids[..ids.len().min(self.limits.reads)]),
+                // An empty list has no items to read, but the reply leads to its deletion.
+                [] => Txn::new().read_back(keys.done.clone(), Page::by_name(1)),
+                ids => read_items(Txn::new(), keys, ids.iter().take(core.limits.items)),
             };
-            self.ask(Asked::Sweep(Step::Read { stamp, list }), txn, out);
+            core.send(Purpose::Retention(Step::ReadItems { stamp, list }), txn, out);
             return true;
         }
         let txn = Txn::new()
-            .read_back(self.keys.done.clone(), Page::by_name(LISTS))
-            .read_back(self.keys.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
-        let mut txn = self.reading_retention(txn, context);
-        if let Some(passed) = &self.sweep.passed {
-            txn = txn.read_back(self.keys.done.clone(), Page::after(passed.last.clone(), PASSED_LISTS));
+            .read_back(keys.done.clone(), Page::by_name(LISTS))
+            .read_back(keys.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
+        let mut txn = read_recent_lists(txn, keys, context);
+        if let Some(skipped) = &self.skipped {
+            txn = txn.read_back(keys.done.clone(), Page::after(skipped.last.clone(), SKIP_PAGE));
         }
-        self.ask(Asked::Sweep(Step::List), txn, out);
+        core.send(Purpose::Retention(Step::ReadLists), txn, out);
         true
     }
 
-    /// Adds a read of some lists of the last day, which tell the retention of today's workers.
-    pub(super) fn reading_retention(&self, txn: Txn, context: &Context<'_>) -> Txn {
-        let day_ago = millis(context).saturating_sub(Retention::default().end(0));
-        txn.read_back(self.keys.done.clone(), Page::after(behind_time(day_ago), LISTS))
-    }
-
-    /// The retention of items whose worker has not said one; `None` if this process cannot know it.
-    fn assumed_retention(&self, recent: &Listing) -> Option<Retention> {
-        let own = self.policy.retention;
-        let has_own = own != Retention::default() || self.me.as_ref().is_some_and(|me| me.record.claims);
-        retention_in(recent).into_iter().chain(has_own.then_some(own)).reduce(Retention::or_longer)
-    }
-
-    pub(super) fn swept(
+    pub(super) fn on_reply(
         &mut self,
         step: Step,
-        committed: Committed,
+        reply: Reply,
+        core: &mut Core,
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
-        match step {
-            Step::List => self.find_old(&committed, context),
-            Step::Read { stamp, list } => self.delete_old(&stamp, &list, committed, context, out),
-            Step::Delete { sent } => {
-                if let Some(me) = &mut self.me {
-                    me.sent(&sent, &committed);
-                }
+        match (step, reply) {
+            (Step::ReadLists, Reply::Committed(committed)) => self.on_lists_read(&committed, core, context),
+            (Step::ReadItems { stamp, list }, Reply::Committed(committed)) => {
+                send_delete(&stamp, &list, &found_items(committed), core, context, out);
             }
+            (Step::Delete(own), Reply::Committed(committed)) => core.workers.on_written(&own, &committed),
+            // Other processes clean too. A later run finds what they have left.
+            (_, Reply::Conflict(_) | Reply::Failed(_)) => self.rest(context.now + REST_MIN),
+            (_, Reply::Stale | Reply::SessionLost) => {}
         }
     }
 
-    fn find_old(&mut self, committed: &Committed, context: &Context<'_>) {
-        let [done, tallies, recent, behind @ ..] = committed.reads.as_slice() else { return };
-        let (now, assumed) = (millis(context), self.assumed_retention(recent));
-        let mut count = Tally::default();
-        tallies
-            .entries()
-            .iter()
-            .filter_map(|entry| Tally::decode(entry.value()))
-            .for_each(|tally| count.add(tally));
-        let kept = u64::try_from(count.done).unwrap_or(0);
-        let first = self.find_among(done, kept, assumed, now);
-        if !self.sweep.found.is_empty() {
+    fn on_lists_read(&mut self, committed: &Committed, core: &Core, context: &Context<'_>) {
+        let [first, tallies, recent, behind @ ..] = committed.reads.as_slice() else { return };
+        let rule = Rule::new(core, recent, millis(context.wall));
+        let done = u64::try_from(Tally::sum(tallies.entries()).done).unwrap_or(0);
+        let skipped_first = self.find_expired(first, done, &rule, context.now);
+        if !self.expired.is_empty() {
             return;
         }
-        let goes_on = match (first.last(), behind.first(), self.sweep.passed.take()) {
+        let goes_on = match (skipped_first, behind.first(), self.skipped.take()) {
             (None, ..) => false,
-            (Some(_), Some(behind), Some(mut passed)) => {
-                let further = self.find_among(behind, kept.saturating_sub(passed.items), assumed, now);
-                passed.items += further.iter().map(|(_, items)| items).sum::<u64>();
-                passed.last = further.last().map_or(passed.last, |(name, _)| name.clone());
-                self.sweep.passed = Some(passed);
-                !self.sweep.found.is_empty() || !further.is_empty()
+            (Some(_), Some(behind), Some(mut skipped)) => {
+                let further =
+                    self.find_expired(behind, done.saturating_sub(skipped.items), &rule, context.now);
+                let goes_on = further.is_some() || !self.expired.is_empty();
+                if let Some(further) = further {
+                    (skipped.last, skipped.items) = (further.last, skipped.items + further.items);
+                }
+                self.skipped = Some(skipped);
+                goes_on
             }
-            (Some((last, _)), ..) => {
-                let items = first.iter().map(|(_, items)| items).sum();
-                self.sweep.passed = Some(Passed { last: last.clone(), items, since: context.now });
+            (Some(skipped), ..) => {
+                self.skipped = Some(skipped);
                 true
             }
         };
         if !goes_on {
-            self.sweep.rest_until(context.now + (self.policy.retention.time / 16).clamp(OFTEN, SELDOM));
+            self.rest(context.now + (core.policy.retention.time / 16).clamp(REST_MIN, REST_MAX));
         }
     }
 
-    /// Notes the first lists that are to be forgotten, of `kept` items. Without any, returns the first
-    /// ones that can be passed, each with the number of its items.
-    fn find_among(
-        &mut self,
-        lists: &Listing,
-        mut kept: u64,
-        assumed: Option<Retention>,
-        now: u64,
-    ) -> Vec<(Name, u64)> {
-        let mut passed = Vec::new();
-        for entry in lists.entries() {
+    /// Notes the expired lists at the head of a page. If there are none, returns the lists at its
+    /// head that can be skipped. `done` counts the done items from this page on.
+    fn find_expired(&mut self, page: &Listing, mut done: u64, rule: &Rule, now: Instant) -> Option<Skipped> {
+        let mut skipped: Option<Skipped> = None;
+        for entry in page.entries() {
             let (name, list) = (entry.key().name(), List::decode(entry.value()).unwrap_or_default());
             let items = list.ids.len() as u64;
-            match self.fate(name, items, kept, assumed, now) {
-                Fate::Forget if passed.is_empty() => {
-                    self.sweep.found.push_back((entry.stamp().clone(), list))
+            match rule.fate(name, items, done) {
+                Fate::Delete if skipped.is_none() => self.expired.push_back((entry.stamp().clone(), list)),
+                Fate::Skip if self.expired.is_empty() => {
+                    let items = items + skipped.map_or(0, |skipped| skipped.items);
+                    skipped = Some(Skipped { last: name.clone(), items, since: now });
                 }
-                Fate::Pass if self.sweep.found.is_empty() => passed.push((name.clone(), items)),
                 _ => break,
             }
-            kept = kept.saturating_sub(items);
+            done = done.saturating_sub(items);
         }
-        passed
-    }
-
-    fn fate(&self, list: &Name, items: u64, kept: u64, assumed: Option<Retention>, now: u64) -> Fate {
-        let Some(retention) = retention_of(list).or(assumed) else { return Fate::Stop };
-        let is_old = retention.end(time_of(list).unwrap_or(0)) < now;
-        let (own, is_worker) = (self.policy.retention, self.me.as_ref().is_some_and(|me| me.record.claims));
-        if is_old || kept.saturating_sub(retention.count) >= items.max(1) {
-            Fate::Forget
-        } else if is_worker && (retention.end(0) > own.end(0) || retention.count > own.count) {
-            Fate::Pass
-        } else {
-            Fate::Stop
-        }
-    }
-
-    fn delete_old(
-        &mut self,
-        stamp: &Stamp,
-        list: &List,
-        committed: Committed,
-        context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
-        let Some(me) = &self.me else { return };
-        let read = found(committed);
-        let listed = time_of(stamp.key().name()).unwrap_or(u64::MAX);
-        let mut draft = Draft::new(&self.keys, me, self.limits, context);
-        let mut rest = List::default();
-        for (at, id) in list.ids.iter().enumerate() {
-            if at >= self.limits.reads {
-                rest.ids.push(id.clone());
-                continue;
-            }
-            // One that was added again and done again is in a younger list as well.
-            match read.get(id).map(|(stamp, record)| (stamp, &record.stage)) {
-                Some((stamp, stage @ Stage::Done { at, .. })) if *at <= listed => {
-                    draft.delete(stamp, stage.counted());
-                }
-                Some((stamp, stage)) if planted(Bug::SweptUnseen) => draft.delete(stamp, stage.counted()),
-                known => draft.dismiss(id, known.map(|(stamp, _)| stamp)),
-            }
-        }
-        draft.shorten(stamp, rest.rest());
-        let (txn, sent) = draft.finish();
-        self.ask(Asked::Sweep(Step::Delete { sent }), txn, out);
+        skipped
     }
 }
 
-/// The longest retention that workers have written into the names of these lists.
-pub(super) fn retention_in(lists: &Listing) -> Option<Retention> {
+/// Decides which lists have expired.
+struct Rule {
+    /// The retention of this process, if it claims items.
+    of_worker: Option<Retention>,
+    /// The retention of a list that stores none; `None` if this process cannot know it.
+    assumed: Option<Retention>,
+    now: u64,
+}
+
+enum Fate {
+    /// The list has expired, by its age or by the number of younger items.
+    Delete,
+    /// The list stays, and so do all lists behind it.
+    Keep,
+    /// The list stays, but lists behind it may have expired by the retention of this worker.
+    Skip,
+}
+
+impl Rule {
+    fn new(core: &Core, recent: &Listing, now: u64) -> Self {
+        let (own, is_claimer) = (core.policy.retention, core.workers.is_claimer());
+        let chosen = (is_claimer || own != Retention::default()).then_some(own);
+        let assumed = longest_retention(recent).into_iter().chain(chosen).reduce(Retention::or_longer);
+        Self { of_worker: is_claimer.then_some(own), assumed, now }
+    }
+
+    /// Judges a list of `items` items. `done` counts them and all younger done items.
+    fn fate(&self, list: &Name, items: u64, done: u64) -> Fate {
+        let Some(retention) = retention_of(list).or(self.assumed) else { return Fate::Keep };
+        let is_old = retention.end(time_of(list).unwrap_or(0)) < self.now;
+        let outlasts = |own: Retention| retention.end(0) > own.end(0) || retention.count > own.count;
+        if is_old || done.saturating_sub(retention.count) >= items.max(1) {
+            Fate::Delete
+        } else if self.of_worker.is_some_and(outlasts) {
+            Fate::Skip
+        } else {
+            Fate::Keep
+        }
+    }
+}
+
+/// Deletes the `items` that were read of an expired list.
+fn send_delete(
+    stamp: &Stamp,
+    list: &List,
+    items: &Items,
+    core: &mut Core,
+    context: &Context<'_>,
+    out: &mut Outputs,
+) {
+    let Some(mut draft) = core.draft(context) else { return };
+    let listed_at = time_of(stamp.key().name()).unwrap_or(u64::MAX);
+    let (read, unread) = list.ids.split_at(list.ids.len().min(core.limits.items));
+    for id in read {
+        match items.get(id).map(|(stamp, record)| (stamp, &record.stage)) {
+            // An item that was added again and done later belongs to a younger list.
+            Some((stamp, stage @ Stage::Done { at, .. })) if *at <= listed_at => {
+                draft.delete_item(stamp, stage.counted());
+            }
+            Some((stamp, stage)) if planted(Bug::SweptUnseen) => draft.delete_item(stamp, stage.counted()),
+            item => draft.skip_item(id, item.map(|(stamp, _)| stamp)),
+        }
+    }
+    draft.shorten(stamp, List { bytes: 0, ids: unread.to_vec() }.encode_unless_empty());
+    let (txn, own) = draft.finish();
+    core.send(Purpose::Retention(Step::Delete(own)), txn, out);
+}
+
+/// Adds a read of some done lists of the last day. They show the retention of today's workers.
+pub(super) fn read_recent_lists(txn: Txn, keys: &Keys, context: &Context<'_>) -> Txn {
+    let day_ago = millis(context.wall).saturating_sub(Retention::default().end(0));
+    txn.read_back(keys.done.clone(), Page::after(behind_time(day_ago), LISTS))
+}
+
+/// The longest retention in the names of these lists.
+pub(super) fn longest_retention(lists: &Listing) -> Option<Retention> {
     lists.entries().iter().filter_map(|entry| retention_of(entry.key().name())).reduce(Retention::or_longer)
 }

@@ -1,393 +1,460 @@
-//! Ending claims: done, failed, given back, given up. Each change is guarded by the list of the claim, and by the very state that was claimed.
+//! Ends claims: completes, fails, buries and releases their items.
+//!
+//! One request writes the items of many claims. It requires each item to be as it was claimed, and
+//! each claim list to exist. So only the latest claim can change an item (P4).
+//!
+//! If the claim has ended, the settler only reads the item, to tell the caller what became of it.
+//! The same read resolves a completion whose answer was stale: a done item stores the token of the
+//! claim that completed it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::add::found;
-use super::txn::{Draft, Sent, Standing, millis};
-use super::{Answer, Asked, Delivery, Held, Outcomes, Outputs, State, Verdict, answered};
+use bytes::Bytes;
+
+use super::held::{Held, Holdings};
+use super::retention::Cleaner;
+use super::txn::{Draft, Items, Position, found_items, millis, read_items};
+use super::workers::OwnWrites;
+use super::{Core, Delivery, Outputs, Purpose, Reply, defects, session_lost};
 use crate::defects::{Bug, planted};
-use crate::engine::{Context, Output};
+use crate::engine::{Context, Output, SAMPLE, invariant};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
-use crate::runtime::Instant;
 use crate::session::LossReason;
-use crate::spi::{Committed, Conflict, Entry, Key, Stamp};
+use crate::spi::{Conflict, Txn};
+use crate::time::Instant;
+use crate::work_set::claim::{Recorded, Settled};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Counted, Record, Stage};
 
-/// A claim that is to end, and where the answer goes.
+/// The stored reason of an item that has missed its deadline too often.
+const OVERDUE: &str = "its claims were not settled in time";
+
+/// A claim, and how it is to end.
 #[derive(Debug)]
-pub(super) struct Settle {
+pub(in crate::work_set) struct Ending {
+    pub(in crate::work_set) claim: u64,
+    pub(in crate::work_set) id: Name,
+    pub(in crate::work_set) verdict: Verdict,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::work_set) enum Verdict {
+    /// The item is done, with this result.
+    Complete(Bytes),
+    /// The attempt has failed for this reason. The item is retried, unless it has failed too often.
+    Fail(String),
+    /// The item is a dead letter for this reason.
+    Bury(String),
+    /// The item can be claimed again at once.
+    Release,
+    /// The deadline of the claim has passed. That counts as an abandoned claim.
+    Overdue,
+}
+
+impl Verdict {
+    /// Returns the item after this verdict. The options of the handle that claimed it apply.
+    ///
+    /// A failed item is due again after the back-off of
+    /// [`Retry::wait`](crate::work_set::Retry::wait).
+    fn apply<'a>(&'a self, held: &'a Held, now: u64) -> Record<&'a [u8]> {
+        let Policy { retry, retention, .. } = held.policy;
+        let before = held.record.borrowed();
+        match self {
+            Self::Complete(result) => {
+                let stage = Stage::Done { at: now, token: held.token, until: Some(retention.end(now)) };
+                Record { stage, payload: result, ..before }
+            }
+            Self::Fail(reason) => {
+                let failures = before.failures.saturating_add(1);
+                let stage = if failures >= retry.max_failures.max(1) {
+                    Stage::Dead { at: now }
+                } else {
+                    let back_off = millis(retry.wait(held.id.as_str(), failures));
+                    Stage::Open { due: now.saturating_add(back_off).clamp(1, Record::DUE_MAX) }
+                };
+                Record { stage, failures, reason: reason.clone(), ..before }
+            }
+            Self::Bury(reason) => Record { stage: Stage::Dead { at: now }, reason: reason.clone(), ..before },
+            Self::Release => Record { stage: Stage::Open { due: 0 }, ..before },
+            Self::Overdue => before.abandoned(retry.max_abandons, now, OVERDUE),
+        }
+    }
+
+    /// A released suspect stays one. Any other verdict shows that the process has survived the
+    /// item.
+    fn position(&self, held: &Held) -> Position {
+        if *self == Self::Release { Position::after_release(&held.record) } else { Position::Last }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Settler {
+    queue: VecDeque<Settlement>,
+    /// The results so far, by caller.
+    calls: BTreeMap<u64, Call>,
+}
+
+/// An [`Ending`] on its way to the store.
+#[derive(Debug)]
+pub(super) struct Settlement {
     pub(super) claim: u64,
     pub(super) id: Name,
-    /// The revision of the commit that made the claim, once it was sent.
-    token: Option<u64>,
-    /// It was sent, and its answer is void: whether it was applied is not known.
-    is_void: bool,
     verdict: Verdict,
     pub(super) policy: Policy,
-    to: Option<(u64, usize)>,
+    /// The token of the claim, once the settlement was sent.
+    token: Option<u64>,
+    /// Whether it was sent, and the store may have applied it.
+    may_be_applied: bool,
+    /// The caller that waits for the result, and the index of this claim in its call.
+    caller: Option<(u64, usize)>,
 }
 
-/// The answers that one caller waits for.
+impl Settlement {
+    fn new(Ending { claim, id, verdict }: Ending, policy: Policy, caller: Option<(u64, usize)>) -> Self {
+        Self { claim, id, verdict, policy, token: None, may_be_applied: false, caller }
+    }
+
+    fn is_completion(&self) -> bool {
+        matches!(self.verdict, Verdict::Complete(_))
+    }
+}
+
 #[derive(Debug)]
-pub(super) struct Batch {
-    answers: Vec<Option<Result<Outcomes, Error>>>,
-    left: usize,
-}
-
-/// A list of claims of this process.
-#[derive(Debug)]
-pub(super) struct OwnList {
-    pub(super) stamp: Stamp,
-    /// How many of them have not ended; `None` while it may name claims that this process does not know of. Then it is not deleted with the last of those that it does.
-    pub(super) left: Option<usize>,
+struct Call {
+    results: Vec<Option<Result<Settled, Error>>>,
+    missing: usize,
 }
 
 #[derive(Debug)]
-pub(super) struct Sending {
-    sent: Sent,
-    pub(super) settles: Vec<Settle>,
+pub(super) enum Step {
+    /// Writes the items of claims that this process holds.
+    Write { settlements: Vec<Settlement>, own: OwnWrites },
+    /// Reads the items of claims that have ended.
+    Read(Vec<Settlement>),
 }
 
-impl State {
-    pub(super) fn settle(
+impl Settler {
+    // The queue -----------------------------------------------------------------------------------
+
+    pub(super) fn push(
         &mut self,
         caller: Option<u64>,
         policy: Policy,
-        list: Vec<(u64, Name, Verdict)>,
+        endings: Vec<Ending>,
+        core: &Core,
         out: &mut Outputs,
     ) {
         if let Some(caller) = caller {
-            if list.is_empty() {
-                return out.push(answered(caller, Ok(Answer::Settled(Vec::new()))));
+            if endings.is_empty() {
+                out.push(Output::Deliver(Delivery::Settled { caller, results: Vec::new() }));
+                return;
             }
-            let answers = list.iter().map(|_| None).collect();
-            self.batches.insert(caller, Batch { answers, left: list.len() });
+            let results = endings.iter().map(|_| None).collect();
+            self.calls.insert(caller, Call { results, missing: endings.len() });
         }
-        self.settles.reserve(list.len());
-        for (at, (claim, id, verdict)) in list.into_iter().enumerate() {
-            let to = caller.map(|caller| (caller, at));
-            self.settles.push_back(Settle { claim, id, token: None, is_void: false, verdict, policy, to });
-        }
-        if self.session.is_none() {
-            for settle in std::mem::take(&mut self.settles) {
-                self.settled(settle, Ok(Outcomes::Stale), out);
+        let settlement = |(at, ending)| Settlement::new(ending, policy, caller.map(|caller| (caller, at)));
+        self.queue.extend(endings.into_iter().enumerate().map(settlement));
+        if core.session.is_down() {
+            for settlement in std::mem::take(&mut self.queue) {
+                self.answer(settlement, Ok(Settled::Stale), out);
             }
         }
     }
 
-    /// Claims that took too long are given back, and their holders are told first.
-    pub(super) fn overdue(&mut self, now: Instant, out: &mut Outputs) {
-        if self.first_deadline.is_none_or(|first| now < first) {
-            return;
-        }
-        let is_due = |held: &Held| held.deadline.is_some_and(|deadline| deadline <= now);
-        let due: Vec<_> =
-            self.held.iter().filter(|(_, held)| is_due(held)).map(|(claim, _)| *claim).collect();
-        for claim in due {
-            let Some(held) = self.held.get_mut(&claim) else { continue };
-            held.deadline = None;
-            let (id, verdict, policy) = (held.id.clone(), Verdict::Overdue, held.policy);
-            if !planted(Bug::OverdueUntold) {
-                out.push(Output::Deliver(Delivery::Lost { claim, reason: LossReason::Overdue }));
-            }
-            self.settles.push_back(Settle {
-                claim,
-                id,
-                token: None,
-                is_void: false,
-                verdict,
-                policy,
-                to: None,
-            });
-        }
-        self.first_deadline = self.held.values().filter_map(|held| held.deadline).min();
-    }
-
-    /// Something is due at that time.
-    pub(super) fn due_by(&mut self, deadline: Option<Instant>) {
-        self.first_deadline = [self.first_deadline, deadline].into_iter().flatten().min();
-    }
-
-    /// Ends what fits of what is to end.
-    pub(super) fn send_settles(&mut self, context: &Context<'_>, out: &mut Outputs) -> bool {
-        if self.settles.is_empty() {
-            return false;
-        }
-        let Some(me) = &self.me else { return self.autopsy(out) };
-        let mut draft = Draft::new(&self.keys, me, self.limits, context);
-        let count = self.settles.len().min(self.limits.reads);
-        let (mut settles, mut unknown, mut rest) =
-            (Vec::with_capacity(count), VecDeque::new(), VecDeque::new());
-        let mut ending: BTreeMap<Name, usize> = BTreeMap::new();
-        let mut sent_claims = BTreeSet::new();
-        draft.reserve(count);
-        for mut settle in std::mem::take(&mut self.settles) {
-            let Some(held) = self.held.get(&settle.claim) else {
-                unknown.push_back(settle);
-                continue;
-            };
-            // Another handle may end the claim, but the options are those of the one that made it.
-            settle.policy = held.policy;
-            let record = settle.verdict.apply(&held.record, held.token, &settle, millis(context));
-            let is_suspect = settle.verdict.keeps_suspicion() && held.record.is_suspect();
-            let standing = if is_suspect { Standing::Suspect } else { Standing::Last };
-            let is_full =
-                settles.len() >= self.limits.reads || !draft.fits(&record, standing, ending.len() + 1);
-            // A second verdict waits for the first.
-            if is_full || !sent_claims.insert(settle.claim) {
-                rest.push_back(settle);
-                continue;
-            }
-            settle.token = Some(held.token);
-            let is_done = matches!(record.stage, Stage::Done { .. });
-            if is_done {
-                draft.retain(settle.policy.retention);
-            }
-            if is_done && planted(Bug::ForgottenAtCompletion) {
-                draft.delete(&held.stamp, Counted::Claimed);
-            } else {
-                draft.update(held.stamp.clone(), Counted::Claimed, &record, standing);
-            }
-            match ending.get_mut(&held.list) {
-                Some(ended) => *ended += 1,
-                None => drop(ending.insert(held.list.clone(), 1)),
-            }
-            settles.push(settle);
-        }
-        unknown.append(&mut rest);
-        self.settles = unknown;
-        if settles.is_empty() {
-            return self.autopsy(out);
-        }
-        self.end_lists(&mut draft, &ending);
-        let (txn, sent) = draft.finish();
-        self.ask(Asked::Settle(Sending { sent, settles }), txn, out);
-        true
-    }
-
-    /// Requires the lists of which so many claims end, and deletes those that end with them.
-    fn end_lists(&self, draft: &mut Draft<'_>, ending: &BTreeMap<Name, usize>) {
-        for (name, ended) in ending {
-            let Some(list) = self.lists.get(name) else { continue };
-            if list.left.is_some_and(|left| left <= *ended) {
-                draft.remove(&list.stamp);
-            } else {
-                draft.held(&list.stamp);
-            }
-        }
-    }
-
-    /// Looks what has become of claims that this process does not have any more.
-    fn autopsy(&mut self, out: &mut Outputs) -> bool {
-        let (gone, rest) = std::mem::take(&mut self.settles)
-            .into_iter()
-            .partition(|settle| !self.held.contains_key(&settle.claim));
-        self.settles = rest;
-        let mut gone: VecDeque<Settle> = gone;
-        // Nobody wants to know.
-        gone.retain(|settle| settle.to.is_some());
-        if gone.is_empty() {
-            return false;
-        }
-        let later = gone.split_off(gone.len().min(self.limits.reads));
-        self.settles.extend(later);
-        let txn = self.read_items(gone.iter().map(|settle| &settle.id));
-        self.ask(Asked::Autopsy(gone.into()), txn, out);
-        true
-    }
-
-    /// Nobody could look. What was sent, and whose answer is void, may have been applied: that is looked for as long as it can be found out.
-    pub(super) fn autopsy_failed(&mut self, settles: Vec<Settle>, error: &Error, out: &mut Outputs) {
-        for settle in settles {
-            match settle.is_void {
-                true if !is_permanent(error) => self.settles.push_back(settle),
-                true => self.settled(settle, Err(error.duplicate().with_effect(Effect::Unknown)), out),
-                false => self.settled(settle, Err(error.duplicate()), out),
-            }
-        }
-    }
-
-    pub(super) fn autopsied(&mut self, settles: Vec<Settle>, committed: Committed, out: &mut Outputs) {
-        let found = found(committed);
-        for settle in settles {
-            if planted(Bug::CompletedUntokened)
-                && matches!(settle.verdict, Verdict::Complete(_))
-                && let Some((stamp, record)) = found.get(&settle.id).cloned()
-            {
-                let (id, list) = (settle.id.clone(), Name::internal("unknown"));
-                let policy = settle.policy;
-                let held = Held { id, stamp, record, list, token: u64::MAX, deadline: None, policy };
-                self.held.insert(settle.claim, Box::new(held));
-                self.settles.push_back(settle);
-                continue;
-            }
-            let outcome = match found.get(&settle.id).map(|(_, record)| (&record.stage, record)) {
-                Some((Stage::Done { token, .. }, _)) if Some(*token) == settle.token => Outcomes::Applied,
-                Some((Stage::Done { .. }, record)) => Outcomes::AlreadyDone(record.payload.clone()),
-                _ if planted(Bug::StaleIsApplied) => Outcomes::Applied,
-                // It may have been applied, and whatever the item was after that is over: it was removed, and perhaps added again.
-                _ if settle.is_void => {
-                    let unknown = in_doubt(&settle.id);
-                    self.settled(settle, Err(unknown), out);
-                    continue;
-                }
-                _ => Outcomes::Stale,
-            };
-            self.settled(settle, Ok(outcome), out);
-        }
-    }
-
-    pub(super) fn settle_done(
+    /// Gives back claims that have not reached a caller.
+    pub(super) fn release(
         &mut self,
-        sending: Sending,
-        committed: &Committed,
-        context: &Context<'_>,
+        claims: impl IntoIterator<Item = (u64, Name)>,
+        core: &Core,
         out: &mut Outputs,
     ) {
-        if let Some(me) = &mut self.me {
-            me.sent(&sending.sent, committed);
-        }
-        let kept = sending.settles.iter().map(|settle| settle.policy.retention.count).min();
-        self.sweep.count(sending.settles.len(), kept.unwrap_or(u64::MAX));
-        for settle in sending.settles {
-            self.let_go(settle.claim);
-            self.settled(settle, Ok(Outcomes::Applied), out);
-        }
-        self.sweep.begin_when_due(context.now);
+        let endings = claims.into_iter().map(|(claim, id)| Ending { claim, id, verdict: Verdict::Release });
+        self.push(None, core.policy, endings.collect(), core, out);
     }
 
-    /// Whoever claims an item had no valid claim of it before: it was removed and added again meanwhile. One claim of an item at most is known here, so that one request settles it once.
-    pub(super) fn end_older(&mut self, items: &[(Entry, Record)], out: &mut Outputs) {
-        if self.held.is_empty() {
-            return;
-        }
-        let ids: BTreeSet<&Name> = items.iter().map(|(entry, _)| entry.key().name()).collect();
-        let older = self.held.iter().filter(|(_, held)| ids.contains(&held.id));
-        let older: Vec<u64> = older.map(|(claim, _)| *claim).collect();
-        for claim in older {
-            self.taken_away(claim);
-            out.push(Output::Deliver(Delivery::Lost { claim, reason: LossReason::Removed }));
-        }
-    }
-
-    /// Forgets a claim that this process has ended.
-    fn let_go(&mut self, claim: u64) {
-        let Some(held) = self.held.remove(&claim) else { return };
-        let Some(list) = self.lists.get_mut(&held.list) else { return };
-        list.left = list.left.map(|left| left.saturating_sub(1));
-        if list.left == Some(0) {
-            self.lists.remove(&held.list);
-        }
-    }
-
-    /// Forgets a claim that others have ended. The store may forget that, and then the claim is back with a process that does not know of it: so nobody deletes its list before
-    /// it was looked at.
-    pub(super) fn taken_away(&mut self, claim: u64) {
-        let Some(held) = self.held.remove(&claim) else { return };
-        if let Some(list) = self.lists.get_mut(&held.list) {
-            list.left = None;
-            self.rescue.begin_own();
-        }
-    }
-
-    pub(super) fn settle_conflicted(&mut self, sending: Sending, conflict: &Conflict, out: &mut Outputs) {
-        self.lists_conflicted(conflict, out);
-        let items = self.keys.items.clone();
-        for key in conflict.keys.iter().filter(|key| *key.collection() == items) {
-            let gone = sending.settles.iter().find(|settle| settle.id == *key.name());
-            gone.into_iter().for_each(|settle| self.taken_away(settle.claim));
-        }
-        self.requeue(sending.settles);
-    }
-
-    /// Somebody changed or deleted lists of claims. Without its list a claim is over.
-    pub(super) fn lists_conflicted(&mut self, conflict: &Conflict, out: &mut Outputs) {
-        let claims = self.keys.claims.clone();
-        for name in conflict.keys.iter().filter(|key| *key.collection() == claims).map(Key::name) {
-            if self.lists.get_mut(name).is_some_and(|list| list.left.take().is_some()) {
-                // It may only have been changed. From now on it is required to be there, and no more.
-                self.rescue.begin_own();
+    /// Ends the claims whose deadline has passed. Each grant ends before its item is given back.
+    pub(super) fn expire_overdue(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) {
+        for claim in core.held.take_overdue(now) {
+            let Some(held) = core.held.get(claim) else { continue };
+            let ending = Ending { claim, id: held.id.clone(), verdict: Verdict::Overdue };
+            self.queue.push_back(Settlement::new(ending, held.policy, None));
+            if planted(Bug::OverdueUntold) {
                 continue;
             }
-            self.lose_list(name, LossReason::Removed, out);
+            out.push(Output::Deliver(Delivery::Lost { claim, reason: LossReason::Overdue }));
         }
     }
 
-    /// A list of claims is not there, and so are they.
-    pub(super) fn lose_list(&mut self, name: &Name, reason: LossReason, out: &mut Outputs) {
-        self.lists.remove(name);
-        let lost = self.held.iter().filter(|(_, held)| held.list == *name);
-        let lost: Vec<u64> = lost.map(|(claim, _)| *claim).collect();
-        for claim in lost {
-            self.held.remove(&claim);
-            out.push(Output::Deliver(Delivery::Lost { claim, reason }));
+    pub(super) fn is_empty(&self) -> bool {
+        self.queue.is_empty()
+    }
+
+    /// Whether a settlement of `claim` is queued.
+    pub(super) fn is_ending(&self, claim: u64) -> bool {
+        self.queue.iter().any(|settlement| settlement.claim == claim)
+    }
+
+    /// Whether a queued settlement needs a write.
+    pub(super) fn ends_held_claims(&self, held: &Holdings) -> bool {
+        self.queue.iter().any(|settlement| held.contains(settlement.claim))
+    }
+
+    /// Puts settlements back, ahead of any later verdict on the same claims.
+    fn requeue(&mut self, settlements: Vec<Settlement>) {
+        for settlement in settlements.into_iter().rev() {
+            self.queue.push_front(settlement);
         }
     }
 
-    /// The answer belongs to a history that is over: the claims are looked at again.
-    pub(super) fn settle_voided(&mut self, mut sending: Sending) {
-        sending.settles.iter_mut().for_each(|settle| settle.is_void = true);
-        self.requeue(sending.settles);
+    /// Records the result of a settlement, and answers its caller once all results are there.
+    fn answer(&mut self, settlement: Settlement, result: Result<Settled, Error>, out: &mut Outputs) {
+        let Some((caller, at)) = settlement.caller else { return };
+        let Some(call) = self.calls.get_mut(&caller) else { return };
+        if call.results[at].replace(result).is_none() {
+            call.missing -= 1;
+        }
+        if call.missing == 0
+            && let Some(call) = self.calls.remove(&caller)
+        {
+            let mut results = Vec::with_capacity(call.results.len());
+            results.extend(call.results.into_iter().flatten());
+            out.push(Output::Deliver(Delivery::Settled { caller, results }));
+        }
     }
 
-    /// The session is over, and the claims with it. What was sent may have been applied.
-    pub(super) fn settle_none(&mut self, lost: &Error, out: &mut Outputs) {
-        for settle in std::mem::take(&mut self.settles) {
-            let outcome = match settle.is_void {
-                true => Err(lost.duplicate().on(&settle.id)),
-                false => Ok(Outcomes::Stale),
+    /// The claims have ended with the session.
+    pub(super) fn on_session_down(&mut self, out: &mut Outputs) {
+        for settlement in std::mem::take(&mut self.queue) {
+            let result =
+                if settlement.may_be_applied { Err(cut_off(&settlement)) } else { Ok(Settled::Stale) };
+            self.answer(settlement, result, out);
+        }
+    }
+
+    pub(super) fn check_invariants(&self) {
+        invariant(
+            self.calls.values().take(SAMPLE).all(|call| call.missing > 0),
+            "a caller is answered as soon as all of its claims are settled",
+        );
+    }
+
+    // Requests ------------------------------------------------------------------------------------
+
+    pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+        if self.queue.is_empty() {
+            return false;
+        }
+        let Some((step, txn)) = self.write(core, context).or_else(|| self.read(core)) else { return false };
+        core.send(Purpose::Settle(step), txn, out);
+        true
+    }
+
+    /// Builds the request that settles as many held claims as fit.
+    fn write(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+        let (mut draft, now) = (core.draft(context)?, millis(context.wall));
+        let count = self.queue.len().min(core.limits.items);
+        draft.reserve(count);
+        let (mut settlements, mut claims) = (Vec::with_capacity(count), BTreeSet::new());
+        let mut ending_by_list: BTreeMap<&Name, usize> = BTreeMap::new();
+        let mut postponed = VecDeque::new();
+        for mut settlement in std::mem::take(&mut self.queue) {
+            let Some(held) = core.held.get(settlement.claim) else {
+                self.queue.push_back(settlement);
+                continue;
             };
-            self.settled(settle, outcome, out);
+            // Another handle may end the claim, but the options of the one that made it apply.
+            settlement.policy = held.policy;
+            let (record, position) = (settlement.verdict.apply(held, now), settlement.verdict.position(held));
+            let is_full = settlements.len() >= core.limits.items
+                || !draft.fits(&record, position, ending_by_list.len() + 1);
+            // A second verdict on a claim waits for the result of the first.
+            if is_full || !claims.insert(settlement.claim) {
+                postponed.push_back(settlement);
+                continue;
+            }
+            write_item(&mut draft, held, &record, position);
+            *ending_by_list.entry(&held.list).or_default() += 1;
+            settlement.token = Some(held.token);
+            settlements.push(settlement);
         }
-    }
-
-    pub(super) fn requeue(&mut self, settles: Vec<Settle>) {
-        settles.into_iter().rev().for_each(|settle| self.settles.push_front(settle));
-    }
-
-    /// A completion is told that it was not made. One that was sent before, and whose answer is void, is asked for again as long as that can help, as is whatever gives a claim back.
-    pub(super) fn settle_failed(&mut self, sending: Sending, error: &Error, out: &mut Outputs) {
-        let mut again = Vec::new();
-        for mut settle in sending.settles {
-            let is_final = !settle.is_void || is_permanent(error);
-            if matches!(settle.verdict, Verdict::Complete(_)) && is_final {
-                let effect = if settle.is_void { Effect::Unknown } else { error.effect() };
-                self.settled(settle, Err(error.duplicate().with_effect(effect)), out);
+        self.queue.append(&mut postponed);
+        if settlements.is_empty() {
+            return None;
+        }
+        for (name, ending) in ending_by_list {
+            let Some(list) = core.held.list(name) else { continue };
+            if list.open.is_some_and(|open| open <= ending) {
+                draft.delete(&list.stamp);
             } else {
-                settle.is_void |= error.effect() == Effect::Unknown;
-                again.push(settle);
+                draft.require_list(&list.stamp);
             }
         }
-        // Before whatever else is said of the same claims.
-        self.requeue(again);
+        let (txn, own) = draft.finish();
+        Some((Step::Write { settlements, own }, txn))
     }
 
-    pub(super) fn settled(&mut self, settle: Settle, outcome: Result<Outcomes, Error>, out: &mut Outputs) {
-        let Some((caller, at)) = settle.to else { return };
-        let Some(batch) = self.batches.get_mut(&caller) else { return };
-        if batch.answers[at].replace(outcome).is_none() {
-            batch.left -= 1;
+    /// Builds the request that reads the items of claims that have ended.
+    fn read(&mut self, core: &Core) -> Option<(Step, Txn)> {
+        let mut ended = Vec::new();
+        for settlement in std::mem::take(&mut self.queue) {
+            if core.held.contains(settlement.claim) {
+                self.queue.push_back(settlement);
+            } else if settlement.caller.is_some() {
+                ended.push(settlement);
+            }
         }
-        if batch.left == 0
-            && let Some(batch) = self.batches.remove(&caller)
-        {
-            let mut answers = Vec::with_capacity(batch.answers.len());
-            answers.extend(batch.answers.into_iter().flatten());
-            out.push(answered(caller, Ok(Answer::Settled(answers))));
+        if ended.is_empty() {
+            return None;
+        }
+        self.queue.extend(ended.drain(ended.len().min(core.limits.items)..));
+        let txn = read_items(Txn::new(), &core.keys, ended.iter().map(|settlement| &settlement.id));
+        Some((Step::Read(ended), txn))
+    }
+
+    // Replies -------------------------------------------------------------------------------------
+
+    pub(super) fn on_reply(
+        &mut self,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        cleaner: &mut Cleaner,
+        now: Instant,
+        out: &mut Outputs,
+    ) {
+        match (step, reply) {
+            (Step::Write { settlements, own }, Reply::Committed(committed)) => {
+                core.workers.on_written(&own, &committed);
+                let kept = settlements.iter().map(|settlement| settlement.policy.retention.count).min();
+                cleaner.on_settled(settlements.len(), kept.unwrap_or(u64::MAX), now);
+                for settlement in settlements {
+                    core.held.on_settled(settlement.claim);
+                    self.answer(settlement, Ok(Settled::Applied), out);
+                }
+            }
+            (Step::Write { settlements, .. }, Reply::Conflict(conflict)) => {
+                self.on_conflict(settlements, &conflict, core, out);
+            }
+            (Step::Write { settlements, .. }, Reply::Failed(error)) => {
+                self.on_write_failed(settlements, &error, out);
+            }
+            (Step::Write { mut settlements, .. }, Reply::Stale) => {
+                for settlement in &mut settlements {
+                    settlement.may_be_applied = true;
+                }
+                self.requeue(settlements);
+            }
+            (Step::Write { settlements, .. }, Reply::SessionLost) => {
+                for settlement in settlements {
+                    let error = cut_off(&settlement);
+                    self.answer(settlement, Err(error), out);
+                }
+            }
+            (Step::Read(settlements), Reply::Committed(committed)) => {
+                self.on_read(settlements, &found_items(committed), core, out);
+            }
+            (Step::Read(_), Reply::Conflict(_)) => core.back_off(now),
+            (Step::Read(settlements), Reply::Failed(error)) => self.on_read_failed(settlements, &error, out),
+            (Step::Read(settlements), Reply::Stale) => self.requeue(settlements),
+            (Step::Read(settlements), Reply::SessionLost) => self.queue.extend(settlements),
+        }
+    }
+
+    /// Drops the claims whose item or list has changed, and tries the others again.
+    fn on_conflict(
+        &mut self,
+        settlements: Vec<Settlement>,
+        conflict: &Conflict,
+        core: &mut Core,
+        out: &mut Outputs,
+    ) {
+        core.held.on_lists_conflict(conflict, &core.keys.claims, out);
+        for key in conflict.keys.iter().filter(|key| *key.collection() == core.keys.items) {
+            if let Some(settlement) = settlements.iter().find(|settlement| settlement.id == *key.name()) {
+                core.held.on_item_changed(settlement.claim);
+            }
+        }
+        self.requeue(settlements);
+    }
+
+    /// Fails the completions, because their callers still hold the claims and can try again. All
+    /// other verdicts are retried, and so is a completion that an earlier request may have applied.
+    fn on_write_failed(&mut self, settlements: Vec<Settlement>, error: &Error, out: &mut Outputs) {
+        let mut retried = Vec::new();
+        for mut settlement in settlements {
+            if settlement.is_completion() && (!settlement.may_be_applied || is_permanent(error)) {
+                let effect = if settlement.may_be_applied { Effect::Unknown } else { error.effect() };
+                self.answer(settlement, Err(error.duplicate().with_effect(effect)), out);
+            } else {
+                settlement.may_be_applied |= error.effect() == Effect::Unknown;
+                retried.push(settlement);
+            }
+        }
+        self.requeue(retried);
+    }
+
+    fn on_read(&mut self, settlements: Vec<Settlement>, items: &Items, core: &mut Core, out: &mut Outputs) {
+        for settlement in settlements {
+            let result = match items.get(&settlement.id) {
+                Some(item) if planted(Bug::CompletedUntokened) && settlement.is_completion() => {
+                    self.queue.push_back(defects::complete_without_token(settlement, item, &mut core.held));
+                    continue;
+                }
+                Some((_, Record { stage: Stage::Done { token, .. }, payload, .. })) => {
+                    let is_own = Some(*token) == settlement.token;
+                    Ok(if is_own {
+                        Settled::Applied
+                    } else {
+                        Settled::AlreadyDone(Recorded(payload.clone()))
+                    })
+                }
+                _ if planted(Bug::StaleIsApplied) => Ok(Settled::Applied),
+                // The item has no trace of the write. It may have been removed and added again
+                // since.
+                _ if settlement.may_be_applied => Err(in_doubt(&settlement)),
+                _ => Ok(Settled::Stale),
+            };
+            self.answer(settlement, result, out);
+        }
+    }
+
+    /// Retries the read for a settlement that may have been applied, for as long as that can help.
+    fn on_read_failed(&mut self, settlements: Vec<Settlement>, error: &Error, out: &mut Outputs) {
+        for settlement in settlements {
+            if !settlement.may_be_applied {
+                self.answer(settlement, Err(error.duplicate()), out);
+            } else if is_permanent(error) {
+                self.answer(settlement, Err(error.duplicate().with_effect(Effect::Unknown)), out);
+            } else {
+                self.queue.push_back(settlement);
+            }
         }
     }
 }
 
-/// Whether asking again cannot help.
+fn write_item(draft: &mut Draft<'_>, held: &Held, record: &Record<&[u8]>, position: Position) {
+    if matches!(record.stage, Stage::Done { .. }) {
+        if planted(Bug::ForgottenAtCompletion) {
+            return draft.delete_item(&held.stamp, Counted::Claimed);
+        }
+        draft.keep_done_for(held.policy.retention);
+    }
+    draft.update_item(held.stamp.clone(), Counted::Claimed, record, position);
+}
+
+/// Whether a retry cannot help.
 fn is_permanent(error: &Error) -> bool {
     !error.is_transient() && !matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Timeout)
 }
 
-/// Nobody knows whether a settlement was applied.
-fn in_doubt(id: &Name) -> Error {
-    Error::new(ErrorKind::Recovering, "settle claim").on(id).with_effect(Effect::Unknown).because(
-        "the store went back while the answer was on its way, and the item has changed since; ask the work-set what became of it",
+fn cut_off(settlement: &Settlement) -> Error {
+    session_lost("settle claim").on(&settlement.id)
+}
+
+fn in_doubt(settlement: &Settlement) -> Error {
+    Error::new(ErrorKind::Recovering, "settle claim").on(&settlement.id).with_effect(Effect::Unknown).because(
+        "the store rolled back before the answer arrived, and the item has changed since; \
+         read the item to learn its state",
     )
 }

@@ -1,25 +1,51 @@
-//! A transaction in the making: items that change, the lists that name them, and the numbers that follow.
+//! Builds the transactions of a work-set.
+//!
+//! A part tells a [`Draft`] only how items change. The draft adds what follows from that: the new
+//! lists, the dead letters, the worker's tally, and the time of its next delayed item. So no part
+//! can write an open item without its list, or change a state without counting it.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Limits, Me};
+use super::workers::{Me, OwnWrites};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
-use crate::spi::{Committed, Key, Naming, Operation, Stamp, Txn};
+use crate::spi::{Capabilities, Committed, Key, Listing, Naming, Operation, Page, Stamp, Txn};
 use crate::work_set::lists::{Bundle, List, claims_name, done_name, due_name, ready_name, suspects_name};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Keys, Record, Stage, Tally, Worker};
 
-/// The present time, in milliseconds since 1970.
-pub(super) fn millis(context: &Context<'_>) -> u64 {
-    u64::try_from(context.wall.as_millis()).unwrap_or(u64::MAX)
+/// How much fits into one request.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limits {
+    /// The operations and guards on items and lists.
+    pub(super) steps: usize,
+    /// The items that a request reads or writes, and that a list names.
+    pub(super) items: usize,
+    /// The bytes of all payloads.
+    pub(super) bytes: usize,
 }
 
-/// When a transaction is made, and where its names get their numbers.
+impl Limits {
+    /// The operations that are kept for the worker's own entries and for a claim list.
+    const RESERVE: usize = 4;
+    /// The lists that a claim or a completion changes: one ends, and one begins.
+    const LISTS: usize = 2;
+
+    pub(super) fn of(capabilities: &Capabilities) -> Self {
+        let steps = capabilities.operations_max.saturating_sub(Self::RESERVE).max(1);
+        // The items of one addition fit into one claim and into one completion, with no remainder.
+        let items = steps.saturating_sub(Self::LISTS).clamp(1, 100);
+        // Half a megabyte is well below the limits of the servers.
+        Self { steps, items, bytes: 512 * 1024 }
+    }
+}
+
+/// The time and the counter from which a draft makes the names of its lists.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Moment<'a> {
     /// In milliseconds since 1970.
@@ -29,53 +55,47 @@ pub(super) struct Moment<'a> {
 
 impl<'a> From<&'a Context<'_>> for Moment<'a> {
     fn from(context: &'a Context<'_>) -> Self {
-        Self { now: millis(context), numbers: context.numbers }
+        Self { now: millis(context.wall), numbers: context.numbers }
     }
 }
 
-/// What was sent about the worker itself.
-#[derive(Debug, Default)]
-pub(super) struct Sent {
-    pub(super) tally: Option<(usize, Tally)>,
-    pub(super) worker: Option<(usize, Worker)>,
-}
-
-impl Me {
-    /// Takes note of what was committed.
-    pub(super) fn sent(&mut self, sent: &Sent, committed: &Committed) {
-        let stamp = |at: usize| committed.stamps.get(at).cloned().flatten();
-        if let Some((at, tally)) = sent.tally {
-            self.tally = tally;
-            self.tally_stamp = stamp(at);
-        }
-        if let Some((at, worker)) = sent.worker {
-            self.record = worker;
-            self.stamp = stamp(at).unwrap_or_else(|| self.stamp.clone());
-        }
-    }
-}
-
-/// Open items that go into one list.
+/// Where an item that is not delayed stands among the items of its priority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Group {
-    /// From when on they can be claimed; 0 for at once.
-    due: u64,
-    priority: i8,
-    standing: Standing,
-}
-
-/// Where an item that can be claimed at once stands among those of its priority.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Standing {
+pub(super) enum Position {
     /// Behind all others.
-    #[default]
     Last,
     /// Behind all others, in a list of suspects.
     Suspect,
-    /// As old as if it had been added at this time.
+    /// As if it had been added at this time.
     Since(u64),
 }
 
+impl Position {
+    /// The position of an item that is given back untouched. A suspect stays one.
+    pub(super) fn after_release(record: &Record) -> Self {
+        if record.is_suspect() { Self::Suspect } else { Self::Last }
+    }
+}
+
+/// The open items that share a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Group {
+    /// When they can be claimed; 0 for at once.
+    due: u64,
+    priority: i8,
+    position: Position,
+}
+
+impl Group {
+    /// Returns `None` unless the item is open.
+    fn of<P>(record: &Record<P>, position: Position) -> Option<Self> {
+        let Stage::Open { due } = record.stage else { return None };
+        Some(Self { due, priority: record.priority, position })
+    }
+}
+
+/// A transaction that is being built. A method that takes a stamp requires the entry to be
+/// unchanged.
 pub(super) struct Draft<'a> {
     keys: &'a Keys,
     me: &'a Me,
@@ -84,114 +104,95 @@ pub(super) struct Draft<'a> {
     txn: Txn,
     steps: usize,
     bytes: usize,
+    /// The change of the tally.
     change: Tally,
+    /// The next value of the worker entry.
     worker: Worker,
-    /// The new lists of open items, and how they are called.
+    /// The new lists of open items, with their names.
     lists: BTreeMap<Group, (Name, List)>,
+    /// The new list of done items.
     done: List,
-    /// What the workers of `done` have asked for.
+    /// The longest retention among those items.
     retention: Option<Retention>,
 }
 
 impl<'a> Draft<'a> {
-    pub(super) fn new(keys: &'a Keys, me: &'a Me, limits: Limits, moment: impl Into<Moment<'a>>) -> Self {
-        let (lists, done) = (BTreeMap::new(), List::default());
-        let (txn, change, worker) = (Txn::new(), Tally::default(), me.record);
-        let moment = moment.into();
+    pub(super) fn new(keys: &'a Keys, me: &'a Me, limits: Limits, moment: Moment<'a>) -> Self {
         Self {
             keys,
             me,
             limits,
             moment,
-            txn,
+            txn: Txn::new(),
             steps: 0,
             bytes: 0,
-            change,
-            worker,
-            lists,
-            done,
+            change: Tally::default(),
+            worker: me.record,
+            lists: BTreeMap::new(),
+            done: List::default(),
             retention: None,
         }
     }
 
-    /// Makes room for so many items.
+    /// Allocates room for the operations of `items` items.
     pub(super) fn reserve(&mut self, items: usize) {
         self.txn.reserve(items + Limits::RESERVE);
     }
 
-    /// Whether nothing has been put in.
     pub(super) fn is_empty(&self) -> bool {
         self.steps == 0
     }
 
-    /// How many more steps fit in.
     pub(super) fn steps_left(&self) -> usize {
         self.limits.steps.saturating_sub(self.steps)
     }
 
-    /// Whether an item fits in that becomes this record, beside `more` steps.
-    pub(super) fn fits(&self, record: &Record<impl AsRef<[u8]>>, standing: Standing, more: usize) -> bool {
-        let listed = Group::of(record, standing).and_then(|group| self.lists.get(&group));
+    /// Whether the write of `record` leaves room for `more` steps. The first write always fits.
+    pub(super) fn fits(&self, record: &Record<impl AsRef<[u8]>>, position: Position, more: usize) -> bool {
+        let listed = Group::of(record, position).and_then(|group| self.lists.get(&group));
         let list = match &record.stage {
             Stage::Open { .. } => usize::from(listed.is_none()),
             Stage::Done { .. } => usize::from(self.done.ids.is_empty()),
             Stage::Dead { .. } => 1,
         };
-        let has_room = self.done.ids.len() < self.limits.reads
-            && listed.is_none_or(|(_, list)| list.ids.len() < self.limits.reads);
+        let has_room = self.done.ids.len() < self.limits.items
+            && listed.is_none_or(|(_, list)| list.ids.len() < self.limits.items);
         let steps = self.steps + 1 + list + more;
         let bytes = self.bytes + record.payload.as_ref().len() + record.reason.len();
         self.is_empty() || (has_room && steps <= self.limits.steps && bytes <= self.limits.bytes)
     }
 
-    /// Creates an item.
-    pub(super) fn create(&mut self, id: &Name, record: &Record) {
-        let list = self.file(id, record, Standing::Last, None);
+    // Items ---------------------------------------------------------------------------------------
+
+    pub(super) fn create_item(&mut self, id: &Name, record: &Record) {
+        let list = self.file(id, record, Position::Last, None);
         let (key, value) = (self.keys.items.key(id.clone()), record.encode(list.as_ref()));
         self.txn.push(Operation::Create { key, value, owned: false, naming: Naming::Reusable });
     }
 
-    /// Changes an item that is in the very state of `stamp`, and counts as `from`.
-    pub(super) fn update(
+    /// Changes an item that counts as `from`.
+    pub(super) fn update_item(
         &mut self,
         stamp: Stamp,
         from: Counted,
         record: &Record<impl AsRef<[u8]> + Clone>,
-        standing: Standing,
+        position: Position,
     ) {
-        let list = self.file(stamp.key().name(), record, standing, Some(from));
+        let list = self.file(stamp.key().name(), record, position, Some(from));
         self.txn.push(Operation::Update { stamp, value: record.encode(list.as_ref()) });
     }
 
-    /// Keeps the list of what is done for `retention` at least.
-    pub(super) fn retain(&mut self, retention: Retention) {
-        self.retention = Some(self.retention.map_or(retention, |other| other.or_longer(retention)));
-    }
-
-    /// Deletes an item that is in the very state of `stamp`, and counts as `from`.
-    pub(super) fn delete(&mut self, stamp: &Stamp, from: Counted) {
+    /// Deletes an item that counts as `from`.
+    pub(super) fn delete_item(&mut self, stamp: &Stamp, from: Counted) {
         self.change.step(1, Some(from), None);
-        self.remove(stamp);
+        self.delete(stamp);
     }
 
-    /// Deletes a list, or anything else, that is in the very state of `stamp`. Returns which operation it is.
-    pub(super) fn remove(&mut self, stamp: &Stamp) -> usize {
-        self.edit(|txn| txn.unchanged(stamp.clone()).delete(stamp.clone()));
-        self.steps += 1;
-        self.txn.operations().len() - 1
-    }
-
-    /// Leaves only `rest` of a list that is in the very state of `stamp`, if there is any. Returns which operation it is.
-    pub(super) fn shorten(&mut self, stamp: &Stamp, rest: Option<Bytes>) -> usize {
-        let Some(rest) = rest else { return self.remove(stamp) };
-        self.edit(|txn| txn.update(stamp.clone(), rest));
-        self.steps += 1;
-        self.txn.operations().len() - 1
-    }
-
-    /// Leaves an item alone, which is in the very state of `stamp`, or is not there: a list that names it may be shortened only as long as that is so. A store that goes back
-    /// has the list again as it was, and the item as the list says.
-    pub(super) fn dismiss(&mut self, id: &Name, stamp: Option<&Stamp>) {
+    /// Requires an item to be as it was read, or absent if `stamp` is `None`.
+    ///
+    /// An id may leave a list only under this guard. A rollback after the read can restore an item
+    /// that belongs to the list.
+    pub(super) fn skip_item(&mut self, id: &Name, stamp: Option<&Stamp>) {
         let key = self.keys.items.key(id.clone());
         self.edit(|txn| match stamp {
             Some(stamp) => txn.unchanged(stamp.clone()),
@@ -200,7 +201,30 @@ impl<'a> Draft<'a> {
         self.steps += 1;
     }
 
-    /// Lists what this process claims. Returns the name of the list, and which operation it is.
+    // Lists and other entries ---------------------------------------------------------------------
+
+    /// Keeps the list of done items for at least `retention`.
+    pub(super) fn keep_done_for(&mut self, retention: Retention) {
+        self.retention = Some(self.retention.map_or(retention, |other| other.or_longer(retention)));
+    }
+
+    /// Deletes an entry that no tally counts. Returns the index of the operation.
+    pub(super) fn delete(&mut self, stamp: &Stamp) -> usize {
+        self.edit(|txn| txn.unchanged(stamp.clone()).delete(stamp.clone()));
+        self.steps += 1;
+        self.txn.operations().len() - 1
+    }
+
+    /// Replaces a list by `rest`, or deletes it if there is none. Returns the index of the
+    /// operation.
+    pub(super) fn shorten(&mut self, stamp: &Stamp, rest: Option<Bytes>) -> usize {
+        let Some(rest) = rest else { return self.delete(stamp) };
+        self.edit(|txn| txn.update(stamp.clone(), rest));
+        self.steps += 1;
+        self.txn.operations().len() - 1
+    }
+
+    /// Creates a claim list. Returns its name and the index of the operation.
     pub(super) fn claim(&mut self, bundle: &Bundle, max_abandons: u32) -> (Name, usize) {
         let name = claims_name(&self.me.name, self.number(), max_abandons);
         let key = self.keys.claims.key(name.clone());
@@ -213,27 +237,26 @@ impl<'a> Draft<'a> {
         (name, self.txn.operations().len() - 1)
     }
 
-    /// Requires that a list of claims is there.
-    pub(super) fn held(&mut self, list: &Stamp) {
+    /// Requires a claim list to exist. It may have changed.
+    pub(super) fn require_list(&mut self, list: &Stamp) {
         self.edit(|txn| txn.held(list.clone()));
         self.steps += 1;
     }
 
-    /// Requires that there is nothing at `key`.
-    pub(super) fn absent(&mut self, key: Key) {
+    pub(super) fn require_absent(&mut self, key: Key) {
         self.edit(|txn| txn.absent(key));
     }
 
-    /// Takes over the numbers of a worker that is gone.
+    /// Adds the tally of a dead worker to the own one.
     pub(super) fn inherit(&mut self, tally: Tally) {
         self.change.add(tally);
     }
 
-    /// The transaction.
-    pub(super) fn finish(mut self) -> (Txn, Sent) {
+    /// Adds the new lists and the writes to the worker's own entries.
+    pub(super) fn finish(mut self) -> (Txn, OwnWrites) {
         for (Group { due, .. }, (name, list)) in std::mem::take(&mut self.lists) {
             self.announce(due);
-            if due != 0 && planted(Bug::PutOffUnlisted) {
+            if planted(Bug::PutOffUnlisted) && due != 0 {
                 continue;
             }
             let key = self.keys.lists(due).key(name);
@@ -245,11 +268,11 @@ impl<'a> Draft<'a> {
             let (key, value) = (self.keys.done.key(name), self.done.encode());
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
-        let mut sent = Sent::default();
+        let mut writes = OwnWrites::default();
         if self.change != Tally::default() {
             let mut tally = self.me.tally;
             tally.add(self.change);
-            sent.tally = Some((self.txn.operations().len(), tally));
+            writes.tally = Some((self.txn.operations().len(), tally));
             let key = self.keys.tallies.key(self.me.name.clone());
             self.edit(|txn| match &self.me.tally_stamp {
                 Some(stamp) => txn.update(stamp.clone(), tally.encode()),
@@ -257,14 +280,15 @@ impl<'a> Draft<'a> {
             });
         }
         if self.worker != self.me.record {
-            sent.worker = Some((self.txn.operations().len(), self.worker));
+            writes.worker = Some((self.txn.operations().len(), self.worker));
             let (stamp, value) = (self.me.stamp.clone(), self.worker.encode());
             self.edit(|txn| txn.update(stamp, value));
         }
-        (self.txn, sent)
+        (self.txn, writes)
     }
 
-    /// Says when something is due, unless whoever waits looks before that anyway.
+    /// Writes the time of a delayed item into the worker entry, which makes waiting workers read
+    /// `later`. They read it anyway at an earlier time that was announced and has not yet come.
     fn announce(&mut self, due: u64) {
         let announced = self.worker.due;
         if due != 0 && (due < announced || announced <= self.moment.now) {
@@ -272,12 +296,12 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Counts an item, and puts it into the list of its new state. Returns how that is called if the item is open.
+    /// Counts an item, and files it under its new state. Returns its list if it is open.
     fn file(
         &mut self,
         id: &Name,
         record: &Record<impl AsRef<[u8]>>,
-        standing: Standing,
+        position: Position,
         from: Option<Counted>,
     ) -> Option<Name> {
         let length = record.payload.as_ref().len();
@@ -286,7 +310,7 @@ impl<'a> Draft<'a> {
         self.change.step(1, from, Some(record.stage.counted()));
         match &record.stage {
             Stage::Open { .. } => {
-                let group = Group::of(record, standing)?;
+                let group = Group::of(record, position)?;
                 if !self.lists.contains_key(&group) {
                     self.steps += 1;
                     self.lists.insert(group, (self.list_name(group), List::default()));
@@ -299,7 +323,7 @@ impl<'a> Draft<'a> {
             Stage::Done { .. } => {
                 if self.done.ids.is_empty() {
                     self.steps += 1;
-                    self.done.ids.reserve(self.limits.reads);
+                    self.done.ids.reserve(self.limits.items);
                 }
                 self.done.ids.push(id.clone());
             }
@@ -312,14 +336,14 @@ impl<'a> Draft<'a> {
         None
     }
 
-    /// How the new list of a group is called. The time in the name is the age of its items.
-    fn list_name(&self, Group { due, priority, standing }: Group) -> Name {
+    /// Names the new list of a group. The time in the name is the age of its items.
+    fn list_name(&self, Group { due, priority, position }: Group) -> Name {
         let (number, me, now) = (self.number(), &self.me.name, self.moment.now);
-        match (due, standing) {
-            (0, Standing::Last) => ready_name(priority, now, me, number),
-            (0, Standing::Suspect) => suspects_name(&ready_name(priority, now, me, number)),
-            (0, Standing::Since(since)) => ready_name(priority, since, me, number),
-            // A start in the past gives no lead over what was added before.
+        match (due, position) {
+            (0, Position::Last) => ready_name(priority, now, me, number),
+            (0, Position::Suspect) => suspects_name(&ready_name(priority, now, me, number)),
+            (0, Position::Since(since)) => ready_name(priority, since, me, number),
+            // A start time in the past gives no lead over items that were added earlier.
             (due, _) => due_name(due.max(now), priority, me, number),
         }
     }
@@ -333,10 +357,21 @@ impl<'a> Draft<'a> {
     }
 }
 
-impl Group {
-    /// `None` unless the item is open.
-    fn of<P>(record: &Record<P>, standing: Standing) -> Option<Self> {
-        let Stage::Open { due } = record.stage else { return None };
-        Some(Self { due, priority: record.priority, standing })
-    }
+/// Items as they were read, by id.
+pub(super) type Items = BTreeMap<Name, (Stamp, Record)>;
+
+/// Adds a read of each of these items to `txn`.
+pub(super) fn read_items<'a>(txn: Txn, keys: &Keys, ids: impl IntoIterator<Item = &'a Name>) -> Txn {
+    ids.into_iter().fold(txn, |txn, id| txn.read_back(keys.items.clone(), Page::only(id.clone())))
+}
+
+/// The items that [`read_items`] has found. `committed` must have no other reads.
+pub(super) fn found_items(committed: Committed) -> Items {
+    let entries = committed.reads.into_iter().flat_map(Listing::into_entries);
+    entries.map(|entry| (entry.key().name().clone(), (entry.stamp().clone(), Record::read(&entry)))).collect()
+}
+
+/// A span in milliseconds, the unit of all stored times.
+pub(super) fn millis(span: Duration) -> u64 {
+    u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }

@@ -9,7 +9,7 @@ use crate::engine::{Input, Machine};
 use crate::error::ErrorKind;
 use crate::names::Name;
 use crate::testing::model_test::{Scene, World};
-use crate::work_set::record::Record;
+use crate::work_set::record::{Record, Worker};
 
 const WORKERS: usize = 12;
 /// The process behind the workers.
@@ -43,19 +43,23 @@ fn those(scene: &Scene<State>, are: impl Fn(&State) -> bool) -> Vec<usize> {
     (0..WORKERS).filter(|at| are(&scene.processes[*at].machine)).collect()
 }
 
-fn lookouts(scene: &Scene<State>) -> Vec<usize> {
-    those(scene, |state| state.me.as_ref().is_some_and(|me| me.record.is_lookout))
+fn dispatchers(scene: &Scene<State>) -> Vec<usize> {
+    those(scene, |state| state.core.workers.me.as_ref().is_some_and(|me| me.record.is_dispatcher))
+}
+
+fn is_asleep(state: &State) -> bool {
+    state.dispatch.is_asleep(&state.core, &state.claimer)
 }
 
 fn holders(scene: &Scene<State>) -> usize {
     (0..WORKERS).filter(|at| scene.holds(*at)).count()
 }
 
-/// The sleepers that send a request while `act` is done, and half a second afterwards.
+/// Counts the idle workers that send a request during `act`, or in the half second after it.
 fn woken_by(scene: &mut Scene<State>, act: impl FnOnce(&mut Scene<State>)) -> usize {
-    let asleep = those(scene, State::is_asleep);
+    let asleep = those(scene, is_asleep);
     let requests = |scene: &Scene<State>| -> Vec<u64> {
-        asleep.iter().map(|at| scene.processes[*at].machine.next).collect()
+        asleep.iter().map(|at| scene.processes[*at].machine.core.pending.sent()).collect()
     };
     let before = requests(scene);
     act(scene);
@@ -71,32 +75,32 @@ fn settle_without(scene: &mut Scene<State>, frozen: &[usize]) {
 }
 
 #[test]
-fn all_but_the_lookouts_sleep_and_send_nothing() {
+fn all_but_the_dispatchers_sleep_and_send_nothing() {
     let mut scene = idle_fleet();
-    assert_eq!(lookouts(&scene).len(), 3);
-    assert_eq!(those(&scene, State::is_asleep).len(), WORKERS - 3);
+    assert_eq!(dispatchers(&scene).len(), 3);
+    assert_eq!(those(&scene, is_asleep).len(), WORKERS - 3);
     assert_eq!(woken_by(&mut scene, |scene| pass(scene, Duration::from_secs(2))), 0);
 }
 
 #[test]
-fn items_wake_no_more_sleepers_than_they_need() {
+fn items_wake_no_more_idle_workers_than_they_need() {
     let mut scene = idle_fleet();
     for (ids, held) in [(0..1, 1), (1..2, 2), (2..6, 6)] {
         let needed = ids.clone().count();
         let woken = woken_by(&mut scene, |scene| add(scene, ids, 0));
-        assert!(woken <= needed, "{woken} sleepers for {needed} items");
+        assert!(woken <= needed, "{woken} idle workers for {needed} items");
         assert_eq!(holders(&scene), held);
     }
     add(&mut scene, 6..20, 0);
     pass(&mut scene, TURN);
-    assert_eq!(holders(&scene), WORKERS, "the lookouts take the rest");
+    assert_eq!(holders(&scene), WORKERS, "the dispatchers take the rest");
 }
 
 #[test]
-fn a_delayed_item_wakes_one_sleeper_when_it_is_due() {
+fn a_delayed_item_wakes_one_idle_worker_when_it_is_due() {
     let mut scene = idle_fleet();
-    for lookout in lookouts(&scene) {
-        scene.give_up(lookout, 1);
+    for dispatcher in dispatchers(&scene) {
+        scene.give_up(dispatcher, 1);
     }
     let due = scene.now.since_start().as_millis() as u64 + 800;
     assert_eq!((woken_by(&mut scene, |scene| add(scene, 0..1, due)), holders(&scene)), (0, 0));
@@ -104,7 +108,7 @@ fn a_delayed_item_wakes_one_sleeper_when_it_is_due() {
 }
 
 #[test]
-fn a_producer_that_leaves_wakes_no_sleeper() {
+fn a_producer_that_leaves_wakes_no_idle_worker() {
     let mut scene = idle_fleet();
     add(&mut scene, 0..1, 0);
     pass(&mut scene, TURN);
@@ -117,31 +121,31 @@ fn a_producer_that_leaves_wakes_no_sleeper() {
 }
 
 #[test]
-fn an_item_passes_frozen_lookouts_and_sleepers() {
+fn an_item_passes_frozen_dispatchers_and_idle_workers() {
     let mut scene = idle_fleet();
-    let (lookouts, sleepers) = (lookouts(&scene), those(&scene, State::is_asleep));
-    scene.give_up(lookouts[0], 1);
-    let frozen = [&lookouts[1..], &sleepers[1..]].concat();
+    let (dispatchers, idle_workers) = (dispatchers(&scene), those(&scene, is_asleep));
+    scene.give_up(dispatchers[0], 1);
+    let frozen = [&dispatchers[1..], &idle_workers[1..]].concat();
     add(&mut scene, 0..1, 0);
     for _ in 0..15 {
         settle_without(&mut scene, &frozen);
         scene.wait(TURN);
     }
-    assert!(scene.holds(sleepers[0]), "the one sleeper that can hear has it");
+    assert!(scene.holds(idle_workers[0]), "the one idle worker that is not frozen has the item");
 }
 
 #[test]
-fn sleepers_take_over_from_lookouts_that_are_gone() {
+fn idle_workers_take_over_from_dispatchers_that_are_gone() {
     let mut scene = idle_fleet();
-    for lookout in lookouts(&scene) {
-        scene.give_up(lookout, 1);
-        let (session, _) = scene.lose(lookout);
+    for dispatcher in dispatchers(&scene) {
+        scene.give_up(dispatcher, 1);
+        let (session, _) = scene.lose(dispatcher);
         scene.store.end(&session);
-        scene.reopen(lookout);
+        scene.reopen(dispatcher);
     }
     add(&mut scene, 0..1, 0);
     pass(&mut scene, Duration::from_secs(1));
-    assert_eq!((holders(&scene), lookouts(&scene).len()), (1, 3));
+    assert_eq!((holders(&scene), dispatchers(&scene).len()), (1, 3));
 }
 
 #[test]
@@ -152,14 +156,14 @@ fn workers_without_callers_leave_nothing_and_can_be_dropped() {
     assert!(!scene.store.entries().any(|entry| is_in(entry, "idle")));
     scene.wait(Duration::from_secs(31));
     scene.settle();
-    assert!(lookouts(&scene).is_empty());
+    assert!(dispatchers(&scene).is_empty());
     assert_eq!(those(&scene, Machine::is_idle).len(), WORKERS);
 }
 
 #[test]
 fn a_worker_that_may_not_sleep_watches_by_itself_and_does_not_poll() {
     let mut scene = idle_fleet();
-    let worker = those(&scene, State::is_asleep)[0];
+    let worker = those(&scene, is_asleep)[0];
     scene.give_up(worker, 1);
     scene.settle();
     scene.call(worker, 2, claim(2));
@@ -170,25 +174,25 @@ fn a_worker_that_may_not_sleep_watches_by_itself_and_does_not_poll() {
     scene.refuse_as(worker, 0, ErrorKind::Unavailable);
     scene.wait(Duration::from_secs(2));
     assert_eq!(scene.in_flight(worker), 0);
-    assert!(scene.processes[worker].machine.hunt.watching);
+    assert!(scene.processes[worker].machine.claimer.is_watching_ready());
 }
 
 #[test]
-fn a_shutdown_waits_neither_for_a_sleeper_nor_for_a_lookout() {
+fn a_shutdown_waits_neither_for_an_idle_worker_nor_for_a_dispatcher() {
     let mut scene = idle_fleet();
     scene.processes.iter_mut().for_each(|process| process.feed(Input::Closing));
     assert_eq!(those(&scene, Machine::is_idle).len(), WORKERS);
 }
 
 #[test]
-fn an_earlier_name_of_a_worker_does_not_stay_a_lookout() {
+fn an_earlier_name_of_a_worker_does_not_stay_a_dispatcher() {
     let mut scene = idle_fleet();
-    let lookout = lookouts(&scene)[0];
-    let earlier = scene.processes[lookout].machine.me.take().unwrap();
-    scene.call(lookout, 2, claim(2));
+    let dispatcher = dispatchers(&scene)[0];
+    let earlier = scene.processes[dispatcher].machine.core.workers.me.take().unwrap();
+    scene.call(dispatcher, 2, claim(2));
     scene.settle();
     let entry = scene.store.entries().find(|entry| entry.key() == earlier.stamp.key()).unwrap();
-    assert!(!super::super::Worker::decode(entry.value()).unwrap().is_lookout);
+    assert!(!Worker::decode(entry.value()).unwrap().is_dispatcher);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Random histories of several processes that claim one item, and rules one by one.
 
 mod dispatch;
-mod impatient;
+mod non_blocking;
 mod rules;
 mod sort;
 
@@ -9,23 +9,23 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Answer, Delivery, Edit, Outcomes, Request, State, Verdict, Want};
-use crate::error::Error;
+use super::{Delivery, Edit, Ending, Request, State, Verdict, Want};
 use crate::names::Name;
-use crate::runtime::Instant;
 use crate::spi::{Capabilities, Entry, Scope, Stamp, Txn};
 use crate::testing::model_test::{Faults, News, Play, Random, Scene, World};
+use crate::time::Instant;
+use crate::work_set::Settled;
 use crate::work_set::options::Policy;
 use crate::work_set::record::Record;
 
-/// A caller that nobody is.
-const NOBODY: u64 = u64::MAX;
+/// A number that no caller has.
+const NO_CALLER: u64 = u64::MAX;
 
 fn item() -> Name {
     Name::parse("i").unwrap()
 }
 
-/// Another one, where one is not enough.
+/// A second item.
 fn other() -> Name {
     Name::parse("j").unwrap()
 }
@@ -39,7 +39,7 @@ fn is_in(entry: &Entry, part: &str) -> bool {
     entry.key().collection().segments().last().is_some_and(|last| last.as_str() == part)
 }
 
-/// Whoever dies does so for other reasons than the item.
+/// Processes die at random here, so their deaths must not make the item a dead letter.
 fn policy() -> Policy {
     let mut policy = Policy::default();
     policy.retry.max_abandons = u32::MAX;
@@ -47,10 +47,10 @@ fn policy() -> Policy {
 }
 
 fn settle(claim: u64, caller: Option<u64>, verdict: Verdict) -> Request {
-    Request::Settle { caller, policy: policy(), list: vec![(claim, item(), verdict)] }
+    Request::Settle { caller, policy: policy(), endings: vec![Ending { claim, id: item(), verdict }] }
 }
 
-/// One item, claimed and given back: a claim is then as exclusive as a lock.
+/// With one item that is claimed and given back, a claim is as exclusive as a lock.
 impl Play for State {
     fn create(_: usize) -> Self {
         let name = Name::parse("w").unwrap();
@@ -70,21 +70,21 @@ impl Play for State {
     }
 
     fn stays(entry: &Entry) -> bool {
-        // A rollback can bring back the entry of a sleeper.
+        // A rollback can restore the entry of an idle worker.
         is_in(entry, "worker") || is_in(entry, "idle")
     }
 
     fn meddle(caller: u64, random: &mut Random) -> Option<(Request, bool)> {
         Some(match random.below(8) {
             0 => (Request::Edit { caller, ids: vec![item()], edit: Edit::Redrive }, true),
-            1 => (settle(NOBODY - caller, Some(caller), Verdict::Complete(Bytes::new())), true),
+            1 => (settle(NO_CALLER - caller, Some(caller), Verdict::Complete(Bytes::new())), true),
             2 => (Request::Claim(Want { caller, limit: 1, waits: false, policy: policy() }), false),
             _ => (add(caller), true),
         })
     }
 
     fn soothe() -> Option<Request> {
-        Some(add(NOBODY))
+        Some(add(NO_CALLER))
     }
 
     fn news(delivery: Delivery) -> News<Request> {
@@ -100,16 +100,14 @@ impl Play for State {
                 }
                 None => News::Answered { caller: want.caller, error: None },
             },
-            Delivery::Answered { caller, answer } => {
-                if let Ok(Answer::Settled(settled)) = &answer {
-                    let is_done = |outcome: &Outcomes| matches!(outcome, Outcomes::AlreadyDone(_));
-                    assert!(!settled.iter().flatten().any(is_done), "nobody could complete it");
-                }
-                let error = match &answer {
-                    Ok(Answer::Settled(settled)) => settled.iter().find_map(|outcome| outcome.as_ref().err()),
-                    answer => answer.as_ref().err(),
-                };
-                News::Answered { caller, error: error.map(Error::duplicate) }
+            Delivery::Refused { caller, error } => News::Answered { caller, error: Some(error) },
+            Delivery::Added { caller, result } => News::Answered { caller, error: result.err() },
+            Delivery::Edited { caller, result } => News::Answered { caller, error: result.err() },
+            Delivery::Extended { caller, result } => News::Answered { caller, error: result.err() },
+            Delivery::Settled { caller, results } => {
+                let is_done = |settled: &Settled| matches!(settled, Settled::AlreadyDone(_));
+                assert!(!results.iter().flatten().any(is_done), "no other claim could complete the item");
+                News::Answered { caller, error: results.into_iter().find_map(Result::err) }
             }
             Delivery::Lost { claim, .. } => News::Ended { grant: claim },
         }
@@ -131,7 +129,7 @@ const LOSSES: Faults = Faults { losses: true, forgetting: false };
 const FORGETTING: Faults = Faults { losses: true, forgetting: true };
 
 #[test]
-fn one_claim_at_a_time_and_everybody_is_served_whatever_the_order_of_answers() {
+fn one_claim_at_a_time_and_every_caller_is_served_whatever_the_order_of_answers() {
     run(1_500, CALM);
 }
 
@@ -159,9 +157,13 @@ fn what_was_asked_before_the_store_went_back_does_not_end_the_search_for_own_cla
     let (gone, _) = scene.lose(1);
     scene.store.end(&gone);
     scene.hear_all(0);
-    assert!(scene.txn(0, 0).operations().is_empty(), "it looks for the claims of who is gone");
+    assert!(
+        scene.txn(0, 0).operations().is_empty(),
+        "it reads the claim lists, to find those of the dead worker"
+    );
 
-    // It is passed over in that listing, as its own, and completed before the next page is asked for.
+    // The rescuer skips the own claim list. The item is completed before the next page is
+    // requested.
     let grant = scene.grant(0);
     scene.processes[0].held.clear();
     scene.call(0, 2, settle(grant, Some(2), Verdict::Complete(Bytes::new())));
@@ -171,7 +173,8 @@ fn what_was_asked_before_the_store_went_back_does_not_end_the_search_for_own_cla
     }
     assert_eq!(scene.processes[0].answers.get(&2), Some(&None), "completed");
 
-    // The completion is forgotten while that page, which begins behind the own lists, is on its way.
+    // The store loses the completion while that page, which begins behind the own lists, is under
+    // way.
     scene.forget(1);
     scene.renew(0);
     scene.execute(0, 0);
@@ -197,7 +200,7 @@ fn claim_both(scene: &mut Scene<State>) -> (u64, u64) {
 
 fn complete(caller: u64, claim: u64, id: Name) -> Request {
     let verdict = Verdict::Complete(Bytes::new());
-    Request::Settle { caller: Some(caller), policy: policy(), list: vec![(claim, id, verdict)] }
+    Request::Settle { caller: Some(caller), policy: policy(), endings: vec![Ending { claim, id, verdict }] }
 }
 
 fn lists_of_claims(scene: &Scene<State>) -> usize {
@@ -244,7 +247,7 @@ fn a_claim_that_others_ended_is_found_when_the_store_forgets_that() {
     let (first, second) = claim_both(&mut scene);
     scene.call(1, 1, Request::Edit { caller: 1, ids: vec![item()], edit: Edit::Remove });
     scene.settle();
-    // It learns that the first one was removed, and completes the second one.
+    // The process learns that the first item was removed, and completes the second one.
     scene.call(0, 2, complete(2, first, item()));
     scene.call(0, 3, complete(3, second, other()));
     let completes = |txn: &Txn| txn.operations().iter().any(|operation| *operation.key().name() == other());
@@ -254,7 +257,7 @@ fn a_claim_that_others_ended_is_found_when_the_store_forgets_that() {
         scene.answer(0, 0);
         since += 1;
     }
-    // Before that arrives, the store forgets the removal, and what was read since.
+    // Before that request arrives, the store rolls back to before the removal.
     scene.forget(since);
     scene.execute(0, 0);
     scene.answer(0, 0);

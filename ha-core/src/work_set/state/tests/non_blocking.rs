@@ -1,4 +1,4 @@
-//! Rules of those who claim without waiting.
+//! Claims that do not wait for an item.
 
 use super::{Request, State, Want, add, policy};
 use crate::error::ErrorKind;
@@ -9,7 +9,7 @@ fn want(caller: u64) -> Request {
 }
 
 #[test]
-fn whoever_does_not_wait_is_answered_whichever_request_fails() {
+fn a_non_blocking_claim_is_answered_whichever_request_fails() {
     for through in 0..8 {
         let mut scene = Scene::<State>::of(1);
         scene.call(0, 1, want(1));
@@ -29,7 +29,7 @@ fn whoever_does_not_wait_is_answered_whichever_request_fails() {
 }
 
 #[test]
-fn a_look_that_began_before_a_call_does_not_say_that_there_is_nothing_for_it() {
+fn a_search_that_began_before_a_call_does_not_say_that_there_is_nothing_for_it() {
     let mut scene = Scene::<State>::of(2);
     scene.call(0, 1, want(1));
     scene.settle();

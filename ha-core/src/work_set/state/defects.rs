@@ -1,0 +1,26 @@
+//! The bodies of planted defects. Only the simulator runs them.
+
+use super::held::{Held, Holdings};
+use super::settle::Settlement;
+use crate::names::Name;
+use crate::spi::Stamp;
+use crate::work_set::record::Record;
+
+/// Revives a claim that has ended, so that its completion overwrites the item as it is now.
+pub(super) fn complete_without_token(
+    settlement: Settlement,
+    (stamp, record): &(Stamp, Record),
+    holdings: &mut Holdings,
+) -> Settlement {
+    let held = Held {
+        id: settlement.id.clone(),
+        stamp: stamp.clone(),
+        record: record.clone(),
+        list: Name::internal("unknown"),
+        token: u64::MAX,
+        deadline: None,
+        policy: settlement.policy,
+    };
+    holdings.insert(settlement.claim, held);
+    settlement
+}

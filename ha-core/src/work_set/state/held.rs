@@ -1,0 +1,305 @@
+//! The claims that this process holds: their claim lists, their deadlines, and the one suspect.
+//!
+//! The last claim of a claim list deletes the list when it ends. That is safe only if the process
+//! knows every claim that the list names. A rollback can restore a claim that had ended, and its
+//! item would be lost with the list. So a list is *in doubt* after any surprise, and stays in the
+//! store until [`rescue`](super::rescue) has read its items.
+//!
+//! # Suspects
+//!
+//! An item can kill its worker. All claims of that worker come back together, and would be claimed
+//! and abandoned together until all are dead letters. So after half of their `max_abandons` they
+//! are *suspects*, and go into lists whose names say so. A process holds one suspect of a work-set
+//! at a time, beside any number of other items. The next death then counts against no other
+//! suspect.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::workers::Workers;
+use super::{Delivery, Outputs};
+use crate::engine::{Output, SAMPLE, invariant};
+use crate::names::{Collection, Key, Name};
+use crate::session::LossReason;
+use crate::spi::{Conflict, Stamp};
+use crate::time::Instant;
+use crate::work_set::lists::worker_of;
+use crate::work_set::options::Policy;
+use crate::work_set::record::Record;
+
+/// A suspect keeps other suspects out for at most this long. Otherwise an item that hangs, or is
+/// held for hours, would starve them.
+const TRIAL: Duration = Duration::from_secs(60);
+/// The same limit for a suspect on its last attempt.
+const LAST_TRIAL: Duration = Duration::from_secs(10 * 60);
+
+#[derive(Debug, Default)]
+pub(super) struct Holdings {
+    /// The claims by their numbers. They are boxed, because a map moves its values as it changes.
+    claims: BTreeMap<u64, Box<Held>>,
+    last_number: u64,
+    lists: BTreeMap<Name, ClaimList>,
+    /// No claim has an earlier deadline. It may be that of a claim that has ended.
+    first_deadline: Option<Instant>,
+    trial: Option<Trial>,
+    /// Whether a list has come into doubt since the rescuer last asked.
+    has_new_doubts: bool,
+}
+
+/// A claim of this process.
+#[derive(Debug)]
+pub(super) struct Held {
+    pub(super) id: Name,
+    /// The item as it was claimed.
+    pub(super) stamp: Stamp,
+    pub(super) record: Record,
+    /// The name of its claim list.
+    pub(super) list: Name,
+    /// The revision of the commit that made the claim.
+    pub(super) token: u64,
+    pub(super) deadline: Option<Instant>,
+    /// The options of the handle that claimed it.
+    pub(super) policy: Policy,
+}
+
+/// A claim list of this process.
+#[derive(Debug)]
+pub(super) struct ClaimList {
+    pub(super) stamp: Stamp,
+    /// How many of its claims have not ended; `None` while the list is in doubt.
+    pub(super) open: Option<usize>,
+}
+
+/// The claim of a suspect, which keeps other suspects out of this process.
+#[derive(Clone, Copy, Debug)]
+struct Trial {
+    claim: u64,
+    until: Instant,
+}
+
+impl Holdings {
+    pub(super) fn is_empty(&self) -> bool {
+        self.claims.is_empty()
+    }
+
+    pub(super) fn contains(&self, claim: u64) -> bool {
+        self.claims.contains_key(&claim)
+    }
+
+    pub(super) fn get(&self, claim: u64) -> Option<&Held> {
+        self.claims.get(&claim).map(Box::as_ref)
+    }
+
+    /// The claims with the number `first` or a higher one.
+    pub(super) fn iter_from(&self, first: u64) -> impl Iterator<Item = (u64, &Held)> {
+        self.claims.range(first..).map(|(claim, held)| (*claim, &**held))
+    }
+
+    /// The claims of one claim list.
+    pub(super) fn in_list(&self, list: &Name) -> impl Iterator<Item = &Held> {
+        self.claims.values().map(Box::as_ref).filter(move |held| held.list == *list)
+    }
+
+    fn numbers_where(&self, mut is_meant: impl FnMut(&Held) -> bool) -> Vec<u64> {
+        self.claims.iter().filter(|(_, held)| is_meant(held)).map(|(claim, _)| *claim).collect()
+    }
+
+    pub(super) fn next_wake(&self) -> Option<Instant> {
+        [self.trial.map(|trial| trial.until), self.first_deadline].into_iter().flatten().min()
+    }
+
+    pub(super) fn check_invariants(&self) {
+        let mut deadlines = self.claims.values().take(SAMPLE).filter_map(|held| held.deadline);
+        invariant(
+            deadlines.all(|deadline| self.first_deadline.is_some_and(|first| first <= deadline)),
+            "the timer of a work-set fires by the deadline of each claim",
+        );
+        invariant(
+            self.trial.is_none_or(|trial| self.contains(trial.claim)),
+            "a suspect keeps other suspects out only while it is held",
+        );
+    }
+
+    // How claims begin and end --------------------------------------------------------------------
+
+    /// Adds a new claim, and returns its number.
+    pub(super) fn add(&mut self, held: Held, now: Instant) -> u64 {
+        self.last_number += 1;
+        let claim = self.last_number;
+        if held.record.is_suspect() {
+            let is_last = held.record.abandons.saturating_add(1) >= held.policy.retry.max_abandons;
+            self.trial = Some(Trial { claim, until: now + if is_last { LAST_TRIAL } else { TRIAL } });
+        }
+        if let Some(deadline) = held.deadline {
+            self.wake_by(deadline);
+        }
+        self.insert(claim, held);
+        claim
+    }
+
+    pub(super) fn insert(&mut self, claim: u64, held: Held) {
+        self.claims.insert(claim, Box::new(held));
+    }
+
+    /// Removes a claim that this process has settled.
+    pub(super) fn on_settled(&mut self, claim: u64) {
+        let Some(held) = self.claims.remove(&claim) else { return };
+        let Some(list) = self.lists.get_mut(&held.list) else { return };
+        list.open = list.open.map(|open| open.saturating_sub(1));
+        if list.open == Some(0) {
+            self.lists.remove(&held.list);
+        }
+    }
+
+    /// Removes a claim whose item another process has changed. A rollback can undo that change and
+    /// restore the claim, so its list is in doubt.
+    pub(super) fn on_item_changed(&mut self, claim: u64) {
+        let Some(held) = self.claims.remove(&claim) else { return };
+        if let Some(list) = self.lists.get_mut(&held.list) {
+            list.open = None;
+            self.has_new_doubts = true;
+        }
+    }
+
+    /// Like [`on_item_changed`](Self::on_item_changed), and ends the holder's grant.
+    pub(super) fn lose(&mut self, claim: u64, reason: LossReason, out: &mut Outputs) {
+        self.on_item_changed(claim);
+        out.push(lost(claim, reason));
+    }
+
+    /// Ends the claims of items that this process has just claimed again. Those items were removed
+    /// and added anew. A request can write an item only once, so one claim of it is kept.
+    pub(super) fn lose_older<'a>(&mut self, ids: impl Iterator<Item = &'a Name>, out: &mut Outputs) {
+        if self.claims.is_empty() {
+            return;
+        }
+        let ids: BTreeSet<&Name> = ids.collect();
+        for claim in self.numbers_where(|held| ids.contains(&held.id)) {
+            self.lose(claim, LossReason::Removed, out);
+        }
+    }
+
+    /// Ends the claims of a claim list that is gone.
+    pub(super) fn lose_list(&mut self, list: &Name, reason: LossReason, out: &mut Outputs) {
+        self.lists.remove(list);
+        for claim in self.numbers_where(|held| held.list == *list) {
+            self.claims.remove(&claim);
+            out.push(lost(claim, reason));
+        }
+    }
+
+    /// Ends the claims whose worker entry is missing in a view that is younger than they are.
+    pub(super) fn lose_without_worker(&mut self, workers: &Workers, out: &mut Outputs) {
+        let revision = workers.view().revision().as_u64();
+        let mut exists: BTreeMap<Name, bool> = BTreeMap::new();
+        let mut is_missing = |worker| !*exists.entry(worker).or_insert_with_key(|it| workers.contains(it));
+        let is_lost =
+            |held: &Held| revision >= held.token && worker_of(&held.list).is_some_and(&mut is_missing);
+        for claim in self.numbers_where(is_lost) {
+            if let Some(held) = self.claims.remove(&claim) {
+                // There may be no other worker to rescue the item.
+                self.lists.remove(&held.list);
+                self.has_new_doubts = true;
+            }
+            out.push(lost(claim, LossReason::Removed));
+        }
+    }
+
+    pub(super) fn lose_all(&mut self, reason: LossReason, out: &mut Outputs) {
+        out.extend(self.claims.keys().map(|claim| lost(*claim, reason)));
+        self.clear();
+    }
+
+    /// Removes all claims without a delivery. The end of a session ends their grants by itself.
+    pub(super) fn clear(&mut self) {
+        self.claims.clear();
+        self.lists.clear();
+    }
+
+    // Claim lists ---------------------------------------------------------------------------------
+
+    pub(super) fn list(&self, name: &Name) -> Option<&ClaimList> {
+        self.lists.get(name)
+    }
+
+    pub(super) fn list_mut(&mut self, name: &Name) -> Option<&mut ClaimList> {
+        self.lists.get_mut(name)
+    }
+
+    pub(super) fn put_list(&mut self, name: Name, list: ClaimList) {
+        self.has_new_doubts |= list.open.is_none();
+        self.lists.insert(name, list);
+    }
+
+    /// Puts all claim lists of this session in doubt, also those that this process does not know.
+    pub(super) fn doubt_lists(&mut self) {
+        for list in self.lists.values_mut() {
+            list.open = None;
+        }
+        self.has_new_doubts = true;
+    }
+
+    /// Whether a list has come into doubt since the last call.
+    pub(super) fn take_new_doubts(&mut self) -> bool {
+        std::mem::take(&mut self.has_new_doubts)
+    }
+
+    /// Handles the claim lists that `conflict` names. They are entries of `claims`.
+    pub(super) fn on_lists_conflict(&mut self, conflict: &Conflict, claims: &Collection, out: &mut Outputs) {
+        for name in conflict.keys.iter().filter(|key| key.collection() == claims).map(Key::name) {
+            if self.lists.get_mut(name).is_some_and(|list| list.open.take().is_some()) {
+                // The list may only have changed. The next request requires no more than that it
+                // exists, so a second conflict proves that it is gone.
+                self.has_new_doubts = true;
+            } else {
+                self.lose_list(name, LossReason::Removed, out);
+            }
+        }
+    }
+
+    // Deadlines -----------------------------------------------------------------------------------
+
+    /// Sets the deadline of a claim, if it is still held.
+    pub(super) fn start_deadline(&mut self, claim: u64, deadline: Instant) {
+        if let Some(held) = self.claims.get_mut(&claim) {
+            held.deadline = Some(deadline);
+            self.wake_by(deadline);
+        }
+    }
+
+    pub(super) fn wake_by(&mut self, deadline: Instant) {
+        self.first_deadline = Some(self.first_deadline.map_or(deadline, |first| first.min(deadline)));
+    }
+
+    /// Returns the claims whose deadline has passed, each only once. They stay until they are
+    /// settled.
+    pub(super) fn take_overdue(&mut self, now: Instant) -> Vec<u64> {
+        let mut overdue = Vec::new();
+        if self.first_deadline.is_none_or(|first| now < first) {
+            return overdue;
+        }
+        for (claim, held) in &mut self.claims {
+            if held.deadline.take_if(|deadline| *deadline <= now).is_some() {
+                overdue.push(*claim);
+            }
+        }
+        self.first_deadline = self.claims.values().filter_map(|held| held.deadline).min();
+        overdue
+    }
+
+    // Suspects ------------------------------------------------------------------------------------
+
+    /// Whether the next claim may include a suspect.
+    pub(super) fn admits_suspect(&self) -> bool {
+        self.trial.is_none()
+    }
+
+    /// Ends the trial if its claim has ended or its time is over. Returns whether it did.
+    pub(super) fn end_trial(&mut self, now: Instant) -> bool {
+        self.trial.take_if(|trial| !self.claims.contains_key(&trial.claim) || trial.until <= now).is_some()
+    }
+}
+
+fn lost(claim: u64, reason: LossReason) -> Output<Delivery> {
+    Output::Deliver(Delivery::Lost { claim, reason })
+}

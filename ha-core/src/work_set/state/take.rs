@@ -1,0 +1,173 @@
+//! Lets the store choose the items of a claim. This exists only for speed.
+//!
+//! On a store with the capability `takes`, a claim is one request instead of two. It has no
+//! conflicts with other workers, and keeps the exact order. The gain was 1.3 to 1.6 times, measured
+//! when it was added, against a claim that was slower than today's.
+//!
+//! The transaction carries a [`Choice`]: a pure function from the store's state to ordinary
+//! operations. The backend in memory calls [`Choice::plan`]. Redis runs the same rule as a script,
+//! from [`Choice::wanted`]. Either way the store applies the operations of a plain claim, so the
+//! rest of the protocol is the same.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use super::Core;
+use super::candidate::{Candidate, Demand, Plan, admits, choose, plan};
+use super::txn::{Draft, Limits, Moment, millis};
+use super::workers::Me;
+use crate::engine::Context;
+use crate::names::{Collection, Key};
+use crate::spi::{Choice, Committed, Operation, Order, Page, Reads, Take, Txn, Wanted};
+use crate::work_set::lists::{Bundle, claims_name};
+use crate::work_set::record::{Keys, Tally, Worker};
+
+/// Builds a claim in which the store chooses. Returns `None` until this process has joined.
+///
+/// The request also reads the first list of `ready` and of `later`. If the store takes nothing,
+/// they show when to try again.
+pub(super) fn request(core: &Core, demand: Demand, is_sorted: bool, context: &Context<'_>) -> Option<Txn> {
+    let (keys, me) = (&core.keys, core.workers.me.as_ref()?);
+    let number = context.numbers.fetch_add(1, Ordering::Relaxed);
+    let choice = StoreChoice {
+        keys: keys.clone(),
+        me: me.clone(),
+        limits: core.limits,
+        now: millis(context.wall),
+        demand,
+        is_sorted,
+        number,
+        claim_list: keys.claims.key(claims_name(&me.name, number, demand.max_abandons)),
+        reads_from: [&keys.ready, &keys.later, &keys.items].map(Clone::clone),
+    };
+    let txn = Txn::new().held(me.stamp.clone()).take(Take::new(choice));
+    Some(txn.read_back(keys.ready.clone(), Page::by_name(1)).read_back(keys.later.clone(), Page::by_name(1)))
+}
+
+/// Turns the answer to [`request`] into that of a plain claim, and returns the plan that the store
+/// has followed. Returns `None`, and leaves the answer as it is, if the store has taken nothing.
+pub(super) fn into_plain_claim(committed: &mut Committed, keys: &Keys) -> Option<Plan> {
+    if committed.taken.is_empty() {
+        return None;
+    }
+    // The reads of the items follow the two reads of lists.
+    committed.reads.drain(..committed.reads.len().min(2));
+    let mut plan = Plan::default();
+    for (at, operation) in committed.taken.iter().enumerate() {
+        let (Operation::Create { value, .. } | Operation::Update { value, .. }) = operation else {
+            continue;
+        };
+        let (collection, name) = (operation.key().collection(), operation.key().name());
+        if *collection == keys.claims {
+            plan.bundle = Bundle::decode(value).unwrap_or_default();
+            plan.list = Some((name.clone(), at));
+        } else if *collection == keys.tallies {
+            plan.own.tally = Tally::decode(value).map(|tally| (at, tally));
+        } else if *collection == keys.workers {
+            plan.own.worker = Worker::decode(value).map(|worker| (at, worker));
+        }
+    }
+    Some(plan)
+}
+
+/// Everything that the store needs to choose on behalf of this worker.
+#[derive(Debug)]
+struct StoreChoice {
+    keys: Keys,
+    me: Me,
+    limits: Limits,
+    now: u64,
+    demand: Demand,
+    /// Whether this process sorts `later`, so that a backlog there does not stop the claim.
+    is_sorted: bool,
+    /// The number in the name of the claim list.
+    number: u64,
+    claim_list: Key,
+    reads_from: [Collection; 3],
+}
+
+impl StoreChoice {
+    /// The first lists of `ready`, until they offer the wanted items.
+    fn ready(&self, reads: &dyn Reads) -> Vec<Candidate> {
+        /// The page is small, because the first list usually has enough items.
+        const PAGE: usize = 4;
+        let (mut lists, mut items, mut after) = (Vec::new(), 0, None);
+        let mut takes_suspect = self.demand.takes_suspect;
+        loop {
+            let page = reads.page(&self.keys.ready, &Page::new(Order::Name { after }, PAGE));
+            let found = page.entries().iter().map(Candidate::ready);
+            for list in found.filter(|list| admits(list, &mut takes_suspect)) {
+                items += list.offers();
+                lists.push(list);
+                if items >= self.demand.items || lists.len() >= self.limits.steps / 2 {
+                    return lists;
+                }
+            }
+            if !page.has_more() {
+                return lists;
+            }
+            after = page.entries().last().map(|entry| entry.key().name().clone());
+        }
+    }
+
+    /// The first lists of `later` that are due; `None` if the worker has to sort them first.
+    fn due(&self, reads: &dyn Reads) -> Option<Vec<Candidate>> {
+        let most = self.demand.items.max(Wanted::LATER_LISTS);
+        let due_among = |limit| {
+            let page = reads.page(&self.keys.later, &Page::by_name(limit));
+            let lists = page.entries().iter().map(Candidate::later);
+            lists.take_while(|list| list.is_due(self.now)).collect::<Vec<_>>()
+        };
+        // Usually nothing is due, and the first list shows that.
+        let due = if due_among(1).is_empty() { Vec::new() } else { due_among(most + 1) };
+        (self.is_sorted || due.len() <= most).then_some(due)
+    }
+}
+
+impl Choice for StoreChoice {
+    fn record(&self) -> &Key {
+        &self.claim_list
+    }
+
+    fn reads_from(&self) -> &[Collection] {
+        &self.reads_from
+    }
+
+    fn plan(&self, reads: &dyn Reads) -> Vec<Operation> {
+        let Some(due) = self.due(reads) else { return Vec::new() };
+        let mut candidates = self.ready(reads);
+        candidates.extend(due);
+        candidates.sort_by_key(Candidate::rank);
+        let chosen = choose(&mut candidates.into(), self.demand.items, self.limits);
+        let numbers = AtomicU64::new(self.number);
+        let moment = Moment { now: self.now, numbers: &numbers };
+        let (txn, _) = plan(Draft::new(&self.keys, &self.me, self.limits, moment), &chosen, self.demand);
+        txn.into_operations()
+    }
+
+    fn wanted(&self) -> Wanted {
+        let Self { keys, me, limits, .. } = self;
+        let record = Worker { claims: true, ..me.record };
+        let Tally { ready, claimed, done, dead } = me.tally;
+        Wanted {
+            ready: keys.ready.clone(),
+            later: keys.later.clone(),
+            items: keys.items.clone(),
+            items_max: self.demand.items,
+            takes_suspect: self.demand.takes_suspect,
+            is_sorted: self.is_sorted,
+            operations_max: limits.steps,
+            bytes_max: limits.bytes,
+            now: self.now,
+            entry: me.stamp.clone(),
+            announcement: (record != me.record).then(|| record.encode()),
+            tally: keys.tallies.key(me.name.clone()),
+            tally_stamp: me.tally_stamp.clone(),
+            counts: [ready, claimed, done, dead],
+        }
+    }
+
+    fn named(&self, record: &[u8]) -> Vec<Key> {
+        let bundle = Bundle::decode(record).unwrap_or_default();
+        bundle.items().map(|(_, id)| self.keys.items.key(id.clone())).collect()
+    }
+}

@@ -1,0 +1,194 @@
+//! The workers of a work-set, and this process among them.
+//!
+//! A process joins before its first write, with a session-owned entry under a name that is never
+//! used again. Its lists and its tally carry that name. So once the entry is absent, other workers
+//! know that those will get no further write, and can take them over.
+
+use std::sync::atomic::Ordering;
+
+use super::{Outputs, WORKERS_WATCH};
+use crate::engine::{Context, Output};
+use crate::names::{Collection, Name};
+use crate::spi::{
+    Change, Committed, Conflict, Entry, Naming, SessionId, Stamp, Txn, WatchEvent, WatchTarget,
+};
+use crate::view::View;
+use crate::work_set::record::{Tally, Worker};
+
+#[derive(Debug)]
+pub(super) struct Workers {
+    /// `None` until this process has joined in its present session.
+    pub(super) me: Option<Me>,
+    collection: Collection,
+    view: View,
+    is_watched: bool,
+}
+
+/// The two entries that only this process writes: its worker entry and its tally.
+#[derive(Clone, Debug)]
+pub(super) struct Me {
+    pub(super) name: Name,
+    pub(super) stamp: Stamp,
+    pub(super) record: Worker,
+    pub(super) tally: Tally,
+    /// `None` until the first change creates the tally.
+    pub(super) tally_stamp: Option<Stamp>,
+}
+
+/// A join that is under way.
+#[derive(Debug)]
+pub(super) struct Joining {
+    name: Name,
+    record: Worker,
+}
+
+/// The values that a transaction writes to the entries of [`Me`], each with its operation's index.
+#[derive(Debug, Default)]
+pub(super) struct OwnWrites {
+    pub(super) tally: Option<(usize, Tally)>,
+    pub(super) worker: Option<(usize, Worker)>,
+}
+
+impl Workers {
+    pub(super) fn new(collection: Collection) -> Self {
+        Self { me: None, collection, view: View::default(), is_watched: false }
+    }
+
+    pub(super) fn on_session_down(&mut self) {
+        (self.me, self.is_watched) = (None, false);
+        self.view.reset();
+    }
+
+    // This process --------------------------------------------------------------------------------
+
+    /// Builds the request that creates the worker entry. `claims` says whether it wants a share.
+    pub(super) fn join(&self, session: &SessionId, claims: bool, context: &Context<'_>) -> (Joining, Txn) {
+        let name = unique_name(session, context);
+        let record = Worker { claims, ..Worker::default() };
+        let txn = Txn::new().create_owned(self.collection.key(name.clone()), record.encode(), Naming::Unique);
+        (Joining { name, record }, txn)
+    }
+
+    pub(super) fn on_joined(&mut self, Joining { name, record }: Joining, committed: Committed) {
+        if let Some(stamp) = committed.stamps.into_iter().next().flatten() {
+            self.me = Some(Me { name, stamp, record, tally: Tally::default(), tally_stamp: None });
+        }
+    }
+
+    /// Updates the copy of the own entries after a commit.
+    pub(super) fn on_written(&mut self, writes: &OwnWrites, committed: &Committed) {
+        let Some(me) = &mut self.me else { return };
+        let stamp = |at: usize| committed.stamps.get(at).cloned().flatten();
+        if let Some((at, tally)) = writes.tally {
+            (me.tally, me.tally_stamp) = (tally, stamp(at));
+        }
+        if let Some((at, worker)) = writes.worker {
+            me.record = worker;
+            if let Some(stamp) = stamp(at) {
+                me.stamp = stamp;
+            }
+        }
+    }
+
+    /// Whether `conflict` names the entry of this process in `collection`.
+    pub(super) fn is_own_entry_in(&self, conflict: &Conflict, collection: &Collection) -> bool {
+        let Some(me) = &self.me else { return false };
+        conflict.keys.iter().any(|key| key.collection() == collection && *key.name() == me.name)
+    }
+
+    /// Gives the name up if the watch shows that its entry was deleted.
+    pub(super) fn notice_own_deletion(&mut self) {
+        let is_deleted = |me: &Me| self.view.revision() >= me.stamp.created() && !self.contains(&me.name);
+        if self.me.as_ref().is_some_and(is_deleted) {
+            self.me = None;
+        }
+    }
+
+    pub(super) fn own_name(&self) -> Option<&Name> {
+        self.me.as_ref().map(|me| &me.name)
+    }
+
+    /// Whether the entry of this process says that it claims items.
+    pub(super) fn is_claimer(&self) -> bool {
+        self.me.as_ref().is_some_and(|me| me.record.claims)
+    }
+
+    // All workers ---------------------------------------------------------------------------------
+
+    /// Starts the watch, unless it runs. A process that only adds items does not need it.
+    pub(super) fn watch(&mut self, out: &mut Outputs) {
+        if !self.is_watched {
+            self.is_watched = true;
+            let target = WatchTarget::Collection(self.collection.clone());
+            out.push(Output::Watch { slot: WORKERS_WATCH, target });
+        }
+    }
+
+    /// Replaces the watch, because the old one may still have events from before the rollback.
+    pub(super) fn on_rollback(&mut self, out: &mut Outputs) {
+        if std::mem::take(&mut self.is_watched) {
+            self.view.reset();
+            self.watch(out);
+        }
+    }
+
+    pub(super) fn apply(&mut self, event: WatchEvent) {
+        self.view.apply(event);
+    }
+
+    pub(super) fn view(&self) -> &View {
+        &self.view
+    }
+
+    /// Whether the watch has delivered its snapshot.
+    pub(super) fn is_known(&self) -> bool {
+        self.view.is_known()
+    }
+
+    pub(super) fn get(&self, worker: &Name) -> Option<&Entry> {
+        self.view.get(&self.collection.key(worker.clone()))
+    }
+
+    pub(super) fn contains(&self, worker: &Name) -> bool {
+        self.get(worker).is_some()
+    }
+
+    /// The workers that claim items, and this process.
+    pub(super) fn claimers(&self) -> impl Iterator<Item = &Name> {
+        let me = self.own_name();
+        self.view.entries().filter_map(move |entry| {
+            let claims = Worker::decode(entry.value()).is_some_and(|worker| worker.claims);
+            (claims || Some(entry.key().name()) == me).then_some(entry.key().name())
+        })
+    }
+
+    /// Whether `event`, which is not yet applied, may mean that a worker has delayed an item.
+    ///
+    /// Any change of a worker's due time counts, also to a time that has passed. So does a worker
+    /// that has left, because the watch may have missed its last write.
+    pub(super) fn may_announce_delay(&self, event: &WatchEvent) -> bool {
+        let due = |entry: &Entry| Worker::decode(entry.value()).map_or(0, |worker| worker.due);
+        let has_new_time = |entry: &Entry| {
+            let known = self.view.get(entry.key()).filter(|known| known.created() == entry.created());
+            due(entry) != known.map_or(0, due)
+        };
+        match event {
+            WatchEvent::Snapshot { entries, .. } => {
+                let has_left = |known: &Entry| !entries.iter().any(|entry| entry.key() == known.key());
+                entries.iter().any(has_new_time) || self.view.entries().any(has_left)
+            }
+            WatchEvent::Changed { changes, .. } => changes.iter().any(|change| match change {
+                Change::Put(entry) => has_new_time(entry),
+                Change::Removed(_) => true,
+                Change::Touched(_) => false,
+            }),
+            WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => false,
+        }
+    }
+}
+
+/// Like [`Context::unique_name`], but a work-set stores the number in hexadecimal.
+pub(super) fn unique_name(session: &SessionId, context: &Context<'_>) -> Name {
+    let number = context.numbers.fetch_add(1, Ordering::Relaxed);
+    Name::internal(format!("{session}-{number:x}"))
+}
