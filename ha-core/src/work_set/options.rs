@@ -1,30 +1,33 @@
-//! What handles of a work-set can be told: how often an item is tried, and how long it is remembered.
+//! The options of a handle: retries with their back-off, and retention.
 
 use std::time::Duration;
 
 use super::record::Record;
 
-/// How often an item is tried, and when again.
+/// How often an item is tried, and how long it waits in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Retry {
-    /// After so many failures an item is a dead letter. At least 1.
+    /// An item becomes a dead letter after this many failures. At least 1.
     pub max_failures: u32,
-    /// After so many claims that were never settled, because a worker died or took too long, an item
-    /// is a dead letter: it may be what they die of. At least 1.
+    /// An item becomes a dead letter after this many abandoned claims, because it may be what kills
+    /// its workers. A claim is abandoned if its worker dies or misses the deadline. At least 1.
     ///
-    /// From half as many on, items of dead workers run [one at a
-    /// time](crate::guide::work_sets#items-that-kill-their-worker)
-    /// in each process, so that only the guilty one ends as a dead letter.
+    /// After half as many, each process runs the items of dead workers
+    /// [one at a time](crate::guide::work_sets#items-that-kill-their-worker). So only the guilty
+    /// item becomes a dead letter.
     pub max_abandons: u32,
-    /// How long an item waits after its first failure. Doubles with each failure, and varies by a quarter from item to item, so that what failed together does not come back together.
+    /// How long an item waits after its first failure. The wait doubles with each failure. It
+    /// varies by a quarter from item to item, so items that fail together do not come back
+    /// together.
     pub backoff: Duration,
-    /// The longest such wait, give or take a quarter.
+    /// The longest back-off, give or take a quarter.
     pub backoff_max: Duration,
 }
 
 impl Default for Retry {
-    /// 18 failures or 5 abandoned claims, back-off from 1 second to 10 minutes: an outage of an hour is survived, a hopeless item is out of the way within two.
+    /// 18 failures or 5 abandoned claims, and a back-off from 1 second to 10 minutes. So an item
+    /// survives an outage of an hour, and a hopeless one is a dead letter within two hours.
     fn default() -> Self {
         Self {
             max_failures: 18,
@@ -36,51 +39,53 @@ impl Default for Retry {
 }
 
 impl Retry {
-    /// With another [`max_failures`](Self::max_failures).
+    /// Sets [`max_failures`](Self::max_failures).
     #[must_use]
     pub fn max_failures(mut self, most: u32) -> Self {
         self.max_failures = most;
         self
     }
 
-    /// With another [`max_abandons`](Self::max_abandons).
+    /// Sets [`max_abandons`](Self::max_abandons).
     #[must_use]
     pub fn max_abandons(mut self, most: u32) -> Self {
         self.max_abandons = most;
         self
     }
 
-    /// With a [`backoff`](Self::backoff) that begins with `first`.
+    /// Sets the [`backoff`](Self::backoff) after the first failure.
     #[must_use]
     pub fn backoff(mut self, first: Duration) -> Self {
         self.backoff = first;
         self
     }
 
-    /// With another [`backoff_max`](Self::backoff_max).
+    /// Sets [`backoff_max`](Self::backoff_max).
     #[must_use]
     pub fn backoff_max(mut self, longest: Duration) -> Self {
         self.backoff_max = longest;
         self
     }
 
-    /// How long the item `id` waits after so many failures.
+    /// The back-off of the item `id` after `failures` failures. `Verdict::apply` in
+    /// `state/settle.rs` turns it into the time at which the item is due again.
     pub(super) fn wait(&self, id: &str, failures: u32) -> Duration {
         let doubled = 2_u32.checked_pow(failures.saturating_sub(1)).unwrap_or(u32::MAX);
         let wait = self.backoff.saturating_mul(doubled).min(self.backoff_max);
-        // The same for each process that computes it, different for each item and try.
+        // The jitter is the same in each process, and differs by item and attempt.
         let spread = u32::try_from(hash(id.as_bytes(), u64::from(failures)) % 512).unwrap_or(0);
         wait.saturating_sub(wait / 4).saturating_add((wait / 1_024).saturating_mul(spread))
     }
 }
 
-/// How long it is remembered that an item is done, so that adding it again does not do it again.
+/// How long a done item is remembered. Until then, adding its id again does not begin it again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Retention {
-    /// For so long after the completion.
+    /// The time after the completion.
     pub time: Duration,
-    /// For about so many items, the latest ones. The limit that is reached first counts.
+    /// The approximate number of items, counted from the latest. The limit that is reached first
+    /// applies.
     pub count: u64,
 }
 
@@ -92,41 +97,42 @@ impl Default for Retention {
 }
 
 impl Retention {
-    /// With another [`time`](Self::time).
+    /// Sets [`time`](Self::time).
     #[must_use]
     pub fn time(mut self, time: Duration) -> Self {
         self.time = time;
         self
     }
 
-    /// With another [`count`](Self::count).
+    /// Sets [`count`](Self::count).
     #[must_use]
     pub fn count(mut self, count: u64) -> Self {
         self.count = count;
         self
     }
 
-    /// Until when an item is remembered that was done at `at`, both in milliseconds since 1970.
+    /// The end of the retention of an item that was done at `at`. Both are in milliseconds since
+    /// 1970.
     pub(super) fn end(self, at: u64) -> u64 {
         at.saturating_add(u64::try_from(self.time.as_millis()).unwrap_or(u64::MAX)).min(Record::DUE_MAX)
     }
 
-    /// What remembers all that either of the two does.
+    /// The retention that keeps every item that one of the two keeps.
     pub(super) fn or_longer(self, other: Self) -> Self {
         Self { time: self.time.max(other.time), count: self.count.max(other.count) }
     }
 }
 
-/// What a handle wants of the work-set.
+/// The options of a handle.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Policy {
     pub(super) retry: Retry,
     pub(super) retention: Retention,
-    /// How long a claim may take, unless it is extended.
+    /// How long a claim may last, unless it is extended.
     pub(super) deadline: Option<Duration>,
 }
 
-/// FNV-1a: the same in every process and release.
+/// A variant of FNV-1a. It is the same in every process and every release.
 pub(super) fn hash(bytes: &[u8], seed: u64) -> u64 {
     let start = 0xcbf2_9ce4_8422_2325 ^ seed;
     let mixed =

@@ -1,4 +1,4 @@
-//! What a dead letter says about its failure.
+//! The reason that a dead letter stores.
 
 use std::fmt;
 use std::sync::Arc;

@@ -53,7 +53,7 @@ fn is_done(scene: &Scene<State>) -> bool {
 }
 
 #[test]
-fn whoever_claims_an_item_again_that_was_begun_anew_has_lost_its_older_claim() {
+fn claiming_an_item_that_was_added_anew_ends_the_older_claim() {
     let mut scene = claimed();
     let older = scene.grant(0);
     begin_anew(&mut scene);
@@ -71,12 +71,12 @@ fn whoever_claims_an_item_again_that_was_begun_anew_has_lost_its_older_claim() {
 }
 
 #[test]
-fn nobody_knows_of_a_completion_whose_answer_is_void_once_the_item_was_begun_anew() {
+fn a_completion_whose_answer_is_stale_is_in_doubt_once_the_item_was_added_anew() {
     let mut scene = claimed();
     let grant = scene.grant(0);
     scene.call(0, 4, complete(grant, 4));
     scene.execute(0, 0);
-    // The store fails over and has everything: only its history is another one.
+    // The store fails over and keeps all commits. Only its generation changes.
     scene.forget(0);
     scene.renew(1);
     begin_anew(&mut scene);
@@ -91,7 +91,7 @@ fn nobody_knows_of_a_completion_whose_answer_is_void_once_the_item_was_begun_ane
 }
 
 #[test]
-fn a_completion_whose_answer_is_void_is_looked_for_until_it_is_known() {
+fn a_completion_whose_answer_is_stale_is_looked_for_until_it_is_known() {
     let mut scene = claimed();
     let grant = scene.grant(0);
     scene.call(0, 4, complete(grant, 4));
@@ -99,7 +99,7 @@ fn a_completion_whose_answer_is_void_is_looked_for_until_it_is_known() {
     scene.forget(0);
     scene.renew(0);
     scene.answer(0, 0);
-    // Which of its worker and its claims are there, and what became of the item: that cannot be asked now.
+    // The checks of the worker and of its claims succeed. Then the read of the item fails.
     for _ in 0..2 {
         scene.execute(0, 0);
         scene.answer(0, 0);
@@ -112,7 +112,7 @@ fn a_completion_whose_answer_is_void_is_looked_for_until_it_is_known() {
 }
 
 #[test]
-fn a_completion_whose_answer_is_void_is_found_where_the_item_is_still_there() {
+fn a_completion_whose_answer_is_stale_is_found_where_the_item_is_still_there() {
     let mut scene = claimed();
     let grant = scene.grant(0);
     scene.call(0, 4, complete(grant, 4));
@@ -124,7 +124,7 @@ fn a_completion_whose_answer_is_void_is_found_where_the_item_is_still_there() {
     assert_eq!(scene.processes[0].answers.get(&4), Some(&None), "it is answered without an error");
 }
 
-/// Everything that the first process asks for is answered until it asks about items.
+/// Answers the requests of the first process, until one concerns items.
 fn until_items(scene: &mut Scene<State>) {
     let is_item = |key: &Collection| key.segments()[2].as_str() == "item";
     let is_about_items = |txn: &Txn| {
@@ -137,10 +137,10 @@ fn until_items(scene: &mut Scene<State>) {
     }
 }
 
-/// What the process asked for is done, its answer is void, and the next time it asks it does not reach the store.
-fn void_then_refused(scene: &mut Scene<State>, kind: ErrorKind) {
+/// Applies the next request with a stale answer, and refuses the following request on items.
+fn stale_then_refused(scene: &mut Scene<State>, kind: ErrorKind) {
     scene.execute(0, 0);
-    // The store fails over and has everything: only its history is another one.
+    // The store fails over and keeps all commits. Only its generation changes.
     scene.forget(0);
     scene.renew(0);
     scene.answer(0, 0);
@@ -148,10 +148,11 @@ fn void_then_refused(scene: &mut Scene<State>, kind: ErrorKind) {
     scene.refuse_as(0, 0, kind);
 }
 
-/// A process with two claims in one list. That stays when one of them is done, and with it what the process knows of the claim.
+/// A process with two claims in one list. The list stays when one of them is done, so the process
+/// still knows that claim after a rollback.
 fn two_claimed() -> Scene<State> {
     let mut scene = Scene::<State>::of(1);
-    scene.call(0, 1, put_off(0, other(), 1));
+    scene.call(0, 1, add_delayed(0, other(), 1));
     scene.call(0, 2, add(2));
     scene.settle();
     scene.call(0, 3, Request::Claim(Want { caller: 3, limit: 2, waits: true, policy: policy() }));
@@ -160,11 +161,11 @@ fn two_claimed() -> Scene<State> {
 }
 
 #[test]
-fn a_completion_that_fails_after_a_void_answer_is_not_called_undone() {
+fn a_completion_that_fails_after_a_stale_answer_is_not_called_undone() {
     let mut scene = two_claimed();
     let grant = scene.grant(0);
     scene.call(0, 4, complete(grant, 4));
-    void_then_refused(&mut scene, ErrorKind::Unavailable);
+    stale_then_refused(&mut scene, ErrorKind::Unavailable);
     assert_eq!(scene.processes[0].answers.get(&4), None, "it was applied");
     scene.wait(Duration::from_secs(1));
     scene.settle();
@@ -172,11 +173,11 @@ fn a_completion_that_fails_after_a_void_answer_is_not_called_undone() {
 }
 
 #[test]
-fn a_completion_that_is_refused_for_good_after_a_void_answer_is_answered() {
+fn a_completion_that_is_refused_for_good_after_a_stale_answer_is_answered() {
     let mut scene = two_claimed();
     let grant = scene.grant(0);
     scene.call(0, 4, complete(grant, 4));
-    void_then_refused(&mut scene, ErrorKind::Denied);
+    stale_then_refused(&mut scene, ErrorKind::Denied);
     assert_eq!(answer(&scene, 4), Some(ErrorKind::Denied));
     assert!(scene.processes[0].in_doubt.contains(&4), "it was applied");
 }
@@ -200,12 +201,12 @@ fn a_completion_that_is_asked_for_again_comes_before_what_is_said_later_of_the_c
 }
 
 #[test]
-fn whoever_adds_or_removes_is_told_that_it_may_be_done_when_it_fails_after_a_void_answer() {
+fn an_addition_or_a_removal_is_in_doubt_when_it_fails_after_a_stale_answer() {
     let mut scene = Scene::<State>::of(1);
-    scene.call(0, 1, put_off(0, other(), 1));
+    scene.call(0, 1, add_delayed(0, other(), 1));
     scene.settle();
     scene.call(0, 2, add(2));
-    void_then_refused(&mut scene, ErrorKind::Unavailable);
+    stale_then_refused(&mut scene, ErrorKind::Unavailable);
     assert_eq!(answer(&scene, 2), Some(ErrorKind::Unavailable));
     assert!(scene.processes[0].in_doubt.contains(&2), "it was added");
 
@@ -225,12 +226,12 @@ fn whoever_adds_or_removes_is_told_that_it_may_be_done_when_it_fails_after_a_voi
 }
 
 #[test]
-fn whoever_adds_while_the_coordinator_shuts_down_hears_what_became_of_it() {
+fn an_addition_that_is_under_way_at_a_shutdown_gets_its_result() {
     let mut scene = Scene::<State>::of(1);
-    scene.call(0, 1, put_off(0, other(), 1));
+    scene.call(0, 1, add_delayed(0, other(), 1));
     scene.settle();
     scene.call(0, 2, add(2));
-    scene.call(0, 3, put_off(0, other(), 3));
+    scene.call(0, 3, add_delayed(0, other(), 3));
     scene.processes[0].feed(Input::Closing);
     assert_eq!(answer(&scene, 3), Some(ErrorKind::Closed), "it was not sent yet");
     assert_eq!(scene.processes[0].answers.get(&2), None, "it was");
@@ -238,7 +239,7 @@ fn whoever_adds_while_the_coordinator_shuts_down_hears_what_became_of_it() {
     assert_eq!(scene.processes[0].answers.get(&2), Some(&None), "it is added");
     scene.call(0, 4, add(4));
     assert_eq!(answer(&scene, 4), Some(ErrorKind::Closed));
-    // The session is over, and nobody waits for ever.
+    // The session ends, and no caller waits for ever.
     scene.lose(0);
     let extend =
         |caller| Request::Extend { caller, claims: vec![(99, item())], span: Duration::from_secs(1) };
@@ -246,37 +247,38 @@ fn whoever_adds_while_the_coordinator_shuts_down_hears_what_became_of_it() {
     assert_eq!(scene.processes[0].answers.get(&5), Some(&None), "it is stale");
 }
 
-fn put_off(due: u64, id: Name, caller: u64) -> Request {
+fn add_delayed(due: u64, id: Name, caller: u64) -> Request {
     let items = vec![(id, Record::ready(0, due, Bytes::from_static(b"1")))];
     Request::Add { caller, items, policy: policy() }
 }
 
-/// The first process waits and has nothing. The second one has put the other item off for long, and now this one as well, for two seconds, which the first one does not hear.
-fn put_off_unheard() -> Scene<State> {
+/// The first process waits for an item. The second one adds an item for an hour later, and then one
+/// for two seconds later. The watch of the first process has not yet shown the latter.
+fn delayed_unnoticed() -> Scene<State> {
     let mut scene = Scene::<State>::of(2);
     claim(&mut scene, 1);
-    scene.call(1, 2, put_off(3_600_000, other(), 2));
+    scene.call(1, 2, add_delayed(3_600_000, other(), 2));
     scene.settle();
-    scene.call(1, 3, put_off(2_000, item(), 3));
+    scene.call(1, 3, add_delayed(2_000, item(), 3));
     scene.settle_but(0);
     assert!(scene.processes[1].answers.contains_key(&3), "it is added");
     scene
 }
 
 #[test]
-fn an_item_that_is_due_before_anybody_hears_of_it_is_claimed() {
-    let mut scene = put_off_unheard();
+fn an_item_that_is_due_before_its_announcement_arrives_is_claimed() {
+    let mut scene = delayed_unnoticed();
     scene.wait(Duration::from_secs(3));
     scene.settle();
     assert!(scene.holds(0));
 }
 
 #[test]
-fn an_item_that_is_due_before_the_next_one_is_put_off_is_claimed() {
-    let mut scene = put_off_unheard();
+fn an_item_that_is_due_before_the_next_one_is_delayed_is_claimed() {
+    let mut scene = delayed_unnoticed();
     scene.wait(Duration::from_secs(3));
     let third = Name::parse("k").unwrap();
-    scene.call(1, 4, put_off(1_800_000, third, 4));
+    scene.call(1, 4, add_delayed(1_800_000, third, 4));
     scene.settle_but(0);
     assert!(scene.processes[1].answers.contains_key(&4), "it is added");
     scene.settle();
@@ -284,8 +286,8 @@ fn an_item_that_is_due_before_the_next_one_is_put_off_is_claimed() {
 }
 
 #[test]
-fn an_item_that_somebody_put_off_who_left_is_claimed() {
-    let mut scene = put_off_unheard();
+fn a_delayed_item_of_a_worker_that_has_left_is_claimed() {
+    let mut scene = delayed_unnoticed();
     let (gone, _) = scene.lose(1);
     scene.store.end(&gone);
     scene.settle();
@@ -295,7 +297,7 @@ fn an_item_that_somebody_put_off_who_left_is_claimed() {
     assert!(scene.holds(0));
 }
 
-/// An administrator deletes the entries that a process has among the workers.
+/// An operator deletes the worker entries of a process.
 fn delete_worker(scene: &mut Scene<State>, at: usize) {
     let session = scene.processes[at].session.clone().unwrap();
     let is_it = |entry: &&Entry| {
@@ -314,7 +316,7 @@ fn claims_of_a_worker_whose_entry_was_deleted_come_back_also_if_it_is_alone() {
     let mut scene = claimed();
     delete_worker(&mut scene, 0);
     scene.settle();
-    assert_eq!(scene.processes[0].believed().count(), 0, "whoever sees that it is gone may take the item");
+    assert_eq!(scene.processes[0].believed().count(), 0, "other workers may rescue the item now");
     claim(&mut scene, 3);
     assert_eq!(scene.processes[0].believed().count(), 1);
 }
@@ -342,12 +344,12 @@ fn a_claim_whose_worker_was_deleted_before_it_was_answered_is_lost() {
 }
 
 #[test]
-fn whoever_only_adds_goes_on_when_its_entry_was_deleted() {
+fn a_process_that_only_adds_goes_on_when_its_entry_was_deleted() {
     let mut scene = Scene::<State>::of(1);
     scene.call(0, 1, add(1));
     scene.settle();
     delete_worker(&mut scene, 0);
-    scene.call(0, 2, put_off(2_000, other(), 2));
+    scene.call(0, 2, add_delayed(2_000, other(), 2));
     scene.settle();
     assert_eq!(scene.processes[0].answers.get(&2), Some(&None), "it is added");
 }
@@ -365,7 +367,7 @@ fn each_of_several_that_extend_what_is_over_is_answered() {
 }
 
 #[test]
-fn whoever_does_not_wait_is_told_that_there_is_no_session() {
+fn a_non_blocking_claim_fails_without_a_session() {
     let mut scene = Scene::<State>::of(1);
     let _gone = scene.lose(0);
     let want = |caller, waits| Request::Claim(Want { caller, limit: 1, waits, policy: policy() });

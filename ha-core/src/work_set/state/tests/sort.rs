@@ -1,4 +1,4 @@
-//! Sorting a backlog of delayed items, when a request fails or the store goes back.
+//! Sorting a backlog of delayed items, when a request fails or the store rolls back.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ fn backlog() -> Scene<State> {
     scene
 }
 
-/// Lets so many requests through. False if the worker has its item by then.
+/// Answers this many requests. Returns false if the worker has its item by then.
 fn pass(scene: &mut Scene<State>, requests: usize) -> bool {
     for _ in 0..requests {
         scene.execute(0, 0);
