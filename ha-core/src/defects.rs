@@ -209,7 +209,7 @@ pub(crate) use present::{is_simulated, planted, record_broken};
 mod present {
     use std::cell::Cell;
 
-    use super::Bug;
+    use crate::defects::Bug;
 
     thread_local! {
         static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
@@ -252,7 +252,7 @@ mod present {
 
 #[cfg(not(feature = "zoo"))]
 mod absent {
-    pub(crate) const fn planted(_: super::Bug) -> bool {
+    pub(crate) const fn planted(_: crate::defects::Bug) -> bool {
         false
     }
 
