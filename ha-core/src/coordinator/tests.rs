@@ -219,3 +219,22 @@ fn of_two_processes_that_connect_under_one_name_during_a_hold_one_is_refused_aft
     };
     assert!(cause.contains("a live process has the same name"), "{cause}");
 }
+
+#[test]
+fn a_session_that_ends_while_a_work_set_reconciles_does_not_cost_the_later_ones() {
+    let client = Client::new();
+    let (runtime, faults) = (&client.runtime, client.backend.memory.faults());
+    let work = client.node.work_set::<u8>("w").unwrap();
+    runtime.block_on(work.add("a", &1)).unwrap();
+    let _claims = runtime.block_on(work.next(1)).unwrap();
+    faults.slow("a", Duration::from_millis(300), Duration::from_millis(300));
+    faults.forget("default", 0, Duration::from_secs(1));
+    runtime.advance(Duration::from_millis(500));
+    assert!(client.node.shared().is_reconciling());
+    faults.expire("a");
+    runtime.advance(Duration::from_secs(5));
+    let next = faults.sessions("default", "a");
+    runtime.advance(Duration::from_secs(60));
+    assert_eq!(next.len(), 1);
+    assert_eq!(faults.sessions("default", "a"), next, "renewals must keep the next session");
+}

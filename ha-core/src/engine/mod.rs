@@ -403,7 +403,10 @@ impl<D: Driver> Cell<D> {
             self.step(Input::Rollback { hold_until: lineage.hold_until() }, shared, out);
         }
         if let Some(input) = self.admit(item) {
+            let is_down = matches!(input, Input::SessionDown);
             self.step(input, shared, out);
+            // All grants have ended with the session, so no later renewal has to wait for a scan.
+            out.extend(is_down.then_some(Output::Reconciled));
         }
         if let Some(lineage) = late {
             self.step(Input::Rollback { hold_until: lineage.hold_until() }, shared, out);

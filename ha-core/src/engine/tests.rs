@@ -331,3 +331,13 @@ fn what_a_machine_asks_for_is_bound_to_the_history_that_it_has_seen() {
     client.engine().request(Ask::Write);
     assert_eq!(client.log(), ["write", "committed"]);
 }
+
+#[test]
+fn the_end_of_a_session_ends_the_wait_for_a_machine_that_reconciles() {
+    let client = Client::new(false);
+    client.engine().feed(Item::Signal(client.up(1, Lineage::default())));
+    client.shared.observe(Lineage::new(1));
+    assert!(client.shared.is_reconciling());
+    client.engine().feed(Item::Signal(Signal::SessionDown { epoch: 1 }));
+    assert!(!client.shared.is_reconciling());
+}
