@@ -179,7 +179,11 @@ impl Machine for State {
     }
 
     fn is_idle(&self) -> bool {
-        self.wants.is_empty() && self.held.is_empty() && self.releases.is_empty() && self.pending.is_empty()
+        self.wants.is_empty()
+            && self.held.is_empty()
+            && self.releases.is_empty()
+            && self.pending.is_empty()
+            && self.reconciler.is_settled()
     }
 }
 
@@ -322,8 +326,9 @@ impl State {
             self.pending.commit(Purpose::Take { ordinal, note }, txn, out);
         } else if !self.contested.is_empty() {
             // A watch need not report a slot that was taken and released between two of its events.
-            // A new watch begins with a snapshot, which clears `contested`.
-            self.is_watching = false;
+            // A new watch begins with a snapshot, which clears `contested`. If no watch is needed
+            // any more, `watch` stops the old one instead.
+            self.is_watching = !self.needs_watch();
             self.watch(out);
         }
     }

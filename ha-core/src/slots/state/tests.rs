@@ -1,10 +1,15 @@
-//! Random histories of several processes that share one slot, which is then as exclusive as a lock.
+//! Random histories of several processes that share one slot, and single rules of the machine.
 
-use super::{Delivery, Request, State, Want};
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use super::{Delivery, Request, State, WATCH, Want};
+use crate::engine::{Context, Input, Machine, Output};
 use crate::error::ErrorKind;
 use crate::names::Name;
 use crate::note::Note;
 use crate::runtime::Instant;
+use crate::spi::{Conflict, Lineage, Outcome, Revision, SessionId, WatchEvent};
 use crate::testing::model_test::{Faults, News, Play, Random, Scene, World};
 
 fn take(caller: u64, waits: bool) -> Request {
@@ -83,4 +88,44 @@ fn whoever_does_not_wait_is_told_that_there_is_no_session() {
     let _gone = scene.lose(0);
     scene.call(0, 1, take(1, false));
     assert_eq!(scene.processes[0].answers.get(&1), Some(&Some(ErrorKind::Unavailable)));
+}
+
+fn feed(state: &mut State, input: Input<Request>) -> Vec<Output<Delivery>> {
+    let (numbers, mut out) = (AtomicU64::new(1), Vec::new());
+    let context = Context { now: Instant::from_nanos(1), wall: Duration::ZERO, numbers: &numbers, ttl: None };
+    state.step(input, &context, &mut out);
+    out
+}
+
+fn with_a_session() -> State {
+    let mut state = State::create(0);
+    feed(&mut state, Input::SessionUp { session: SessionId::parse("s").unwrap(), hold_until: None });
+    state
+}
+
+fn empty_snapshot() -> Input<Request> {
+    let (revision, lineage) = (Revision::new(1), Lineage::default());
+    Input::Watched { slot: WATCH, event: WatchEvent::Snapshot { entries: Vec::new(), revision, lineage } }
+}
+
+#[test]
+fn a_caller_that_loses_the_last_slot_leaves_no_watch_behind() {
+    let mut state = with_a_session();
+    feed(&mut state, Input::Request(take(1, false)));
+    let [Output::Commit { tag, .. }] = feed(&mut state, empty_snapshot())[..] else { panic!("no commit") };
+    let outcome = Ok(Outcome::Conflict(Conflict::new(Vec::new(), Lineage::default())));
+    let out = feed(&mut state, Input::Committed { tag, outcome });
+    assert!(
+        matches!(out[..], [Output::Deliver(Delivery::Nothing { .. }), Output::Unwatch { .. }]),
+        "{out:?}"
+    );
+}
+
+#[test]
+fn the_machine_is_busy_until_it_has_scanned_for_restored_slots() {
+    let mut state = with_a_session();
+    feed(&mut state, Input::Rollback { hold_until: None });
+    assert!(!state.is_idle());
+    feed(&mut state, empty_snapshot());
+    assert!(state.is_idle());
 }
