@@ -561,6 +561,8 @@ impl OwnerState {
                 }
             }
             (Purpose::DeleteAck(stamp), Err(_)) => self.ack = OwnAck::with_unknown_value(Some(stamp)),
+            // The entry may still be there, and would keep the partitions of its member from moving.
+            (Purpose::DeleteOrphan, Ok(Outcome::Conflict(_)) | Err(_)) => self.reconciler.request_scan(),
             (Purpose::DeleteOrphan | Purpose::ScanAcks | Purpose::ScanRecord, _) => {}
         }
         // The watch may have shown a later state before this answer arrived.

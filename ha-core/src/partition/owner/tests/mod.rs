@@ -379,3 +379,23 @@ fn a_join_that_ends_after_the_shutdown_has_begun_holds_nothing_up() {
     bench.feed(Input::Request(Request::Begin { count: 4, shrinks: false, replaces: String::new() }));
     assert!(bench.owner.is_idle());
 }
+
+#[test]
+fn the_deletion_of_a_restored_acknowledgement_is_retried() {
+    let refused = Err(Error::new(ErrorKind::Unavailable, "commit"));
+    let changed = Ok(Outcome::Conflict(Conflict::new(Vec::new(), Lineage::default())));
+    for outcome in [refused, changed] {
+        let mut bench = Bench::member();
+        let earlier = stamp(bench.keys.acks.key(Name::internal("s1-0")), 3);
+        let orphan = Entry::new(earlier, Ack::default().encode(), SessionId::parse("s1").ok());
+        let acks = [orphan, bench.own_ack(&Ack { count: 4, ..Ack::default() })];
+        bench.feed(Input::Rollback { hold_until: None });
+        bench.answer_lists(&acks);
+        let [(tag, deletion)] = <[_; 1]>::try_from(std::mem::take(&mut bench.commits)).unwrap();
+        bench.feed(Input::Committed { tag, outcome });
+        bench.wait();
+        bench.answer_lists(&acks);
+        let [(_, again)] = &bench.commits[..] else { panic!("not one commit: {:?}", bench.commits) };
+        assert_eq!(again.operations(), deletion.operations());
+    }
+}
