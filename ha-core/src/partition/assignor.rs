@@ -155,7 +155,7 @@ impl Machine for Assignor {
     type Delivery = Delivery;
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
-        let (now, retry_at) = (context.now, self.session.retry_at());
+        let now = context.now;
         self.session.apply(&input);
         match input {
             Input::Request(Request::Lead(term)) => {
@@ -171,7 +171,7 @@ impl Machine for Assignor {
                 self.forget();
             }
             Input::Watched { slot, event } => self.watches.on_event(slot, event),
-            Input::Rollback { .. } => self.on_rollback(retry_at, out),
+            Input::Rollback { .. } => self.on_rollback(out),
             Input::SessionDown => self.on_session_down(),
             Input::SessionUp { .. } | Input::Tick => {}
         }
@@ -400,12 +400,8 @@ impl Assignor {
 
     // Starting over -------------------------------------------------------------------------------
 
-    /// The assignor holds no grant that a rollback could lose. So it is reconciled at once, and has
-    /// no reason to cut short a back-off that lasts until `retry_at`.
-    fn on_rollback(&mut self, retry_at: Option<Instant>, out: &mut Outputs) {
-        if let Some(at) = retry_at {
-            self.session.back_off_until(at);
-        }
+    /// The assignor holds no grant that a rollback could lose. So it is reconciled at once.
+    fn on_rollback(&mut self, out: &mut Outputs) {
         self.forget();
         self.watches.reset();
         out.push(Output::Reconciled);

@@ -129,7 +129,6 @@ impl Machine for State {
     }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
-        let retry_at = self.session.retry_at();
         self.session.apply(&input);
         match input {
             Input::Request(request) => self.on_request(request, out),
@@ -140,7 +139,7 @@ impl Machine for State {
                 self.contested.clear();
                 self.compare_with_view(out);
             }
-            Input::Rollback { .. } => self.on_rollback(retry_at, out),
+            Input::Rollback { .. } => self.on_rollback(out),
             Input::SessionDown => self.on_session_down(out),
             Input::Closing => self.reject_all(out),
             Input::SessionUp { .. } | Input::Listed { .. } | Input::Tick => {}
@@ -405,11 +404,8 @@ impl State {
     // The scan: see `Reconciler` ------------------------------------------------------------------
 
     /// Makes `advance` replace the watch, because the old one may still send events of the old
-    /// generation. A back-off does not delay a watch, so the one until `retry_at` goes on.
-    fn on_rollback(&mut self, retry_at: Option<Instant>, out: &mut Outputs) {
-        if let Some(at) = retry_at {
-            self.session.back_off_until(at);
-        }
+    /// generation.
+    fn on_rollback(&mut self, out: &mut Outputs) {
         self.is_watching = false;
         self.view.reset();
         self.reconciler.begin(self.session.id(), out);

@@ -256,7 +256,7 @@ impl Machine for State {
     }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
-        self.core.apply(&input);
+        self.core.session.apply(&input);
         match input {
             Input::Request(request) => self.on_request(request, context.now, out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context, out),
@@ -593,15 +593,6 @@ impl Core {
             pending: Pending::default(),
             policy: Policy::default(),
             held: Holdings::default(),
-        }
-    }
-
-    /// Updates the session. Unlike other recipes, a work-set keeps its back-off through a rollback.
-    fn apply(&mut self, input: &Input<Request>) {
-        let retry_at = self.session.retry_at();
-        self.session.apply(input);
-        if let (Input::Rollback { .. }, Some(at)) = (input, retry_at) {
-            self.session.back_off_until(at);
         }
     }
 
