@@ -61,7 +61,8 @@ impl Ownership {
     /// warm up for them.
     #[must_use]
     pub fn standbys(&self) -> Vec<u32> {
-        self.engine.callers.standby()
+        // A fork must take no lock that a thread of its parent may have held.
+        if self.engine.shared().is_forked() { Vec::new() } else { self.engine.callers.standby() }
     }
 
     /// The membership of this process in the group, through which you can update its profile. It is
