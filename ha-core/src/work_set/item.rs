@@ -131,7 +131,7 @@ impl<T> Seen<T> {
         self.record.priority
     }
 
-    /// When the item is due, if it has a start time or a back-off.
+    /// When the item is due, while it waits for its start time or for a retry.
     #[must_use]
     pub fn due(&self) -> Option<Timestamp> {
         match self.record.stage {

@@ -105,8 +105,8 @@ use state::{Edit, Request, State, Verdict, Want};
 /// * That an item is *worked on* once. A worker can die after its work and before the completion.
 ///   Let the effects of the work check the [token](crate::Grant::token), or guard them with
 ///   [`fence`](crate::Grant::fence).
-/// * That several workers claim in the exact order of age. Each begins with a different share of
-///   the oldest items.
+/// * The exact order of age. Each worker begins with a different share of the oldest items, and
+///   ages come from the clocks of the processes that add them.
 pub struct WorkSet<T> {
     engine: Arc<Engine<State>>,
     policy: Policy,
@@ -246,8 +246,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// The result can be shorter than `limit` though more items are ready; then ask again. That
     /// happens if the rest does not fit into the request, or if another worker is about to take it.
-    /// A process takes one [suspect](crate::guide::work_sets#items-that-kill-their-worker) at a
-    /// time.
+    /// A call takes one [suspect](crate::guide::work_sets#items-that-kill-their-worker) at most.
     ///
     /// # Errors
     /// * `Unavailable`, or `Recovering` while the store holds back grants. Nothing was claimed.

@@ -70,7 +70,8 @@ fn can_be_set(vip: &Vip) -> Result<Passed> {
     })
 }
 
-/// Redis remembers the longest ttl of any session, and holds back grants for so long after each restart.
+/// Redis remembers the longest ttl of any session, and holds back grants for so long after each
+/// restart.
 fn forgets_ttls(settings: &Settings) -> bool {
     let scheme = settings.config.url.as_ref().map(ha::StoreUrl::scheme);
     matches!(scheme, Some(Scheme::Local | Scheme::Etcd | Scheme::Etcds | Scheme::Zk | Scheme::Zks))
@@ -161,7 +162,7 @@ async fn wait_for_grants(operator: &Operator) -> String {
     format!("nothing is granted for {span}, because the namespace is new or the server may have lost data")
 }
 
-/// A renewal is sent again after a sixth of the validity, so the store has to answer within that.
+/// The store has to answer within a sixth of the validity, so that a renewal is rarely sent twice.
 fn ttl_fits(capabilities: &Capabilities, ttl: Duration, slowest: Duration) -> Result<Passed> {
     if ttl < capabilities.ttl_min {
         let finding = format!("this store refuses {ttl:?}; take --ttl {:?} or more", capabilities.ttl_min);

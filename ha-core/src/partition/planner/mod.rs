@@ -35,6 +35,9 @@ pub use sticky::{Requirement, Sticky};
 /// the next assignor has to go on where the last one stopped. If the plan changes although the
 /// problem does not, partitions move forever.
 ///
+/// A planner may run on the thread that renews the session. So it must not block, do I/O or panic,
+/// and should take far less than a third of the ttl. A slower one costs its node all grants.
+///
 /// ```
 /// use ha_core::partition::planner::{Plan, Planner, Problem, Seat};
 ///
