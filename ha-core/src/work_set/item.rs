@@ -42,7 +42,8 @@ impl<T> Item<T> {
         self
     }
 
-    /// Delays the item: it is claimed no earlier than `delay` after its addition.
+    /// Delays the item until `delay` after the call that adds it, by the wall clocks of that
+    /// process and of the worker.
     pub fn after(mut self, delay: Duration) -> Self {
         self.start = Start::After(delay);
         self
