@@ -225,7 +225,7 @@ fn a_session_that_ends_while_a_work_set_reconciles_does_not_cost_the_later_ones(
     let client = Client::new();
     let (runtime, faults) = (&client.runtime, client.backend.memory.faults());
     let work = client.node.work_set::<u8>("w").unwrap();
-    runtime.block_on(work.add("a", &1)).unwrap();
+    assert!(runtime.block_on(work.add("a", &1)).unwrap().is_new());
     let _claims = runtime.block_on(work.next(1)).unwrap();
     faults.slow("a", Duration::from_millis(300), Duration::from_millis(300));
     faults.forget("default", 0, Duration::from_secs(1));
