@@ -38,6 +38,11 @@ impl Writer {
         self.0.push(low_bits(value));
     }
 
+    /// Writes a number with its sign in the lowest bit, which keeps small negative numbers short.
+    pub(crate) fn signed(&mut self, value: i64) {
+        self.number(((value << 1) ^ (value >> 63)).cast_unsigned());
+    }
+
     pub(crate) fn bytes(&mut self, bytes: &[u8]) {
         self.number(bytes.len() as u64);
         self.0.extend_from_slice(bytes);
@@ -115,6 +120,10 @@ impl<'a> Reader<'a> {
             }
         }
         None
+    }
+
+    pub(crate) fn signed(&mut self) -> Option<i64> {
+        self.number().map(|number| (number >> 1).cast_signed() ^ -(number & 1).cast_signed())
     }
 
     /// Reads a number that fits into 32 bits.

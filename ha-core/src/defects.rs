@@ -143,6 +143,22 @@ defects! {
     PutOffUnlisted,
     /// A delayed item that is due waits behind all ready items, also younger ones.
     DueItemsLast,
+    /// The runner lets a handler go on after its claim was lost.
+    HandlerOutlivesClaim,
+    /// A worker ignores that its item was cancelled.
+    CancellationUntold,
+    /// An item is replaced while it is claimed.
+    RunningItemReplaced,
+    /// Claims under a limit do not write the ledger, so two workers take the same room.
+    LimitedClaimsRace,
+    /// A worker hands out items although its claim has read a limit that it did not know.
+    NewLimitMissed,
+    /// The deletion of a work-set deletes the lists of items that were added meanwhile.
+    DeletedBesideItems,
+
+    // Rate limits.
+    /// Uses begin although the answer to their write came after the grace.
+    LateUseHandedOut,
 
     // Slots.
     /// A process keeps a slot whose entry was lost or deleted.

@@ -67,6 +67,8 @@ pub enum ErrorKind {
     Incompatible,
     /// Stored data cannot be read back.
     Corrupt,
+    /// It cannot be deleted, because processes use it or it holds work.
+    InUse,
 }
 
 /// Whether a failed operation changed the store.
@@ -279,6 +281,7 @@ impl fmt::Display for ErrorKind {
             Self::Closed => "closed",
             Self::Incompatible => "incompatible version",
             Self::Corrupt => "corrupt data",
+            Self::InUse => "in use",
         })
     }
 }

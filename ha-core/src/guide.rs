@@ -11,6 +11,8 @@
 //!   not let go.
 //! * [`work_sets`]: items that are done once each, retries, dead letters; one configuration for
 //!   each process.
+//! * [`workers`]: a handler for each item; replacing, cancelling and awaiting one; traces.
+//! * [`limits`]: at most *n* at once, or in a span of time, on all nodes together.
 //! * [`jobs`]: work at fixed times, cron expressions, changes of the clocks, missed times.
 //! * [`operating`]: configuration, probes, events, metrics, spans, and what to alert on.
 //! * [`steering`]: seeing who holds what; handing over, draining, pausing.
@@ -55,6 +57,14 @@ pub mod partitions {
 
 pub mod work_sets {
     #![doc = include_str!("guide/work_sets.md")]
+}
+
+pub mod workers {
+    #![doc = include_str!("guide/workers.md")]
+}
+
+pub mod limits {
+    #![doc = include_str!("guide/limits.md")]
 }
 
 pub mod jobs {

@@ -38,7 +38,7 @@
 //! | [`guide`] | what is guaranteed, what a ttl costs, what happens when something fails, how to write a backend |
 //! | [`Coordinator`], [`CoordinatorBuilder`] | connecting, health, [events](Event), shutdown |
 //! | [`Grant`], [`LossReason`], [`Standing`], [`Token`] | what a holder has |
-//! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`work_set`] | the recipes |
+//! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`rate`], [`work_set`] | the recipes |
 //! | [`inspect`], [`steer`] | for operators: see who holds what; hand over, drain, pause |
 //! | [`store`] | a small store for the service itself, guarded by what it holds |
 //! | [`FencingGate`] | refuses replaced holders, for resources outside the store |
@@ -54,6 +54,7 @@
 //! * `metrics`: metrics for a recorder of the `metrics` crate, listed in `ha_core::metrics`.
 //! * `test-util`: fault injection and statistics of the in-memory backend, for tests.
 //! * `tls`: the TLS client that backends share.
+//! * `tower`: a service of `tower` as the handler of a work-set.
 
 // `docs/architecture.md` draws the floors of these modules. An import goes down, never up.
 pub mod backend;
@@ -80,6 +81,7 @@ mod names;
 mod note;
 pub mod partition;
 pub mod probe;
+pub mod rate;
 mod report;
 pub mod runtime;
 mod session;

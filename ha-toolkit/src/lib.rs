@@ -50,6 +50,7 @@
 //!   `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or later, or Valkey.
 //! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
+//! * `tower`: a service of `tower` as the handler of a work-set.
 //!
 //! All items of `ha-core` are re-exported here, so a service depends on one crate. A backend of
 //! your own gets its URLs by [`backend::register`].
@@ -72,7 +73,7 @@ pub use ha_core::{
     Token,
 };
 pub use ha_core::{
-    backend, election, group, inspect, job, lock, memory, partition, probe, runtime, setting, spi, steer,
+    backend, election, group, inspect, job, lock, memory, partition, probe, rate, runtime, setting, spi, steer,
     store, work_set,
 };
 

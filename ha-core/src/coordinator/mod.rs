@@ -27,6 +27,7 @@ use crate::job::{Job, Schedule};
 use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
 use crate::partition::Partitions;
+use crate::rate::{Rate, RateLimit};
 use crate::runtime::Runtime;
 use crate::session::{Connection, Events, Shared, Standing, closed, format};
 use crate::slots::Slots;
@@ -191,6 +192,16 @@ impl Coordinator {
     /// `InvalidInput` for a bad name. An observer gets `Unsupported` later, when it writes.
     pub fn work_set<T>(&self, name: &str) -> Result<WorkSet<T>, Error> {
         Ok(WorkSet::new(self.shared(), Name::parse_user("work-set", name)?))
+    }
+
+    /// The rate limit of this name: uses begin at no more than `rate`, on all nodes together.
+    ///
+    /// # Errors
+    /// `InvalidInput` for a bad name; `Unsupported` on an observer, which can change nothing.
+    pub fn rate_limit(&self, name: &str, rate: Rate) -> Result<RateLimit, Error> {
+        let name = Name::parse_user("rate limit", name)?;
+        self.refuse_observer("use rate limit", &name)?;
+        Ok(RateLimit::new(self.shared(), &name, rate))
     }
 
     /// `count` numbered slots of this name, such as one configuration for each process.

@@ -33,6 +33,10 @@ impl<T> Callers<T> {
         (caller, receiver)
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        lock(&self.waiting).is_empty()
+    }
+
     /// Answers `caller`. If it has stopped waiting, this drops the answer, and a guard in the
     /// answer releases itself (R5).
     pub(crate) fn answer(&self, caller: u64, answer: Result<T, Error>) {

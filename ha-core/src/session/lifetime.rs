@@ -48,6 +48,8 @@ pub enum LossReason {
     /// An operator [drained](crate::steer::Steering::drain) the node. Others get it once the guard
     /// is dropped.
     Drained,
+    /// Its item was [cancelled](crate::work_set::WorkSet::cancel).
+    Cancelled,
 }
 
 impl fmt::Display for LossReason {
@@ -65,6 +67,7 @@ impl fmt::Display for LossReason {
             Self::Overdue => "not settled before its deadline",
             Self::Requested => "an operator asked to let go",
             Self::Drained => "an operator drained the node",
+            Self::Cancelled => "its item was cancelled",
             Self::Forked => "this process is a fork of the holder",
         })
     }
@@ -102,7 +105,7 @@ pub(crate) struct Lifetime {
     suspect: AtomicBool,
     standing_changed: Notify,
     over: CancellationToken,
-    /// A twin for the runs of jobs, whose grants stay valid during most of a shutdown.
+    /// A twin for the runs of jobs and the handlers of items, which may finish in a shutdown.
     lasting: Option<Arc<Self>>,
     reason: OnceLock<LossReason>,
     works: Mutex<BTreeMap<u64, String>>,

@@ -10,6 +10,8 @@ use bytes::{Bytes, BytesMut};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::failure::Failure;
+use super::headers::{self, Headers};
 use super::options::Policy;
 use super::state::{Attempts, Ending, Request, State, Verdict};
 use super::{driver, encode};
@@ -18,6 +20,7 @@ use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::session::{Grant, LossReason, closed};
+use crate::visible::Visible;
 
 /// How many characters of a reason are stored: about one screen.
 const REASON_CHARS: usize = 500;
@@ -37,8 +40,11 @@ pub struct Claim<T> {
 }
 
 impl<T> Claim<T> {
-    pub(super) fn new(ticket: Ticket, item: T) -> Self {
-        Self { ticket, item }
+    pub(super) fn decode(ticket: Ticket) -> Option<Self>
+    where
+        T: DeserializeOwned,
+    {
+        Some(Self { item: ticket.decode()?, ticket })
     }
 
     pub(super) fn ticket(&self) -> &Ticket {
@@ -56,6 +62,12 @@ impl<T> Claim<T> {
     pub fn item(&self) -> &T {
         self.ticket.is_begun.store(true, Ordering::Relaxed);
         &self.item
+    }
+
+    /// Decodes the [headers](super::Item::header) of the item.
+    #[must_use]
+    pub fn headers(&self) -> Headers {
+        headers::of(&self.ticket.payload)
     }
 
     /// How often the item was claimed, this claim included. A redrive or a release does not reset
@@ -138,6 +150,18 @@ impl<T> Claim<T> {
         self.give_up("bury item", Verdict::Bury(shorten(&format!("{reason:#}")))).await
     }
 
+    /// Has the item come again after `delay`, with this reason, without counting a failure.
+    ///
+    /// # Errors
+    /// As [`fail`](Self::fail).
+    ///
+    /// # Cancel safety
+    /// As [`fail`](Self::fail).
+    pub async fn retry_after(self, delay: Duration, reason: impl fmt::Display) -> Result<Settled, Error> {
+        let wall = self.ticket.engine.shared().runtime().wall_clock();
+        self.give_up("postpone item", Failure::retry_after(delay, reason).into_verdict(wall)).await
+    }
+
     /// Gives the item back at once, without counting a failure.
     ///
     /// # Errors
@@ -158,10 +182,7 @@ impl<T> Claim<T> {
     /// # Cancel safety
     /// The deadline may or may not be moved.
     pub async fn extend(&self, span: Duration) -> Result<Settled, Error> {
-        let engine = &self.ticket.engine;
-        let request = |caller| Request::Extend { caller, claims: vec![self.ticket.number_and_id()], span };
-        let mut results = engine.call("extend claim", &engine.callers.extends, request).await?;
-        results.pop().ok_or_else(|| closed("extend claim", self.id()))
+        self.ticket.extend(span).await
     }
 
     async fn give_up(self, operation: &'static str, verdict: Verdict) -> Result<Settled, Error> {
@@ -203,7 +224,7 @@ pub enum Settled {
     /// The call was applied, once.
     Applied,
     /// The claim had already ended, so nothing was changed. Its session was lost, its deadline has
-    /// passed, or the item was removed.
+    /// passed, or the item was cancelled or removed.
     ///
     /// Without a session this is the answer at once, also for an item that was completed.
     /// [`get`](super::WorkSet::get) shows the item later.
@@ -250,17 +271,35 @@ impl fmt::Debug for Recorded {
     }
 }
 
+/// The facts of a claim. They keep nothing alive, and give nothing back.
+#[derive(Clone, Debug)]
+pub(super) struct Claimed {
+    pub(super) engine: Arc<Engine<State>>,
+    /// The machine's number for the claim.
+    pub(super) claim: u64,
+    pub(super) id: Name,
+    pub(super) payload: Bytes,
+    pub(super) attempts: Attempts,
+    pub(super) grant: Grant,
+}
+
+impl Claimed {
+    pub(super) fn number_and_id(&self) -> (u64, Name) {
+        (self.claim, self.id.clone())
+    }
+
+    pub(super) async fn extend(&self, span: Duration) -> Result<Settled, Error> {
+        let request = |caller| Request::Extend { caller, claims: vec![self.number_and_id()], span };
+        let mut results = self.engine.call("extend claim", &self.engine.callers.extends, request).await?;
+        results.pop().ok_or_else(|| closed("extend claim", self.id.as_str()))
+    }
+}
+
 /// A claim whose payload is not decoded. Dropping it gives the item back, unless the claim has
 /// ended.
 #[derive(Debug)]
 pub(super) struct Ticket {
-    engine: Arc<Engine<State>>,
-    /// The machine's number for the claim.
-    claim: u64,
-    id: Name,
-    payload: Bytes,
-    attempts: Attempts,
-    grant: Grant,
+    claimed: Claimed,
     policy: Policy,
     /// Whether the handler has read the payload.
     is_begun: AtomicBool,
@@ -268,29 +307,29 @@ pub(super) struct Ticket {
 }
 
 impl Ticket {
-    pub(super) fn new(
-        engine: Arc<Engine<State>>,
-        claim: u64,
-        id: Name,
-        payload: Bytes,
-        attempts: Attempts,
-        grant: Grant,
-        policy: Policy,
-    ) -> Self {
-        let (is_begun, has_ended) = (AtomicBool::new(false), AtomicBool::new(false));
-        Self { engine, claim, id, payload, attempts, grant, policy, is_begun, has_ended }
+    pub(super) fn new(claimed: Claimed, policy: Policy) -> Self {
+        Self { claimed, policy, is_begun: AtomicBool::new(false), has_ended: AtomicBool::new(false) }
     }
 
-    pub(super) fn id(&self) -> &Name {
-        &self.id
+    pub(super) fn claimed(&self) -> Claimed {
+        self.claimed.clone()
     }
 
-    pub(super) fn payload(&self) -> &Bytes {
-        &self.payload
-    }
-
-    pub(super) fn number_and_id(&self) -> (u64, Name) {
-        (self.claim, self.id.clone())
+    /// Decodes the payload. An unreadable item becomes a dead letter, so that it blocks no worker.
+    pub(super) fn decode<T: DeserializeOwned>(&self) -> Option<T> {
+        let error = match serde_json::from_slice(&self.payload) {
+            Ok(item) => return Some(item),
+            Err(error) => error,
+        };
+        let reason = shorten(&format!("its payload cannot be read: {error}"));
+        tracing::warn!(
+            work_set = %Visible(self.engine.name()),
+            id = %Visible(&self.id),
+            reason = %Visible(&reason),
+            "an item is put aside as a dead letter"
+        );
+        self.settle_in_background(Verdict::Bury(reason));
+        None
     }
 
     pub(super) fn ending(&self, verdict: Verdict) -> Ending {
@@ -330,8 +369,31 @@ impl Ticket {
         self.engine.request(self.settle_request(None, verdict));
     }
 
+    /// Ends claims of one handle, in one request.
+    pub(super) fn settle_all_in_background(ended: Vec<(Self, Verdict)>) {
+        let Some((first, _)) = ended.first() else { return };
+        let (engine, policy) = (Arc::clone(&first.engine), first.policy);
+        let end = |(ticket, verdict): (Self, Verdict)| {
+            ticket.end_grant();
+            ticket.ending(verdict)
+        };
+        engine.request(Request::Settle {
+            caller: None,
+            policy,
+            endings: ended.into_iter().map(end).collect(),
+        });
+    }
+
     fn settle_request(&self, caller: Option<u64>, verdict: Verdict) -> Request {
         Request::Settle { caller, policy: self.policy, endings: vec![self.ending(verdict)] }
+    }
+}
+
+impl Deref for Ticket {
+    type Target = Claimed;
+
+    fn deref(&self) -> &Claimed {
+        &self.claimed
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use super::claim::{Settled, Ticket};
+use super::claim::{Claimed, Settled, Ticket};
+use super::item::Status;
 use super::state::{Delivery, Existing, NewClaim, Request, State, Want};
 use crate::defects::{Bug, planted};
 use crate::engine::{Callers, Driver, Engine, Grants};
@@ -20,8 +21,15 @@ pub(super) struct WorkSetCallers {
     pub(super) claims: Callers<Vec<Ticket>>,
     pub(super) settles: Callers<Vec<Result<Settled, Error>>>,
     pub(super) extends: Callers<Vec<Settled>>,
-    pub(super) edits: Callers<Vec<bool>>,
+    pub(super) edits: Callers<Vec<Option<Status>>>,
     grants: Grants,
+}
+
+impl WorkSetCallers {
+    /// Whether a caller holds a claim, or waits for one.
+    pub(super) fn is_working(&self) -> bool {
+        !self.grants.is_empty() || !self.claims.is_empty()
+    }
 }
 
 impl Driver for State {
@@ -47,6 +55,7 @@ fn hand_out(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life
         let claims = claims.into_iter().map(|new| (new.claim, new.id)).collect();
         return engine.request(Request::Undelivered { want, claims });
     };
+    let life = if want.policy.outlasts_shutdown { life.lasting() } else { life };
     let (mut grants, mut tickets) = (Vec::with_capacity(claims.len()), Vec::with_capacity(claims.len()));
     for new in claims {
         let token = token(&new);
@@ -55,8 +64,9 @@ fn hand_out(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life
         let fence = (Guard::Unchanged(new.item), Some(Guard::Held(new.list)));
         let grant = Grant::numbered(GRANT_KIND, engine.name().clone(), token, fence, Arc::clone(life));
         grants.push((new.claim, grant.clone()));
-        let engine = Arc::clone(engine);
-        tickets.push(Ticket::new(engine, new.claim, new.id, new.payload, new.attempts, grant, want.policy));
+        let NewClaim { claim, id, payload, attempts, .. } = new;
+        let claimed = Claimed { engine: Arc::clone(engine), claim, id, payload, attempts, grant };
+        tickets.push(Ticket::new(claimed, want.policy));
     }
     engine.callers.grants.insert_all(engine.shared(), grants);
     // If the caller has stopped waiting, the tickets are dropped and give their items back.

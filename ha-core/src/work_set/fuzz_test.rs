@@ -4,7 +4,8 @@ use std::fmt::Debug;
 
 use bytes::Bytes;
 
-use super::lists::{Bundle, List, Part};
+use super::headers::{self, Headers};
+use super::lists::{Bundle, Cancellations, List, Part};
 use super::record::{IdleWorker, Record, Stage, Tally, Worker};
 use crate::fuzz::{self, Random};
 use crate::names::Name;
@@ -59,6 +60,17 @@ fn lists_are_read_back_also_after_a_mutation() {
         round_trip(random, list, List::encode, List::decode);
         let parts = random.list(3, |random| Part { list: name(random), ids: random.list(4, name) });
         round_trip(random, Bundle { parts }, Bundle::encode, Bundle::decode);
+        let cancellations = Cancellations { count: random.number(), ids: random.list(3, name) };
+        round_trip(random, cancellations, Cancellations::encode, Cancellations::decode);
+    });
+}
+
+#[test]
+fn headers_are_read_back_also_after_a_mutation() {
+    fuzz::run(|random| {
+        let headers = Headers::from_iter(random.list(2, |random| (random.text(), random.text())));
+        let encode = |headers: &Headers| headers::append(Bytes::from_static(b"1"), headers, "i").unwrap();
+        round_trip(random, headers, encode, |stored| Some(headers::of(stored)));
     });
 }
 

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 use serde::de::DeserializeOwned;
 
 use super::claim::Recorded;
+use super::headers::{self, Headers};
 use super::record::{Record, Stage, Tally};
 use crate::error::{Error, ErrorKind};
 use crate::spi::Entry;
@@ -20,6 +21,18 @@ pub(super) enum Start {
     At(SystemTime),
 }
 
+impl Start {
+    /// The stored time, in milliseconds since 1970; 0 for at once. `wall` is the time since 1970.
+    pub(super) fn due(self, wall: Duration) -> u64 {
+        let since_1970 = match self {
+            Self::Now => Duration::ZERO,
+            Self::After(delay) => wall.saturating_add(delay),
+            Self::At(time) => time.duration_since(std::time::UNIX_EPOCH).unwrap_or_default(),
+        };
+        u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX).min(Record::DUE_MAX)
+    }
+}
+
 /// An item to be added.
 #[derive(Clone, Debug)]
 #[must_use = "an item is worked on once it is added"]
@@ -28,12 +41,13 @@ pub struct Item<T> {
     pub(super) payload: T,
     pub(super) priority: i8,
     pub(super) start: Start,
+    pub(super) headers: Headers,
 }
 
 impl<T> Item<T> {
     /// Creates an item. The id is any text of 1 to 200 bytes, and is compared byte by byte.
     pub fn new(id: impl Into<String>, payload: T) -> Self {
-        Self { id: id.into(), payload, priority: 0, start: Start::Now }
+        Self { id: id.into(), payload, priority: 0, start: Start::Now, headers: Headers::new() }
     }
 
     /// Sets the priority. Items with a higher one are claimed first. Default: 0.
@@ -53,6 +67,18 @@ impl<T> Item<T> {
     pub fn not_before(mut self, time: SystemTime) -> Self {
         self.start = Start::At(time);
         self
+    }
+
+    /// Sets a header: a text that each attempt gets beside the payload, such as the context of a
+    /// [trace](crate::guide::workers#traces). Names are compared byte by byte.
+    pub fn header(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
+        self.headers.insert(name.into(), value.into());
+        self
+    }
+
+    /// Sets several [headers](Self::header).
+    pub fn headers(self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
+        headers.into_iter().fold(self, |item, (name, value)| item.header(name, value))
     }
 }
 
@@ -87,6 +113,8 @@ pub enum Status {
     Done(Recorded),
     /// The item is a dead letter, for this reason.
     Dead(String),
+    /// The item was [cancelled](super::WorkSet::cancel). [`Stats`] counts it as done.
+    Cancelled,
 }
 
 impl Status {
@@ -95,6 +123,7 @@ impl Status {
         match record.stage {
             Stage::Open { .. } if is_claimed => Self::Claimed,
             Stage::Open { .. } => Self::Ready,
+            Stage::Done { token: Stage::CANCELLED, .. } => Self::Cancelled,
             Stage::Done { .. } => Self::Done(Recorded(record.payload.clone())),
             Stage::Dead { .. } => Self::Dead(record.reason.clone()),
         }
@@ -160,6 +189,12 @@ impl<T> Seen<T> {
         self.record.abandons
     }
 
+    /// Decodes the [headers](Item::header). A done item has none.
+    #[must_use]
+    pub fn headers(&self) -> Headers {
+        headers::of(&self.record.payload)
+    }
+
     /// The reason of the last failure; empty if there was none.
     #[must_use]
     pub fn reason(&self) -> &str {
@@ -201,7 +236,7 @@ pub struct Stats {
     pub ready: u64,
     /// The items that workers hold.
     pub claimed: u64,
-    /// The done items that are still remembered.
+    /// The done and the cancelled items that are still remembered.
     pub done: u64,
     /// The dead letters.
     pub dead: u64,

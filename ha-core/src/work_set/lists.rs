@@ -118,6 +118,30 @@ impl Bundle {
     }
 }
 
+/// The items that the latest commit has cancelled while they ran.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Cancellations {
+    /// How many commits have written the entry.
+    pub(super) count: u64,
+    pub(super) ids: Vec<Name>,
+}
+
+impl Cancellations {
+    pub(super) fn encode(&self) -> Bytes {
+        let mut writer = Writer::default();
+        writer.number(u64::from(FORMAT));
+        writer.number(self.count);
+        write_ids(&mut writer, &self.ids);
+        writer.finish().into()
+    }
+
+    pub(super) fn decode(value: &[u8]) -> Option<Self> {
+        let mut reader = Reader::new(value);
+        let is_known = reader.number()? == u64::from(FORMAT);
+        is_known.then_some(Self { count: reader.number()?, ids: read_ids(&mut reader)? })
+    }
+}
+
 fn read_name(reader: &mut Reader<'_>) -> Option<Name> {
     Name::parse(std::str::from_utf8(reader.bytes()?).ok()?).ok()
 }

@@ -8,21 +8,34 @@
 // `driver` brings the answers back. Its calls that only read go to the store directly.
 //
 // `state/mod.rs`          the protocol, beginning with the life of an item
+// `runner.rs`             `run`, with `attempt.rs`, `failure.rs`, and `service.rs` for tower
 // `options.rs`            `Retry` with the back-off of a failed item, and `Retention`
+// `settings.rs`           the limits that are stored with the work-set
 // `claim.rs`, `stream.rs` a claimed item; a stream of them
 // `item.rs`               an item that is added or read
-// `record.rs`, `lists.rs` the stored format
+// `changes.rs`            replacing, postponing, cancelling, redriving and removing items
+// `delete.rs`             deleting the work-set
+// `record.rs`, `lists.rs` the stored format, with `headers.rs`
 // `report.rs`             the view of operators
 
+mod attempt;
+mod changes;
 mod claim;
+mod delete;
 mod driver;
+mod failure;
 #[cfg(test)]
 mod fuzz_test;
+mod headers;
 mod item;
 mod lists;
 mod options;
 mod record;
 pub(crate) mod report;
+mod runner;
+#[cfg(feature = "tower")]
+mod service;
+mod settings;
 mod state;
 mod stream;
 #[cfg(test)]
@@ -39,30 +52,36 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use crate::slots::{Slot, Slots};
+pub use attempt::Attempt;
+pub use changes::{Cancelled, Postponed, Replaced};
 pub use claim::{Claim, Recorded, Settled};
+pub use failure::Failure;
+pub use headers::Headers;
 pub use item::{Added, Item, Seen, Stats, Status};
 pub use options::{Retention, Retry};
+pub use settings::Settings;
 pub use stream::{Claims, InFlight};
 
 use crate::engine::Engine;
 use crate::error::{Effect, Error, ErrorKind};
 use crate::json;
 use crate::names::{Collection, Name};
-use crate::runtime::Backoff;
+use crate::runtime::{Backoff, BoxFuture};
 use crate::session::{Client, Shared, closed};
 use crate::spi::{Entry, Listing, Order, Page, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::view::View;
-use crate::visible::Visible;
-use claim::{Ticket, shorten};
+use claim::Ticket;
 use driver::WorkSetCallers;
 use item::Start;
 use lists::List;
 use options::Policy;
 use record::{Keys, Record, Stage};
-use state::{Edit, Request, State, Verdict, Want};
+use state::{Request, State, Verdict, Want};
 
 /// Completes each job once, by the worker that claims it first, with retries and dead letters.
+///
+/// A worker calls [`run`](Self::run) with its handler, or claims by hand as below.
 ///
 /// Get one from [`Coordinator::work_set`](crate::Coordinator::work_set). It is cheap to clone, and
 /// each handle has its own options. An item follows the options of the handle that claims it, so a
@@ -90,8 +109,9 @@ use state::{Edit, Request, State, Verdict, Want};
 ///
 /// # Guarantees
 /// * An item is completed once: of all attempts, one is [`Applied`](Settled::Applied). The item
-///   stays done for the [`Retention`], also when it is added again.
-/// * An item has at most one valid claim, unless it was [removed](Self::remove) and added again.
+///   stays done for the [`Retention`], also when it is added again, unless it is
+///   [replaced](Self::replace).
+/// * An item has at most one valid claim, unless it was removed or cancelled, and then begun again.
 ///   Each claim has a larger token than all earlier claims of the item.
 /// * Only the latest claim of an item can change it. On an earlier claim, `complete`, `fail`,
 ///   `release` and `extend` report that, and change nothing.
@@ -99,7 +119,7 @@ use state::{Edit, Request, State, Verdict, Want};
 ///   expiry slack.
 /// * Items that are due are claimed by priority, then by how long they have been due. That holds
 ///   for new, delayed and retried items alike.
-/// * Every item that is added ends: as done, or as a dead letter with its reason.
+/// * Every item that is added ends: as done, as cancelled, or as a dead letter with its reason.
 ///
 /// # Not promised
 /// * That an item is *worked on* once. A worker can die after its work and before the completion.
@@ -117,6 +137,9 @@ pub struct WorkSet<T> {
 impl<T> WorkSet<T> {
     /// The largest size of a payload, and of a result, in bytes of JSON.
     pub const PAYLOAD_BYTES: usize = 32 * 1024;
+
+    /// The largest size of the headers of an item, in bytes of JSON.
+    pub const HEADER_BYTES: usize = headers::HEADER_BYTES;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
         let make = || (State::new(name.clone(), shared.capabilities()), WorkSetCallers::default());
@@ -163,9 +186,12 @@ impl<T> WorkSet<T> {
         if !self.engine.shared().identity().observer {
             return Ok(());
         }
-        Err(Error::new(ErrorKind::Unsupported, operation)
-            .on(format_args!("\"{}\"", self.engine.name()))
-            .because("this coordinator is an observer and can change nothing; connect without `observer()`"))
+        let reason = "this coordinator is an observer and can change nothing; connect without `observer()`";
+        Err(self.error(ErrorKind::Unsupported, operation, reason))
+    }
+
+    fn error(&self, kind: ErrorKind, operation: &'static str, reason: &str) -> Error {
+        Error::new(kind, operation).on(format_args!("\"{}\"", self.engine.name())).because(reason)
     }
 }
 
@@ -179,7 +205,7 @@ impl<T: Serialize> WorkSet<T> {
     /// # Cancel safety
     /// As [`add_all`](Self::add_all).
     pub async fn add(&self, id: &str, payload: &T) -> Result<Added, Error> {
-        let added = self.add_records(vec![self.record(id, payload, 0, Start::Now)?]).await?;
+        let added = self.add_records(vec![self.record_of(&Item::new(id, payload))?]).await?;
         added.into_iter().next().ok_or_else(|| closed("add items", self.name()))
     }
 
@@ -192,8 +218,9 @@ impl<T: Serialize> WorkSet<T> {
     /// be reported as known.
     ///
     /// # Errors
-    /// * `TooLarge` for a payload above [`PAYLOAD_BYTES`](Self::PAYLOAD_BYTES), and `InvalidInput`
-    ///   for a bad id or a payload without a JSON form. Nothing was added.
+    /// * `TooLarge` for a payload above [`PAYLOAD_BYTES`](Self::PAYLOAD_BYTES) or headers above
+    ///   [`HEADER_BYTES`](Self::HEADER_BYTES), and `InvalidInput` for a bad id or a payload without
+    ///   a JSON form. Nothing was added.
     /// * `Unavailable`, `Recovering`, `SessionLost`: add the items again, which adds none twice.
     ///   With effect [`Unknown`](crate::Effect::Unknown), some may have been added.
     /// * `Unsupported` on an observer, and `Closed` after a shutdown.
@@ -203,20 +230,18 @@ impl<T: Serialize> WorkSet<T> {
     /// # Cancel safety
     /// The addition goes on in the background.
     pub async fn add_all(&self, items: impl IntoIterator<Item = Item<T>>) -> Result<Vec<Added>, Error> {
-        let record = |item: Item<T>| self.record(&item.id, &item.payload, item.priority, item.start);
-        let records = items.into_iter().map(record).collect::<Result<Vec<_>, _>>()?;
+        let records = items.into_iter().map(|item| self.record_of(&item)).collect::<Result<Vec<_>, _>>()?;
         self.add_records(records).await
     }
 
-    fn record(&self, id: &str, payload: &T, priority: i8, start: Start) -> Result<(Name, Record), Error> {
-        let payload = encode(&mut BytesMut::new(), "add item", id, payload)?;
-        let since_1970 = match start {
-            Start::Now => Duration::ZERO,
-            Start::After(delay) => self.engine.shared().runtime().wall_clock().saturating_add(delay),
-            Start::At(time) => time.duration_since(std::time::UNIX_EPOCH).unwrap_or_default(),
+    fn record_of(&self, item: &Item<impl Serialize>) -> Result<(Name, Record), Error> {
+        let payload = encode(&mut BytesMut::new(), "add item", &item.id, &item.payload)?;
+        let payload = headers::append(payload, &item.headers, &item.id)?;
+        let due = match item.start {
+            Start::Now => 0,
+            start => start.due(self.engine.shared().runtime().wall_clock()),
         };
-        let due = u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX).min(Record::DUE_MAX);
-        Ok((Name::parse(id)?, Record::ready(priority, due, payload)))
+        Ok((Name::parse(&item.id)?, Record::ready(item.priority, due, payload)))
     }
 
     async fn add_records(&self, items: Vec<(Name, Record)>) -> Result<Vec<Added>, Error> {
@@ -289,14 +314,11 @@ impl<T: DeserializeOwned> WorkSet<T> {
         if limit == 0 {
             return Ok(Vec::new());
         }
-        let (engine, callers) = (&self.engine, &self.engine.callers.claims);
         loop {
-            let request = |caller| Request::Claim(Want { caller, limit, waits, policy: self.policy });
-            let cancel = |caller| Request::Cancel { caller };
-            let tickets = engine.call_or_cancel("claim items", callers, request, cancel).await?;
+            let tickets = claim_tickets(&self.engine, self.policy, limit, waits).await?;
             let is_nothing = tickets.is_empty();
             let mut claims = Vec::with_capacity(tickets.len());
-            claims.extend(tickets.into_iter().filter_map(|ticket| self.decode(ticket)));
+            claims.extend(tickets.into_iter().filter_map(Claim::decode));
             // If all payloads were unreadable, readable items may stand behind them.
             if is_nothing || !claims.is_empty() {
                 return Ok(claims);
@@ -304,26 +326,14 @@ impl<T: DeserializeOwned> WorkSet<T> {
         }
     }
 
-    /// Decodes the payload. An unreadable item becomes a dead letter, so that it blocks no worker.
-    fn decode(&self, ticket: Ticket) -> Option<Claim<T>> {
-        match serde_json::from_slice(ticket.payload()) {
-            Ok(item) => Some(Claim::new(ticket, item)),
-            Err(error) => {
-                let reason = shorten(&format!("its payload cannot be read: {error}"));
-                tracing::warn!(
-                    work_set = %Visible(self.engine.name()),
-                    id = %Visible(ticket.id()),
-                    reason = %Visible(&reason),
-                    "an item is put aside as a dead letter"
-                );
-                ticket.settle_in_background(Verdict::Bury(reason));
-                None
-            }
-        }
+    /// Like [`next`](Self::next) without decoding, as a future that a stream or a runner can keep.
+    fn next_tickets(&self, limit: usize) -> BoxFuture<'static, Result<Vec<Ticket>, Error>> {
+        let (engine, policy) = (Arc::clone(&self.engine), self.policy);
+        Box::pin(async move { claim_tickets(&engine, policy, limit, true).await })
     }
 }
 
-// Many claims at once, and changes by hand.
+// Many claims at once.
 impl<T> WorkSet<T> {
     /// Completes many claims in as few requests as possible.
     ///
@@ -403,49 +413,6 @@ impl<T> WorkSet<T> {
         }
         Ok(settled)
     }
-
-    /// Makes dead letters ready again, as if they had never failed. Returns for each id whether it
-    /// was a dead letter.
-    ///
-    /// # Errors
-    /// * `Unavailable`, `Recovering`, `SessionLost`: try again. With effect
-    ///   [`Unknown`](crate::Effect::Unknown), some items may have been redriven.
-    /// * `InvalidInput` for a bad id, `Unsupported` on an observer, and `Closed` after a shutdown.
-    ///
-    /// Without a session, the call waits for the next one.
-    ///
-    /// # Cancel safety
-    /// The change goes on in the background.
-    pub async fn redrive<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
-        self.edit("redrive items", ids, Edit::Redrive).await
-    }
-
-    /// Deletes items in any state. Returns for each id whether it existed.
-    ///
-    /// If a worker holds a claim of such an item, its next call on that claim answers
-    /// [`Stale`](Settled::Stale). Until then its grant stays valid. That holds also if the id is
-    /// added again and another worker claims it, with a larger token.
-    ///
-    /// # Errors
-    /// As [`redrive`](Self::redrive).
-    ///
-    /// # Cancel safety
-    /// The change goes on in the background.
-    pub async fn remove<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
-        self.edit("remove items", ids, Edit::Remove).await
-    }
-
-    async fn edit<'a>(
-        &self,
-        operation: &'static str,
-        ids: impl IntoIterator<Item = &'a str>,
-        edit: Edit,
-    ) -> Result<Vec<bool>, Error> {
-        self.refuse_observer(operation)?;
-        let ids = ids.into_iter().map(Name::parse).collect::<Result<Vec<_>, _>>()?;
-        let request = |caller| Request::Edit { caller, ids, edit };
-        self.engine.call(operation, &self.engine.callers.edits, request).await
-    }
 }
 
 // Reading. Observers may do this too.
@@ -496,6 +463,36 @@ impl<T> WorkSet<T> {
         }
     }
 
+    /// Waits until an item has ended, and returns how: done with its result, cancelled, or a dead
+    /// letter. Waiting sends no requests.
+    ///
+    /// Returns `None` if there is no such item: it was never added, was removed, or has expired.
+    ///
+    /// # Errors
+    /// `Closed` after a shutdown, and the lasting errors of [`get`](Self::get). The call waits
+    /// through transient ones.
+    ///
+    /// # Cancel safety
+    /// It only reads.
+    pub async fn wait_for(&self, id: &str) -> Result<Option<Status>, Error> {
+        let key = self.keys().items.key(Name::parse(id)?);
+        let mut watch = Watch::open(self.engine.shared(), WatchTarget::Entry(key.clone()));
+        let mut view = View::default();
+        let is_open = |entry: &Entry| matches!(Record::view(entry).stage, Stage::Open { .. });
+        while let Some(event) = watch.next().await {
+            let is_news = !matches!(event, WatchEvent::Interrupted);
+            view.apply(event);
+            if is_news && view.is_known() && !view.get(&key).is_some_and(is_open) {
+                // A watch can lag behind the call that has added or replaced the item.
+                let entry = self.with_retries(|| self.read(key.collection(), key.name())).await?;
+                if !entry.as_ref().is_some_and(is_open) {
+                    return Ok(entry.map(|entry| Status::of(&Record::read(&entry), false)));
+                }
+            }
+        }
+        Err(closed("wait for item", id))
+    }
+
     /// Waits until every item is done or a dead letter.
     ///
     /// # Errors
@@ -512,7 +509,7 @@ impl<T> WorkSet<T> {
             view.apply(event);
             if is_news && view.is_known() && Stats::of(view.entries()).is_drained() {
                 // A watch can show tallies of different instants, and so miss an addition.
-                let stats = self.stats_with_retries().await?;
+                let stats = self.with_retries(|| self.stats()).await?;
                 if stats.is_drained() {
                     return Ok(stats);
                 }
@@ -554,10 +551,13 @@ impl<T> WorkSet<T> {
         Ok(items.iter().map(status).collect())
     }
 
-    async fn stats_with_retries(&self) -> Result<Stats, Error> {
+    async fn with_retries<V, F>(&self, read: impl Fn() -> F) -> Result<V, Error>
+    where
+        F: Future<Output = Result<V, Error>>,
+    {
         let mut backoff = Backoff::urgent();
         loop {
-            match self.stats().await {
+            match read().await {
                 Err(error) if error.is_transient() => backoff.wait(&**self.engine.shared().runtime()).await,
                 result => return result,
             }
@@ -587,6 +587,17 @@ impl<T> fmt::Debug for WorkSet<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("WorkSet").field("name", &self.name()).finish_non_exhaustive()
     }
+}
+
+async fn claim_tickets(
+    engine: &Arc<Engine<State>>,
+    policy: Policy,
+    limit: usize,
+    waits: bool,
+) -> Result<Vec<Ticket>, Error> {
+    let request = |caller| Request::Claim(Want { caller, limit, waits, policy });
+    let cancel = |caller| Request::Cancel { caller };
+    engine.call_or_cancel("claim items", &engine.callers.claims, request, cancel).await
 }
 
 /// Writes a payload or a result as JSON, and checks its size. Values of one `buffer` share their

@@ -130,6 +130,8 @@ pub(super) struct Policy {
     pub(super) retention: Retention,
     /// How long a claim may last, unless it is extended.
     pub(super) deadline: Option<Duration>,
+    /// Whether a claim stays valid in a shutdown, until shortly before its deadline.
+    pub(super) outlasts_shutdown: bool,
 }
 
 /// A variant of FNV-1a. It is the same in every process and every release.

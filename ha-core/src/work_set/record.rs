@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::lists::has_suspects;
 use crate::codec::{Reader, Writer};
 use crate::defects::{Bug, planted};
-use crate::names::{Collection, Name};
+use crate::names::{Collection, Key, Name};
 use crate::spi::Entry;
 
 /// The first byte of every value: the version of its format.
@@ -34,6 +34,12 @@ pub(super) struct Keys {
     pub(super) dead: Collection,
     /// By how much each worker changed the number of items in each state.
     pub(super) tallies: Collection,
+    /// The [`Settings`](super::Settings). Workers watch their collection, `control`.
+    pub(super) settings: Key,
+    /// The items that were last cancelled while they ran. It is in `control` too.
+    pub(super) cancellations: Key,
+    /// The record of recent claims. Each claim under a limit writes it.
+    pub(super) ledger: Key,
 }
 
 impl Keys {
@@ -49,6 +55,9 @@ impl Keys {
             done: of("done"),
             dead: of("dead"),
             tallies: of("tally"),
+            settings: of("control").key(Name::internal("settings")),
+            cancellations: of("control").key(Name::internal("cancelled")),
+            ledger: of("rate").key(Name::internal("uses")),
         }
     }
 
@@ -98,6 +107,10 @@ pub(super) struct Record<P = Bytes> {
 }
 
 impl Stage {
+    /// The token of a cancelled item, which no claim has. Its result is `null`, so a release
+    /// without cancellation takes it for a done item.
+    pub(super) const CANCELLED: u64 = 0;
+
     /// The state that the item is counted in, unless it is claimed.
     pub(super) fn counted(&self) -> Counted {
         match self {
@@ -356,8 +369,7 @@ impl Tally {
         let mut writer = Writer::default();
         writer.number(u64::from(FORMAT));
         for number in [self.ready, self.claimed, self.done, self.dead] {
-            // Zigzag encoding keeps small negative numbers short.
-            writer.number(((number << 1) ^ (number >> 63)).cast_unsigned());
+            writer.signed(number);
         }
         writer.finish().into()
     }
@@ -365,8 +377,7 @@ impl Tally {
     pub(super) fn decode(value: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
-        let mut signed =
-            || reader.number().map(|number| (number >> 1).cast_signed() ^ -(number & 1).cast_signed());
+        let mut signed = || reader.signed();
         let tally = Self { ready: signed()?, claimed: signed()?, done: signed()?, dead: signed()? };
         is_known.then_some(tally)
     }

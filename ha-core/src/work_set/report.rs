@@ -5,9 +5,9 @@ use std::ops::Bound;
 
 use serde::Serialize;
 
-use super::Stats;
 use super::lists::{Bundle, worker_of};
 use super::record::{Keys, Record, Stage};
+use super::{Settings, Stats};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Paged, Reading, each};
@@ -23,6 +23,8 @@ pub struct WorkSetInfo {
     pub counts: Stats,
     /// Whether an operator has paused the work-set.
     pub paused: bool,
+    /// The limits, and the retention of dead letters. `None` if they cannot be read.
+    pub settings: Option<Settings>,
     /// The processes that add or claim items.
     pub workers: Vec<Worker>,
 }
@@ -52,6 +54,8 @@ pub enum ItemState {
     Done,
     /// The item is a dead letter.
     Dead,
+    /// The item was cancelled. [`Stats`] counts it as done.
+    Cancelled,
 }
 
 /// An item without its payload. [`WorkSet::get`](crate::work_set::WorkSet::get) reads the payload.
@@ -73,7 +77,7 @@ pub struct ItemInfo {
     pub priority: i8,
     /// When the item is due, if it was delayed.
     pub due: Option<Timestamp>,
-    /// When the item was completed, or became a dead letter.
+    /// When the item was completed or cancelled, or became a dead letter.
     pub ended: Option<Timestamp>,
     /// The reason of the last failure.
     pub reason: Option<String>,
@@ -95,8 +99,10 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSe
     let tallies = reading.all(&keys.tallies).await?;
     let workers: Vec<Worker> = workers(reading, &keys).await?.into_values().collect();
     let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
-    let is_there = paused || !tallies.is_empty() || !workers.is_empty();
-    Ok(is_there.then(|| WorkSetInfo { counts: Stats::of(&tallies), paused, workers }))
+    let stored = reading.one(&keys.settings).await?;
+    let is_there = paused || stored.is_some() || !tallies.is_empty() || !workers.is_empty();
+    let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
+    Ok(is_there.then(|| WorkSetInfo { counts: Stats::of(&tallies), paused, settings, workers }))
 }
 
 async fn workers(reading: &Reading, keys: &Keys) -> Result<BTreeMap<Name, Worker>, Error> {
@@ -208,6 +214,9 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
             ItemInfo { state: ItemState::Delayed, due: time(due), ..open }
         }
         Stage::Open { due } => ItemInfo { due: time(due), ..open },
+        Stage::Done { at, token: Stage::CANCELLED, .. } => {
+            ItemInfo { state: ItemState::Cancelled, ended: time(at), ..open }
+        }
         Stage::Done { at, token, .. } => {
             ItemInfo { state: ItemState::Done, token: Some(reading.token(token)), ended: time(at), ..open }
         }

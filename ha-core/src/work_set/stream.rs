@@ -2,38 +2,60 @@
 
 use std::collections::VecDeque;
 use std::fmt;
+use std::future::poll_fn;
 use std::ops::Deref;
+use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt, Stream, StreamExt};
+use futures_util::{Stream, StreamExt};
 use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 
+use super::claim::Ticket;
 use super::{Claim, Settled, WorkSet};
 use crate::error::Error;
 use crate::runtime::BoxFuture;
 use crate::session::{Grant, LossReason};
 
 /// Hands out claims one by one: see [`WorkSet::stream`].
+///
+/// As a [`Stream`] it ends after an error. A stream that was polled goes on waiting for items, and
+/// holds those that arrive until it is polled again or dropped.
 #[must_use = "items are claimed by `next`"]
 pub struct Claims<T> {
     work: WorkSet<T>,
     /// The handle's deadline. It begins when a claim is handed out, not while it waits in `ready`.
     deadline: Option<Duration>,
     max_in_flight: usize,
-    /// One future for each claim in flight, which ends when the claim no longer counts. The mutex
-    /// only makes the stream `Sync`, and is never locked.
-    in_flight: Mutex<FuturesUnordered<BoxFuture<'static, ()>>>,
+    /// The mutex only makes the stream `Sync`, and is never locked.
+    futures: Mutex<Futures>,
     ready: VecDeque<InFlight<T>>,
+    has_failed: bool,
+}
+
+#[derive(Default)]
+struct Futures {
+    /// One for each claim in flight, which ends when the claim no longer counts.
+    in_flight: FuturesUnordered<BoxFuture<'static, ()>>,
+    /// The call that waits for items.
+    claiming: Option<BoxFuture<'static, Result<Vec<Ticket>, Error>>>,
 }
 
 impl<T: DeserializeOwned> Claims<T> {
     pub(super) fn new(mut work: WorkSet<T>, max_in_flight: usize) -> Self {
         let max_in_flight = max_in_flight.max(1);
         let deadline = work.policy.deadline.take();
-        Self { work, deadline, max_in_flight, in_flight: Mutex::default(), ready: VecDeque::new() }
+        Self {
+            work,
+            deadline,
+            max_in_flight,
+            futures: Mutex::default(),
+            ready: VecDeque::new(),
+            has_failed: false,
+        }
     }
 
     /// Returns the next claim. Waits while the limit is reached, and while no item is ready.
@@ -47,19 +69,35 @@ impl<T: DeserializeOwned> Claims<T> {
     /// Dropping the future loses nothing. An item that was claimed for it comes with the next call,
     /// or is given back.
     pub async fn next(&mut self) -> Result<InFlight<T>, Error> {
+        let waiting = StopOnDrop(self);
+        poll_fn(|cx| waiting.0.poll_claim(cx)).await
+    }
+
+    /// Turns this into a [`Stream`] that is only that.
+    pub fn into_stream(self) -> impl Stream<Item = Result<InFlight<T>, Error>> {
+        self
+    }
+
+    fn poll_claim(&mut self, cx: &mut Context<'_>) -> Poll<Result<InFlight<T>, Error>> {
+        self.work.refuse_observer("claim items")?;
         loop {
             // A claim that was lost while it waited here may belong to another worker by now.
             while let Some(claim) = self.ready.pop_front() {
                 if claim.is_valid() {
-                    return Ok(self.start_deadline(claim));
+                    return Poll::Ready(Ok(self.start_deadline(claim)));
                 }
             }
-            let in_flight = self.in_flight.get_mut().unwrap_or_else(PoisonError::into_inner);
-            if in_flight.len() >= self.max_in_flight {
-                in_flight.next().await;
+            let Futures { in_flight, claiming } =
+                self.futures.get_mut().unwrap_or_else(PoisonError::into_inner);
+            while in_flight.poll_next_unpin(cx) == Poll::Ready(Some(())) {}
+            let room = self.max_in_flight - in_flight.len();
+            if room == 0 {
+                return Poll::Pending;
             }
-            while let Some(Some(())) = in_flight.next().now_or_never() {}
-            for claim in self.work.next(self.max_in_flight - in_flight.len()).await? {
+            let claimed =
+                ready!(claiming.get_or_insert_with(|| self.work.next_tickets(room)).as_mut().poll(cx));
+            *claiming = None;
+            for claim in claimed?.into_iter().filter_map(Claim::decode) {
                 let (permit, dropped) = oneshot::channel();
                 in_flight.push(Box::pin(until_free(claim.grant(), dropped)));
                 self.ready.push_back(InFlight { claim, permit });
@@ -67,17 +105,36 @@ impl<T: DeserializeOwned> Claims<T> {
         }
     }
 
-    /// Turns this into a [`Stream`], for `try_for_each_concurrent` and similar. It ends after an
-    /// error.
-    pub fn into_stream(self) -> impl Stream<Item = Result<InFlight<T>, Error>> {
-        futures_util::stream::try_unfold(self, async |mut claims| Ok(Some((claims.next().await?, claims))))
-    }
-
     fn start_deadline(&self, claim: InFlight<T>) -> InFlight<T> {
         if let Some(span) = self.deadline {
             claim.ticket().start_deadline(span);
         }
         claim
+    }
+}
+
+impl<T: DeserializeOwned> Stream for Claims<T> {
+    type Item = Result<InFlight<T>, Error>;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        if self.has_failed {
+            return Poll::Ready(None);
+        }
+        let claim = ready!(self.poll_claim(cx));
+        self.has_failed = claim.is_err();
+        Poll::Ready(Some(claim))
+    }
+}
+
+// No payload is ever pinned.
+impl<T> Unpin for Claims<T> {}
+
+/// Stops waiting for items when the future of [`Claims::next`] is dropped (R5).
+struct StopOnDrop<'a, T>(&'a mut Claims<T>);
+
+impl<T> Drop for StopOnDrop<'_, T> {
+    fn drop(&mut self) {
+        self.0.futures.get_mut().unwrap_or_else(PoisonError::into_inner).claiming = None;
     }
 }
 

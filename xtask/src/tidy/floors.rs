@@ -17,7 +17,7 @@ const FLOORS: &[(&str, &str)] = &[
     ("backend", "backend memory"),
     ("session", "metrics session"),
     ("engine", "engine report"),
-    ("recipes", "store lock election group partition slots work_set job"),
+    ("recipes", "store lock election group partition slots rate work_set job"),
     ("operators", "inspect steer"),
     ("coordinator", "coordinator probe guide"),
     ("tests", "testing"),

@@ -174,5 +174,6 @@ fn label(reason: LossReason) -> &'static str {
         LossReason::Forked => "forked",
         LossReason::Requested => "requested",
         LossReason::Drained => "drained",
+        LossReason::Cancelled => "cancelled",
     }
 }

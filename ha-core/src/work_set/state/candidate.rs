@@ -103,6 +103,8 @@ pub(super) struct Plan {
     pub(super) bundle: Bundle,
     /// The new claim list and the index of its operation; `None` if the chosen lists are empty.
     pub(super) list: Option<(Name, usize)>,
+    /// Whether the answer has shown that a limit forbids the items to begin.
+    pub(super) is_beyond_limit: bool,
 }
 
 /// Whether a claim may take from `list`. The first list of suspects uses `takes_suspect` up.
@@ -151,7 +153,7 @@ pub(super) fn plan(mut draft: Draft<'_>, chosen: &[Candidate], demand: Demand) -
     }
     let list = (!bundle.parts.is_empty()).then(|| draft.claim(&bundle, demand.max_abandons));
     let (txn, own) = draft.finish();
-    (txn, Plan { own, bundle, list })
+    (txn, Plan { own, bundle, list, is_beyond_limit: false })
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@
 //!
 //! If the search finds nothing, the claimer sends no more requests. It searches again when the
 //! watch shows a list in `ready`, when a worker announces a delayed item, or when such an item is
-//! due.
+//! due. Under a limit, [`throttle`](super::throttle) decides how many items a claim may take.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -19,8 +19,10 @@ use super::held::{ClaimList, Held};
 use super::settle::Settler;
 use super::shares::{HEAD_START, Share, Sightings};
 use super::sort::{self, Sorter, is_backlog};
-use super::txn::{millis, read_items};
+use super::throttle::{Throttle, Toll};
+use super::txn::{millis, read_items, read_settings};
 use super::{Core, Delivery, Outputs, Purpose, READY_WATCH, Reply, take};
+use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output, SAMPLE, invariant};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
@@ -33,7 +35,8 @@ use crate::time::Instant;
 use crate::view::View;
 use crate::work_set::lists::{Bundle, has_suspects, time_of};
 use crate::work_set::options::Policy;
-use crate::work_set::record::Record;
+use crate::work_set::record::{Keys, Record};
+use crate::work_set::settings::Settings;
 
 /// A search reads lists of about this many items at most. Each search reads them anew, while other
 /// workers take them.
@@ -81,6 +84,11 @@ pub(super) struct Claimer {
     store_chooses: bool,
     search: Search,
     sorter: Sorter,
+    pub(super) throttle: Throttle,
+    /// The settings at the time when the last request was built.
+    planned_with: Settings,
+    /// Whether a runner has ended since the last caller came.
+    is_retired: bool,
     is_watching_ready: bool,
     ready: View,
 }
@@ -90,7 +98,7 @@ pub(super) enum Step {
     /// Reads the first lists.
     Search,
     /// Takes ids from the `chosen` lists.
-    Claim { plan: Plan, chosen: Vec<Candidate> },
+    Claim { plan: Plan, chosen: Vec<Candidate>, toll: Option<Toll> },
     /// Lets the store choose and take.
     Take,
     /// Sorts a backlog in `later`.
@@ -113,12 +121,15 @@ pub(super) struct Peers<'a> {
 }
 
 impl Claimer {
-    pub(super) fn new(capabilities: &Capabilities) -> Self {
+    pub(super) fn new(keys: &Keys, capabilities: &Capabilities) -> Self {
         Self {
             wants: VecDeque::new(),
             store_chooses: capabilities.takes,
             search: Search::default(),
             sorter: Sorter::default(),
+            throttle: Throttle::new(keys.ledger.clone()),
+            planned_with: Settings::default(),
+            is_retired: false,
             is_watching_ready: false,
             ready: View::default(),
         }
@@ -126,6 +137,7 @@ impl Claimer {
 
     pub(super) fn on_session_down(&mut self) {
         (self.search, self.sorter) = Default::default();
+        self.throttle.on_session_down();
         self.is_watching_ready = false;
         self.ready.reset();
     }
@@ -133,6 +145,12 @@ impl Claimer {
     pub(super) fn on_rollback(&mut self) {
         self.search.discard();
         self.sorter = Sorter::default();
+    }
+
+    pub(super) fn on_settings_changed(&mut self, out: &mut Outputs) {
+        self.search.discard();
+        self.throttle.restart();
+        self.throttle.unwatch(out);
     }
 
     pub(super) fn check_invariants(&self, core: &Core) {
@@ -149,6 +167,8 @@ impl Claimer {
 
     pub(super) fn push(&mut self, want: Want, core: &Core, now: Instant) {
         self.wants.push_back(want);
+        self.is_retired = false;
+        self.throttle.restart();
         let has_company = core.workers.claimers().nth(1).is_some();
         if has_company && self.search.answered_at.is_some_and(|at| now < at + SEARCH_LASTS) {
             self.search_again();
@@ -160,6 +180,7 @@ impl Claimer {
     /// Puts a caller back whose claims did not reach it.
     pub(super) fn push_front(&mut self, want: Want) {
         self.wants.push_front(want);
+        self.throttle.restart();
         self.search_again();
     }
 
@@ -175,6 +196,20 @@ impl Claimer {
     /// Whether a caller wants items, and the search has found none.
     pub(super) fn is_waiting(&self) -> bool {
         self.search.supply == Supply::Exhausted && !self.is_empty()
+    }
+
+    /// Notes that a runner has ended.
+    pub(super) fn retire(&mut self) {
+        self.is_retired = true;
+    }
+
+    /// Whether the worker entry should say that this process claims; `None` if it may stay as it
+    /// is. A claim writes the entry by itself.
+    pub(super) fn is_worker(&self, core: &Core) -> Option<bool> {
+        if self.is_empty() {
+            return (self.is_retired && core.held.is_empty()).then_some(false);
+        }
+        (self.is_waiting() || self.throttle.is_waiting()).then_some(true)
     }
 
     pub(super) fn has_non_blocking(&self) -> bool {
@@ -229,8 +264,9 @@ impl Claimer {
 
     pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
         let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
-        let has_joined = core.workers.me.is_some() && core.workers.is_known();
-        if self.is_empty() || self.search.supply == Supply::Exhausted || !may_claim || !has_joined {
+        let has_joined = core.workers.me.is_some() && core.workers.is_known() && core.control.is_known();
+        let has_nothing = self.search.supply == Supply::Exhausted || self.throttle.is_waiting();
+        if self.is_empty() || has_nothing || !may_claim || !has_joined {
             return false;
         }
         let Some((step, txn)) = self.next_request(core, context) else { return false };
@@ -239,18 +275,26 @@ impl Claimer {
     }
 
     fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+        self.planned_with = core.control.settings();
         let demand = self.demand(core);
-        let chosen = self.search.choose(demand, core);
+        let allowed =
+            Demand { items: demand.items.min(self.throttle.allowance(core, context.now)), ..demand };
+        let chosen = self.search.choose(allowed, core);
         if !chosen.is_empty() {
-            let (txn, plan) = plan(core.draft(context)?, &chosen, demand);
-            let txn = read_items(txn, &core.keys, plan.bundle.items().map(|(_, id)| id));
-            return Some((Step::Claim { plan, chosen }, txn));
+            let (mut txn, plan) = plan(core.draft(context)?, &chosen, allowed);
+            let toll = self.throttle.charge(&mut txn, plan.bundle.len(), core, context.now);
+            let txn =
+                read_items(read_settings(txn, &core.keys), &core.keys, plan.bundle.items().map(|(_, id)| id));
+            return Some((Step::Claim { plan, chosen, toll }, txn));
         }
         if let Some((step, txn)) = self.sorter.next_request(core, context) {
             return Some((Step::Sort(step), txn));
         }
         self.search.supply = Supply::Unchanged;
         self.search.last_caller = self.wants.iter().map(|want| want.caller).max().unwrap_or(0);
+        if core.control.settings().has_limit() {
+            return Some((Step::Search, self.throttle.read(self.search.request(demand, core), core)));
+        }
         if self.store_chooses {
             return Some((Step::Take, take::request(core, demand, self.sorter.has_backlog(), context)?));
         }
@@ -278,15 +322,26 @@ impl Claimer {
             (Step::Search, Reply::Committed(committed)) => {
                 self.on_searched(&committed, core, peers.is_rescuing, context, out);
             }
-            (Step::Claim { plan, .. }, Reply::Committed(committed)) => {
+            (Step::Claim { mut plan, toll, .. }, Reply::Committed(mut committed)) => {
+                let is_in_time =
+                    toll.is_none_or(|toll| self.throttle.on_charged(toll, &committed, context.now));
+                plan.is_beyond_limit = self.misses_limit(&mut committed, core, out) || !is_in_time;
                 self.on_claimed(plan, committed, core, peers.settler, context.now, out);
             }
             (Step::Take, Reply::Committed(mut committed)) => {
+                let is_beyond_limit = self.misses_limit(&mut committed, core, out);
                 let Some(plan) = take::into_plain_claim(&mut committed, &core.keys) else {
                     return self.on_searched(&committed, core, peers.is_rescuing, context, out);
                 };
                 self.sorter.after_claim();
-                self.on_claimed(plan, committed, core, peers.settler, context.now, out);
+                self.on_claimed(
+                    Plan { is_beyond_limit, ..plan },
+                    committed,
+                    core,
+                    peers.settler,
+                    context.now,
+                    out,
+                );
             }
             (Step::Search, Reply::Conflict(_)) => core.back_off(context.now),
             (Step::Claim { chosen, .. }, Reply::Conflict(conflict)) => {
@@ -295,11 +350,29 @@ impl Claimer {
             (Step::Take, Reply::Conflict(conflict)) => self.on_conflict(Vec::new(), &conflict, core, out),
             (_, Reply::Failed(error)) => {
                 self.search.discard();
+                self.throttle.restart();
                 self.refuse_non_blocking(&error, out);
             }
             // The rescuer finds a claim list that such a request may have created.
             (_, Reply::Stale | Reply::SessionLost) => {}
         }
+    }
+
+    /// Takes the settings out of the answer to a claim. Returns whether they have a limit that the
+    /// claim was not planned with.
+    fn misses_limit(&mut self, committed: &mut Committed, core: &mut Core, out: &mut Outputs) -> bool {
+        if committed.reads.is_empty() {
+            return false;
+        }
+        let settings = committed.reads.remove(0);
+        if core.control.adopt(settings.entries().first()) {
+            self.on_settings_changed(out);
+        }
+        if planted(Bug::NewLimitMissed) {
+            return false;
+        }
+        let settings = core.control.settings();
+        settings.has_limit() && settings != self.planned_with
     }
 
     fn on_searched(
@@ -310,23 +383,35 @@ impl Claimer {
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
-        let [ready, later] = committed.reads.as_slice() else { return };
+        let [ready, later, of_throttle @ ..] = committed.reads.as_slice() else { return };
+        if let [ledger, tallies] = of_throttle {
+            self.throttle.on_read(ledger, tallies, core, context.now);
+        }
         if self.sorter.must_sort_first(later, millis(context.wall)) {
             return;
         }
         let (demand, skipped_before) = (self.demand(core), self.search.skipped);
         self.search.on_answered(ready, later, demand, core, context);
         // Lists of suspects may have filled the page. The next search reads a longer one.
-        let may_hide_lists = !self.store_chooses && ready.has_more() && self.search.skipped > skipped_before;
-        if self.has_candidates() || may_hide_lists {
+        let has_read_page = !self.store_chooses || !of_throttle.is_empty();
+        let may_hide_lists = has_read_page && ready.has_more() && self.search.skipped > skipped_before;
+        if self.has_candidates() {
+            if !self.throttle.wait_if_full(core, context.now, out) {
+                return;
+            }
+            self.search.discard();
+        } else if may_hide_lists {
             return;
-        }
-        if self.search.supply != Supply::Changed {
+        } else if self.search.supply != Supply::Changed {
             self.search.supply = Supply::Exhausted;
+            self.throttle.unwatch(out);
         }
         // The search proves nothing to a caller that came after it, or while items may be rescued.
         let last_caller = self.search.last_caller;
         self.answer_where(|want| !want.waits && want.caller <= last_caller && !is_rescuing, nothing, out);
+        if self.throttle.is_waiting() && self.has_non_blocking() {
+            self.throttle.restart();
+        }
     }
 
     fn on_claimed(
@@ -350,7 +435,7 @@ impl Claimer {
         // During a hold, an earlier holder may still work on the items. Or an operator has drained
         // the node or paused the work-set since the request was sent.
         let is_on_hold = core.session.hold_until().is_some_and(|until| now < until);
-        let may_hand_out = !is_on_hold && core.restraint != Restraint::Stopped;
+        let may_hand_out = !is_on_hold && core.restraint != Restraint::Stopped && !plan.is_beyond_limit;
         if may_hand_out {
             self.hand_out(&mut claims, out);
         }
@@ -411,6 +496,7 @@ impl Claimer {
         core: &mut Core,
         out: &mut Outputs,
     ) {
+        self.throttle.restart();
         let has_changed = |stamp: &Stamp| conflict.keys.contains(stamp.key());
         for list in chosen.into_iter().rev().filter(|list| list.is_mine && !has_changed(&list.stamp)) {
             self.search.candidates.push_front(list);
@@ -434,7 +520,7 @@ impl Claimer {
     }
 
     pub(super) fn next_wake(&self) -> Option<Instant> {
-        let timers = [self.search.next_due, self.search.head_start_ends];
+        let timers = [self.search.next_due, self.search.head_start_ends, self.throttle.next_wake()];
         timers.into_iter().flatten().min().filter(|_| !self.is_empty())
     }
 
@@ -445,6 +531,7 @@ impl Claimer {
                 self.search.supply = Supply::Changed;
             }
         }
+        self.throttle.tick(now);
         if core.held.end_trial(now) {
             self.search.discard();
         }

@@ -87,7 +87,7 @@ impl Sleep {
 
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Writes this worker entry, to volunteer or to resign.
+    /// Writes this worker entry, to volunteer, to resign, or to say whether the process claims.
     Announce(Worker),
     /// Resigns in this entry, which has an earlier name of this process.
     ResignEarlierName(Stamp),
@@ -319,7 +319,7 @@ impl Dispatch {
         out: &mut Outputs,
     ) -> bool {
         let next = self
-            .announce(core)
+            .announce(core, claimer)
             .or_else(|| self.resign_earlier_name(core))
             .or_else(|| self.duty.as_mut()?.wake_workers(core))
             .or_else(|| self.duty.as_mut()?.read_later(core))
@@ -329,7 +329,7 @@ impl Dispatch {
         true
     }
 
-    fn announce(&self, core: &Core) -> Option<(Step, Txn)> {
+    fn announce(&self, core: &Core, claimer: &Claimer) -> Option<(Step, Txn)> {
         let me = core.workers.me.as_ref().filter(|_| !self.refused.is_running())?;
         let is_dispatcher = if me.record.is_dispatcher {
             // One dispatcher too many may stay, because the wanted number changes with the fleet.
@@ -337,7 +337,9 @@ impl Dispatch {
         } else {
             self.volunteer == Timer::Due
         };
-        let record = Worker { is_dispatcher: is_dispatcher && !core.session.is_closing(), ..me.record };
+        let is_open = !core.session.is_closing();
+        let claims = claimer.is_worker(core).filter(|_| is_open).unwrap_or(me.record.claims);
+        let record = Worker { claims, is_dispatcher: is_dispatcher && is_open && claims, ..me.record };
         (record != me.record)
             .then(|| (Step::Announce(record), Txn::new().update(me.stamp.clone(), record.encode())))
     }

@@ -1,28 +1,85 @@
-//! Redrives and removes items.
+//! Replaces, postpones, cancels, redrives and removes items.
 //!
 //! The editor serves one caller at a time, in batches. It reads the items and their dead letters,
-//! and for a removal also their lists. Its write requires the entries that it changes to be as they
-//! were read. After a conflict it reads the batch again.
+//! and then the lists of the open ones. Its write requires the entries that it changes to be as
+//! they were read. After a conflict it reads the batch again.
+//!
+//! A waiting item leaves its list in the commit that changes it, and a claim requires that list to
+//! be unchanged. So a worker gets the item before the edit, or after it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use bytes::Bytes;
+
 use super::claim::Claimer;
-use super::txn::{Draft, Items, Position, found_items, read_items};
+use super::txn::{Draft, Items, Position, found_items, millis, read_items};
 use super::workers::OwnWrites;
 use super::{Core, Delivery, Outputs, Purpose, Reply, pop_if, session_lost};
+use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output, invariant};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::spi::{Committed, Entry, Listing, Page, Stamp, Txn};
-use crate::work_set::lists::List;
-use crate::work_set::record::{Counted, Record, Stage};
+use crate::work_set::item::Status;
+use crate::work_set::lists::{Cancellations, List};
+use crate::work_set::options::Retention;
+use crate::work_set::record::{Counted, Keys, Record, Stage};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::work_set) enum Edit {
+    /// Stores this record, unless the item is claimed.
+    Replace(Record),
+    /// Gives waiting items a new time.
+    Postpone { due: u64 },
+    /// Ends open items, and has them remembered for this retention.
+    Cancel(Retention),
     /// Makes dead letters ready again, as if they had never failed.
     Redrive,
     /// Deletes items in any state.
     Remove,
+    /// Deletes done and cancelled items.
+    RemoveDone,
+}
+
+/// What an edit does to one item.
+enum Change {
+    Keep,
+    Write(Record),
+    Delete,
+}
+
+impl Edit {
+    /// Decides about an item that counts as `from`.
+    fn apply(&self, record: &Record, from: Counted, now: u64) -> Change {
+        let anew = |fresh: Record| Change::Write(Record { claims: record.claims, ..fresh });
+        match (self, from) {
+            (Self::Replace(fresh), Counted::Claimed) if planted(Bug::RunningItemReplaced) => {
+                anew(fresh.clone())
+            }
+            (Self::Replace(fresh), Counted::Ready | Counted::Done | Counted::Dead) => anew(fresh.clone()),
+            (Self::Postpone { due }, Counted::Ready) => {
+                Change::Write(Record { stage: Stage::Open { due: *due }, ..record.clone() })
+            }
+            (Self::Cancel(retention), Counted::Ready | Counted::Claimed) => {
+                let stage = Stage::Done { at: now, token: Stage::CANCELLED, until: Some(retention.end(now)) };
+                let claims = record.claims.saturating_add(u32::from(from == Counted::Claimed));
+                Change::Write(Record {
+                    stage,
+                    claims,
+                    payload: Bytes::from_static(b"null"),
+                    ..record.clone()
+                })
+            }
+            (Self::Redrive, Counted::Dead) => anew(Record::ready(record.priority, 0, record.payload.clone())),
+            (Self::Remove, _) | (Self::RemoveDone, Counted::Done) => Change::Delete,
+            _ => Change::Keep,
+        }
+    }
+
+    /// Whether the edit has to tell waiting items from claimed ones.
+    fn concerns_open_items(&self) -> bool {
+        !matches!(self, Self::Redrive | Self::RemoveDone)
+    }
 }
 
 #[derive(Debug, Default)]
@@ -33,12 +90,12 @@ pub(super) struct Editor {
 /// Each step concerns the next batch of the first call.
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Reads the items and their dead letters.
+    /// Reads the items and their dead letters, and for a cancellation the record of the latest one.
     ReadItems,
-    /// Reads the lists of the open items that are to be removed.
+    /// Reads the lists of the open items.
     ReadLists(Batch),
-    /// Changes the items for which `changed` is true.
-    Write { changed: Vec<bool>, own: OwnWrites },
+    /// Changes the items, which were in the states `found`.
+    Write { found: Vec<Option<Status>>, own: OwnWrites },
 }
 
 /// The entries of a batch, as they were read.
@@ -47,11 +104,12 @@ pub(super) struct Batch {
     items: Items,
     letters: BTreeMap<Name, Stamp>,
     lists: Vec<(Stamp, List)>,
+    cancellations: Option<Entry>,
 }
 
 impl Editor {
     pub(super) fn push(&mut self, caller: u64, ids: Vec<Name>, edit: Edit) {
-        self.calls.push_back(Call { caller, ids, edit, changed: Vec::new() });
+        self.calls.push_back(Call { caller, ids, edit, found: Vec::new(), has_written: false });
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -70,7 +128,11 @@ impl Editor {
         let Some(call) = self.calls.front().filter(|_| core.workers.me.is_some()) else { return false };
         let ids = call.next_ids(core);
         let read_letter = |txn: Txn, id: &Name| txn.read_back(core.keys.dead.clone(), Page::only(id.clone()));
-        let txn = ids.iter().fold(read_items(Txn::new(), &core.keys, ids), read_letter);
+        let mut txn = ids.iter().fold(read_items(Txn::new(), &core.keys, ids), read_letter);
+        if matches!(call.edit, Edit::Cancel(_)) {
+            let key = &core.keys.cancellations;
+            txn = txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
+        }
         core.send(Purpose::Edit(Step::ReadItems), txn, out);
         true
     }
@@ -93,10 +155,11 @@ impl Editor {
                 let lists = committed.reads.into_iter().flat_map(Listing::into_entries).filter_map(decode);
                 self.send_write(Batch { lists: lists.collect(), ..batch }, core, context, out);
             }
-            (Step::Write { changed, own }, Reply::Committed(committed)) => {
+            (Step::Write { found, own }, Reply::Committed(committed)) => {
                 core.workers.on_written(&own, &committed);
                 if let Some(call) = self.calls.front_mut() {
-                    call.changed.extend(changed);
+                    call.found.extend(found);
+                    call.has_written = true;
                 }
                 claimer.search_again();
             }
@@ -123,18 +186,19 @@ impl Editor {
         out: &mut Outputs,
     ) {
         let Some(call) = self.calls.front() else { return };
+        let of_cancel = if matches!(call.edit, Edit::Cancel(_)) { committed.reads.pop() } else { None };
+        let cancellations = of_cancel.and_then(|listing| listing.into_entries().pop());
         let letters = committed.reads.split_off(call.next_ids(core).len().min(committed.reads.len()));
         let letters = letters.into_iter().flat_map(Listing::into_entries);
         let letters = letters.map(|entry| (entry.key().name().clone(), entry.stamp().clone())).collect();
-        let batch = Batch { items: found_items(committed), letters, lists: Vec::new() };
-        // Only its list shows whether an open item is claimed. A removal also takes the id out of
-        // it.
+        let batch = Batch { items: found_items(committed), letters, lists: Vec::new(), cancellations };
+        // Only its list shows whether an open item is claimed. An edit also takes the id out of it.
         let list_of = |(_, record): &(Stamp, Record)| match record.stage {
             Stage::Open { due } => Some((core.keys.lists(due), record.list.clone()?)),
             _ => None,
         };
         let lists: BTreeSet<_> = batch.items.values().filter_map(list_of).collect();
-        if lists.is_empty() || call.edit != Edit::Remove {
+        if lists.is_empty() || !call.edit.concerns_open_items() {
             return self.send_write(batch, core, context, out);
         }
         let mut txn = Txn::new();
@@ -146,19 +210,20 @@ impl Editor {
 
     fn send_write(&mut self, batch: Batch, core: &mut Core, context: &Context<'_>, out: &mut Outputs) {
         let (Some(call), Some(mut draft)) = (self.calls.front_mut(), core.draft(context)) else { return };
-        let changed = batch.write(call.edit, call.next_ids(core), &mut draft);
+        let found =
+            batch.write(&call.edit, call.next_ids(core), &core.keys, millis(context.wall), &mut draft);
         if draft.is_empty() {
-            call.changed.extend(changed);
+            call.found.extend(found);
             return;
         }
         let (txn, own) = draft.finish();
-        core.send(Purpose::Edit(Step::Write { changed, own }), txn, out);
+        core.send(Purpose::Edit(Step::Write { found, own }), txn, out);
     }
 
     /// Answers the finished calls at the head of the queue.
     pub(super) fn answer_finished(&mut self, out: &mut Outputs) {
         while let Some(call) = pop_if(&mut self.calls, Call::is_finished) {
-            out.push(Output::Deliver(Delivery::Edited { caller: call.caller, result: Ok(call.changed) }));
+            out.push(Output::Deliver(Delivery::Edited { caller: call.caller, result: Ok(call.found) }));
         }
     }
 
@@ -178,46 +243,72 @@ fn is_writing(core: &Core) -> bool {
 }
 
 impl Batch {
-    /// Adds the changes to `draft`. Returns for each id whether its item changes.
-    fn write(mut self, edit: Edit, ids: &[Name], draft: &mut Draft<'_>) -> Vec<bool> {
-        let (mut changed, mut shortened) = (Vec::new(), BTreeSet::new());
-        for (at, id) in ids.iter().enumerate() {
+    /// Adds the changes to `draft`. Returns the state that each item was in.
+    fn write(
+        mut self,
+        edit: &Edit,
+        ids: &[Name],
+        keys: &Keys,
+        now: u64,
+        draft: &mut Draft<'_>,
+    ) -> Vec<Option<Status>> {
+        let (mut found, mut shortened, mut interrupted) = (Vec::new(), BTreeSet::new(), Vec::new());
+        for id in ids {
             // An id that is repeated counts only the first time.
-            match (self.items.get(id).filter(|_| !ids[..at].contains(id)), edit) {
-                (Some((stamp, record)), Edit::Remove) => {
-                    let names_it = |(stamp, list): &(Stamp, List)| {
-                        record.is_open_in(stamp.key().name()) && list.ids.contains(id)
-                    };
-                    let from = match (self.lists.iter().position(names_it), &record.stage) {
-                        (Some(list), _) => {
-                            self.lists[list].1.ids.retain(|other| other != id);
-                            shortened.insert(list);
-                            Counted::Ready
-                        }
-                        (None, Stage::Open { .. }) => Counted::Claimed,
-                        (None, stage) => stage.counted(),
-                    };
-                    draft.delete_item(stamp, from);
+            let Some((stamp, record)) = self.items.remove(id) else {
+                if let Edit::Replace(fresh) = edit {
+                    draft.create_item(id, fresh);
                 }
-                (Some((stamp, record @ Record { stage: Stage::Dead { .. }, .. })), Edit::Redrive) => {
-                    let fresh = Record::ready(record.priority, 0, record.payload.clone());
-                    let fresh = Record { claims: record.claims, ..fresh };
-                    draft.update_item(stamp.clone(), Counted::Dead, &fresh, Position::Last);
-                }
-                _ => {
-                    changed.push(false);
+                found.push(None);
+                continue;
+            };
+            let names_it = |(stamp, list): &(Stamp, List)| {
+                record.is_open_in(stamp.key().name()) && list.ids.contains(id)
+            };
+            let list = self.lists.iter().position(names_it);
+            let is_claimed =
+                list.is_none() && edit.concerns_open_items() && matches!(record.stage, Stage::Open { .. });
+            let from = if is_claimed { Counted::Claimed } else { record.stage.counted() };
+            found.push(Some(Status::of(&record, is_claimed)));
+            match edit.apply(&record, from, now) {
+                Change::Write(changed) => draft.update_item(stamp, from, &changed, Position::Last),
+                Change::Delete => draft.delete_item(&stamp, from),
+                // The id also leaves its list when the item moves. Only an unchanged item proves a
+                // claim.
+                Change::Keep if is_claimed => {
+                    draft.skip_item(id, Some(&stamp));
                     continue;
                 }
+                Change::Keep => continue,
             }
-            changed.push(true);
+            if let Some(at) = list {
+                self.lists[at].1.ids.retain(|other| other != id);
+                shortened.insert(at);
+            }
             if let Some(letter) = self.letters.get(id) {
                 draft.delete(letter);
             }
+            interrupted.extend(is_claimed.then(|| id.clone()));
         }
         for (stamp, list) in shortened.into_iter().map(|at| &self.lists[at]) {
             draft.shorten(stamp, list.encode_unless_empty());
         }
-        changed
+        if let Edit::Cancel(retention) = edit {
+            draft.keep_done_for(*retention);
+            self.announce_cancellations(interrupted, keys, draft);
+        }
+        found
+    }
+
+    /// Names claimed items to their workers: see [`cancel`](super::cancel).
+    fn announce_cancellations(&self, ids: Vec<Name>, keys: &Keys, draft: &mut Draft<'_>) {
+        if ids.is_empty() {
+            return;
+        }
+        let before = self.cancellations.as_ref();
+        let count = before.and_then(|entry| Cancellations::decode(entry.value())).map_or(0, |it| it.count);
+        let value = Cancellations { count: count.wrapping_add(1), ids }.encode();
+        draft.put(&keys.cancellations, before.map(Entry::stamp), value);
     }
 }
 
@@ -228,23 +319,24 @@ struct Call {
     ids: Vec<Name>,
     edit: Edit,
     /// The results of the ids that are finished.
-    changed: Vec<bool>,
+    found: Vec<Option<Status>>,
+    has_written: bool,
 }
 
 impl Call {
     /// The next batch. Each id may need three entries: its item, its dead letter and its list.
     fn next_ids(&self, core: &Core) -> &[Name] {
-        let rest = self.ids.get(self.changed.len()..).unwrap_or_default();
+        let rest = self.ids.get(self.found.len()..).unwrap_or_default();
         &rest[..rest.len().min((core.limits.items / 3).max(1))]
     }
 
     fn is_finished(&self) -> bool {
-        self.changed.len() >= self.ids.len()
+        self.found.len() >= self.ids.len()
     }
 
     fn fail(self, error: &Error) -> Output<Delivery> {
         let mut error = error.duplicate();
-        if self.changed.contains(&true) {
+        if self.has_written {
             error = error.with_effect(Effect::Unknown);
         }
         Output::Deliver(Delivery::Edited { caller: self.caller, result: Err(error) })

@@ -100,7 +100,7 @@ impl Holdings {
         self.claims.values().map(Box::as_ref).filter(move |held| held.list == *list)
     }
 
-    fn numbers_where(&self, mut is_meant: impl FnMut(&Held) -> bool) -> Vec<u64> {
+    pub(super) fn numbers_where(&self, mut is_meant: impl FnMut(&Held) -> bool) -> Vec<u64> {
         self.claims.iter().filter(|(_, held)| is_meant(held)).map(|(claim, _)| *claim).collect()
     }
 

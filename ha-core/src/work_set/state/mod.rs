@@ -35,20 +35,26 @@
 //! | part | its job, besides the five above |
 //! |---|---|
 //! | [`extend`] | moves the deadlines of claims |
-//! | [`edit`] | redrives and removes items |
+//! | [`edit`] | replaces, postpones, cancels, redrives and removes items |
+//! | [`cancel`] | ends the claims of items that were cancelled |
+//! | [`throttle`] | keeps claims within the limits, on behalf of `claim` |
+//! | [`dead_retention`] | deletes dead letters in the end |
 //! | [`dead_letters`] | deletes the dead letters of items that are not dead |
 //! | [`reconcile`] | checks the claims after a rollback |
 //! | [`sort`] | finds urgent items in a backlog of delayed ones, on behalf of `claim` |
 //! | [`dispatch`], [`shares`], [`take`] | speed only: few wake-ups, few conflicts, few requests |
-//! | [`workers`], [`held`] | in the core: the workers, and the claims of this process |
+//! | [`workers`], [`held`], [`control`] | in the core: the workers, the own claims, the settings |
 //! | [`txn`], [`candidate`] | helpers: build a transaction; choose the lists of a claim |
 //!
 //! A new part needs a field in [`State`], a variant of [`Purpose`] and a [`Turn`].
 
 mod add;
+mod cancel;
 mod candidate;
 mod claim;
+mod control;
 mod dead_letters;
+mod dead_retention;
 mod defects;
 mod dispatch;
 mod edit;
@@ -63,6 +69,7 @@ mod sort;
 mod take;
 #[cfg(test)]
 mod tests;
+mod throttle;
 mod txn;
 mod workers;
 
@@ -71,9 +78,12 @@ use std::time::Duration;
 
 use add::Adder;
 pub(super) use add::Existing;
+use cancel::Canceller;
 pub(super) use claim::{Attempts, NewClaim, Want};
 use claim::{Claimer, Peers};
+use control::Control;
 use dead_letters::OrphanLetters;
+use dead_retention::DeadRetention;
 use dispatch::Dispatch;
 pub(super) use edit::Edit;
 use edit::Editor;
@@ -88,6 +98,7 @@ use txn::{Draft, Limits};
 use workers::{Joining, Workers};
 
 use super::claim::Settled;
+use super::item::Status;
 use super::options::{Policy, Retention};
 use super::record::{Keys, Record};
 use crate::defects::{Bug, planted};
@@ -112,6 +123,10 @@ const READY_WATCH: u8 = 1;
 const IDLE_WATCH: u8 = 2;
 /// The slot of an idle worker's watch on its own entry in `idle`.
 const OWN_IDLE_WATCH: u8 = 3;
+/// The slot of a worker's watch on the settings and the cancellations.
+const CONTROL_WATCH: u8 = 4;
+/// The slot of the watch on the tallies. It runs while items wait for room under a limit.
+const TALLY_WATCH: u8 = 5;
 
 /// A call of a handle. The machine knows a claim by its number.
 #[derive(Debug)]
@@ -130,8 +145,10 @@ pub(super) enum Request {
     StartDeadline { claim: u64, span: Duration },
     /// Set the deadlines of claims to `span` from now.
     Extend { caller: u64, claims: Vec<(u64, Name)>, span: Duration },
-    /// Redrive or remove items.
+    /// Change items.
     Edit { caller: u64, ids: Vec<Name>, edit: Edit },
+    /// A runner has ended. Without other callers, the process is no worker from now on.
+    Retire,
 }
 
 /// An answer to a call, with one element for each of its items, or the news of a lost claim.
@@ -147,8 +164,8 @@ pub(super) enum Delivery {
     Settled { caller: u64, results: Vec<Result<Settled, Error>> },
     /// A claim that has ended is `Stale`.
     Extended { caller: u64, result: Result<Vec<Settled>, Error> },
-    /// An item that was changed has `true`.
-    Edited { caller: u64, result: Result<Vec<bool>, Error> },
+    /// Each item has the state that it was in, or `None` if it did not exist.
+    Edited { caller: u64, result: Result<Vec<Option<Status>>, Error> },
     /// A claim has ended against the will of its holder.
     Lost { claim: u64, reason: LossReason },
 }
@@ -167,6 +184,8 @@ pub(super) struct State {
     cleaner: Cleaner,
     extender: Extender,
     editor: Editor,
+    canceller: Canceller,
+    dead_retention: DeadRetention,
     orphan_letters: OrphanLetters,
     recheck: Recheck,
     dispatch: Dispatch,
@@ -185,6 +204,7 @@ struct Core {
     /// process has options for.
     policy: Policy,
     workers: Workers,
+    control: Control,
     held: Holdings,
 }
 
@@ -199,6 +219,8 @@ enum Purpose {
     Retention(retention::Step),
     Extend(extend::Call),
     Edit(edit::Step),
+    Cancel(cancel::Step),
+    DeadRetention(dead_retention::Step),
     OrphanLetter(dead_letters::Step),
     Reconcile(reconcile::Step),
     Dispatch(dispatch::Step),
@@ -229,11 +251,12 @@ enum Turn {
     Rescue,
     Add,
     Edit,
+    Cancel,
     Retention,
 }
 
 impl Turn {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::Settle,
         Self::Claim,
         Self::Dispatch,
@@ -241,6 +264,7 @@ impl Turn {
         Self::Rescue,
         Self::Add,
         Self::Edit,
+        Self::Cancel,
         Self::Retention,
     ];
 }
@@ -293,7 +317,12 @@ impl Machine for State {
 
     fn next_wake(&self) -> Option<Instant> {
         let Core { session, held, .. } = &self.core;
-        let of_parts = [self.claimer.next_wake(), self.dispatch.next_wake(), held.next_wake()];
+        let of_parts = [
+            self.claimer.next_wake(),
+            self.dispatch.next_wake(),
+            self.dead_retention.next_wake(),
+            held.next_wake(),
+        ];
         of_parts.into_iter().chain([session.retry_at(), session.hold_until()]).flatten().min()
     }
 
@@ -310,16 +339,19 @@ impl Machine for State {
 
 impl State {
     pub(super) fn new(name: Name, capabilities: &Capabilities) -> Self {
+        let core = Core::new(name, capabilities);
         Self {
-            core: Core::new(name, capabilities),
+            claimer: Claimer::new(&core.keys, capabilities),
+            core,
             turn: 0,
             adder: Adder::default(),
-            claimer: Claimer::new(capabilities),
             settler: Settler::default(),
             rescuer: Rescuer::default(),
             cleaner: Cleaner::default(),
             extender: Extender::default(),
             editor: Editor::default(),
+            canceller: Canceller::default(),
+            dead_retention: DeadRetention::default(),
             orphan_letters: OrphanLetters::default(),
             recheck: Recheck::default(),
             dispatch: Dispatch::default(),
@@ -354,6 +386,7 @@ impl State {
                 self.extender.push(extend::Call { caller, claims, span }, core, out);
             }
             Request::Edit { caller, ids, edit } => self.editor.push(caller, ids, edit),
+            Request::Retire => self.claimer.retire(),
         }
         self.settler.expire_overdue(core, now, out);
     }
@@ -405,11 +438,16 @@ impl State {
                 let peers = Peers { settler, is_rescuing: self.rescuer.may_find_claims() };
                 claimer.on_reply(step, reply, core, peers, context, out);
             }
-            Purpose::Settle(step) => settler.on_reply(step, reply, core, cleaner, context.now, out),
+            Purpose::Settle(step) => {
+                claimer.throttle.on_settled();
+                settler.on_reply(step, reply, core, cleaner, context.now, out);
+            }
             Purpose::Rescue(step) => self.rescuer.on_reply(step, reply, core, claimer, context, out),
             Purpose::Retention(step) => cleaner.on_reply(step, reply, core, context, out),
             Purpose::Extend(call) => self.extender.on_reply(call, reply, core, settler, context.now, out),
             Purpose::Edit(step) => self.editor.on_reply(step, reply, core, claimer, context, out),
+            Purpose::Cancel(step) => self.canceller.on_reply(step, reply, core, context.now, out),
+            Purpose::DeadRetention(step) => self.dead_retention.on_reply(step, reply, core, context, out),
             Purpose::OrphanLetter(step) => OrphanLetters::on_reply(step, reply, core, context.now, out),
             Purpose::Reconcile(step) => self.recheck.on_reply(step, reply, core, context.now, out),
             Purpose::Dispatch(step) => self.dispatch.on_reply(step, reply, core, claimer, context, out),
@@ -437,6 +475,13 @@ impl State {
             }
             IDLE_WATCH => dispatch.on_idle_workers_changed(event, core, claimer, now),
             OWN_IDLE_WATCH => dispatch.on_own_entry_changed(&event, claimer, out),
+            TALLY_WATCH => claimer.throttle.on_tallies_changed(event, core, now),
+            CONTROL_WATCH => {
+                if core.control.apply(event) {
+                    claimer.on_settings_changed(out);
+                }
+                self.canceller.on_control_changed(core);
+            }
             _ => self.on_workers_changed(event, now, out),
         }
     }
@@ -455,6 +500,7 @@ impl State {
 
     /// Drops everything that was read from the store, and has the claims checked.
     fn on_rollback(&mut self, out: &mut Outputs) {
+        self.claimer.throttle.on_rollback(out);
         if self.core.session.is_down() {
             out.push(Output::Reconciled);
             return;
@@ -462,6 +508,8 @@ impl State {
         self.claimer.on_rollback();
         self.dispatch.on_rollback(out);
         self.core.workers.on_rollback(out);
+        self.core.control.on_rollback(out);
+        self.canceller = Canceller::default();
         // The rollback may have restored claims that had ended.
         self.core.held.doubt_lists();
         self.recheck = Recheck::Worker;
@@ -471,9 +519,11 @@ impl State {
     /// session, unless their write was under way.
     fn on_session_down(&mut self, context: &Context<'_>, out: &mut Outputs) {
         self.core.workers.on_session_down();
+        self.core.control.on_session_down();
         self.claimer.on_session_down();
         self.rescuer = Rescuer::default();
         self.cleaner = Cleaner::default();
+        self.canceller = Canceller::default();
         self.orphan_letters = OrphanLetters::default();
         self.recheck = Recheck::default();
         self.dispatch = Dispatch::default();
@@ -494,6 +544,7 @@ impl State {
         }
         self.core.session.expire_timers(now);
         self.claimer.tick(&mut self.core, now);
+        self.dead_retention.tick(&self.core, now);
         self.settler.expire_overdue(&mut self.core, now, out);
         self.claimer.answer_if_barred(&self.core, out);
         if self.core.session.is_down() {
@@ -501,6 +552,7 @@ impl State {
         }
         if !self.claimer.is_empty() {
             self.core.workers.watch(out);
+            self.core.control.watch(out);
         }
         self.dispatch.tick(&self.core, &mut self.claimer, now, out);
         self.watch_ready(out);
@@ -531,7 +583,8 @@ impl State {
             }
             Turn::Add => self.adder.send(core, context, out),
             Turn::Edit => self.editor.send(core, out),
-            Turn::Retention => self.cleaner.send(core, context, out),
+            Turn::Cancel => self.canceller.send(core, out),
+            Turn::Retention => self.cleaner.send(core, context, out) || self.dead_retention.send(core, out),
         }
     }
 
@@ -585,6 +638,7 @@ impl Core {
         let keys = Keys::new(&name);
         Self {
             workers: Workers::new(keys.workers.clone()),
+            control: Control::new(keys.settings.clone()),
             name,
             keys,
             limits: Limits::of(capabilities),

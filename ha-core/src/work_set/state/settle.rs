@@ -46,6 +46,8 @@ pub(in crate::work_set) enum Verdict {
     Fail(String),
     /// The item is a dead letter for this reason.
     Bury(String),
+    /// The item can be claimed again at `due`. That is no failure.
+    Postpone { due: u64, reason: String },
     /// The item can be claimed again at once.
     Release,
     /// The deadline of the claim has passed. That counts as an abandoned claim.
@@ -76,6 +78,9 @@ impl Verdict {
                 Record { stage, failures, reason: reason.clone(), ..before }
             }
             Self::Bury(reason) => Record { stage: Stage::Dead { at: now }, reason: reason.clone(), ..before },
+            Self::Postpone { due, reason } => {
+                Record { stage: Stage::Open { due: *due }, reason: reason.clone(), ..before }
+            }
             Self::Release => Record { stage: Stage::Open { due: 0 }, ..before },
             Self::Overdue => before.abandoned(retry.max_abandons, now, OVERDUE),
         }
@@ -379,11 +384,13 @@ impl Settler {
     }
 
     /// Fails the completions, because their callers still hold the claims and can try again. All
-    /// other verdicts are retried, and so is a completion that an earlier request may have applied.
+    /// other verdicts are retried. So is a completion that has no caller, or that an earlier
+    /// request may have applied.
     fn on_write_failed(&mut self, settlements: Vec<Settlement>, error: &Error, out: &mut Outputs) {
         let mut retried = Vec::new();
         for mut settlement in settlements {
-            if settlement.is_completion() && (!settlement.may_be_applied || is_permanent(error)) {
+            let is_held = settlement.is_completion() && settlement.caller.is_some();
+            if is_held && (!settlement.may_be_applied || is_permanent(error)) {
                 let effect = if settlement.may_be_applied { Effect::Unknown } else { error.effect() };
                 self.answer(settlement, Err(error.duplicate().with_effect(effect)), out);
             } else {
@@ -401,7 +408,9 @@ impl Settler {
                     self.queue.push_back(defects::complete_without_token(settlement, item, &mut core.held));
                     continue;
                 }
-                Some((_, Record { stage: Stage::Done { token, .. }, payload, .. })) => {
+                Some((_, Record { stage: Stage::Done { token, .. }, payload, .. }))
+                    if *token != Stage::CANCELLED =>
+                {
                     let is_own = Some(*token) == settlement.token;
                     Ok(if is_own {
                         Settled::Applied

@@ -20,6 +20,9 @@ use crate::work_set::options::hash;
 /// How long a waiting worker leaves a new list to the worker whose share it is in.
 pub(super) const HEAD_START: Duration = Duration::from_millis(5);
 
+/// In a fleet of more workers than this, several have their turn at once.
+const TURNS: usize = 20;
+
 /// A worker adopts a list of another share when so many searches in a row have shown it. The other
 /// worker may be busy for hours, or may never claim again.
 const SIGHTINGS: u8 = 6;
@@ -44,6 +47,11 @@ impl Share {
         let view = workers.view();
         let rank = view.entries().position(|entry| Some(entry.key().name()) == workers.own_name());
         Self { rank: rank.unwrap_or(0), of: view.len().max(1) }
+    }
+
+    /// How long this worker leaves a task to those of lower rank.
+    pub(super) fn turn(&self) -> Duration {
+        HEAD_START * (1 + (self.rank % TURNS) as u32)
     }
 
     pub(super) fn contains(&self, list: &Name) -> bool {

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::Core;
 use super::candidate::{Candidate, Demand, Plan, admits, choose, plan};
-use super::txn::{Draft, Limits, Moment, millis};
+use super::txn::{Draft, Limits, Moment, millis, read_settings};
 use super::workers::Me;
 use crate::engine::Context;
 use crate::names::{Collection, Key};
@@ -23,8 +23,8 @@ use crate::work_set::record::{Keys, Tally, Worker};
 
 /// Builds a claim in which the store chooses. Returns `None` until this process has joined.
 ///
-/// The request also reads the first list of `ready` and of `later`. If the store takes nothing,
-/// they show when to try again.
+/// The request also reads the settings, and the first list of `ready` and of `later`. If the store
+/// takes nothing, those lists show when to try again.
 pub(super) fn request(core: &Core, demand: Demand, is_sorted: bool, context: &Context<'_>) -> Option<Txn> {
     let (keys, me) = (&core.keys, core.workers.me.as_ref()?);
     let number = context.numbers.fetch_add(1, Ordering::Relaxed);
@@ -40,11 +40,13 @@ pub(super) fn request(core: &Core, demand: Demand, is_sorted: bool, context: &Co
         reads_from: [&keys.ready, &keys.later, &keys.items].map(Clone::clone),
     };
     let txn = Txn::new().held(me.stamp.clone()).take(Take::new(choice));
-    Some(txn.read_back(keys.ready.clone(), Page::by_name(1)).read_back(keys.later.clone(), Page::by_name(1)))
+    let txn = read_settings(txn, keys).read_back(keys.ready.clone(), Page::by_name(1));
+    Some(txn.read_back(keys.later.clone(), Page::by_name(1)))
 }
 
-/// Turns the answer to [`request`] into that of a plain claim, and returns the plan that the store
-/// has followed. Returns `None`, and leaves the answer as it is, if the store has taken nothing.
+/// Turns the answer to [`request`], without the settings, into that of a plain claim, and returns
+/// the plan that the store has followed. Returns `None`, and leaves the answer as it is, if the
+/// store has taken nothing.
 pub(super) fn into_plain_claim(committed: &mut Committed, keys: &Keys) -> Option<Plan> {
     if committed.taken.is_empty() {
         return None;

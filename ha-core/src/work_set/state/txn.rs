@@ -31,7 +31,7 @@ pub(super) struct Limits {
 }
 
 impl Limits {
-    /// The operations that are kept for the worker's own entries and for a claim list.
+    /// The operations that are kept for the worker's own entries, a claim list and the ledger.
     const RESERVE: usize = 4;
     /// The lists that a claim or a completion changes: one ends, and one begins.
     const LISTS: usize = 2;
@@ -247,6 +247,15 @@ impl<'a> Draft<'a> {
         self.edit(|txn| txn.absent(key));
     }
 
+    /// Writes an entry that no tally counts. It must be as `stamp` shows it, or absent.
+    pub(super) fn put(&mut self, key: &Key, stamp: Option<&Stamp>, value: Bytes) {
+        self.edit(|txn| match stamp {
+            Some(stamp) => txn.update(stamp.clone(), value),
+            None => txn.create(key.clone(), value),
+        });
+        self.steps += 1;
+    }
+
     /// Adds the tally of a dead worker to the own one.
     pub(super) fn inherit(&mut self, tally: Tally) {
         self.change.add(tally);
@@ -363,6 +372,11 @@ pub(super) type Items = BTreeMap<Name, (Stamp, Record)>;
 /// Adds a read of each of these items to `txn`.
 pub(super) fn read_items<'a>(txn: Txn, keys: &Keys, ids: impl IntoIterator<Item = &'a Name>) -> Txn {
     ids.into_iter().fold(txn, |txn, id| txn.read_back(keys.items.clone(), Page::only(id.clone())))
+}
+
+/// Adds a read of the work-set's settings to `txn`.
+pub(super) fn read_settings(txn: Txn, keys: &Keys) -> Txn {
+    txn.read_back(keys.settings.collection().clone(), Page::only(keys.settings.name().clone()))
 }
 
 /// The items that [`read_items`] has found. `committed` must have no other reads.

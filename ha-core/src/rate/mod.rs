@@ -1,0 +1,271 @@
+//! Rate limits for the whole platform: at most *n* uses in every span of time.
+//!
+//! A [`RateLimit`] guards calls to an outside service. A work-set can have a
+//! [rate limit](crate::work_set::WorkSet::set_rate_limit) of its own. The
+//! [guide](crate::guide::limits) explains both.
+
+// `ledger` is the stored record of recent uses, and says why no wall clock is needed. `state` keeps
+// the callers of this process in a queue in front of it.
+
+#[cfg(test)]
+mod fuzz_test;
+pub(crate) mod ledger;
+mod state;
+
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use crate::engine::{Callers, Driver, Engine};
+use crate::error::{Error, ErrorKind};
+use crate::names::{Collection, Key, Name};
+use crate::report::Reading;
+use crate::session::{Client, Lifetime, Shared};
+use crate::setting;
+use crate::spi::Txn;
+use state::{ACQUIRE, Answer, Request, State, Want};
+
+/// Lets at most *n* uses begin in every sliding span of time, on all nodes together.
+///
+/// Cheap to clone. Get it from [`Coordinator::rate_limit`](crate::Coordinator::rate_limit).
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), ha_core::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// let mails = node.rate_limit("mail-provider", "2/1m".parse()?)?;
+/// mails.acquire().await?;
+/// // Send one mail.
+/// assert!(mails.try_acquire().await?);
+/// assert!(!mails.try_acquire().await?);
+/// # Ok(())
+/// # }
+/// ```
+///
+/// # Guarantees
+/// * No span of the rate's length has more uses than its count. No wall clock takes part.
+/// * A use still counts after its process has died or shut down. A restart gives no new allowance.
+/// * The callers of one process are served in order. Waiting sends no requests.
+///
+/// # Not promised
+/// * That the full rate is reached. Time counts only while a process knows the uses, so a new
+///   process takes them to be as old as their last writer has seen them.
+/// * That a caller acts at once. A process that is frozen after `acquire` makes its call later.
+/// * A rollback of the store forgets the uses that it has lost.
+#[derive(Clone)]
+#[must_use = "a rate limit does nothing until it is acquired"]
+pub struct RateLimit {
+    engine: Arc<Engine<State>>,
+    rate: Rate,
+}
+
+impl RateLimit {
+    pub(crate) fn new(shared: &Arc<Shared>, name: &Name, rate: Rate) -> Self {
+        let make = || (State::new(name.clone(), key(name)), Callers::default());
+        Self { engine: Engine::of(shared, "rate limit", name, make), rate }
+    }
+
+    /// The name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        self.engine.name().as_str()
+    }
+
+    /// The rate of this handle.
+    #[must_use]
+    pub fn rate(&self) -> Rate {
+        self.rate
+    }
+
+    /// Waits until the rate allows one more use, and counts it. The call waits through outages.
+    ///
+    /// # Errors
+    /// `Closed` after a shutdown; `Denied` from the backend.
+    ///
+    /// # Cancel safety
+    /// A caller that stops waiting uses nothing, unless its request was already under way.
+    pub async fn acquire(&self) -> Result<(), Error> {
+        self.acquire_many(1).await
+    }
+
+    /// Like [`acquire`](Self::acquire), for a call that counts as several uses.
+    ///
+    /// # Errors
+    /// As [`acquire`](Self::acquire), and `InvalidInput` for none, or for more than the rate's
+    /// count.
+    ///
+    /// # Cancel safety
+    /// As [`acquire`](Self::acquire).
+    pub async fn acquire_many(&self, uses: u32) -> Result<(), Error> {
+        self.ask(uses, true).await.map(drop)
+    }
+
+    /// Counts one use if the rate allows it now. Otherwise returns false.
+    ///
+    /// # Errors
+    /// As [`acquire`](Self::acquire), and `Unavailable` or `Recovering` instead of waiting.
+    ///
+    /// # Cancel safety
+    /// As [`acquire`](Self::acquire).
+    pub async fn try_acquire(&self) -> Result<bool, Error> {
+        self.ask(1, false).await
+    }
+
+    /// Forgets all uses, and so leaves nothing of this rate limit in the store.
+    ///
+    /// # Errors
+    /// As [`Store::commit`](crate::store::Store::commit).
+    ///
+    /// # Cancel safety
+    /// The uses may or may not be forgotten.
+    pub async fn reset(&self) -> Result<(), Error> {
+        let (shared, key) = (self.engine.shared(), key(self.engine.name()));
+        if let Some(entry) = Reading::begin(shared).one(&key).await? {
+            // After a conflict, another process has reset it.
+            drop(Client::of(shared).commit(Txn::new().delete(entry.stamp().clone())).await?);
+        }
+        self.engine.request(Request::Reread);
+        Ok(())
+    }
+
+    async fn ask(&self, uses: u32, waits: bool) -> Result<bool, Error> {
+        let rate = self.rate;
+        if uses == 0 || uses > rate.count {
+            return Err(Error::new(ErrorKind::InvalidInput, ACQUIRE)
+                .on(format_args!("{:?}", self.name()))
+                .because(format_args!("{uses} uses were asked for at once; ask for 1 to {}", rate.count)));
+        }
+        let request = |caller| Request::Acquire(Want { caller, uses, rate, waits });
+        let cancel = |caller| Request::Cancel { caller };
+        self.engine.call_or_cancel(ACQUIRE, &self.engine.callers, request, cancel).await
+    }
+}
+
+impl fmt::Debug for RateLimit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RateLimit").field("name", &self.name()).field("rate", &self.rate).finish()
+    }
+}
+
+impl Driver for State {
+    type Callers = Callers<bool>;
+
+    fn deliver(engine: &Arc<Engine<Self>>, Answer { caller, result }: Answer, _: Option<&Arc<Lifetime>>) {
+        engine.callers.answer(caller, result);
+    }
+}
+
+fn key(name: &Name) -> Key {
+    Collection::of("rate", &[name]).key(Name::internal("uses"))
+}
+
+/// A count of uses in a span of time. As text it is `100/1m`, or `10/s`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Rate {
+    count: u32,
+    span: Duration,
+}
+
+impl Rate {
+    /// The longest span: a year.
+    pub const MAX_SPAN: Duration = Duration::from_secs(366 * 24 * 60 * 60);
+
+    /// At most `count` uses in every `span`. The span is rounded up to milliseconds.
+    ///
+    /// # Errors
+    /// `InvalidInput` for a count or a span of zero, and for a span above
+    /// [`MAX_SPAN`](Self::MAX_SPAN).
+    pub fn new(count: u32, span: Duration) -> Result<Self, Error> {
+        let refuse = |reason| Error::new(ErrorKind::InvalidInput, "use rate").because(reason);
+        if count == 0 {
+            return Err(refuse("a count of zero would allow nothing for ever; use at least 1"));
+        }
+        if span.is_zero() || span > Self::MAX_SPAN {
+            return Err(refuse("its span must be more than zero, and at most 366 days"));
+        }
+        Ok(Self { count, span: Duration::from_millis(span.as_nanos().div_ceil(1_000_000) as u64) })
+    }
+
+    /// How many uses a span may have.
+    #[must_use]
+    pub fn count(self) -> u32 {
+        self.count
+    }
+
+    /// The length of the span.
+    #[must_use]
+    pub fn span(self) -> Duration {
+        self.span
+    }
+}
+
+impl FromStr for Rate {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        let refuse = || {
+            Error::new(ErrorKind::InvalidInput, "read rate")
+                .on(format_args!("{text:?}"))
+                .because("write a count and a span of time, such as 10/s or 500/1m30s")
+        };
+        let (count, span) = setting::trimmed(text).split_once('/').ok_or_else(refuse)?;
+        let span = span.trim();
+        let one = if span.starts_with(char::is_alphabetic) { "1" } else { "" };
+        let span = setting::duration(&format!("{one}{span}")).map_err(|error| refuse().with_source(error))?;
+        Self::new(count.trim().parse::<u32>().map_err(|error| refuse().with_source(error))?, span)
+    }
+}
+
+impl fmt::Display for Rate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let millis = self.span.as_millis();
+        let units = [(3_600_000, "h"), (60_000, "m"), (1_000, "s")];
+        let (length, unit) =
+            units.into_iter().find(|(length, _)| millis.is_multiple_of(*length)).unwrap_or((1, "ms"));
+        write!(f, "{}/{}{unit}", self.count, millis / length)
+    }
+}
+
+impl TryFrom<String> for Rate {
+    type Error = Error;
+
+    fn try_from(text: String) -> Result<Self, Error> {
+        text.parse()
+    }
+}
+
+impl From<Rate> for String {
+    fn from(rate: Rate) -> Self {
+        rate.to_string()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Rate;
+
+    #[test]
+    fn a_rate_is_read_as_people_write_it_and_shown_in_one_form() {
+        let forms =
+            [("10/s", "10/1s"), (" 500 / 1m30s\n", "500/90s"), ("3/H", "3/1h"), ("1/250ms", "1/250ms")];
+        for (text, shown) in forms {
+            let rate: Rate = text.parse().unwrap();
+            assert_eq!((rate.to_string().as_str(), shown.parse().ok()), (shown, Some(rate)));
+        }
+    }
+
+    #[test]
+    fn a_bad_rate_is_refused_with_its_cause() {
+        let causes = [("0/s", "at least 1"), ("1/0s", "more than zero"), ("10", "10/s"), ("-1/s", "10/s")];
+        for (text, cause) in causes {
+            let error = text.parse::<Rate>().unwrap_err().to_string();
+            assert!(error.contains(cause), "{text}: {error}");
+        }
+    }
+}

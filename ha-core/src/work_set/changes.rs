@@ -1,0 +1,205 @@
+//! Calls that change items which were added: replace, postpone, cancel, redrive and remove.
+
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::item::Start;
+use super::state::{Edit, Request};
+use super::{Item, Status, WorkSet};
+use crate::error::Error;
+use crate::names::Name;
+
+impl<T: Serialize> WorkSet<T> {
+    /// Puts `item` in the place of the item with its id, in one step. An item that runs is left
+    /// alone.
+    ///
+    /// The new item has its own payload, headers, priority and time, and has never failed. With
+    /// [`after`](Item::after) this debounces: the item runs once the calls have paused for that
+    /// long.
+    ///
+    /// # Guarantees
+    /// A worker gets the old item or the new one. After [`Replaced::Waiting`], no worker gets the
+    /// old one. Unlike [`add`](Self::add), this begins an item again that has ended.
+    ///
+    /// # Errors
+    /// As [`add_all`](Self::add_all). With effect [`Unknown`](crate::Effect::Unknown), the item may
+    /// have been replaced, and may have run.
+    ///
+    /// # Cancel safety
+    /// The change goes on in the background.
+    pub async fn replace(&self, item: Item<T>) -> Result<Replaced, Error> {
+        let (id, record) = self.record_of(&item)?;
+        Ok(match self.edit_one("replace item", id, Edit::Replace(record)).await? {
+            None => Replaced::Added,
+            Some(Status::Ready) => Replaced::Waiting,
+            Some(Status::Claimed) => Replaced::Running,
+            Some(ended) => Replaced::Ended(ended),
+        })
+    }
+}
+
+impl<T> WorkSet<T> {
+    /// Makes a waiting item due `delay` from now, in one step. That can be earlier than before, so
+    /// a delay of zero ends a back-off.
+    ///
+    /// # Errors
+    /// As [`redrive`](Self::redrive).
+    ///
+    /// # Cancel safety
+    /// The change goes on in the background.
+    pub async fn postpone(&self, id: &str, delay: Duration) -> Result<Postponed, Error> {
+        let start = if delay.is_zero() { Start::Now } else { Start::After(delay) };
+        let edit = Edit::Postpone { due: start.due(self.engine.shared().runtime().wall_clock()) };
+        Ok(match self.edit_one("postpone item", Name::parse(id)?, edit).await? {
+            None => Postponed::NoSuchItem,
+            Some(Status::Ready) => Postponed::Applied,
+            Some(status) => Postponed::TooLate(status),
+        })
+    }
+
+    /// Ends an item that waits or runs, on any node. It is remembered as
+    /// [`Cancelled`](Status::Cancelled) for the [retention](Self::retention) of this handle.
+    ///
+    /// # Guarantees
+    /// An item is cancelled or completed, never both. If it runs, the fence of its claim fails from
+    /// this call on. Its grant is lost a moment later, and [`run`](Self::run) drops the handler.
+    ///
+    /// # Not promised
+    /// The call does not wait for the handler, and undoes nothing that the handler has done.
+    ///
+    /// # Errors
+    /// As [`redrive`](Self::redrive).
+    ///
+    /// # Cancel safety
+    /// The change goes on in the background.
+    pub async fn cancel(&self, id: &str) -> Result<Cancelled, Error> {
+        let edit = Edit::Cancel(self.policy.retention);
+        Ok(match self.edit_one("cancel item", Name::parse(id)?, edit).await? {
+            None => Cancelled::NoSuchItem,
+            Some(Status::Ready) => Cancelled::WhileWaiting,
+            Some(Status::Claimed) => Cancelled::WhileRunning,
+            Some(ended) => Cancelled::TooLate(ended),
+        })
+    }
+
+    /// Makes dead letters ready again, as if they had never failed. Returns for each id whether it
+    /// was a dead letter.
+    ///
+    /// # Errors
+    /// * `Unavailable`, `Recovering`, `SessionLost`: try again. With effect
+    ///   [`Unknown`](crate::Effect::Unknown), some items may have been redriven.
+    /// * `InvalidInput` for a bad id, `Unsupported` on an observer, and `Closed` after a shutdown.
+    ///
+    /// Without a session, the call waits for the next one.
+    ///
+    /// # Cancel safety
+    /// The change goes on in the background.
+    pub async fn redrive<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
+        let found = self.edit("redrive items", parse(ids)?, Edit::Redrive).await?;
+        Ok(found.iter().map(|status| matches!(status, Some(Status::Dead(_)))).collect())
+    }
+
+    /// Deletes items in any state. Returns for each id whether it existed.
+    ///
+    /// If a worker holds a claim of such an item, its next call on that claim answers
+    /// [`Stale`](Settled::Stale). Until then its grant stays valid. That holds also if the id is
+    /// added again and another worker claims it, with a larger token.
+    ///
+    /// # Errors
+    /// As [`redrive`](Self::redrive).
+    ///
+    /// # Cancel safety
+    /// The change goes on in the background.
+    pub async fn remove<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
+        Ok(self.edit("remove items", parse(ids)?, Edit::Remove).await?.iter().map(Option::is_some).collect())
+    }
+
+    async fn edit_one(&self, operation: &'static str, id: Name, edit: Edit) -> Result<Option<Status>, Error> {
+        Ok(self.edit(operation, vec![id], edit).await?.pop().flatten())
+    }
+
+    /// Returns the state that each item was in.
+    pub(super) async fn edit(
+        &self,
+        operation: &'static str,
+        ids: Vec<Name>,
+        edit: Edit,
+    ) -> Result<Vec<Option<Status>>, Error> {
+        self.refuse_observer(operation)?;
+        let request = |caller| Request::Edit { caller, ids, edit };
+        self.engine.call(operation, &self.engine.callers.edits, request).await
+    }
+}
+
+fn parse<'a>(ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<Name>, Error> {
+    ids.into_iter().map(Name::parse).collect()
+}
+
+/// The result of [`WorkSet::replace`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use = "an item that runs is not replaced"]
+#[non_exhaustive]
+pub enum Replaced {
+    /// No item had this id, so the item was added.
+    Added,
+    /// The item has replaced one that waited.
+    Waiting,
+    /// The item has replaced one that had ended in this way.
+    Ended(Status),
+    /// The item with this id runs, so nothing was changed. [Cancel](WorkSet::cancel) it or
+    /// [wait for](WorkSet::wait_for) it, and try again.
+    Running,
+}
+
+impl Replaced {
+    /// Whether the new item is stored.
+    #[must_use]
+    pub fn is_applied(&self) -> bool {
+        *self != Self::Running
+    }
+}
+
+/// The result of [`WorkSet::postpone`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use = "only an item that waits is postponed"]
+#[non_exhaustive]
+pub enum Postponed {
+    /// The item has its new time.
+    Applied,
+    /// The item runs or has ended, so nothing was changed.
+    TooLate(Status),
+    /// No item has this id.
+    NoSuchItem,
+}
+
+impl Postponed {
+    /// Whether the item has its new time.
+    #[must_use]
+    pub fn is_applied(&self) -> bool {
+        *self == Self::Applied
+    }
+}
+
+/// The result of [`WorkSet::cancel`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use = "an item that has ended is not cancelled"]
+#[non_exhaustive]
+pub enum Cancelled {
+    /// The item waited, and is cancelled.
+    WhileWaiting,
+    /// A worker held the item, and it is cancelled. A part of its work may be done.
+    WhileRunning,
+    /// The item had already ended in this way, so nothing was changed.
+    TooLate(Status),
+    /// No item has this id.
+    NoSuchItem,
+}
+
+impl Cancelled {
+    /// Whether this call has cancelled the item.
+    #[must_use]
+    pub fn is_applied(&self) -> bool {
+        matches!(self, Self::WhileWaiting | Self::WhileRunning)
+    }
+}

@@ -1,0 +1,191 @@
+//! Deletes a work-set.
+//!
+//! No lock keeps other processes out meanwhile, so each step is safe beside them:
+//!
+//! 1. The machine removes the items, like any other removal. That keeps lists and counts right.
+//! 2. The remaining entries are read, and then the items once more. If there is none, no list that
+//!    was read is needed. An item that is added later has a list of its own.
+//! 3. Those entries are deleted if they are unchanged. A producer whose entries are gone joins
+//!    again with its next write. The settings go last.
+//!
+//! The steps repeat until nothing is left. A deletion that is cut short leaves a sound work-set.
+
+use std::collections::BTreeSet;
+
+use super::record::{Keys, Tally, Worker};
+use super::state::Edit;
+use super::{Stats, WorkSet};
+use crate::defects::{Bug, planted};
+use crate::error::{Error, ErrorKind};
+use crate::names::Name;
+use crate::report::Reading;
+use crate::session::commands::record::standing_key;
+use crate::session::{Client, Kind};
+use crate::spi::{Entry, Lineage, Naming, Page, Txn};
+
+/// The operation in errors.
+const DELETE: &str = "delete work-set";
+/// How often the steps are repeated while other processes go on writing.
+const ROUNDS: usize = 6;
+
+impl<T> WorkSet<T> {
+    /// Deletes a work-set that has no work left, with its done items, its settings and its pause.
+    /// Returns whether it existed.
+    ///
+    /// The name can be used again at once. The ids of the done items are then new.
+    ///
+    /// # Guarantees
+    /// No item is lost that waits, runs or is a dead letter, also if it is added during the call.
+    ///
+    /// # Errors
+    /// * `InUse` if the work-set has such items or workers. A process is a worker until its
+    ///   [`run`](Self::run) ends. If it claims by hand, it stays one until it shuts down.
+    /// * The errors of [`remove`](Self::remove). A part of the work-set may be deleted; try again.
+    ///
+    /// # Cancel safety
+    /// A part of the work-set may be deleted. The rest goes on working.
+    pub async fn delete(&self) -> Result<bool, Error> {
+        self.delete_by(Edit::RemoveDone).await
+    }
+
+    /// Like [`delete`](Self::delete), and discards the items that wait and the dead letters too.
+    ///
+    /// # Errors
+    /// `InUse` if the work-set has workers, and the errors of [`remove`](Self::remove).
+    ///
+    /// # Cancel safety
+    /// As [`delete`](Self::delete).
+    pub async fn delete_with_items(&self) -> Result<bool, Error> {
+        self.delete_by(Edit::Remove).await
+    }
+
+    async fn delete_by(&self, edit: Edit) -> Result<bool, Error> {
+        self.refuse_observer(DELETE)?;
+        let (shared, keys) = (self.engine.shared(), self.keys());
+        for round in 0..ROUNDS {
+            let (reading, lineage) = (Reading::begin(shared), shared.lineage());
+            self.refuse_workers(&reading, &reading.all(&keys.workers).await?).await?;
+            if edit == Edit::RemoveDone {
+                self.refuse_items(self.stats().await?)?;
+            }
+            self.remove_items(&reading, &keys, &edit).await?;
+            let rest = Rest::read(&reading, &keys, self.engine.name()).await?;
+            let has_items = !reading.page(&keys.items, Page::by_name(1)).await?.items.is_empty();
+            if has_items && !planted(Bug::DeletedBesideItems) {
+                continue;
+            }
+            if rest.is_empty() {
+                return Ok(round > 0);
+            }
+            self.refuse_workers(&reading, &rest.workers).await?;
+            self.delete_rest(rest, &keys, lineage).await?;
+        }
+        Err(self.error(ErrorKind::InUse, DELETE, "other processes go on writing to it; stop them first"))
+    }
+
+    async fn refuse_workers(&self, reading: &Reading, workers: &[Entry]) -> Result<(), Error> {
+        let shared = self.engine.shared();
+        let own = Client::of(shared).life(DELETE)?.session().id().clone();
+        // The entry of this process may be from earlier claims. Its callers show the present ones.
+        let mut nodes =
+            BTreeSet::from_iter(self.engine.callers.is_working().then(|| shared.identity().node.to_string()));
+        for entry in workers.iter().filter(|entry| Worker::decode(entry.value()).is_some_and(|it| it.claims))
+        {
+            let Some(session) = entry.owner().filter(|session| **session != own) else { continue };
+            let process = reading.process_of(session.as_str()).await?;
+            nodes
+                .insert(process.map_or_else(|| format!("session {session}"), |process| process.node.clone()));
+        }
+        if nodes.is_empty() {
+            return Ok(());
+        }
+        let more = if nodes.len() > 5 { " and others" } else { "" };
+        let nodes = nodes.into_iter().take(5).collect::<Vec<_>>().join(", ");
+        Err(self.error(
+            ErrorKind::InUse,
+            DELETE,
+            &format!("it has workers on {nodes}{more}; stop them first"),
+        ))
+    }
+
+    fn refuse_items(&self, Stats { ready, claimed, dead, .. }: Stats) -> Result<(), Error> {
+        if ready == 0 && claimed == 0 && dead == 0 {
+            return Ok(());
+        }
+        let reason = format!(
+            "it has items that would be lost ({ready} waiting, {claimed} claimed, {dead} dead); let them \
+             end, or delete it with its items"
+        );
+        Err(self.error(ErrorKind::InUse, DELETE, &reason))
+    }
+
+    async fn remove_items(&self, reading: &Reading, keys: &Keys, edit: &Edit) -> Result<(), Error> {
+        let mut page = Page::by_name(Page::MAX_LIMIT / 10);
+        loop {
+            let items = reading.page(&keys.items, page.clone()).await?;
+            let ids: Vec<Name> = items.items.iter().map(|item| item.key().name().clone()).collect();
+            let Some(last) = ids.last().cloned() else { return Ok(()) };
+            self.edit(DELETE, ids, edit.clone()).await?;
+            page = Page::after(last, page.limit());
+        }
+    }
+
+    /// Stops at the first conflict. A rollback could restore items whose lists were read as spare,
+    /// so each request is bound to `lineage`.
+    async fn delete_rest(&self, rest: Rest, keys: &Keys, lineage: Lineage) -> Result<(), Error> {
+        let (shared, client) = (self.engine.shared(), Client::of(self.engine.shared()));
+        let delete =
+            |txn: Txn, entry: &Entry| txn.unchanged(entry.stamp().clone()).delete(entry.stamp().clone());
+        let batch = shared.capabilities().operations_max.saturating_sub(1).clamp(2, 100);
+        let entries: Vec<&Entry> = [&rest.workers, &rest.lists].into_iter().flatten().collect();
+        let mut txns: Vec<Txn> =
+            entries.chunks(batch).map(|it| it.iter().copied().fold(Txn::new(), delete)).collect();
+        if rest.tallies.len() > batch {
+            // Tallies that do not fit into one request are summed up first, so that the counts are
+            // right in between. The next round deletes the sums.
+            for tallies in rest.tallies.chunks(batch) {
+                let key = keys.tallies.key(Name::internal(format!("sum-{:x}", shared.runtime().random())));
+                let sum = Txn::new().create_persistent(key, Tally::sum(tallies).encode(), Naming::Unique);
+                txns.push(tallies.iter().fold(sum, delete));
+            }
+        } else {
+            let last = [rest.tallies, rest.settings].into_iter().filter(|entries| !entries.is_empty());
+            txns.extend(last.map(|entries| entries.iter().fold(Txn::new(), delete)));
+        }
+        for txn in txns {
+            if !client.commit(txn.asked_in(lineage)).await?.is_committed() {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The entries of a work-set besides its items.
+struct Rest {
+    workers: Vec<Entry>,
+    /// The lists of all kinds, and the dead letters.
+    lists: Vec<Entry>,
+    tallies: Vec<Entry>,
+    /// The settings, the records of claims and cancellations, and the pause.
+    settings: Vec<Entry>,
+}
+
+impl Rest {
+    async fn read(reading: &Reading, keys: &Keys, name: &Name) -> Result<Self, Error> {
+        let mut lists = Vec::new();
+        for collection in [&keys.ready, &keys.later, &keys.claims, &keys.done, &keys.dead] {
+            lists.extend(reading.all(collection).await?);
+        }
+        let mut settings = Vec::new();
+        for key in [&keys.settings, &keys.cancellations, &keys.ledger, &standing_key(Kind::WorkSet, name)] {
+            settings.extend(reading.one(key).await?);
+        }
+        let (workers, tallies) = (reading.all(&keys.workers).await?, reading.all(&keys.tallies).await?);
+        Ok(Self { workers, lists, tallies, settings })
+    }
+
+    fn is_empty(&self) -> bool {
+        [&self.workers, &self.lists, &self.tallies, &self.settings].iter().all(|entries| entries.is_empty())
+    }
+}

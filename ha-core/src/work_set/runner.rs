@@ -1,0 +1,302 @@
+//! Runs a handler for each item: [`WorkSet::run`].
+//!
+//! The runner is one future, which polls all handlers. So when it is dropped, each handler is gone
+//! before its item is given back (R4). Each poll starts handlers for new claims, settles the claims
+//! of those that have ended, and asks for as many items as there is room for.
+//!
+//! The runner does not wait for a settlement. The machine sends all that have come together in one
+//! request, and retries it for as long as the session lives.
+
+use std::any::Any;
+use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use bytes::BytesMut;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tracing::{Instrument, Span};
+
+use super::claim::Ticket;
+use super::state::{Request, Verdict};
+use super::{Attempt, Failure, WorkSet, encode};
+use crate::defects::{Bug, planted};
+use crate::election::guarded;
+use crate::error::{Error, ErrorKind};
+use crate::runtime::BoxFuture;
+use crate::session::LossReason;
+use crate::visible::Visible;
+
+/// The operation in errors.
+const RUN: &str = "run work-set";
+
+impl<T: DeserializeOwned> WorkSet<T> {
+    /// Calls `handler` for each item that this process claims, for at most `concurrency` at once.
+    /// Returns after a shutdown.
+    ///
+    /// ```
+    /// # use std::sync::Arc;
+    /// # use std::time::Duration;
+    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+    /// let work = node.work_set::<String>("numbers")?;
+    /// # work.add("n-1", &"21".to_string()).await?;
+    /// let worker = work.run(10, |attempt| async move {
+    ///     let number: u32 = attempt.item().parse()?;
+    ///     Ok(2 * number)
+    /// });
+    /// # let stop = async { work.wait_drained().await?; node.shutdown(Duration::from_secs(5)).await };
+    /// # let worker = async { tokio::try_join!(worker, stop) };
+    /// worker.await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// The handlers run concurrently within this future. Move work that blocks to another thread.
+    ///
+    /// # Guarantees
+    /// * `Ok` completes the item with its result. An error or a panic fails it, and a [`Failure`]
+    ///   can say "never again" or "again at this time".
+    /// * A handler is dropped at the [deadline](Self::deadline), when its claim is lost, and when
+    ///   its item is [cancelled](Self::cancel).
+    /// * A shutdown lets the handlers finish, until shortly before its deadline. A drain and a
+    ///   pause let them finish too. No further one begins.
+    ///
+    /// # Errors
+    /// `InvalidInput` for a concurrency of zero, and `Unsupported` on an observer. The runner waits
+    /// through outages.
+    ///
+    /// # Cancel safety
+    /// Dropping the future drops the handlers, and then gives their items back.
+    pub async fn run<F, Fut, R>(&self, concurrency: usize, handler: F) -> Result<(), Error>
+    where
+        F: FnMut(Attempt<T>) -> Fut,
+        Fut: Future<Output = Result<R, Failure>> + Send,
+        R: Serialize,
+    {
+        self.serve(concurrency, Function(handler)).await
+    }
+
+    pub(super) async fn serve(&self, concurrency: usize, mut handler: impl Handler<T>) -> Result<(), Error> {
+        self.refuse_observer(RUN)?;
+        if concurrency == 0 {
+            return Err(Error::new(ErrorKind::InvalidInput, RUN)
+                .on(format_args!("{:?}", self.name()))
+                .because("with a concurrency of zero no item would ever run; use at least 1"));
+        }
+        let mut runner = Runner::new(self.clone(), concurrency);
+        let mut running = FuturesUnordered::new();
+        poll_fn(|cx| {
+            while let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx) {
+                let span = attempt.span().clone();
+                let begun = catch_unwind(AssertUnwindSafe(|| handler.call(attempt)));
+                running.push(finish(begun, ticket, span.clone()).instrument(span));
+            }
+            let mut ended = Vec::new();
+            while let Poll::Ready(Some(one)) = running.poll_next_unpin(cx) {
+                ended.push(one);
+            }
+            Ticket::settle_all_in_background(ended);
+            runner.ask_for_more(running.len(), &mut handler, cx);
+            runner.end.take_if(|_| running.is_empty()).map_or(Poll::Pending, Poll::Ready)
+        })
+        .await
+    }
+}
+
+/// A function, or a service of `tower`.
+pub(super) trait Handler<T> {
+    type Result: Serialize;
+    type Future: Future<Output = Result<Self::Result, Failure>> + Send;
+
+    /// Waits until the handler takes a call. After an error it takes no more.
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Failure>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, attempt: Attempt<T>) -> Self::Future;
+}
+
+struct Function<F>(F);
+
+impl<T, F, Fut, R> Handler<T> for Function<F>
+where
+    F: FnMut(Attempt<T>) -> Fut,
+    Fut: Future<Output = Result<R, Failure>> + Send,
+    R: Serialize,
+{
+    type Result = R;
+    type Future = Fut;
+
+    fn call(&mut self, attempt: Attempt<T>) -> Fut {
+        (self.0)(attempt)
+    }
+}
+
+/// The claims of a runner that have no handler yet.
+struct Runner<T> {
+    work: WorkSet<T>,
+    concurrency: usize,
+    /// The handle's deadline. It begins with the handler, not while a claim is in `waiting`.
+    deadline: Option<Duration>,
+    claiming: Option<BoxFuture<'static, Result<Vec<Ticket>, Error>>>,
+    waiting: VecDeque<Ticket>,
+    /// The result of the runner, once it claims no more.
+    end: Option<Result<(), Error>>,
+}
+
+impl<T: DeserializeOwned> Runner<T> {
+    fn new(mut work: WorkSet<T>, concurrency: usize) -> Self {
+        let deadline = work.policy.deadline.take();
+        work.policy.outlasts_shutdown = true;
+        Self { work, concurrency, deadline, claiming: None, waiting: VecDeque::new(), end: None }
+    }
+
+    /// The next claim that can begin now.
+    fn next_attempt(
+        &mut self,
+        handler: &mut impl Handler<T>,
+        cx: &mut Context<'_>,
+    ) -> Option<(Ticket, Attempt<T>)> {
+        self.poll_claims(cx);
+        while !self.waiting.is_empty() && self.is_ready(handler, cx) {
+            let ticket = self.waiting.pop_front()?;
+            // A claim that was lost while it waited here may belong to another worker by now.
+            if ticket.grant.is_valid()
+                && let Some(item) = ticket.decode()
+            {
+                if let Some(span) = self.deadline {
+                    ticket.start_deadline(span);
+                }
+                let attempt = Attempt::new(ticket.claimed(), item);
+                return Some((ticket, attempt));
+            }
+        }
+        None
+    }
+
+    fn ask_for_more(&mut self, running: usize, handler: &mut impl Handler<T>, cx: &mut Context<'_>) {
+        let room = self.concurrency - running;
+        let is_served = self.end.is_some() || self.claiming.is_some() || !self.waiting.is_empty();
+        if is_served || room == 0 || !self.is_ready(handler, cx) {
+            return;
+        }
+        self.claiming = Some(self.work.next_tickets(room));
+        self.poll_claims(cx);
+        if self.claiming.is_none() {
+            // The store has answered at once. Other tasks get their turn before the next round.
+            cx.waker().wake_by_ref();
+        }
+    }
+
+    fn poll_claims(&mut self, cx: &mut Context<'_>) {
+        let Some(Poll::Ready(claimed)) = self.claiming.as_mut().map(|it| it.as_mut().poll(cx)) else {
+            return;
+        };
+        self.claiming = None;
+        match claimed {
+            Ok(tickets) => self.waiting.extend(tickets),
+            Err(error) => self.stop(Err(error)),
+        }
+    }
+
+    fn is_ready(&mut self, handler: &mut impl Handler<T>, cx: &mut Context<'_>) -> bool {
+        if self.work.engine.shared().is_closing() {
+            self.stop(Ok(()));
+            return false;
+        }
+        match handler.poll_ready(cx) {
+            Poll::Ready(Ok(())) => return true,
+            Poll::Ready(Err(failure)) => self.stop(Err(Error::new(ErrorKind::Unavailable, RUN)
+                .on(format_args!("{:?}", self.work.name()))
+                .because(format_args!("its service takes no more calls: {}", failure.reason())))),
+            Poll::Pending => {}
+        }
+        false
+    }
+
+    /// Claims no more, and gives back the items that have not begun.
+    fn stop(&mut self, end: Result<(), Error>) {
+        let shared = self.work.engine.shared();
+        let is_shutdown = !shared.is_forked() && shared.is_closing();
+        (self.claiming, self.end) = (None, Some(if is_shutdown { Ok(()) } else { end }));
+        self.waiting.clear();
+    }
+}
+
+impl<T> Drop for Runner<T> {
+    fn drop(&mut self) {
+        self.claiming = None;
+        self.work.engine.request(Request::Retire);
+    }
+}
+
+/// Runs a handler to its end, or until its claim is lost. `begun` is the result of calling it.
+///
+/// A future drops its parameters in their order if it was never polled, so the handler is first.
+async fn finish<R: Serialize>(
+    begun: std::thread::Result<impl Future<Output = Result<R, Failure>> + Send>,
+    ticket: Ticket,
+    span: Span,
+) -> (Ticket, Verdict) {
+    let work = async {
+        let mut handler = pin!(begun.map_err(panicked)?);
+        let mut poll = |cx: &mut Context<'_>| catch_unwind(AssertUnwindSafe(|| handler.as_mut().poll(cx)));
+        let result = poll_fn(|cx| poll(cx).unwrap_or_else(|panic| Poll::Ready(Err(panicked(panic))))).await?;
+        // A retry would do the work again, and come to the same result.
+        encode(&mut BytesMut::new(), "complete item", ticket.id.as_str(), &result).map_err(Failure::permanent)
+    };
+    let ended = if planted(Bug::HandlerOutlivesClaim) {
+        Some(work.await)
+    } else {
+        guarded(&ticket.grant, work).await
+    };
+    let verdict = match ended {
+        Some(Ok(result)) => Verdict::Complete(result),
+        Some(Err(failure)) => failure.into_verdict(ticket.engine.shared().runtime().wall_clock()),
+        None => Verdict::Release,
+    };
+    span.record("outcome", report(&verdict, ticket.grant.loss()));
+    (ticket, verdict)
+}
+
+/// Logs any outcome of an attempt but a completion, and returns its name.
+fn report(verdict: &Verdict, loss: Option<LossReason>) -> &'static str {
+    match verdict {
+        Verdict::Complete(_) => "completed",
+        Verdict::Fail(reason) => {
+            tracing::warn!(reason = %Visible(reason), "an attempt has failed");
+            "failed"
+        }
+        Verdict::Bury(reason) => {
+            tracing::warn!(reason = %Visible(reason), "an item is put aside as a dead letter");
+            "buried"
+        }
+        Verdict::Postpone { reason, .. } => {
+            tracing::debug!(reason = %Visible(reason), "an item is postponed");
+            "postponed"
+        }
+        Verdict::Release | Verdict::Overdue if loss == Some(LossReason::Cancelled) => {
+            tracing::info!("a handler is dropped, because its item was cancelled");
+            "cancelled"
+        }
+        Verdict::Release | Verdict::Overdue => {
+            let reason = loss.unwrap_or(LossReason::Expired);
+            tracing::warn!(%reason, "a handler is dropped, because its claim was lost");
+            if reason == LossReason::Overdue { "overdue" } else { "lost" }
+        }
+    }
+}
+
+fn panicked(panic: Box<dyn Any + Send>) -> Failure {
+    let message = panic.downcast::<String>().map(|text| *text);
+    let message = message.or_else(|panic| panic.downcast::<&str>().map(|text| (*text).to_owned()));
+    format!("its handler has panicked: {}", message.as_deref().unwrap_or("no message")).into()
+}

@@ -1,0 +1,100 @@
+//! Ends the claims of items that another process has cancelled.
+//!
+//! A cancellation writes the item, so the claim can change nothing from then on. The same commit
+//! names the item in the entry `control/cancelled`, which all workers watch. A worker that holds a
+//! named item reads it, and ends the grant. Other workers send no request.
+//!
+//! The entry names only the items of the latest commit, and counts the commits. A worker that has
+//! missed one reads all items that it holds.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use super::txn::{found_items, read_items};
+use super::{Core, Outputs, Purpose, Reply};
+use crate::defects::{Bug, planted};
+use crate::names::Name;
+use crate::session::LossReason;
+use crate::spi::{Stamp, Txn};
+use crate::time::Instant;
+use crate::work_set::lists::Cancellations;
+
+#[derive(Debug, Default)]
+pub(super) struct Canceller {
+    /// The entry as it was last seen, with its count.
+    seen: Option<(Stamp, u64)>,
+    /// The items that were named since the last turn.
+    named: BTreeSet<Name>,
+    has_missed: bool,
+    /// The claims whose items are to be read.
+    unchecked: VecDeque<u64>,
+}
+
+/// The claims whose items a request reads.
+#[derive(Debug)]
+pub(super) struct Step(Vec<u64>);
+
+impl Canceller {
+    /// Notes the items that the watch on `control` shows as cancelled.
+    pub(super) fn on_control_changed(&mut self, core: &Core) {
+        if planted(Bug::CancellationUntold) {
+            return;
+        }
+        let Some(entry) = core.control.get(&core.keys.cancellations) else { return };
+        if self.seen.as_ref().is_some_and(|(stamp, _)| stamp == entry.stamp()) {
+            return;
+        }
+        let Cancellations { count, ids } = Cancellations::decode(entry.value()).unwrap_or_default();
+        let before = self.seen.take().filter(|(stamp, _)| stamp.is_same_incarnation(entry.stamp()));
+        self.has_missed |= before.map(|(_, before)| before.wrapping_add(1)) != Some(count);
+        self.named.extend(ids);
+        self.seen = Some((entry.stamp().clone(), count));
+    }
+
+    /// No claim is under way during this call. So it also finds one that was cancelled before its
+    /// answer arrived.
+    pub(super) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+        if self.has_missed || !self.named.is_empty() {
+            let (named, has_missed) = (std::mem::take(&mut self.named), std::mem::take(&mut self.has_missed));
+            self.unchecked.extend(core.held.numbers_where(|held| has_missed || named.contains(&held.id)));
+        }
+        let held =
+            std::iter::from_fn(|| self.unchecked.pop_front()).filter(|claim| core.held.contains(*claim));
+        let claims: Vec<u64> = held.take(core.limits.items).collect();
+        if claims.is_empty() {
+            return false;
+        }
+        let ids = claims.iter().filter_map(|claim| core.held.get(*claim)).map(|held| &held.id);
+        let txn = read_items(Txn::new(), &core.keys, ids);
+        core.send(Purpose::Cancel(Step(claims)), txn, out);
+        true
+    }
+
+    pub(super) fn on_reply(
+        &mut self,
+        Step(claims): Step,
+        reply: Reply,
+        core: &mut Core,
+        now: Instant,
+        out: &mut Outputs,
+    ) {
+        let items = match reply {
+            Reply::Committed(committed) => found_items(committed),
+            Reply::SessionLost => return,
+            Reply::Conflict(_) | Reply::Failed(_) | Reply::Stale => {
+                core.back_off(now);
+                return self.unchecked.extend(claims);
+            }
+        };
+        for claim in claims {
+            let Some(held) = core.held.get(claim) else { continue };
+            let reason = match items.get(&held.id) {
+                Some((stamp, _)) if *stamp == held.stamp => continue,
+                // Only a cancellation lets another process write a claimed item. It may have been
+                // replaced since.
+                Some((stamp, _)) if stamp.is_same_incarnation(&held.stamp) => LossReason::Cancelled,
+                _ => LossReason::Removed,
+            };
+            core.held.lose(claim, reason, out);
+        }
+    }
+}

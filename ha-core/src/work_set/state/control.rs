@@ -1,0 +1,85 @@
+//! The stored settings of the work-set, as a worker knows them.
+//!
+//! A worker watches the collection `control`, which has the settings and the latest cancellations.
+//! The watch may lag. So each claim also reads the settings, and [`throttle`](super::throttle)
+//! gives its items back if they have changed.
+
+use super::{CONTROL_WATCH, Outputs};
+use crate::engine::Output;
+use crate::names::Key;
+use crate::spi::{Entry, Stamp, WatchEvent, WatchTarget};
+use crate::view::View;
+use crate::work_set::settings::Settings;
+
+#[derive(Debug)]
+pub(super) struct Control {
+    key: Key,
+    view: View,
+    is_watched: bool,
+    settings: Settings,
+    /// The state of the entry that `settings` is from; `None` if there is no entry.
+    stamp: Option<Stamp>,
+}
+
+impl Control {
+    /// `key` is that of the settings.
+    pub(super) fn new(key: Key) -> Self {
+        Self { key, view: View::default(), is_watched: false, settings: Settings::default(), stamp: None }
+    }
+
+    pub(super) fn settings(&self) -> Settings {
+        self.settings
+    }
+
+    /// Whether the watch has delivered its snapshot.
+    pub(super) fn is_known(&self) -> bool {
+        self.view.is_known()
+    }
+
+    pub(super) fn get(&self, key: &Key) -> Option<&Entry> {
+        self.view.get(key)
+    }
+
+    /// Starts the watch, unless it runs. A process that only adds items does not need it.
+    pub(super) fn watch(&mut self, out: &mut Outputs) {
+        if !self.is_watched {
+            self.is_watched = true;
+            let target = WatchTarget::Collection(self.key.collection().clone());
+            out.push(Output::Watch { slot: CONTROL_WATCH, target });
+        }
+    }
+
+    pub(super) fn on_session_down(&mut self) {
+        self.is_watched = false;
+        self.view.reset();
+    }
+
+    /// Replaces the watch, because the old one may still have events from before the rollback.
+    pub(super) fn on_rollback(&mut self, out: &mut Outputs) {
+        if std::mem::take(&mut self.is_watched) {
+            self.view.reset();
+            self.watch(out);
+        }
+    }
+
+    /// Applies an event of the watch. Returns whether the settings have changed.
+    pub(super) fn apply(&mut self, event: WatchEvent) -> bool {
+        self.view.apply(event);
+        let entry = self.view.get(&self.key).cloned();
+        self.view.is_known() && self.adopt(entry.as_ref())
+    }
+
+    /// Takes in the entry of the settings. Returns whether it is another one than before.
+    pub(super) fn adopt(&mut self, entry: Option<&Entry>) -> bool {
+        if entry.map(Entry::stamp) == self.stamp.as_ref() {
+            return false;
+        }
+        self.stamp = entry.map(|entry| entry.stamp().clone());
+        self.settings = entry.map_or(Ok(Settings::default()), Settings::decode).unwrap_or_else(|error| {
+            // They may have had a limit.
+            tracing::error!(%error, "a work-set stands still");
+            Settings { max_running: Some(0), ..Settings::default() }
+        });
+        true
+    }
+}

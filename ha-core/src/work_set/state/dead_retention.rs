@@ -1,0 +1,136 @@
+//! Deletes dead letters at the end of the retention that the settings name.
+//!
+//! Each worker reads the oldest dead letters and their items, deletes those that have expired, and
+//! sets a timer for the next one. The deletion requires both entries to be unchanged, so it never
+//! hits an item that was redriven meanwhile.
+
+use std::time::Duration;
+
+use super::shares::Share;
+use super::txn::{found_items, millis, read_items};
+use super::workers::OwnWrites;
+use super::{Core, Outputs, Purpose, Reply};
+use crate::engine::Context;
+use crate::spi::{Committed, Listing, Page, Stamp, Txn};
+use crate::time::Instant;
+use crate::work_set::record::{Counted, Stage};
+
+/// The shortest time between two runs.
+const REST_MIN: Duration = Duration::from_secs(1);
+/// The longest one. A wall clock can be set meanwhile.
+const REST_MAX: Duration = Duration::from_secs(60 * 60);
+
+#[derive(Debug, Default)]
+pub(super) struct DeadRetention {
+    /// `None` while a run is due.
+    rests_until: Option<Instant>,
+    /// The retention from which the rest was computed.
+    retention: Option<Duration>,
+}
+
+#[derive(Debug)]
+pub(super) enum Step {
+    /// Reads the oldest dead letters.
+    ReadLetters,
+    /// Reads the items of these dead letters.
+    ReadItems(Vec<Stamp>),
+    /// Deletes those that have expired.
+    Delete(OwnWrites),
+}
+
+impl DeadRetention {
+    pub(super) fn next_wake(&self) -> Option<Instant> {
+        self.rests_until
+    }
+
+    pub(super) fn tick(&mut self, core: &Core, now: Instant) {
+        let before = std::mem::replace(&mut self.retention, core.control.settings().dead_retention);
+        self.rests_until.take_if(|until| *until <= now || before != self.retention);
+    }
+
+    pub(super) fn send(&self, core: &mut Core, out: &mut Outputs) -> bool {
+        if self.rests_until.is_some() || retention(core).is_none() {
+            return false;
+        }
+        // Each dead letter has two entries.
+        let txn = Txn::new().read_back(core.keys.dead.clone(), Page::oldest(core.limits.items / 2));
+        core.send(Purpose::DeadRetention(Step::ReadLetters), txn, out);
+        true
+    }
+
+    pub(super) fn on_reply(
+        &mut self,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        match (step, reply) {
+            (Step::ReadLetters, Reply::Committed(committed)) => {
+                let letters = committed.reads.iter().flat_map(Listing::entries);
+                let letters: Vec<Stamp> = letters.map(|letter| letter.stamp().clone()).collect();
+                if letters.is_empty() {
+                    return self.rest(retention(core).unwrap_or_default(), core, context.now);
+                }
+                let txn = read_items(Txn::new(), &core.keys, letters.iter().map(|it| it.key().name()));
+                core.send(Purpose::DeadRetention(Step::ReadItems(letters)), txn, out);
+            }
+            (Step::ReadItems(letters), Reply::Committed(committed)) => {
+                self.delete_expired(&letters, committed, core, context, out);
+            }
+            (Step::Delete(own), Reply::Committed(committed)) => core.workers.on_written(&own, &committed),
+            // Other workers delete too.
+            (_, Reply::Conflict(_) | Reply::Failed(_)) => self.rest(REST_MIN, core, context.now),
+            (_, Reply::Stale | Reply::SessionLost) => {}
+        }
+    }
+
+    fn delete_expired(
+        &mut self,
+        letters: &[Stamp],
+        committed: Committed,
+        core: &mut Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let (Some(mut draft), Some(retention)) = (core.draft(context), retention(core)) else { return };
+        let (items, now, mut next) = (found_items(committed), millis(context.wall), retention);
+        for letter in letters {
+            let id = letter.key().name();
+            match items.get(id).map(|(stamp, record)| (stamp, &record.stage)) {
+                // A record of a later format looks dead since 1970, and is not for this release to
+                // judge.
+                Some((_, Stage::Dead { at: 0 })) => continue,
+                Some((stamp, Stage::Dead { at })) => {
+                    let left = retention.saturating_sub(Duration::from_millis(now.saturating_sub(*at)));
+                    if !left.is_zero() {
+                        next = next.min(left);
+                        continue;
+                    }
+                    draft.delete_item(stamp, Counted::Dead);
+                }
+                // The dead letter is an orphan.
+                item => draft.skip_item(id, item.map(|(stamp, _)| stamp)),
+            }
+            draft.delete(letter);
+        }
+        if draft.is_empty() {
+            return self.rest(next, core, context.now);
+        }
+        let (txn, own) = draft.finish();
+        core.send(Purpose::DeadRetention(Step::Delete(own)), txn, out);
+    }
+
+    /// The workers wake one after the other, so that the first does the work for all.
+    fn rest(&mut self, span: Duration, core: &Core, now: Instant) {
+        self.rests_until =
+            Some(now + span.clamp(REST_MIN, REST_MAX) + Share::among_claimers(&core.workers).turn());
+    }
+}
+
+/// The retention, if this process is to apply it now.
+fn retention(core: &Core) -> Option<Duration> {
+    let is_worker = core.workers.is_claimer() && core.control.is_known() && !core.session.is_closing();
+    core.control.settings().dead_retention.filter(|_| is_worker)
+}

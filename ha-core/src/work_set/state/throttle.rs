@@ -1,0 +1,224 @@
+//! Keeps the claims of all workers within the stored limits.
+//!
+//! Under a limit, each claim also writes the work-set's [ledger](crate::rate::ledger), and requires
+//! it to be unchanged. That gives the rate limit, and puts all claims in a row.
+//!
+//! The sum of the tallies is the number of claimed items. A worker reads it *after* it has learned
+//! the state of the ledger that its claim requires. Only a claim raises the sum, and any claim
+//! changes the ledger. So at the commit the sum is no larger than the worker has read.
+//!
+//! A worker that finds items but no room sends no more requests. It waits for the time that the
+//! ledger names, or watches the tallies.
+
+use std::time::Duration;
+
+use super::shares::Share;
+use super::{Core, Outputs, TALLY_WATCH};
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
+use crate::names::Key;
+use crate::rate::ledger::{Charge, Ledger};
+use crate::spi::{Committed, Listing, Page, Txn, WatchEvent, WatchTarget};
+use crate::time::Instant;
+use crate::view::View;
+use crate::work_set::record::Tally;
+
+/// The least time for the answer to a claim under a rate limit. A later one gives the items back.
+/// The worker that claims knows when its items have begun, so the length costs no throughput.
+const GRACE: Duration = Duration::from_millis(250);
+
+#[derive(Debug)]
+pub(super) struct Throttle {
+    ledger: Ledger,
+    /// No more items than this are claimed, while the ledger is unchanged. `None` until a search
+    /// has shown that.
+    claimed: Option<usize>,
+    wait: Wait,
+    /// `Some` while the tallies are watched.
+    tallies: Option<View>,
+    /// Whether the tallies have changed since the last search was sent.
+    has_news: bool,
+}
+
+/// Why the worker claims nothing, although there are items.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Wait {
+    /// No limit holds it back.
+    No,
+    /// The rate has room again at this instant.
+    ForRate(Instant),
+    /// Too many items are claimed. Once the watch shows room, `turn` is when to search again.
+    ForRoom { turn: Option<Instant> },
+}
+
+/// The write of the ledger in a claim that is under way, and the index of its operation.
+#[derive(Debug)]
+pub(super) struct Toll {
+    charge: Charge,
+    at: usize,
+    items: usize,
+}
+
+impl Throttle {
+    pub(super) fn new(ledger: Key) -> Self {
+        Self {
+            ledger: Ledger::new(ledger, GRACE),
+            claimed: None,
+            wait: Wait::No,
+            tallies: None,
+            has_news: false,
+        }
+    }
+
+    /// Has the next search read the counts anew.
+    pub(super) fn restart(&mut self) {
+        (self.claimed, self.wait) = (None, Wait::No);
+    }
+
+    pub(super) fn on_session_down(&mut self) {
+        self.restart();
+        self.tallies = None;
+    }
+
+    pub(super) fn on_rollback(&mut self, out: &mut Outputs) {
+        self.restart();
+        self.ledger.forget();
+        self.unwatch(out);
+    }
+
+    /// How many items the next claim may take.
+    pub(super) fn allowance(&self, core: &Core, now: Instant) -> usize {
+        let settings = core.control.settings();
+        if !settings.has_limit() {
+            return usize::MAX;
+        }
+        let Some(claimed) = self.claimed else { return 0 };
+        let room = settings.max_running.map_or(usize::MAX, |most| (most as usize).saturating_sub(claimed));
+        settings.rate_limit.map_or(room, |rate| room.min(self.ledger.room(rate, now) as usize))
+    }
+
+    // Searches ------------------------------------------------------------------------------------
+
+    /// Adds the reads of the ledger and the tallies to a search.
+    pub(super) fn read(&mut self, txn: Txn, core: &Core) -> Txn {
+        let ledger = self.ledger.key();
+        self.has_news = false;
+        txn.read_back(ledger.collection().clone(), Page::only(ledger.name().clone()))
+            .read_back(core.keys.tallies.clone(), Page::by_name(Page::MAX_LIMIT))
+    }
+
+    pub(super) fn on_read(&mut self, ledger: &Listing, tallies: &Listing, core: &Core, now: Instant) {
+        let before = self.ledger.stamp().cloned();
+        self.ledger.observe(ledger.entries().first(), now);
+        // The two reads are not one instant. The tallies count only for a ledger that was known
+        // before, so a changed one takes another search.
+        let is_sound =
+            self.ledger.stamp() == before.as_ref() || core.control.settings().max_running.is_none();
+        let claimed = usize::try_from(Tally::sum(tallies.entries()).claimed).unwrap_or(0);
+        if tallies.has_more() && core.control.settings().max_running.is_some() {
+            tracing::warn!(
+                "a work-set with a limit on running items has over 1,000 processes, and stands still"
+            );
+            self.claimed = Some(usize::MAX);
+        } else {
+            self.claimed = is_sound.then_some(claimed);
+        }
+    }
+
+    /// Begins to wait if the last search has shown that there is no room. Returns whether it has.
+    pub(super) fn wait_if_full(&mut self, core: &Core, now: Instant, out: &mut Outputs) -> bool {
+        if self.claimed.is_none() || self.allowance(core, now) > 0 {
+            return false;
+        }
+        match core.control.settings().rate_limit.filter(|rate| self.ledger.room(*rate, now) == 0) {
+            Some(rate) => self.wait = Wait::ForRate(self.ledger.room_at(rate, 1)),
+            None if self.tallies.is_some() => {
+                self.wait = Wait::ForRoom { turn: None };
+                self.plan_turn(core, now);
+            }
+            None => {
+                (self.wait, self.tallies) = (Wait::ForRoom { turn: None }, Some(View::default()));
+                let target = WatchTarget::Collection(core.keys.tallies.clone());
+                out.push(Output::Watch { slot: TALLY_WATCH, target });
+            }
+        }
+        true
+    }
+
+    // Claims --------------------------------------------------------------------------------------
+
+    /// Adds the write of the ledger to a claim of `items` items, if a limit applies.
+    pub(super) fn charge(&self, txn: &mut Txn, items: usize, core: &Core, now: Instant) -> Option<Toll> {
+        let settings = core.control.settings();
+        if !settings.has_limit() || items == 0 {
+            return None;
+        }
+        if planted(Bug::LimitedClaimsRace) {
+            return None;
+        }
+        let (operation, charge) = self.ledger.charge(settings.rate_limit, items as u32, now);
+        txn.push(operation);
+        Some(Toll { charge, at: txn.operations().len() - 1, items })
+    }
+
+    /// Returns whether the answer has come in time for the items to begin.
+    pub(super) fn on_charged(&mut self, toll: Toll, committed: &Committed, now: Instant) -> bool {
+        let stamp = committed.stamps.get(toll.at).cloned().flatten();
+        self.claimed = self.claimed.map(|claimed| claimed.saturating_add(toll.items));
+        let is_in_time = self.ledger.on_charged(toll.charge, stamp, now);
+        if is_in_time {
+            self.ledger.on_begun(now);
+        }
+        is_in_time
+    }
+
+    // Waiting -------------------------------------------------------------------------------------
+
+    pub(super) fn is_waiting(&self) -> bool {
+        self.wait != Wait::No
+    }
+
+    pub(super) fn next_wake(&self) -> Option<Instant> {
+        match self.wait {
+            Wait::No => None,
+            Wait::ForRate(at) => Some(at),
+            Wait::ForRoom { turn } => turn,
+        }
+    }
+
+    pub(super) fn tick(&mut self, now: Instant) {
+        if self.next_wake().is_some_and(|at| at <= now) {
+            self.restart();
+        }
+    }
+
+    /// This process has ended claims. It takes their room at once, ahead of the other workers.
+    pub(super) fn on_settled(&mut self) {
+        if matches!(self.wait, Wait::ForRoom { .. }) {
+            self.restart();
+        }
+    }
+
+    pub(super) fn on_tallies_changed(&mut self, event: WatchEvent, core: &Core, now: Instant) {
+        if let Some(tallies) = &mut self.tallies {
+            tallies.apply(event);
+            self.has_news = true;
+            self.plan_turn(core, now);
+        }
+    }
+
+    /// The workers take turns at free room. Most see it taken before their turn, and send nothing.
+    fn plan_turn(&mut self, core: &Core, now: Instant) {
+        let (Wait::ForRoom { turn }, Some(tallies)) = (&mut self.wait, &self.tallies) else { return };
+        let most = core.control.settings().max_running.map_or(i64::MAX, i64::from);
+        let has_room = self.has_news && Tally::sum(tallies.entries()).claimed < most;
+        *turn = has_room.then(|| turn.unwrap_or_else(|| now + Share::among_claimers(&core.workers).turn()));
+    }
+
+    /// Stops the watch on the tallies, because no item waits for room.
+    pub(super) fn unwatch(&mut self, out: &mut Outputs) {
+        if self.tallies.take().is_some() {
+            out.push(Output::Unwatch { slot: TALLY_WATCH });
+        }
+    }
+}
