@@ -111,6 +111,8 @@ pub(crate) struct Shared {
     events: Mutex<Option<broadcast::Sender<Event>>>,
     generation: AtomicU64,
     closing: AtomicBool,
+    /// Wakes the tasks that wait for `closing`.
+    closing_begun: CancellationToken,
     closed: CancellationToken,
     next_listener: AtomicU64,
     /// The engine that a shutdown found busy last.
@@ -141,6 +143,7 @@ impl Shared {
             events: Mutex::new(Some(events)),
             generation: AtomicU64::new(0),
             closing: AtomicBool::new(false),
+            closing_begun: CancellationToken::new(),
             closed: CancellationToken::new(),
             next_listener: AtomicU64::new(1),
             last_busy: AtomicU64::new(0),
@@ -418,7 +421,13 @@ impl Shared {
     pub(crate) fn begin_closing(&self) {
         if !self.closing.swap(true, Ordering::AcqRel) {
             self.broadcast(&Signal::Closing);
+            self.closing_begun.cancel();
         }
+    }
+
+    /// Waits until a shutdown has begun. Do not call it in a fork.
+    pub(crate) fn until_closing(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.closing_begun.clone().cancelled_owned()
     }
 
     pub(crate) fn on_drained(&self, idle: bool) {

@@ -148,6 +148,8 @@ struct Runner<T> {
     deadline: Option<Duration>,
     claiming: Option<BoxFuture<'static, Result<Vec<Ticket>, Error>>>,
     waiting: VecDeque<Ticket>,
+    /// Wakes the runner for a shutdown while its handler is not ready.
+    closing: Option<BoxFuture<'static, ()>>,
     /// The result of the runner, once it claims no more.
     end: Option<Result<(), Error>>,
 }
@@ -156,7 +158,15 @@ impl<T: DeserializeOwned> Runner<T> {
     fn new(mut work: WorkSet<T>, concurrency: usize) -> Self {
         let deadline = work.policy.deadline.take();
         work.policy.outlasts_shutdown = true;
-        Self { work, concurrency, deadline, claiming: None, waiting: VecDeque::new(), end: None }
+        Self {
+            work,
+            concurrency,
+            deadline,
+            claiming: None,
+            waiting: VecDeque::new(),
+            closing: None,
+            end: None,
+        }
     }
 
     /// The next claim that can begin now.
@@ -217,7 +227,13 @@ impl<T: DeserializeOwned> Runner<T> {
             Poll::Ready(Err(failure)) => self.stop(Err(Error::new(ErrorKind::Unavailable, RUN)
                 .on(format_args!("{:?}", self.work.name()))
                 .because(format_args!("its service takes no more calls: {}", failure.reason())))),
-            Poll::Pending => {}
+            Poll::Pending => {
+                let closing =
+                    self.closing.get_or_insert_with(|| Box::pin(self.work.engine.shared().until_closing()));
+                if closing.as_mut().poll(cx).is_ready() {
+                    self.stop(Ok(()));
+                }
+            }
         }
         false
     }
