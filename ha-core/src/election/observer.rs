@@ -7,13 +7,18 @@
 mod tests;
 
 use std::fmt;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{self, Poll};
 
+use futures_core::Stream;
+use futures_util::stream::unfold;
 use serde::{Deserialize, Serialize};
 
 use super::record::{Keys, LeaderRecord, decode};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, invariant};
 use crate::names::{Key, Name};
+use crate::runtime::Feed;
 use crate::session::{Lifetime, Shared};
 use crate::spi::{Entry, Revision, WatchEvent, WatchTarget};
 use crate::time::Instant;
@@ -54,6 +59,8 @@ pub type LeaderObserver = Observer;
 /// Follows which node leads an election. Its clearer name is [`LeaderObserver`]. Get one from
 /// [`Election::observe`](super::Election::observe).
 ///
+/// It is a [`Stream`] of what [`next`](Self::next) returns.
+///
 /// # Guarantees
 /// * The terms never go back, unless the store is rolled back.
 /// * A time without a leader is visible.
@@ -65,8 +72,7 @@ pub type LeaderObserver = Observer;
 /// with the leader's fence or token.
 pub struct Observer {
     engine: Arc<Engine<State>>,
-    /// The number of the observation that `next` returned last.
-    returned: u64,
+    feed: Feed<Observation>,
 }
 
 impl Observer {
@@ -75,7 +81,12 @@ impl Observer {
             let nothing = Numbered { number: 0, observation: Observation::Unknown };
             (State::new(Keys::new("election", name).leader), Latest::new(nothing))
         });
-        Self { engine, returned: 0 }
+        let observations = unfold((Arc::clone(&engine), 0), |(engine, returned)| async move {
+            let newer = |it: &Numbered| (it.number != returned).then(|| it.clone());
+            let latest = engine.callers.wait_for(engine.shared(), |latest| latest.read(newer)).await?;
+            Some((latest.observation, (engine, latest.number)))
+        });
+        Self { engine, feed: Feed::new(observations) }
     }
 
     /// Returns the latest observation, without waiting.
@@ -90,11 +101,15 @@ impl Observer {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<Observation> {
-        let returned = self.returned;
-        let newer = |latest: &Latest<Numbered>| latest.read(|it| (it.number != returned).then(|| it.clone()));
-        let latest = self.engine.callers.wait_for(self.engine.shared(), newer).await?;
-        self.returned = latest.number;
-        Some(latest.observation)
+        self.feed.next().await
+    }
+}
+
+impl Stream for Observer {
+    type Item = Observation;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<Observation>> {
+        self.feed.poll(cx)
     }
 }
 

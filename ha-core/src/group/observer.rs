@@ -13,12 +13,18 @@ mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{self, Poll};
+
+use futures_core::Stream;
+use futures_util::stream::unfold;
 
 use super::record::Keys;
 use super::view::{Change, Member, View};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
 use crate::names::Name;
+use crate::runtime::Feed;
 use crate::session::Lifetime;
 use crate::spi::{self, Entry, Revision, WatchEvent, WatchTarget};
 use crate::time::Instant;
@@ -33,7 +39,8 @@ const REMEMBERED_VIEWS: u64 = 1_000;
 /// How many changes the log keeps. A reader that is further behind gets the whole view.
 const LOG_LENGTH: usize = 256;
 
-/// Yields the changes of a group in order. Get one from [`Group::changes`](super::Group::changes).
+/// A [`Stream`] of the changes of a group, in order. Get one from
+/// [`Group::changes`](super::Group::changes).
 ///
 /// Apply each change to have the present view. Insert a member that has joined, restarted or was
 /// updated. Remove one that has left. Replace all members with those of a `Resynced`.
@@ -46,14 +53,18 @@ const LOG_LENGTH: usize = 256;
 /// # Not promised
 /// A member that joins and leaves at once may not appear. A change does not show why a member left.
 pub struct Changes {
-    engine: Arc<Engine<ViewState>>,
-    /// The number of the view that the reader has.
-    seen: u64,
+    feed: Feed<Change>,
 }
 
 impl Changes {
     pub(super) fn new(engine: Arc<Engine<ViewState>>) -> Self {
-        Self { engine, seen: 0 }
+        // `seen` is the number of the view that the reader has.
+        let changes = unfold((engine, 0), |(engine, seen)| async move {
+            let next = |latest: &Latest<Log>| latest.read(|log| log.change_after(seen));
+            let (number, change) = engine.callers.wait_for(engine.shared(), next).await?;
+            Some((change, (engine, number)))
+        });
+        Self { feed: Feed::new(changes) }
     }
 
     /// Waits for the next change. Returns `None` after a shutdown.
@@ -61,17 +72,21 @@ impl Changes {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<Change> {
-        let seen = self.seen;
-        let next = |latest: &Latest<Log>| latest.read(|log| log.change_after(seen));
-        let (number, change) = self.engine.callers.wait_for(self.engine.shared(), next).await?;
-        self.seen = number;
-        Some(change)
+        self.feed.next().await
+    }
+}
+
+impl Stream for Changes {
+    type Item = Change;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<Change>> {
+        self.feed.poll(cx)
     }
 }
 
 impl fmt::Debug for Changes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Changes").field("seen", &self.seen).finish_non_exhaustive()
+        f.debug_struct("Changes").finish_non_exhaustive()
     }
 }
 

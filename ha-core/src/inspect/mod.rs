@@ -7,6 +7,9 @@ pub(crate) mod node;
 
 use std::sync::Arc;
 
+use futures_core::Stream;
+use futures_util::stream::try_unfold;
+
 pub use crate::election::report::{Candidate, ElectionInfo};
 pub use crate::group::report::GroupInfo;
 pub use crate::job::report::JobInfo;
@@ -22,6 +25,7 @@ pub use node::{Holding, NodeInfo, Role};
 use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::report::Reading;
+use crate::runtime::Feed;
 use crate::session::Shared;
 use crate::session::commands::{Command, Wish};
 use crate::spi::{CollectionPage, Order, Page};
@@ -248,5 +252,15 @@ impl Names {
         let reading = Reading::begin(&self.shared);
         let names = reading.names(&mut self.page).await?;
         Ok(names.map(|names| reading.report(names.iter().map(ToString::to_string).collect())))
+    }
+
+    /// Returns the remaining pages as a [`Stream`], which ends after its first error.
+    // `Names` is no stream itself. `StreamExt::next` has another result than `next`, and would take
+    // its place in a program that calls it through a `Box` or a second reference.
+    pub fn into_stream(self) -> impl Stream<Item = Result<Report<Vec<String>>, Error>> + Send + Sync + Unpin {
+        let mut pages = Feed::new(try_unfold(self, |mut names| async move {
+            Ok(names.next().await?.map(|page| (page, names)))
+        }));
+        futures_util::stream::poll_fn(move |cx| pages.poll(cx))
     }
 }

@@ -8,12 +8,18 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{self, Poll};
+
+use futures_core::Stream;
+use futures_util::stream::unfold;
 
 use super::record::{Assigned, Budget, Keys, decode_plan};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
 use crate::group::MemberRecord;
 use crate::names::Name;
+use crate::runtime::Feed;
 use crate::session::{Lifetime, Shared};
 use crate::spi::{Entry, WatchTarget};
 use crate::time::Instant;
@@ -121,16 +127,22 @@ impl Layout {
     }
 }
 
-/// A stream of layouts. It skips those that a newer one replaces before they are read.
+/// A [`Stream`] of layouts. It skips those that a newer one replaces before they are read.
 pub struct Layouts {
-    engine: Arc<Engine<LayoutObserver>>,
-    seen: u64,
+    feed: Feed<Layout>,
 }
 
 impl Layouts {
     pub(super) fn new(shared: &Arc<Shared>, name: &Name) -> Self {
         let make = || (LayoutObserver::new(Keys::new(name)), Latest::default());
-        Self { engine: Engine::of(shared, "partition layout", name, make), seen: 0 }
+        let engine = Engine::of(shared, "partition layout", name, make);
+        let layouts = unfold((engine, 0), |(engine, seen)| async move {
+            let newer = |layout: &Layout| (layout.number > seen).then(|| layout.clone());
+            let layout = engine.callers.wait_for(engine.shared(), |latest| latest.read(newer)).await?;
+            let seen = layout.number;
+            Some((layout, (engine, seen)))
+        });
+        Self { feed: Feed::new(layouts) }
     }
 
     /// Returns the present layout at the first call, and later waits for one that differs. Returns
@@ -139,16 +151,21 @@ impl Layouts {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<Layout> {
-        let newer = |layout: &Layout| (layout.number > self.seen).then(|| layout.clone());
-        let layout = self.engine.callers.wait_for(self.engine.shared(), |latest| latest.read(newer)).await?;
-        self.seen = layout.number;
-        Some(layout)
+        self.feed.next().await
+    }
+}
+
+impl Stream for Layouts {
+    type Item = Layout;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<Layout>> {
+        self.feed.poll(cx)
     }
 }
 
 impl fmt::Debug for Layouts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Layouts").field("seen", &self.seen).finish_non_exhaustive()
+        f.debug_struct("Layouts").finish_non_exhaustive()
     }
 }
 

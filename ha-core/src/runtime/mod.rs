@@ -8,6 +8,7 @@
 //! dead. [`within`] and [`Backoff`] give backends timeouts and pauses on the clock of a runtime.
 
 mod clock;
+mod feed;
 mod inline;
 mod io_thread;
 mod processes;
@@ -19,6 +20,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 pub use crate::time::Instant;
+pub(crate) use feed::Feed;
 pub(crate) use inline::{begin, wake, wake_others};
 pub use io_thread::{IoThread, TokioRuntime};
 pub(crate) use processes::is_same;

@@ -2,17 +2,21 @@
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
+use futures_core::Stream;
+use futures_util::stream::unfold;
 use tokio::sync::broadcast;
 
 use super::lifetime::LossReason;
 use super::registration::Death;
 use crate::error::{Error, ErrorKind};
-use crate::runtime::ForkGuard;
+use crate::runtime::Feed;
 use crate::sync::lock;
 use crate::token::Token;
 
@@ -111,11 +115,9 @@ pub enum Event {
     Undrained,
 }
 
-/// The events of one coordinator, from the call of `events()` on.
-#[derive(Debug)]
+/// A [`Stream`] of the events of one coordinator, from the call of `events()` on.
 pub struct Events {
-    receiver: broadcast::Receiver<Event>,
-    home: ForkGuard,
+    feed: Feed<Event>,
 }
 
 impl Events {
@@ -123,7 +125,15 @@ impl Events {
     pub(super) const CAPACITY: usize = 256;
 
     pub(super) fn new(receiver: broadcast::Receiver<Event>) -> Self {
-        Self { receiver, home: ForkGuard::new() }
+        let events = unfold(receiver, |mut receiver| async move {
+            let event = match receiver.recv().await {
+                Ok(event) => event,
+                Err(broadcast::error::RecvError::Lagged(missed)) => Event::Missed(missed),
+                Err(broadcast::error::RecvError::Closed) => return None,
+            };
+            Some((event, receiver))
+        });
+        Self { feed: Feed::new(events) }
     }
 
     /// The next event; `None` once the coordinator is gone, and in a fork.
@@ -131,14 +141,21 @@ impl Events {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<Event> {
-        if self.home.is_forked() {
-            return None;
-        }
-        match self.receiver.recv().await {
-            Ok(event) => Some(event),
-            Err(broadcast::error::RecvError::Lagged(missed)) => Some(Event::Missed(missed)),
-            Err(broadcast::error::RecvError::Closed) => None,
-        }
+        self.feed.next().await
+    }
+}
+
+impl Stream for Events {
+    type Item = Event;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Event>> {
+        self.feed.poll(cx)
+    }
+}
+
+impl fmt::Debug for Events {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Events").finish_non_exhaustive()
     }
 }
 

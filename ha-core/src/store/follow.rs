@@ -1,7 +1,11 @@
 //! Follows the value of one document.
 
 use std::fmt;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
 
+use futures_core::Stream;
 use serde::de::DeserializeOwned;
 
 use super::{Document, Documents, Watch};
@@ -9,7 +13,7 @@ use crate::error::Error;
 use crate::spi::Entry;
 use crate::view::View;
 
-/// Yields the value of a document each time that it changes. Get one from [`Documents::follow`].
+/// A [`Stream`] of the values of a document as it changes. Get one from [`Documents::follow`].
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -53,16 +57,25 @@ impl<T: DeserializeOwned> Follow<T> {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<Result<Option<T>, Error>> {
-        loop {
-            self.view.apply(self.watch.next().await?);
-            let entry = self.view.entries().next();
-            if self.view.is_known() && (!self.has_begun || entry != self.yielded.as_ref()) {
-                (self.has_begun, self.yielded) = (true, entry.cloned());
-                return Some(
-                    entry.map(|entry| self.documents.decode(entry).map(Document::into_value)).transpose(),
-                );
+        poll_fn(|cx| Pin::new(&mut *self).poll_next(cx)).await
+    }
+}
+
+impl<T: DeserializeOwned> Stream for Follow<T> {
+    type Item = Result<Option<T>, Error>;
+
+    fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        let Self { documents, watch, view, has_begun, yielded } = self.get_mut();
+        while let Some(event) = ready!(Pin::new(&mut *watch).poll_next(cx)) {
+            view.apply(event);
+            let entry = view.entries().next();
+            if view.is_known() && (!*has_begun || entry != yielded.as_ref()) {
+                (*has_begun, *yielded) = (true, entry.cloned());
+                let value = entry.map(|entry| documents.decode(entry).map(Document::into_value));
+                return Poll::Ready(Some(value.transpose()));
             }
         }
+        Poll::Ready(None)
     }
 }
 
