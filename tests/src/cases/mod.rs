@@ -53,6 +53,7 @@ const REGISTRY: &[&[Case]] = &[
     session::connecting::CASES,
     session::coordinator::CASES,
     session::grants::CASES,
+    session::streams::CASES,
     lock::mutex::CASES,
     lock::rw_lock::CASES,
     lock::downgrade::CASES,

@@ -10,8 +10,10 @@
 //! | [`coordinator`] | `coordinator::` | replacing a session, heartbeats, idle cost, shutdown |
 //! | [`grants`] | `grants::` | validity, loss and fences |
 //! | [`takeover`] | `takeover::` | the name of a node after a restart, and duplicates |
+//! | [`streams`] | `streams::` | observers as streams |
 
 pub(super) mod connecting;
 pub(super) mod coordinator;
 pub(super) mod grants;
+pub(super) mod streams;
 pub(super) mod takeover;
