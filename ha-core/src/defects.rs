@@ -75,6 +75,8 @@ defects! {
     StraysKept,
     /// The term comes from the tenure record, which outlives a leader.
     TermOfTenure,
+    /// `Leading` reports a term until the machine has ended it, also after its deadline.
+    LeadsUntilTold,
 
     // The group.
     /// A member does not join again in a new session.

@@ -62,6 +62,11 @@ impl ElectionCallers {
         shared.ended(self.office, &grant);
     }
 
+    /// The grant of the latest leadership that has not been ended. It may have run out.
+    pub(super) fn latest_grant(&self) -> Option<Grant> {
+        lock(&self.held).last_key_value().map(|(_, held)| held.grant.clone())
+    }
+
     /// Sets or removes the shelter of `leadership`. Returns false if its grant has ended.
     pub(super) fn set_shelter(&self, leadership: u64, shelter: Option<Grant>) -> bool {
         lock(&self.held).get_mut(&leadership).map(|held| held.shelter = shelter).is_some()

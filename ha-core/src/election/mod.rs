@@ -2,15 +2,18 @@
 //!
 //! Nodes stand in an [`Election`], and the winner holds the [`Leadership`]. Each term has a larger
 //! token than all before it. A [`LeaderObserver`] follows the leader without standing.
+//! [`Leading`] tells the handlers of a service whether this node leads.
 
 // `state` is the protocol, and says why it is safe. `driver` carries its results to the callers of
-// `Election` and `leadership`. `observer` is a second machine, which only watches. `record` is the
-// stored format, and `report` reads it for operators. Partitions and jobs use this election too.
+// `Election`, `leadership` and `leading`. `observer` is a second machine, which only watches.
+// `record` is the stored format, and `report` reads it for operators. Partitions and jobs use this
+// election too.
 
 mod driver;
 #[cfg(test)]
 mod fuzz_test;
 mod leadership;
+mod leading;
 mod observer;
 mod record;
 pub(crate) mod report;
@@ -23,6 +26,7 @@ use std::sync::Arc;
 use tracing::Instrument;
 
 pub use leadership::{Leadership, TransferError};
+pub use leading::Leading;
 pub use observer::{Leader, LeaderObserver, Observation, Observer};
 pub use record::Predecessor;
 
@@ -290,6 +294,12 @@ impl Election {
     #[must_use]
     pub fn observe(&self) -> Observer {
         Observer::new(self.engine.shared(), self.engine.name())
+    }
+
+    /// Returns a [`Leading`], which tells at once whether this node leads.
+    #[must_use]
+    pub fn leading(&self) -> Leading {
+        Leading::new(Arc::clone(&self.engine))
     }
 
     fn check(&self) -> Result<(), Error> {

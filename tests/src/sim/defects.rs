@@ -142,6 +142,7 @@ impl Defect {
             | Bug::ResignsWhatItSees
             | Bug::UnwantedLeadershipKept
             | Bug::StraysKept
+            | Bug::LeadsUntilTold
             | Bug::TermOfTenure => subject == Subject::Election,
             Bug::PendingOutlivesSession => true,
             _ => [Subject::Mutex, Subject::Shared, Subject::Election].contains(&subject),

@@ -20,6 +20,8 @@ crate::case::cases! {
     work_runs_while_it_leads_and_its_output_comes_back { guarantee: "G64" }
     work_is_dropped_before_the_next_leader_is_elected { guarantee: "G64" }
     work_begins_again_with_a_larger_term_after_a_loss { guarantee: "G64", needs: [ENDS_SESSIONS] }
+    leading_follows_this_node_through_its_terms { guarantee: "G285" }
+    leading_ends_by_the_clock_before_another_node_leads { guarantee: "G285" }
     dropping_the_run_resigns { guarantee: "G64" }
     a_panic_in_the_work_resigns { guarantee: "G64" }
     a_shutdown_ends_the_work { guarantee: "G64" }
@@ -293,4 +295,29 @@ async fn a_lost_leader_does_not_take_its_old_record_for_a_new_one(cx: Context) {
         assert!(next.token() > last.token() && next.is_valid() && !last.is_valid());
         last = next;
     }
+}
+
+async fn leading_follows_this_node_through_its_terms(cx: Context) {
+    let (a, b) = (cx.node("a").await, cx.node("b").await);
+    // The campaigns use other handles than these.
+    let [on_a, on_b] = [&a, &b].map(|node| node.election("timers").unwrap().leading());
+    let _other = b.election("reports").unwrap().campaign().await.unwrap();
+    assert!(!on_a.is_leader() && !on_b.is_leader());
+    for (node, leader, follower) in [(&a, &on_a, &on_b), (&b, &on_b, &on_a), (&a, &on_a, &on_b)] {
+        let leadership = cx.within("the node leads", 20, campaign(node, 0)).await.unwrap();
+        assert_eq!((leader.token(), follower.token()), (Some(leadership.token()), None));
+        let grant = leader.grant().unwrap();
+        drop(leadership);
+        assert!(!leader.is_leader() && !grant.is_valid(), "a term ends here before the store knows");
+    }
+}
+
+async fn leading_ends_by_the_clock_before_another_node_leads(cx: Context) {
+    let ((frozen, thread), next) = (cx.doomed_node("frozen").await, cx.node("next").await);
+    let leading = frozen.election("timers").unwrap().leading();
+    let _leadership = cx.within("the first node leads", 20, campaign(&frozen, 0)).await.unwrap();
+    // No task of the coordinator runs any more, so none can report the loss.
+    thread.stop();
+    let _successor = cx.within("the next node leads", 30, campaign(&next, 0)).await.unwrap();
+    assert!(!leading.is_leader());
 }

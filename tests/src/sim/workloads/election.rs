@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::election::{Election, Leadership, Observation, Predecessor};
+use ha_core::election::{Election, Leadership, Leading, Observation, Predecessor};
 
 use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe, Sight};
@@ -87,7 +87,7 @@ async fn turn(cluster: &Arc<Cluster>, process: &Process, election: &Election) {
         return;
     };
     match elected {
-        Ok(leadership) => lead(cluster, process, call, leadership).await,
+        Ok(leadership) => lead(cluster, process, call, leadership, &election.leading()).await,
         Err(error) => {
             cluster.counters.add(Counter::Failed);
             cluster.recorder.gave_up(process, call, &format!("{:?}", error.kind()));
@@ -95,7 +95,13 @@ async fn turn(cluster: &Arc<Cluster>, process: &Process, election: &Election) {
     }
 }
 
-async fn lead(cluster: &Arc<Cluster>, process: &Process, call: u64, leadership: Leadership) {
+async fn lead(
+    cluster: &Arc<Cluster>,
+    process: &Process,
+    call: u64,
+    leadership: Leadership,
+    leading: &Leading,
+) {
     let grant = cluster.recorder.granted(process, call, Recipe::Election, NAME, &leadership);
     events::notice_loss(cluster, process, grant, leadership.grant());
     if matches!(leadership.predecessor(), Predecessor::Vanished { .. }) {
@@ -112,8 +118,13 @@ async fn lead(cluster: &Arc<Cluster>, process: &Process, call: u64, leadership: 
             _ = leadership.lost() => true,
             () = cluster.world.sleep(pause) => false,
         };
+        let (said, is_valid) = (leading.token(), leadership.is_valid());
+        if (said == Some(leadership.token())) != is_valid {
+            let what = format!("`Leading` shows {said:?}, but the node has {leadership:?} (G285)");
+            cluster.recorder.violation(what);
+        }
         let careless = cluster.world.draw(|random| random.chance(200));
-        if (over || !leadership.is_valid()) && !careless {
+        if (over || !is_valid) && !careless {
             cluster.counters.add(Counter::LostWhileHeld);
             break;
         }

@@ -1,0 +1,98 @@
+//! Answers "does this node lead?" from memory.
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::state::State;
+use crate::defects::{Bug, planted};
+use crate::engine::Engine;
+use crate::session::Grant;
+use crate::token::Token;
+
+/// Tells whether this node leads an election at this instant, without a request to the store.
+///
+/// Cheap to clone, so each handler of a web server can have one. Get one from
+/// [`Election::leading`](super::Election::leading). It does not stand for election. It follows each
+/// term that [`run`](super::Election::run) or [`campaign`](super::Election::campaign) wins, on any
+/// handle of that election in this coordinator.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), ha_core::Error> {
+/// # let backend = Arc::new(MemoryBackend::new());
+/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
+/// use ha_core::election::Leading;
+///
+/// fn handle(leading: &Leading) -> (u16, String) {
+///     match leading.token() {
+///         Some(token) => (200, format!("written with token {token}")),
+///         None => (503, "ask the leader".into()),
+///     }
+/// }
+///
+/// let election = node.election("api")?;
+/// let leading = election.leading();
+/// assert_eq!(handle(&leading).0, 503);
+///
+/// let leadership = election.campaign().await?;
+/// assert_eq!(handle(&leading).0, 200);
+///
+/// leadership.resign().await?;
+/// assert!(!leading.is_leader());
+/// # Ok(())
+/// # }
+/// ```
+///
+/// A service whose leader only answers requests stands with
+/// `election.run(|_| std::future::pending::<()>())`.
+///
+/// # Guarantees
+/// It says that this node leads exactly while the grant of a term [is valid](Grant::is_valid). So
+/// the local clock ends that before another node can lead, also in a process that was frozen.
+///
+/// # Not promised
+/// A resignation does not wait for a handler that has asked. The term can end right after the
+/// answer, so pass the token to the resource, or guard the write with the [fence](Grant::fence).
+#[derive(Clone)]
+pub struct Leading {
+    engine: Arc<Engine<State>>,
+}
+
+impl Leading {
+    pub(super) fn new(engine: Arc<Engine<State>>) -> Self {
+        Self { engine }
+    }
+
+    /// Whether this node leads.
+    #[must_use]
+    pub fn is_leader(&self) -> bool {
+        self.grant().is_some()
+    }
+
+    /// The token of the present term, if this node leads.
+    #[must_use]
+    pub fn token(&self) -> Option<Token> {
+        self.grant().map(|grant| grant.token())
+    }
+
+    /// The grant of the present term, if this node leads. Longer work watches its
+    /// [loss](Grant::lost).
+    #[must_use]
+    pub fn grant(&self) -> Option<Grant> {
+        // A fork must take no lock that a thread of its parent may have held.
+        if self.engine.shared().is_forked() {
+            return None;
+        }
+        let latest = self.engine.callers.latest_grant();
+        // The machine learns of a deadline only when it runs again, so the clock has to decide.
+        latest.filter(|grant| planted(Bug::LeadsUntilTold) || grant.is_valid())
+    }
+}
+
+impl fmt::Debug for Leading {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Leading").field("election", self.engine.name()).field("token", &self.token()).finish()
+    }
+}
