@@ -110,6 +110,11 @@ pub const ALL: &[Metric] = &[
         &["partitions"],
         "partitions, and standbys of partitions, without a place in the latest plan of this node",
     ),
+    counter(
+        "ha_partition_work_ended_total",
+        &["partitions", "how"],
+        "times at which the work of a partition `panicked`, or `returned` before it was revoked",
+    ),
     counter("ha_overruns_total", &[], "times at which guarded work went on after its grant was lost"),
 ];
 
@@ -165,6 +170,7 @@ mod tests {
             "ha_partition_moves_total{partitions}",
             "ha_partition_steps_total{partitions}",
             "ha_partitions_unplaced{partitions}",
+            "ha_partition_work_ended_total{partitions,how}",
             "ha_overruns_total{}",
         ];
         assert_eq!(shown, pinned);

@@ -111,6 +111,8 @@ pub struct Partitions {
     replaces: String,
     fenced: bool,
     shrinks: bool,
+    /// The first pause before work that has ended is restarted.
+    restart_after: Option<Duration>,
     policy: Policy,
     group: Group,
     engine: Arc<Engine<OwnerState>>,
@@ -146,6 +148,7 @@ impl Partitions {
             replaces,
             fenced: false,
             shrinks: false,
+            restart_after: None,
             policy,
             group,
             engine,
@@ -169,6 +172,23 @@ impl Partitions {
     /// Default: [`DRAIN`](Self::DRAIN), then [`Wait`](DrainPolicy::Wait).
     pub fn drain(mut self, within: Duration, overdue: DrainPolicy) -> Self {
         (self.policy.drain, self.policy.overdue) = (within, overdue);
+        self
+    }
+
+    /// Makes [`run`](Self::run) call the work of a partition again if it returns before a
+    /// revocation, or panics. The other partitions go on.
+    ///
+    /// The first pause is about `after`, which counts as at least 10 ms and at most a day. It
+    /// doubles with each restart of that partition, up to a minute or `after`, whichever is longer.
+    /// Work that has lasted that long begins with the first pause again.
+    ///
+    /// After the pause the grant ends, and the next call gets a larger token. So tasks that the
+    /// work has spawned are [cancelled](crate::Grant::cancellation) first. A revocation cuts the
+    /// pause short.
+    ///
+    /// Default: work is not called again, and a panic ends `run`.
+    pub fn restart_work(mut self, after: Duration) -> Self {
+        self.restart_after = Some(after.clamp(Duration::from_millis(10), Duration::from_secs(24 * 60 * 60)));
         self
     }
 

@@ -15,6 +15,7 @@
 //!
 //! A rollback can restore a grant although another member has had a larger token since. So the
 //! owner starts no restored grant. It declares the grant *void*, and the assignor issues a new one.
+//! A partition that the service restarts gets its new grant in the same way.
 
 #[cfg(test)]
 mod tests;
@@ -54,6 +55,8 @@ pub(super) enum Request {
     Gone(Stamp),
     /// The service has stopped its work under this grant.
     Stopped { partition: u32, token: u64 },
+    /// The same, and the service wants the partition again under a new grant.
+    Restart { partition: u32, token: u64 },
     /// Revoke all partitions, and answer `caller` when they have stopped.
     Leave { caller: u64 },
     /// Ask the assignor to keep the partitions for so long while the node restarts.
@@ -278,7 +281,7 @@ impl OwnerState {
     fn needs_comparison(&self, input: &Input<Request>) -> bool {
         match *input {
             Input::Committed { .. } => false,
-            Input::Request(Request::Stopped { partition, token }) => {
+            Input::Request(Request::Stopped { partition, token } | Request::Restart { partition, token }) => {
                 let has_new_grant = || self.record.token_of(partition).is_some_and(|other| other != token);
                 self.runs.has(partition, token) && (self.runs.len() == 1 || has_new_grant())
             }
@@ -305,6 +308,12 @@ impl OwnerState {
                     && self.intent != Intent::Leave
                 {
                     self.record.on_stopped(partition, run);
+                }
+            }
+            Request::Restart { partition, token } => {
+                if self.runs.remove(partition, token).is_some() && self.intent != Intent::Leave {
+                    // The record still has a grant that has ended, so the owner declares it void.
+                    self.record.on_stopped(partition, Run { token, phase: Phase::Ended });
                 }
             }
             Request::Leave { caller } => {
@@ -800,7 +809,8 @@ impl OwnRecord {
         }
         match run.phase {
             Phase::Granted => self.released.insert(partition, run.token),
-            // The store has lost the revocation. Without a new grant the partition would never run.
+            // The store has lost the revocation, or the service restarts the partition. Without
+            // a new grant it would never run.
             Phase::Revoked | Phase::Ended => self.void.insert(partition, run.token),
         };
     }

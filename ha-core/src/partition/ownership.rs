@@ -190,7 +190,7 @@ async fn wait_for_answer(
 /// work and drop it. While the session lives, no other member gets the partition before that.
 ///
 /// If you drop it earlier, the partition does not run. It gets no other owner, and this process
-/// does not get it again before it has moved.
+/// does not get it again before it has moved. To get it again, call [`restart`](Self::restart).
 #[must_use = "dropping an owned partition says that its work has ended"]
 pub struct OwnedPartition {
     engine: Arc<Engine<OwnerState>>,
@@ -198,6 +198,8 @@ pub struct OwnedPartition {
     grant: Grant,
     /// The token as the record has it, without the token base.
     number: u64,
+    /// Whether dropping it asks for a new grant.
+    restarts: bool,
 }
 
 impl OwnedPartition {
@@ -207,7 +209,7 @@ impl OwnedPartition {
         grant: Grant,
         number: u64,
     ) -> Self {
-        Self { engine, partition, grant, number }
+        Self { engine, partition, grant, number, restarts: false }
     }
 
     /// The number of the partition, counted from 0.
@@ -235,6 +237,14 @@ impl OwnedPartition {
     pub async fn revoked(&self) {
         self.partition.revoked().await;
     }
+
+    /// Ends the grant, and asks the assignor for a new one with a larger token. End the work first.
+    ///
+    /// The partition arrives in the [`Ownership`] again, unless it has to move anyway. A restart
+    /// costs two writes, so pause before you restart work that keeps failing.
+    pub fn restart(mut self) {
+        self.restarts = true;
+    }
 }
 
 impl Deref for OwnedPartition {
@@ -252,7 +262,11 @@ impl Drop for OwnedPartition {
         }
         let (partition, token) = (self.partition.id, self.number);
         self.engine.callers.end(self.engine.shared(), partition, token, LossReason::Released);
-        self.engine.request(Request::Stopped { partition, token });
+        self.engine.request(if self.restarts {
+            Request::Restart { partition, token }
+        } else {
+            Request::Stopped { partition, token }
+        });
     }
 }
 

@@ -190,7 +190,7 @@ pub(super) struct Ack {
     /// The partitions that the member has yet to stop.
     pub(super) except: Vec<u32>,
     /// The granted partitions that the member will not start, because their grants are from before
-    /// a rollback or a deletion of the record. It asks for new grants.
+    /// a rollback, a deletion of the record or a restart of the work. It asks for new grants.
     pub(super) void: Vec<u32>,
     /// How long its partitions should wait for a restart that the member announces, or 0.
     pub(super) restart_ms: u64,

@@ -1,18 +1,26 @@
 //! Runs a future or a pair of callbacks for each owned partition, all in the caller's task.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::Future;
+use std::future::{Future, poll_fn};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
+use std::thread;
+use std::time::Duration;
 
 use futures_core::Stream;
 
 use super::Partitions;
 use super::ownership::{OwnedPartition, Partition};
 use crate::error::Error;
-use crate::session::{Grant, Lifetime, Shared, closed};
+use crate::runtime::Backoff;
+use crate::session::{Event, Grant, Lifetime, Shared, closed};
 use crate::sync::lock;
+use crate::visible::Visible;
+
+/// The pauses between restarts grow up to this, unless the first one is longer.
+const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
 impl Partitions {
     /// Joins, and runs `work` for each partition that this process owns, all in the calling task.
@@ -23,12 +31,16 @@ impl Partitions {
     /// grant is lost. Only then can the partition move. Tasks that `work` spawns must watch
     /// [`Grant::cancellation`].
     ///
-    /// If the work ends before a revocation, `work` is not called for that partition again until it
-    /// has moved. If `work` panics, the process gives up all partitions and the panic goes on.
+    /// Work that returns before a revocation, or panics, is logged and reported as
+    /// [`Event::PartitionWorkEnded`]. With [`restart_work`](Self::restart_work), it is called again
+    /// after a pause. Otherwise work that has returned keeps its grant, and is not called again
+    /// until the partition has moved. After a panic the process then gives up all partitions, and
+    /// the panic goes on.
     ///
     /// ```no_run
     /// # async fn example(node: ha_core::Coordinator) -> Result<(), ha_core::Error> {
     /// node.partitions("sensors", 64)?
+    ///     .restart_work(std::time::Duration::from_secs(1))
     ///     .run(|partition, grant| async move {
     ///         while !partition.is_revoked() {
     ///             println!("sensor {partition} polled with token {}", grant.token());
@@ -49,10 +61,11 @@ impl Partitions {
         F: FnMut(Partition, Grant) -> Fut + Send,
         Fut: Future<Output = ()> + Send,
     {
-        let shared = self.shared.clone();
+        let supervisor =
+            Supervisor { shared: &self.shared, restart_after: self.restart_after, pauses: Mutex::default() };
         self.drive(|owned| {
-            let work = work(owned.partition(), owned.grant());
-            guarded(shared.clone(), owned, work)
+            let work = catch_unwind(AssertUnwindSafe(|| work(owned.partition(), owned.grant())));
+            supervisor.supervise(Attempt { work, owned })
         })
         .await
     }
@@ -94,7 +107,7 @@ impl Partitions {
         let mut ownership = self.join().await?;
         let mut tasks = TaskSet::new();
         let mut is_closed = false;
-        std::future::poll_fn(|cx| {
+        poll_fn(|cx| {
             while !is_closed {
                 match Pin::new(&mut ownership).poll_next(cx) {
                     Poll::Ready(Some(owned)) => tasks.add(begin(owned)),
@@ -118,27 +131,89 @@ async fn until_revoked_or_lost(owned: &OwnedPartition) {
     }
 }
 
-/// Runs `work` until it ends, its drain time is over, or the grant is lost. In each case the work
-/// is dropped before the partition is released.
-async fn guarded(shared: Arc<Shared>, owned: OwnedPartition, work: impl Future<Output = ()> + Send) {
-    {
-        // This is dropped after `work`, so the work counts as running until it is gone, also in a
-        // panic.
-        let _running = Running::start(&owned);
-        let work = pin!(work);
+/// One call of the work. If it is dropped before it runs, the work goes before the partition (R4).
+struct Attempt<F> {
+    /// The future of the work, or the panic of the call that was to make it.
+    work: thread::Result<F>,
+    owned: OwnedPartition,
+}
+
+/// Runs the work of each partition, and deals with work that ends by itself.
+struct Supervisor<'a> {
+    shared: &'a Shared,
+    restart_after: Option<Duration>,
+    /// The back-off of each partition that waits for its new grant.
+    pauses: Mutex<BTreeMap<u32, Backoff>>,
+}
+
+impl Supervisor<'_> {
+    /// Runs the work, and keeps the partition until it is revoked, lost or restarted.
+    async fn supervise(&self, attempt: Attempt<impl Future<Output = ()>>) {
+        let Attempt { work, owned } = attempt;
+        let runtime = self.shared.runtime();
+        let (began, backoff) = (runtime.now(), lock(&self.pauses).remove(&owned.id()));
+        let ended = match work {
+            Ok(work) => self.guarded(&owned, work).await,
+            Err(panic) => Err(panic),
+        };
+        if ended.is_ok() && (owned.partition().is_revoked() || !owned.is_valid()) {
+            return;
+        }
+        self.report(&owned, ended.is_err());
+        let Some(first) = self.restart_after else {
+            ended.unwrap_or_else(|panic| resume_unwind(panic));
+            return until_revoked_or_lost(&owned).await;
+        };
+        let longest = first.max(LONGEST_PAUSE);
+        let has_lasted = runtime.now().saturating_since(began) >= longest;
+        let mut backoff = backoff.filter(|_| !has_lasted).unwrap_or_else(|| Backoff::new(first, longest));
+        let pause = runtime.sleep_until(runtime.now() + backoff.pause(runtime.random()));
+        tokio::select! {
+            biased;
+            () = until_revoked_or_lost(&owned) => return,
+            () = pause => {}
+        }
+        lock(&self.pauses).insert(owned.id(), backoff);
+        owned.restart();
+    }
+
+    /// Runs `work` until it ends, its drain time is over, or the grant is lost. In each case the
+    /// work is dropped before this returns. The error is a panic of the work.
+    async fn guarded(&self, owned: &OwnedPartition, work: impl Future<Output = ()>) -> thread::Result<()> {
+        // This is dropped after `work`, so the work counts as running until it is gone.
+        let _running = Running::start(owned);
+        let mut work = pin!(work);
+        let caught = poll_fn(|cx| match catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(cx))) {
+            Ok(polled) => polled.map(Ok),
+            Err(panic) => Poll::Ready(Err(panic)),
+        });
         let overdue = async {
             owned.revoked().await;
-            let until = owned.partition().drain_until().unwrap_or_else(|| shared.runtime().now());
-            shared.runtime().sleep_until(until).await;
+            let runtime = self.shared.runtime();
+            runtime.sleep_until(owned.partition().drain_until().unwrap_or_else(|| runtime.now())).await;
         };
         tokio::select! {
             biased;
-            _ = owned.lost() => {}
-            () = work => {}
-            () = overdue => {}
+            _ = owned.lost() => Ok(()),
+            ended = caught => ended,
+            () = overdue => Ok(()),
         }
     }
-    until_revoked_or_lost(&owned).await;
+
+    fn report(&self, owned: &OwnedPartition, panicked: bool) {
+        let (name, partition, token) = (owned.name(), owned.id(), owned.token());
+        let what = match (panicked, self.restart_after.is_some()) {
+            (true, true) => "has panicked; it restarts after a pause",
+            (true, false) => "has panicked; this process gives up all of these partitions",
+            (false, true) => "has returned before a revocation; it restarts after a pause",
+            (false, false) => {
+                "has returned before a revocation, and is not called again until the partition has moved; \
+                 wait for `revoked()` in the work, or set `restart_work`"
+            }
+        };
+        tracing::warn!(partitions = %Visible(name), partition, %token, "the work of a partition {what}");
+        self.shared.emit(Event::PartitionWorkEnded { name: name.into(), partition, token, panicked });
+    }
 }
 
 /// Registers guarded work with the session, which reports work that outlives its grant.

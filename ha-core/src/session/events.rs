@@ -113,6 +113,18 @@ pub enum Event {
     Drained,
     /// An operator has undone the drain.
     Undrained,
+    /// The work of a partition has panicked, or has returned although the partition was neither
+    /// revoked nor lost. See [`restart_work`](crate::partition::Partitions::restart_work).
+    PartitionWorkEnded {
+        /// The name of the partitions.
+        name: String,
+        /// The number of the partition.
+        partition: u32,
+        /// The token under which the work ran.
+        token: Token,
+        /// Whether the work has panicked.
+        panicked: bool,
+    },
 }
 
 /// A [`Stream`] of the events of one coordinator, from the call of `events()` on.

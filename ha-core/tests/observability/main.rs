@@ -113,6 +113,14 @@ async fn assert_doubts_and_lag_are_measured(recorded: &Recorded) {
         owned.leave().await.unwrap();
     }
     assert_eq!(recorded.value("ha_takeover_seconds{election=shifts}"), 0);
+    let (idle, mut events) = (node.partitions("idle", 1).unwrap(), node.events());
+    let reported = async { while !matches!(events.next().await, Some(Event::PartitionWorkEnded { .. })) {} };
+    tokio::select! {
+        biased;
+        ended = idle.run(|_, _| async {}) => panic!("{ended:?}"),
+        () = reported => {}
+    }
+    assert_eq!(recorded.value("ha_partition_work_ended_total{partitions=idle,how=returned}"), 1);
     let lost = node.store().collection(LOST).unwrap().create("a", "1").await.unwrap_err();
     assert_eq!(lost.effect(), Effect::Unknown);
     assert_eq!(recorded.value("ha_commits_in_doubt_total{resolved=false}"), 1);

@@ -146,10 +146,13 @@ async fn share(service: &Service, options: &Options) -> Result<()> {
     // Each running sensor holds a read lock, so the daemon can wait until all have stopped cleanly.
     let running = &tokio::sync::RwLock::new(());
     let owning = partitions.run(|partition, grant| async move {
-        let _running = running.read().await;
+        let runs = running.read().await;
         let Some((name, sensor)) = options.run.iter().nth(partition.id() as usize) else { return };
         let given_up = service.stopping.run_until_cancelled(partition.revoked());
         Owner::new(service, name, grant).supervise(&sensor.command, given_up).await;
+        drop(runs);
+        // `run` reports work that returns before a revocation, also while the daemon stops.
+        partition.revoked().await;
     });
     let following = async {
         while let Strategy::Key(key) = &options.strategy {

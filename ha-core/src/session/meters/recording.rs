@@ -47,6 +47,11 @@ impl Meters {
             Event::OpenFailed { .. } => counter!("ha_opens_failed_total", self.labels()).increment(1),
             Event::Discontinuity { .. } => counter!("ha_discontinuities_total", self.labels()).increment(1),
             Event::Overrun { .. } => counter!("ha_overruns_total", self.labels()).increment(1),
+            Event::PartitionWorkEnded { name, panicked, .. } => {
+                let mut labels = self.with("partitions", name.clone());
+                labels.push(Label::new("how", if *panicked { "panicked" } else { "returned" }));
+                counter!("ha_partition_work_ended_total", labels).increment(1);
+            }
             Event::Drained | Event::Undrained => {}
             Event::Closed => self.down(),
             Event::Joined { group, .. } => gauge!("ha_member", self.with("group", group.clone())).set(1.0),
