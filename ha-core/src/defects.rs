@@ -113,6 +113,8 @@ defects! {
     OwnersForgotten,
     /// A member does not notice that its acknowledgement was deleted.
     DeletedAckUnseen,
+    /// A deletion of partitions does not guard against a member that joins meanwhile.
+    DeletedUnguarded,
 
     // Work-sets.
     /// A completion guards neither the claim nor the state of the item.

@@ -30,6 +30,8 @@ pub use leading::Leading;
 pub use observer::{Leader, LeaderObserver, Observation, Observer};
 pub use record::Predecessor;
 
+pub(crate) use record::Keys;
+
 use crate::defects::{Bug, planted};
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
@@ -38,7 +40,6 @@ use crate::note::Note;
 use crate::session::{Grant, Heartbeat, Kind, Lifetime, Shared};
 use crate::visible::Visible;
 use driver::ElectionCallers;
-use record::Keys;
 use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 
 /// Elects one node to do a job, and replaces it when it fails.

@@ -19,16 +19,16 @@ use crate::time::Timestamp;
 
 /// The collections and keys of one election.
 #[derive(Clone, Debug)]
-pub(super) struct Keys {
+pub(crate) struct Keys {
     pub(super) candidates: Collection,
     pub(super) record: Collection,
-    pub(super) leader: Key,
-    pub(super) tenure: Key,
+    pub(crate) leader: Key,
+    pub(crate) tenure: Key,
 }
 
 impl Keys {
     /// `kind` is `election`, or the first segment of another recipe that holds an election.
-    pub(super) fn new(kind: &'static str, election: &Name) -> Self {
+    pub(crate) fn new(kind: &'static str, election: &Name) -> Self {
         let record = Collection::of(kind, &[election, &Name::internal("record")]);
         Self {
             candidates: Collection::of(kind, &[election, &Name::internal("candidates")]),

@@ -359,7 +359,13 @@ impl Assignor {
         if has_more {
             return;
         }
-        match Table::load(plan.as_ref(), entries, revision) {
+        // A listing may name any older revision. If the partitions were deleted, only the election
+        // of this assignor is known to be later than all of their steps.
+        let elected = match self.term.as_ref().map(|term| &term.leader) {
+            Some(Guard::Held(leader)) => leader.created(),
+            _ => revision,
+        };
+        match Table::load(plan.as_ref(), entries, revision.max(elected)) {
             Ok(table) => self.records = Records::Loaded(table),
             Err(error) => {
                 self.records = Records::Unread;

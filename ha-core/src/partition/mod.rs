@@ -16,9 +16,11 @@
 // | `driver.rs` | hands partitions to the service, and runs the assignor election |
 // | `ownership.rs`, `run.rs` | what the service holds: a stream, or a future for each partition |
 // | `layout.rs`, `report.rs` | the owners, as any process and as operators see them |
+// | `deletion.rs` | decides whether partitions can be deleted, and under which guards |
 // | `record.rs` | the stored format |
 
 mod assignor;
+pub(crate) mod deletion;
 mod driver;
 #[cfg(test)]
 mod fuzz_test;

@@ -2,7 +2,7 @@
 //!
 //! | under `partition/<name>` | content | writer | lifetime |
 //! |---|---|---|---|
-//! | `plan/plan`, the *plan entry* | [`PlanRecord`] | the assignor, in each step | never deleted |
+//! | `plan/plan`, the *plan entry* | [`PlanRecord`] | the assignor, in each step | until a deletion |
 //! | `assigned/<member>`, a *record* | [`Assigned`] | the assignor | outlives the member |
 //! | `acks/<member>`, an *acknowledgement* | [`Ack`] | the member | ends with its session |
 //!
@@ -302,8 +302,8 @@ pub(super) fn millis(span: Duration) -> u64 {
 
 fn corrupt(entry: &Entry) -> Error {
     Error::new(ErrorKind::Corrupt, "read an entry of partitions").on(entry.key()).because(
-        "its value is not a valid record; stop all members, delete the collections of these \
-             partitions, and start the members again",
+        "its value is not a valid record; stop all members, delete these partitions \
+         (`hactl partitions delete`), and start the members again",
     )
 }
 

@@ -34,15 +34,16 @@ pub(super) enum Task {
     Undrain,
     Pause,
     Resume,
+    DeletePartitions,
     End { session: SessionId },
 }
 
 /// One call of an operator.
 pub(super) struct Call<'a> {
-    steering: &'a Steering,
+    pub(super) steering: &'a Steering,
     /// The client of a coordinator that can write.
-    client: Arc<Client>,
-    name: Name,
+    pub(super) client: Arc<Client>,
+    pub(super) name: Name,
     deadline: Instant,
 }
 
@@ -64,6 +65,7 @@ impl<'a> Call<'a> {
             Task::Pause => self.stop(Kind::WorkSet, Action::Pause).await,
             Task::Undrain => self.undo(Kind::Node).await,
             Task::Resume => self.undo(Kind::WorkSet).await,
+            Task::DeletePartitions => self.delete_partitions().await,
             Task::End { session } => self.end(session).await,
         }
     }
@@ -382,7 +384,7 @@ impl<'a> Call<'a> {
     }
 
     /// Waits before the next poll. Returns false if the time is up.
-    async fn has_time_after(&self, backoff: &mut Backoff) -> bool {
+    pub(super) async fn has_time_after(&self, backoff: &mut Backoff) -> bool {
         let shared = self.client.shared();
         let has_time = shared.runtime().now() < self.deadline && !shared.is_closing();
         if has_time {
@@ -391,16 +393,16 @@ impl<'a> Call<'a> {
         has_time
     }
 
-    fn reading(&self) -> Reading {
+    pub(super) fn reading(&self) -> Reading {
         Reading::begin(self.client.shared())
     }
 
-    fn not_there(&self, kind: Kind) -> Answer {
+    pub(super) fn not_there(&self, kind: Kind) -> Answer {
         Refused(format!("{kind} {:?} is not there", self.name))
     }
 }
 
-fn pauses() -> Backoff {
+pub(super) fn pauses() -> Backoff {
     Backoff::new(Duration::from_millis(5), Duration::from_millis(500))
 }
 

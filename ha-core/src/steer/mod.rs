@@ -5,6 +5,7 @@
 // A command is an entry in the store. `call` is the operator's side: it writes the command and
 // polls for its effect. The node's side is `session::commands`.
 mod call;
+mod partitions;
 
 use std::fmt;
 use std::sync::Arc;

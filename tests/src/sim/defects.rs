@@ -108,6 +108,7 @@ impl Defect {
             | Bug::EvictedUnheard
             | Bug::BareAck
             | Bug::OwnersForgotten
+            | Bug::DeletedUnguarded
             | Bug::DeletedAckUnseen => subject == Subject::Partitions,
             Bug::CompletedUntokened
             | Bug::AttemptAsToken
