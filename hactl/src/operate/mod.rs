@@ -4,6 +4,7 @@ mod bench;
 mod doctor;
 mod job;
 mod json_text;
+mod partitions;
 mod status;
 mod steer;
 mod store;
@@ -33,6 +34,9 @@ pub(crate) enum Command {
     /// Mends a job after a wrong clock
     #[command(subcommand)]
     Job(job::Command),
+    /// Deletes partitions that are no longer used
+    #[command(subcommand)]
+    Partitions(partitions::Command),
     /// Reads and writes small values
     #[command(subcommand)]
     Store(store::Command),
@@ -57,6 +61,7 @@ impl Command {
             Self::Steer(command) => Operator::look(settings, async |it| command.run(it).await).await,
             Self::WorkSet(command) => return command.run(settings).await,
             Self::Job(command) => Operator::write(settings, async |it| command.run(it).await).await,
+            Self::Partitions(command) => Operator::look(settings, async |it| command.run(it).await).await,
             Self::Store(command) => command.run(settings).await,
             Self::Doctor(options) => doctor::run(settings, options).await,
             Self::Bench(options) => {

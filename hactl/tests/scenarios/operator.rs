@@ -18,6 +18,7 @@ crate::scenarios! {
     a_transfer_and_a_drain_give_the_command_its_time on BOTH,
     each_item_is_done_once_or_a_dead_letter on BOTH,
     an_item_can_be_buried_timed_out_paused_and_shown on FILE,
+    partitions_are_deleted_once_their_members_have_stopped on FILE,
     the_store_keeps_bytes_and_conditions on BOTH,
     watch_says_unknown_instead_of_an_old_answer on ETCD,
     doctor_names_each_fault_with_its_remedy on BOTH,
@@ -313,4 +314,21 @@ fn a_job_that_gives_up_on_its_lock_leaves_the_interval_to_the_next(site: &Site) 
     site.fails("hactl run --lock l --once-per 3650d --try -- echo ran", 121, "not granted");
     holder.signal(Signal::TERM);
     assert_eq!([0, 1].map(|_| site.ok("hactl run --lock l --once-per 3650d -- echo ran")), ["ran\n", ""]);
+}
+
+fn partitions_are_deleted_once_their_members_have_stopped(site: &Site) {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let url = format!("local://{}", site.path("store.db").display());
+    let node = runtime.block_on(ha::builder().node("box-1").connect(url.as_str())).unwrap();
+    let mut owned = runtime.block_on(node.partitions("shards", 2).unwrap().join()).unwrap();
+    drop(runtime.block_on(owned.next()));
+    site.fails("hactl partitions delete shards", 1, "in use by \"box-1\"");
+    site.fails("hactl partitions delete shrads", 1, "is not there");
+    runtime.block_on(owned.leave()).unwrap();
+    assert!(site.ok("hactl status partitions").contains("shards"));
+    site.wait("that the member has left", || {
+        site.json("status partitions")["partitions"][0]["members"] == json!([])
+    });
+    assert_eq!(site.json("partitions delete shards")["answer"], "done");
+    assert_eq!(site.json("status partitions")["partitions"], json!([]));
 }
