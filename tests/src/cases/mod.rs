@@ -71,6 +71,7 @@ const REGISTRY: &[&[Case]] = &[
     partition::moves::CASES,
     partition::faults::CASES,
     partition::counts::CASES,
+    partition::endings::CASES,
     lock::cancellation::CASES,
     lock::crashes::CASES,
     lock::rollback::CASES,

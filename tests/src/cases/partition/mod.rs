@@ -10,9 +10,11 @@
 //! | [`moves`] | `partitions_moving::` | revoking, draining, restarts and successors |
 //! | [`faults`] | `partitions_in_trouble::` | deaths, deleted entries, rollbacks, limits, layouts |
 //! | [`counts`] | `partitions_counts::` | members that disagree about the count |
+//! | [`endings`] | `partitions_ending::` | work that returns or panics; deleting partitions |
 
 pub(super) mod assignment;
 pub(super) mod counts;
+pub(super) mod endings;
 pub(super) mod faults;
 pub(super) mod moves;
 
