@@ -113,6 +113,10 @@ counters! {
     LastAct = "assignors that crashed right after a later step",
     /// A member announced its restart.
     Announced = "restarts announced",
+    /// A member restarted a partition.
+    PartitionRestarted = "partitions restarted",
+    /// An operator deleted the partitions.
+    PartitionsDeleted = "deletions of all partitions",
     /// An item was completed.
     Completed = "items completed",
     /// An item became a dead letter.
@@ -183,6 +187,8 @@ impl Counter {
         Self::Revoked,
         Self::MemberLeft,
         Self::Announced,
+        Self::PartitionRestarted,
+        Self::PartitionsDeleted,
         Self::LastActFirst,
         Self::LastAct,
         Self::Deleted,

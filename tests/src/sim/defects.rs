@@ -169,6 +169,7 @@ impl Defect {
             Bug::NamedMeansOpen | Bug::DueItemsLast => Some((Subject::Work, 45)),
             Bug::TakenFromTheLiving | Bug::DeadWorkersKept => Some((Subject::Work, 40)),
             Bug::DeletedAckUnseen => Some((Subject::Partitions, 50)),
+            Bug::DeletedUnguarded => Some((Subject::Partitions, 1_079)),
             Bug::OldHistoryBelieved => Some((Subject::Mutex, 84)),
             Bug::ExpiredGrantHandedOut => Some((Subject::Mutex, 59)),
             Bug::RenewalBeforeReconciled => Some((Subject::Election, 64)),

@@ -43,6 +43,8 @@ pub(super) struct Plan {
     pub(super) uses_old_primary: bool,
     /// Whether, after a failover, only the renewals of the leader reach the store.
     pub(super) cuts_leader_data: bool,
+    /// Whether the members of partitions restart them, leave together and try to delete them.
+    pub(super) deletes_partitions: bool,
     /// Whether the run has no faults at all. Only a workload that needs such runs obeys this.
     pub(super) fault_free: bool,
 }
@@ -143,6 +145,7 @@ impl Plan {
             fault_free: random.chance(100),
             uses_old_primary: random.chance(500),
             cuts_leader_data: false,
+            deletes_partitions: false,
         };
         plan.faults.extend(choose(random, FaultKind::LATER));
         plan

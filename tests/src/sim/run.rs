@@ -183,6 +183,8 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     if subject == Subject::Partitions {
         // P5 counts the moves after a join or a leave only if nothing else happens.
         plan = plan.without_faults_if_chosen();
+        // No seed that the tests keep for another finding is among these.
+        plan.deletes_partitions = seed.is_multiple_of(13);
     }
     plan.cuts_leader_data = subject == Subject::Election && !plan.uses_old_primary && seed.is_multiple_of(2);
     let program = match subject {

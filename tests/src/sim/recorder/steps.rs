@@ -1,7 +1,7 @@
 //! Records the steps of the assignor of partitions as the store commits them.
 //!
 //! In some runs this crashes the assignor right after a step. It also works out which owner loses
-//! its partitions when an administrator deletes an entry.
+//! its partitions when an administrator deletes an entry, and judges deletions of all partitions.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -115,10 +115,29 @@ impl Cluster {
         }
         let leader = self.stored(LEADER).into_iter().find(|entry| entry.key().name().as_str() == "leader");
         let leader = leader.and_then(|entry| entry.owner().map(ToString::to_string));
+        // A step of the assignor can delete records too, but never the plan entry.
+        let only_deletes = operations.iter().all(|operation| matches!(operation, Operation::Delete { .. }));
+        let has_plan = operations.iter().any(|operation| is_of(operation, &self.steps.plan));
+        if only_deletes && (has_plan || leader.as_deref() != Some(session.as_str())) {
+            return self.judge_deletion(operations, leader.as_deref());
+        }
         let (name, session) = (GROUP.to_owned(), session.to_string());
         let event = Event::Stepped { name, session: session.clone(), leader, number };
         self.recorder.stepped(event);
         self.maybe_crash_assignor(&session);
+    }
+
+    /// Checks that an operator has deleted nothing that is in use.
+    fn judge_deletion(&self, operations: &[Operation], assignor: Option<&str>) {
+        if let Some(assignor) = assignor {
+            self.recorder.violation(format!("partitions were deleted while {assignor:?} assigned (G290)"));
+        }
+        for entry in self.stored(MEMBERS).into_iter().chain(self.stored(ACKS)) {
+            let member = entry.key().name();
+            if operations.iter().any(|operation| operation.key().name() == member) {
+                self.recorder.violation(format!("the record of the member {member:?} was deleted (G290)"));
+            }
+        }
     }
 
     /// Crashes the assignor before it receives the answer to its step, if the plan of the run says

@@ -1,10 +1,14 @@
 //! The partitions workload: every node works on the partitions that it owns, and gives them up
 //! early, late or by force.
+//!
+//! In some runs all members leave together again and again, and try to delete the partitions while
+//! the first ones come back. They also restart partitions in those runs.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership, Partitions};
+use ha_core::steer::Answer;
 use ha_core::{Coordinator, Error};
 
 use super::cancel::{Cancel, run_or_drop};
@@ -18,6 +22,8 @@ const NAME: &str = "sensors";
 const NAMES: [&str; 7] =
     ["sensors/0", "sensors/1", "sensors/2", "sensors/3", "sensors/4", "sensors/5", "sensors/6"];
 const AT_FIRST: u32 = 5;
+/// The interval at which all members leave, in runs with deletions.
+const ROUND: Duration = Duration::from_secs(5);
 
 /// The options of the partitions, which are the same on all nodes of a run.
 #[derive(Clone, Copy, Debug)]
@@ -67,11 +73,31 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
         let member = Member::new(&cluster, &process);
         member.own(ownership, start).await;
         // A member that left joins again after a pause.
-        let pause = cluster.pause();
+        let pause =
+            if deletes(&cluster) { delete_soon(&cluster, &process, &coordinator) } else { cluster.pause() };
         cluster.world.sleep(pause).await;
     }
     std::future::pending::<()>().await;
     drop(coordinator);
+}
+
+/// Whether the members delete and restart partitions now.
+fn deletes(cluster: &Cluster) -> bool {
+    cluster.plan.deletes_partitions && !cluster.is_healed()
+}
+
+/// Starts a deletion at about the time at which the members come back. Returns the pause of this
+/// member. The recorder of steps judges what is deleted.
+fn delete_soon(cluster: &Arc<Cluster>, process: &Process, coordinator: &Coordinator) -> Duration {
+    let (before, pause) = cluster.world.draw(|random| (random.between(200, 600), random.between(400, 800)));
+    let (cluster_, steering) = (Arc::clone(cluster), coordinator.steer().timeout(Duration::from_millis(300)));
+    cluster.spawn(process, async move {
+        cluster_.world.sleep(Duration::from_millis(before)).await;
+        if matches!(steering.delete_partitions(NAME).await, Ok(Answer::Done)) {
+            cluster_.counters.add(Counter::PartitionsDeleted);
+        }
+    });
+    Duration::from_millis(pause)
 }
 
 /// The instant at which the group gains two partitions.
@@ -143,7 +169,10 @@ impl Member {
             let stay = random.between(1, 40_000);
             (random.chance(300), Duration::from_millis(stay))
         });
-        let until = if leaves && cluster.goes_on(start) && !cluster.is_healed() { stay } else { span };
+        let mut until = if leaves && cluster.goes_on(start) && !cluster.is_healed() { stay } else { span };
+        if deletes(cluster) {
+            until = ROUND - Duration::from_nanos(cluster.world.now() % nanos(ROUND));
+        }
         let (leaving, growing) = (cluster.world.sleep(until), cluster.world.sleep_until(half_way(cluster)));
         tokio::pin!(leaving, growing);
         let (mut has_grown, mut stays) = (false, false);
@@ -227,6 +256,12 @@ impl Member {
             }
             if !cluster.recorder.wrote(name, grant.token()) {
                 cluster.counters.add(Counter::StaleWrite);
+            }
+            if deletes(cluster) && grant.is_valid() && cluster.world.draw(|random| random.chance(50)) {
+                cluster.counters.add(Counter::PartitionRestarted);
+                cluster.recorder.ended(number, EndReason::Yielded);
+                self.ask_again(partition);
+                return owned.restart();
             }
         }
         if grant.is_valid() {
