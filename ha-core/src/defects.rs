@@ -211,6 +211,14 @@ defects! {
     // Jobs.
     /// A node whose clock is behind runs a time that is older than the last run.
     SlowClockRepeatsRun,
+    /// A holder begins a run if its read showed no pause, without a guard in the commit.
+    JobPauseUnguarded,
+    /// A pause is reported as done while a run that was recorded before it goes on.
+    JobPauseSkipsRun,
+    /// A run leaves the request that it serves in the store.
+    JobRequestKept,
+    /// A job is deleted although a node has taken it since the operator looked.
+    JobDeletionUnguarded,
 
     // The assertions of the state machines.
     /// A machine goes on waiting for the answers of a session that has ended.

@@ -6,7 +6,7 @@ use super::record::{
     CandidateRecord, Keys, LeaderRecord, Predecessor, decode, handover, predecessor, priority_of, rank,
 };
 use crate::error::Error;
-use crate::names::Name;
+use crate::names::{Key, Name};
 use crate::report::{Holder, Reading};
 use crate::session::Kind;
 use crate::spi::Stamp;
@@ -90,4 +90,16 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
         info.candidates.push(Candidate { node, priority, since, stamp: entry.stamp().clone(), gives_way });
     }
     Ok(Some(info))
+}
+
+/// The key of the entry that each new term rewrites. It is the only one that outlasts the nodes.
+pub(crate) fn tenure_key(kind: Kind, name: &Name) -> Key {
+    Keys::new(kind.segment(), name).tenure
+}
+
+/// A node that leads or stands with a release too old to record whether it gives way.
+pub(crate) async fn old_node(reading: &Reading, kind: Kind, name: &Name) -> Result<Option<String>, Error> {
+    let standing = reading.all(&Keys::new(kind.segment(), name).candidates).await?;
+    let mut records = standing.iter().filter_map(|entry| decode::<CandidateRecord>(entry).ok());
+    Ok(records.find(|record| record.preempt.is_none()).map(|record| record.node))
 }

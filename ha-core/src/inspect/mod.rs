@@ -140,7 +140,7 @@ impl Inspector {
         reading.report_on(Kind::Slots, &name, found).await
     }
 
-    /// The last run of a job, and the node that has the next one.
+    /// The last runs of a job, its next time, its pause, and the node that has it.
     ///
     /// # Errors
     /// As [all reports](Self#errors).
@@ -210,7 +210,8 @@ impl Inspector {
         Ok(reading.report(Paged { items: items.iter().map(EntryInfo::of).collect(), next }))
     }
 
-    /// All pending commands of operators, and all drains and pauses.
+    /// All pending commands of operators, and all drains and pauses. Those of a job are in
+    /// [its report](Self::job) instead.
     ///
     /// # Errors
     /// As [all reports](Self#errors).

@@ -4,15 +4,15 @@
 //! and only then begins. Recorded times only grow, so neither a failover nor a wrong clock repeats
 //! one.
 //!
-//! The [guide](crate::guide::jobs) explains schedules, and which missed times are made up for.
+//! The [guide](crate::guide::jobs) explains schedules, missed times, and what operators can do.
 
 // A job has no machine of its own: `Job` is a loop on top of an election, and decides which time is
 // due. `run` records the end of a run. `schedule` and `cron` compute the times. `record` is the
-// stored format, and `report` reads it for operators.
+// stored format, and `report` reads it for operators. Their commands are in `steer/job.rs`.
 
 #[cfg(feature = "cron")]
 mod cron;
-mod record;
+pub(crate) mod record;
 pub(crate) mod report;
 mod run;
 mod schedule;
@@ -24,7 +24,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 
-pub use record::LastRun;
+pub use record::{JobCommand, LastRun};
 pub use run::Run;
 pub use schedule::Schedule;
 
@@ -35,13 +35,13 @@ use crate::names::{Key, Name};
 use crate::report::Reading;
 use crate::runtime::{Backoff, within};
 use crate::session::{Client, Grant, Kind, Shared};
-use crate::spi::{Txn, WatchTarget};
+use crate::spi::{Entry, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::time::Timestamp;
 use crate::view::View;
 use crate::visible::Visible;
-use record::{InForce, Record};
-use run::{Begun, reason_of};
+use record::{History, InForce, Keys, Record, Stored, Upcoming};
+use run::{Begun, Failure};
 
 /// A waiting node reads the wall clock and the record this often, because both can be reset.
 const CHECK_EVERY: Duration = Duration::from_secs(30);
@@ -80,6 +80,9 @@ const RECORDING: Duration = Duration::from_secs(2);
 /// * If times were missed under the schedule in force, the latest one runs as soon as a node can
 ///   begin it. An edited schedule and a new cron job make up for no time that is over a minute ago.
 /// * A drain and a shutdown wait for a run.
+/// * An error, a panic or a [timeout](Self::deadline) of the work is recorded, and the job goes on.
+/// * Operators can [ask for a run](crate::steer::Steering::run_job), and
+///   [pause](crate::steer::Steering::pause_job) the job. The service needs no code for that.
 /// * A run that was cut short is not repeated. The next one learns of it through [`Run::previous`].
 ///
 /// # Not promised
@@ -90,9 +93,10 @@ const RECORDING: Duration = Duration::from_secs(2);
 pub struct Job {
     shared: Arc<Shared>,
     election: Election,
-    key: Key,
+    keys: Arc<Keys>,
     schedule: Schedule,
     lateness: Duration,
+    deadline: Option<Duration>,
 }
 
 /// How a program asks for runs.
@@ -115,9 +119,9 @@ impl Job {
         if schedule.next_after(shared.timestamp()).is_none() {
             tracing::warn!(job = %Visible(&name), %schedule, "all times of this schedule are over");
         }
-        let key = record::key(&name);
+        let keys = Arc::new(Keys::new(&name));
         let election = Election::of(Kind::Job.segment(), "job", shared, name);
-        Self { shared: Arc::clone(shared), election, key, schedule, lateness: Duration::MAX }
+        Self { shared: Arc::clone(shared), election, keys, schedule, lateness: Duration::MAX, deadline: None }
     }
 
     /// Skips a time that cannot be begun within `lateness`. By default no time is too late.
@@ -132,6 +136,23 @@ impl Job {
         Self { lateness, ..self }
     }
 
+    /// Lets [`run`](Self::run) and [`try_run`](Self::try_run) drop work that takes longer than
+    /// `limit`. The run has then [timed out](LastRun::timed_out). By default there is no limit.
+    ///
+    /// Work is dropped only where it awaits. A loop of your own keeps the time itself, and calls
+    /// [`Run::time_out`].
+    ///
+    /// # Errors
+    /// `InvalidInput` for zero.
+    pub fn deadline(self, limit: Duration) -> Result<Self, Error> {
+        if limit.is_zero() {
+            return Err(Error::new(ErrorKind::InvalidInput, "set the deadline of job")
+                .on(format_args!("{:?}", self.name()))
+                .because("no run can end within zero seconds; for no limit, set no deadline"));
+        }
+        Ok(Self { deadline: Some(limit), ..self })
+    }
+
     /// The name.
     #[must_use]
     pub fn name(&self) -> &str {
@@ -140,6 +161,8 @@ impl Job {
 
     /// Calls `work` for each run that this node gets, and drops it if the grant is lost. Returns
     /// after a shutdown, which lets the work go on until shortly before its deadline.
+    ///
+    /// A panic of the work is recorded as a failure, and the job goes on with its next time.
     ///
     /// The future cannot borrow the run, so take what it needs first:
     ///
@@ -187,12 +210,12 @@ impl Job {
                 run => run?,
             };
             let (job, due) = (Visible(self.name()), run.due());
-            let failure = work(&run).map(|outcome| outcome.err().map(reason_of));
-            let Some(failure) = guarded(&run, failure).await else {
+            let working = Failure::catch(async { work(&run).await.err().map(Failure::of) });
+            let Some(failure) = guarded(&run, self.until_deadline(working)).await else {
                 tracing::warn!(%job, %due, "a run is cut short, and is not repeated");
                 continue;
             };
-            if let Some(reason) = &failure {
+            if let Some(Failure { reason, .. }) = &failure {
                 tracing::warn!(%job, %due, reason = %Visible(reason), "a run has failed");
             }
             if let Err(error) = run.end(failure).await {
@@ -201,7 +224,7 @@ impl Job {
         }
     }
 
-    /// Waits until this node gets a run, also through outages.
+    /// Waits until this node gets a run, also through outages and pauses.
     ///
     /// # Errors
     /// `Closed` after a shutdown; `Denied` or `Corrupt` from the backend.
@@ -211,6 +234,7 @@ impl Job {
     pub async fn next(&self) -> Result<Run, Error> {
         loop {
             let leadership = self.election.campaign().await?;
+            let mut commands = None;
             while leadership.is_valid() {
                 // Computed first, so that the node does not sleep through a time that comes during
                 // the attempt.
@@ -223,15 +247,25 @@ impl Job {
                     None => break,
                 }
                 let pause = next.map_or(CHECK_EVERY, |next| next.saturating_since(self.shared.timestamp()));
-                within(&**self.shared.runtime(), pause.min(CHECK_EVERY), leadership.lost()).await;
+                // The first event of the watch covers a command that came after the attempt.
+                let commands = commands.get_or_insert_with(|| self.watch_commands());
+                let woken = async {
+                    tokio::select! {
+                        biased;
+                        _ = leadership.lost() => {}
+                        () = changed(commands) => {}
+                    }
+                };
+                within(&**self.shared.runtime(), pause.min(CHECK_EVERY), woken).await;
             }
         }
     }
 
     /// Begins the run that is due now, for programs that a crontab starts on several machines.
     ///
-    /// Returns `None` if no run is due, another node begins it, or this node is drained. It waits
-    /// while an earlier run goes on.
+    /// A run that an operator has requested is due too. Returns `None` if no run is due, another
+    /// node begins it, the job is paused, or this node is drained. It waits while an earlier run
+    /// goes on.
     ///
     /// # Errors
     /// As [`next`](Self::next).
@@ -255,8 +289,8 @@ impl Job {
         }
     }
 
-    /// Forgets the last run, as if the job were new. Call it after a node with a clock far ahead
-    /// has recorded a run, because no earlier time is begun after that.
+    /// Forgets the last run and the history, as if the job were new. Call it after a node with a
+    /// clock far ahead has recorded a run, because no earlier time is begun after that.
     ///
     /// # Errors
     /// As [`Store::commit`](crate::store::Store::commit).
@@ -264,33 +298,59 @@ impl Job {
     /// # Cancel safety
     /// The run may or may not be forgotten.
     pub async fn forget_last_run(&self) -> Result<(), Error> {
-        while let Some(entry) = Reading::begin(&self.shared).one(&self.key).await? {
-            let txn = Txn::new().delete(entry.stamp().clone());
-            if Client::of(&self.shared).commit(txn).await?.is_committed() {
-                break;
+        loop {
+            let Stored { last, history, .. } =
+                Stored::read(&Reading::begin(&self.shared), &self.keys).await?;
+            let txn =
+                last.iter().chain(&history).map(|entry| entry.stamp().clone()).fold(Txn::new(), Txn::delete);
+            if txn.operations().is_empty() || Client::of(&self.shared).commit(txn).await?.is_committed() {
+                return Ok(());
             }
         }
-        Ok(())
     }
 
-    /// Waits until no run is due, or this node is drained. Returns false if that stays unknown.
+    /// Runs `work`, and drops it at the deadline.
+    async fn until_deadline(&self, work: impl Future<Output = Option<Failure>>) -> Option<Failure> {
+        // Boxed, so that this future does not hold the work once for each branch.
+        let work = Box::pin(work);
+        let Some(limit) = self.deadline else { return work.await };
+        within(&**self.shared.runtime(), limit, work).await.unwrap_or_else(|| Some(Failure::timeout(limit)))
+    }
+
+    fn watch_commands(&self) -> Watch {
+        Watch::open(&self.shared, WatchTarget::Collection(self.keys.control().clone()))
+    }
+
+    /// Waits until no run is due, the job is paused, or this node is drained. Returns false if that
+    /// stays unknown.
     async fn becomes_needless(&self) -> bool {
-        let mut watch = Watch::open(&self.shared, WatchTarget::Entry(self.key.clone()));
-        let mut view = View::default();
+        let mut runs_watch = Watch::open(&self.shared, WatchTarget::Entry(self.keys.last.clone()));
+        let mut commands_watch = self.watch_commands();
+        let (mut runs, mut commands) = (View::default(), View::default());
         // Only the leader records an edited schedule, and a service may lead until its next run.
         let records_edit_until = self.shared.runtime().now() + RECORDING;
         while !self.shared.commands().is_drained {
+            let event = async {
+                tokio::select! {
+                    biased;
+                    event = runs_watch.next() => event.map(|event| runs.apply(event)),
+                    event = commands_watch.next() => event.map(|event| commands.apply(event)),
+                }
+            };
             // The loop also polls, because a drain or a time that becomes too late changes no
             // record.
-            match within(&**self.shared.runtime(), Duration::from_millis(250), watch.next()).await {
-                Some(Some(event)) => view.apply(event),
-                Some(None) => break,
-                None => {}
+            if within(&**self.shared.runtime(), Duration::from_millis(250), event).await == Some(None) {
+                break;
             }
-            let Ok(last) = view.get(&self.key).map(Record::decode).transpose() else { break };
+            let Ok(last) = runs.get(&self.keys.last).map(Record::decode).transpose() else { break };
             let is_edited = self.shared.runtime().now() < records_edit_until
                 && last.as_ref().is_some_and(|last| self.edit(last).is_some());
-            if view.is_known() && !is_edited && self.due(last.as_ref(), Caller::Crontab).is_none() {
+            if !runs.is_known() || !commands.is_known() || is_edited {
+                continue;
+            }
+            let is_due = commands.get(&self.keys.request).is_some()
+                || self.due(last.as_ref(), None, Caller::Crontab, self.shared.timestamp()).is_some();
+            if !is_due || commands.get(&self.keys.pause).is_some() {
                 return true;
             }
         }
@@ -317,37 +377,96 @@ impl Job {
         Ok(None)
     }
 
-    /// Records the run that is due, or else an edited schedule. Returns `None` after a conflict.
+    /// Records the run that is due or requested, or else what this node waits for. Returns `None`
+    /// after a conflict.
     async fn attempt_once(&self, grant: &Grant, caller: Caller) -> Result<Option<Attempt>, Error> {
-        let entry = Reading::begin(&self.shared).one(&self.key).await?;
-        let last = entry.as_ref().map(Record::decode).transpose()?;
-        let write = async |record: &Record| {
-            let txn = match &entry {
-                Some(entry) => Txn::new().update(entry.stamp().clone(), record.encode()),
-                None => Txn::new().create(self.key.clone(), record.encode()),
-            };
-            let committed = Client::of(&self.shared).commit(grant.fence(txn)).await?.committed();
-            Ok::<_, Error>(committed.and_then(|mut committed| committed.stamps.pop().flatten()))
-        };
-        let Some(due) = self.due(last.as_ref(), caller) else {
-            let edited = last.and_then(|last| Some(Record { schedule: Some(self.edit(&last)?), ..last }));
-            let Some(edited) = edited else { return Ok(Some(Attempt::NotDue)) };
-            return Ok(write(&edited).await?.map(|_| Attempt::NotDue));
-        };
-        let (node, began) = (self.shared.identity().node.to_string(), self.shared.timestamp());
-        let run = LastRun { due, node, token: grant.token(), began, finished: None, failure: None };
-        let record = Record { run, schedule: Some(self.in_force(last.as_ref())) };
-        let Some(stamp) = write(&record).await? else { return Ok(None) };
-        if let Some(last) = &last {
-            self.warn_of_skipped(last, due);
+        let stored = Stored::read(&Reading::begin(&self.shared), &self.keys).await?;
+        let ((last, mut history), now) = (stored.decode()?, self.shared.timestamp());
+        let awaited = history.upcoming.take().filter(|it| it.schedule == self.schedule.to_string());
+        let due = self.due(last.as_ref(), awaited.as_ref(), caller, now);
+        let is_paused = stored.pause.is_some();
+        // A pause keeps the time that it holds back.
+        history.upcoming = awaited.filter(|_| is_paused).or_else(|| Some(self.upcoming(last.as_ref(), now)));
+        if is_paused || (due.is_none() && stored.request.is_none()) {
+            let txn = self.with_edit(Txn::new(), &stored, last);
+            let is_news = !txn.operations().is_empty() || history != History::decode(stored.history.as_ref());
+            let txn = put(txn, &self.keys.history, stored.history.as_ref(), history.encode());
+            let is_recorded = !is_news || self.commit(grant, txn).await?.is_some();
+            return Ok(is_recorded.then_some(Attempt::NotDue));
         }
-        let previous = last.map(|last| last.run);
-        Ok(Some(Attempt::Begun(Box::new(Begun { stamp, record, previous, grant: grant.clone() }))))
+        let run = LastRun {
+            due: due.unwrap_or(now),
+            node: self.shared.identity().node.to_string(),
+            token: grant.token(),
+            began: now,
+            finished: None,
+            failure: None,
+            timed_out: false,
+            requested_by: stored.request.as_ref().map(|request| JobCommand::decode(request).by),
+        };
+        let in_force = due.map(|_| self.in_force(last.as_ref()));
+        let previous = history.runs.first().cloned();
+        history.note(&run);
+        history.scheduled = due.map(|_| run.token).or(history.scheduled);
+        history.served = stored.request.as_ref().map_or(history.served, |request| request.created().as_u64());
+
+        let txn = put(Txn::new(), &self.keys.history, stored.history.as_ref(), history.encode());
+        let txn = if in_force.is_some() {
+            let record = Record { run: run.clone(), schedule: in_force.clone() };
+            put(txn, &self.keys.last, stored.last.as_ref(), record.encode())
+        } else {
+            self.with_edit(txn, &stored, last.clone())
+        };
+        let Some(stamps) = self.commit(grant, self.obeying(txn, &stored)).await? else { return Ok(None) };
+        if let Some((last, due)) = last.zip(due) {
+            self.warn_of_skipped(&last, due);
+        }
+        let mut stamps = stamps.into_iter();
+        let Some(stamp) = stamps.next() else { return Ok(None) };
+        let (history, last) = ((stamp, history), stamps.next().zip(in_force));
+        Ok(Some(Attempt::Begun(Box::new(Begun { run, history, last, previous, grant: grant.clone() }))))
     }
 
-    /// The time for which a run is to begin now.
-    fn due(&self, last: Option<&Record>, caller: Caller) -> Option<Timestamp> {
-        let now = self.shared.timestamp();
+    /// Makes the beginning of a run fail during a pause, and use up the request. Both are decided
+    /// by the store in that one commit, so a late read or a failover changes neither.
+    fn obeying(&self, txn: Txn, stored: &Stored) -> Txn {
+        let txn = if planted(Bug::JobPauseUnguarded) { txn } else { txn.absent(self.keys.pause.clone()) };
+        match &stored.request {
+            Some(_) if planted(Bug::JobRequestKept) => txn,
+            Some(request) => txn.delete(request.stamp().clone()),
+            None => txn,
+        }
+    }
+
+    /// Adds the schedule of this node to `txn`, if `last` was written under another one.
+    fn with_edit(&self, txn: Txn, stored: &Stored, last: Option<Record>) -> Txn {
+        match last.and_then(|last| Some(Record { schedule: Some(self.edit(&last)?), ..last })) {
+            Some(edited) => put(txn, &self.keys.last, stored.last.as_ref(), edited.encode()),
+            None => txn,
+        }
+    }
+
+    /// Commits under the fence. Returns the stamps of what was written, or `None` after a conflict.
+    async fn commit(&self, grant: &Grant, txn: Txn) -> Result<Option<Vec<Stamp>>, Error> {
+        let committed = Client::of(&self.shared).commit(grant.fence(txn)).await?.committed();
+        Ok(committed.map(|committed| committed.stamps.into_iter().flatten().collect()))
+    }
+
+    /// The first time after `now` that can be begun.
+    fn upcoming(&self, last: Option<&Record>, now: Timestamp) -> Upcoming {
+        let after = last.map_or(now, |last| last.run.due.max(now));
+        Upcoming { schedule: self.schedule.to_string(), due: self.schedule.next_after(after) }
+    }
+
+    /// The time for which a run is to begin `now`. `awaited` is what a holder with this schedule
+    /// has waited for.
+    fn due(
+        &self,
+        last: Option<&Record>,
+        awaited: Option<&Upcoming>,
+        caller: Caller,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
         let due = self.schedule.latest(now)?;
         let late = now.saturating_since(due);
         let is_new = match last.map(|last| &last.run) {
@@ -363,7 +482,11 @@ impl Job {
             }
             Some(last) if planted(Bug::SlowClockRepeatsRun) => due != last.due,
             Some(last) => due > last.due,
-            None => late <= STARTING || self.schedule.is_interval(),
+            None if late <= STARTING || self.schedule.is_interval() => true,
+            // A pause or a requested run must not cost a new job its first time.
+            None => {
+                caller == Caller::Service && awaited.and_then(|it| it.due).is_some_and(|first| first <= due)
+            }
         };
         // For a program that a crontab starts, an interval is always in force.
         let is_asked_for = caller == Caller::Crontab && self.schedule.is_interval();
@@ -397,8 +520,26 @@ impl Job {
             tracing::warn!(
                 job = %Visible(self.name()),
                 "the times from {first} until {due} are left out: a run took too long, \
-                 or no node could begin one"
+                 the job was paused, or no node could begin one"
             );
         }
     }
+}
+
+/// Adds the write of `key` to `txn`, on condition that `old` is still what the store has there.
+fn put(txn: Txn, key: &Key, old: Option<&Entry>, value: Vec<u8>) -> Txn {
+    match old {
+        Some(old) => txn.update(old.stamp().clone(), value),
+        None => txn.create(key.clone(), value),
+    }
+}
+
+/// Waits until `watch` shows a state. After a shutdown it waits for ever.
+async fn changed(watch: &mut Watch) {
+    while let Some(event) = watch.next().await {
+        if matches!(event, WatchEvent::Snapshot { .. } | WatchEvent::Changed { .. }) {
+            return;
+        }
+    }
+    std::future::pending().await
 }

@@ -1,20 +1,34 @@
-//! The stored format of a job. Below `job/<name>` it has an election and the persistent entry
-//! `runs/last`.
+//! The stored format of a job. Below `job/<name>` it has an election and these persistent entries:
+//!
+//! | key | written by | value |
+//! |---|---|---|
+//! | `runs/last` | the holder, in every release | [`Record`]: the latest time that has begun |
+//! | `history/recent` | the holder | [`History`] |
+//! | `control/pause` | an operator | [`JobCommand`] |
+//! | `control/request` | an operator; the run that it asks for deletes it | [`JobCommand`] |
+//!
+//! An old release rewrites `runs/last` without the fields that it does not know, and never reads
+//! the other entries. So they hold all that has to outlast its runs. A run that is only requested
+//! is not in `runs/last`, and therefore uses up no time of the schedule in any release.
 
 use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
+use crate::report::Reading;
 use crate::session::Kind;
 use crate::spi::Entry;
 use crate::time::Timestamp;
 use crate::token::Token;
 
+/// How many runs the history keeps.
+const RUNS_KEPT: usize = 10;
+
 /// The record of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LastRun {
-    /// The time of the schedule that it was for.
+    /// The time of the schedule that it was for. For a run that was only requested, when it began.
     pub due: Timestamp,
     /// The node that began it.
     pub node: String,
@@ -27,6 +41,33 @@ pub struct LastRun {
     /// Why it [failed](super::Run::fail), if it did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
+    /// Whether it failed because it exceeded its [deadline](super::Job::deadline).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub timed_out: bool,
+    /// The node that [asked for it](crate::steer::Steering::run_job), if one did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requested_by: Option<String>,
+}
+
+/// An operator's pause of a job, or request for a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct JobCommand {
+    /// The node that gave the command.
+    pub by: String,
+    /// When it did.
+    pub since: Timestamp,
+}
+
+impl JobCommand {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        serde_json::to_vec(self).unwrap_or_default()
+    }
+
+    /// The entry alone is the command, so one with a value that cannot be read still counts.
+    pub(super) fn decode(entry: &Entry) -> Self {
+        serde_json::from_slice(entry.value()).unwrap_or_default()
+    }
 }
 
 /// The value of `runs/last`.
@@ -62,6 +103,115 @@ impl Record {
     }
 }
 
-pub(super) fn key(name: &Name) -> Key {
-    Collection::of(Kind::Job.segment(), &[name, &Name::internal("runs")]).key(Name::internal("last"))
+/// The value of `history/recent`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct History {
+    /// The latest runs, the newest first.
+    pub(super) runs: Vec<LastRun>,
+    pub(super) last_success: Option<Timestamp>,
+    /// The token in `runs/last` when this was written. Another one shows a run of an old release.
+    pub(super) scheduled: Option<Token>,
+    /// The creation revision of the latest request for which a run has begun.
+    pub(crate) served: u64,
+    pub(super) upcoming: Option<Upcoming>,
+}
+
+/// What the holder waits for. A reader may know neither the schedule nor its time zone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Upcoming {
+    pub(super) schedule: String,
+    pub(super) due: Option<Timestamp>,
+}
+
+impl History {
+    pub(super) fn encode(&self) -> Vec<u8> {
+        serde_json::to_vec(self).unwrap_or_default()
+    }
+
+    /// A history that cannot be read begins anew, because no safety rests on it.
+    pub(crate) fn decode(entry: Option<&Entry>) -> Self {
+        entry.and_then(|entry| serde_json::from_slice(entry.value()).ok()).unwrap_or_default()
+    }
+
+    /// Makes `run` the newest run, or records its end if it is that already.
+    pub(super) fn note(&mut self, run: &LastRun) {
+        self.runs.retain(|known| known.token != run.token);
+        self.runs.insert(0, run.clone());
+        self.runs.truncate(RUNS_KEPT);
+        if run.finished.is_some() && run.failure.is_none() {
+            self.last_success = run.finished;
+        }
+    }
+
+    /// Adds the run in `runs/last` if an old release has written it.
+    fn catch_up(&mut self, last: &LastRun) {
+        if self.scheduled != Some(last.token) {
+            self.scheduled = Some(last.token);
+            self.note(last);
+        }
+    }
+}
+
+/// The keys of one job, besides those of its election.
+#[derive(Clone, Debug)]
+pub(crate) struct Keys {
+    pub(crate) last: Key,
+    pub(crate) history: Key,
+    pub(crate) pause: Key,
+    pub(crate) request: Key,
+}
+
+impl Keys {
+    pub(crate) fn new(job: &Name) -> Self {
+        let key = |collection: &'static str, entry: &'static str| {
+            Collection::of(Kind::Job.segment(), &[job, &Name::internal(collection)])
+                .key(Name::internal(entry))
+        };
+        Self {
+            last: key("runs", "last"),
+            history: key("history", "recent"),
+            pause: key("control", "pause"),
+            request: key("control", "request"),
+        }
+    }
+
+    /// The collection of the pause and the request.
+    pub(super) fn control(&self) -> &Collection {
+        self.pause.collection()
+    }
+}
+
+/// The entries at the [`Keys`] of a job.
+#[derive(Debug)]
+pub(crate) struct Stored {
+    pub(crate) last: Option<Entry>,
+    pub(crate) history: Option<Entry>,
+    pub(crate) pause: Option<Entry>,
+    pub(crate) request: Option<Entry>,
+}
+
+impl Stored {
+    pub(crate) async fn read(reading: &Reading, keys: &Keys) -> Result<Self, Error> {
+        // The history comes first. An older `runs/last` would look like a run of an old release.
+        let history = reading.one(&keys.history).await?;
+        let last = reading.one(&keys.last).await?;
+        let control = reading.all(keys.control()).await?;
+        let find = |key: &Key| control.iter().find(|entry| entry.key() == key).cloned();
+        Ok(Self { last, history, pause: find(&keys.pause), request: find(&keys.request) })
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        [&self.last, &self.history, &self.pause, &self.request].into_iter().all(Option::is_none)
+    }
+
+    /// The value of `runs/last`, and the history that includes its run.
+    pub(super) fn decode(&self) -> Result<(Option<Record>, History), Error> {
+        let last = self.last.as_ref().map(Record::decode).transpose()?;
+        let mut history = History::decode(self.history.as_ref());
+        if let Some(last) = &last {
+            history.catch_up(&last.run);
+        }
+        Ok((last, history))
+    }
 }

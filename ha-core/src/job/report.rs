@@ -2,15 +2,16 @@
 
 use serde::Serialize;
 
-use super::record::{LastRun, Record, key};
+use super::record::{JobCommand, Keys, LastRun, Stored};
 use crate::election;
 use crate::election::report::Candidate;
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Holder, Reading};
 use crate::session::Kind;
+use crate::time::Timestamp;
 
-/// The last run of a job, and the nodes that stand for it.
+/// The runs of a job, its next time, and the nodes that stand for it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct JobInfo {
@@ -20,11 +21,55 @@ pub struct JobInfo {
     pub holder: Option<Holder>,
     /// The nodes that would take over.
     pub candidates: Vec<Candidate>,
+    /// Whether `last_run` still goes on. If not, a run without an end was cut short.
+    pub running: bool,
+    /// The last ten runs, the newest first. The first one is `last_run`.
+    pub history: Vec<LastRun>,
+    /// When the latest successful run finished. Any number of failures leaves it as it is.
+    pub last_success: Option<Timestamp>,
+    /// The latest run for a time of the schedule. No run begins for its time or an earlier one.
+    pub last_scheduled_run: Option<LastRun>,
+    /// The schedule of the latest holder, if its release records that.
+    pub schedule: Option<String>,
+    /// The next time of that schedule. A time in the past is overdue: no node could begin it.
+    ///
+    /// `None` during a pause, after the last time, and if only an old release has planned it.
+    pub next_due: Option<Timestamp>,
+    /// Whether an operator has [paused](crate::steer::Steering::pause_job) it.
+    pub paused: bool,
+    /// Which node has paused it, and when.
+    pub pause: Option<JobCommand>,
+    /// The [request](crate::steer::Steering::run_job) for a run that has not begun yet.
+    pub request: Option<JobCommand>,
 }
 
-/// Reads the job `name`. Returns `None` if no node has ever stood for it.
+/// Reads the job `name`. Returns `None` if the store has nothing of it.
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<JobInfo>, Error> {
-    let last_run = reading.one(&key(name)).await?.as_ref().map(Record::decode).transpose()?.map(|it| it.run);
-    let election = election::report::read(reading, Kind::Job, name).await?;
-    Ok(election.map(|it| JobInfo { last_run, holder: it.leader, candidates: it.candidates }))
+    let stored = Stored::read(reading, &Keys::new(name)).await?;
+    let (holder, candidates) = match election::report::read(reading, Kind::Job, name).await? {
+        Some(election) => (election.leader, election.candidates),
+        None if stored.is_empty() => return Ok(None),
+        None => (None, Vec::new()),
+    };
+    let (last, history) = stored.decode()?;
+    let (last_scheduled_run, in_force) = last.map(|last| (last.run, last.schedule)).unzip();
+    let (schedule, next_due) = history.upcoming.map(|it| (it.schedule, it.due)).unzip();
+    let (last_run, paused) = (history.runs.first().cloned(), stored.pause.is_some());
+    let is_held = |run: &LastRun| holder.as_ref().is_some_and(|holder| holder.token == run.token);
+    // An old release begins a time, and leaves the next one as it is.
+    let is_open = |due: &Timestamp| last_scheduled_run.as_ref().is_none_or(|run| run.due < *due);
+    Ok(Some(JobInfo {
+        running: last_run.as_ref().is_some_and(|run| run.finished.is_none() && is_held(run)),
+        next_due: next_due.flatten().filter(|due| !paused && is_open(due)),
+        schedule: schedule.or(in_force.flatten().map(|it| it.text)),
+        last_run,
+        holder,
+        candidates,
+        history: history.runs,
+        last_success: history.last_success,
+        last_scheduled_run,
+        paused,
+        pause: stored.pause.as_ref().map(JobCommand::decode),
+        request: stored.request.as_ref().map(JobCommand::decode),
+    }))
 }

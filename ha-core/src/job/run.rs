@@ -1,10 +1,15 @@
 //! One run of a job, from its recorded beginning to its recorded end.
 
 use std::fmt;
+use std::future::poll_fn;
 use std::ops::Deref;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
 use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
 
-use super::record::{LastRun, Record};
+use super::record::{History, InForce, LastRun, Record};
 use crate::election::Leadership;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::Backoff;
@@ -32,10 +37,17 @@ impl Run {
         Self { shared: Arc::clone(shared), leadership, begun }
     }
 
-    /// The time of the schedule that this run is for.
+    /// The time of the schedule that this run is for. For a run that was only
+    /// [requested](Self::requested_by), when it began.
     #[must_use]
     pub fn due(&self) -> Timestamp {
-        self.begun.record.run.due
+        self.begun.run.due
+    }
+
+    /// The node that [asked for this run](crate::steer::Steering::run_job), if one did.
+    #[must_use]
+    pub fn requested_by(&self) -> Option<&str> {
+        self.begun.run.requested_by.as_deref()
     }
 
     /// The previous run, on any node.
@@ -70,13 +82,24 @@ impl Run {
     /// # Cancel safety
     /// As [`finish`](Self::finish).
     pub async fn fail(self, reason: impl fmt::Display) -> Result<(), Error> {
-        self.end(Some(reason_of(reason))).await
+        self.end(Some(Failure::of(reason))).await
     }
 
-    pub(super) async fn end(self, failure: Option<String>) -> Result<(), Error> {
-        let mut record = self.begun.record.clone();
-        (record.run.finished, record.run.failure) = (Some(self.shared.timestamp()), failure);
-        let txn = self.fence(Txn::new().update(self.begun.stamp.clone(), record.encode()));
+    /// Records that the run has failed because it took longer than `limit`. End the work first.
+    ///
+    /// [`Job::deadline`](super::Job::deadline) does both for a job that has no loop of its own.
+    ///
+    /// # Errors
+    /// As [`finish`](Self::finish).
+    ///
+    /// # Cancel safety
+    /// As [`finish`](Self::finish).
+    pub async fn time_out(self, limit: Duration) -> Result<(), Error> {
+        self.end(Some(Failure::timeout(limit))).await
+    }
+
+    pub(super) async fn end(self, failure: Option<Failure>) -> Result<(), Error> {
+        let txn = self.fence(self.begun.ended(self.shared.timestamp(), failure));
         let mut backoff = Backoff::urgent();
         let outcome = loop {
             match Client::of(&self.shared).commit(txn.clone()).await {
@@ -106,14 +129,57 @@ impl Deref for Run {
 /// A run whose beginning is recorded.
 #[derive(Debug)]
 pub(super) struct Begun {
-    pub(super) stamp: Stamp,
-    pub(super) record: Record,
+    pub(super) run: LastRun,
+    pub(super) history: (Stamp, History),
+    /// `runs/last`, unless the run was only requested.
+    pub(super) last: Option<(Stamp, InForce)>,
     pub(super) previous: Option<LastRun>,
     /// The shelter of the leadership, which a drain and a shutdown do not end.
     pub(super) grant: Grant,
 }
 
-/// The text that is stored for an error.
-pub(super) fn reason_of(error: impl fmt::Display) -> String {
-    format!("{error:#}").chars().take(REASON_CHARS).collect()
+impl Begun {
+    /// The transaction that records the end.
+    fn ended(&self, now: Timestamp, failure: Option<Failure>) -> Txn {
+        let timed_out = failure.as_ref().is_some_and(|failure| failure.is_timeout);
+        let failure = failure.map(|failure| failure.reason);
+        let run = LastRun { finished: Some(now), failure, timed_out, ..self.run.clone() };
+        let (stamp, mut history) = self.history.clone();
+        history.note(&run);
+        let txn = Txn::new().update(stamp, history.encode());
+        match self.last.clone() {
+            Some((stamp, schedule)) => txn.update(stamp, Record { run, schedule: Some(schedule) }.encode()),
+            None => txn,
+        }
+    }
+}
+
+/// Why a run has failed.
+#[derive(Debug)]
+pub(super) struct Failure {
+    pub(super) reason: String,
+    is_timeout: bool,
+}
+
+impl Failure {
+    pub(super) fn of(error: impl fmt::Display) -> Self {
+        Self { reason: format!("{error:#}").chars().take(REASON_CHARS).collect(), is_timeout: false }
+    }
+
+    pub(super) fn timeout(limit: Duration) -> Self {
+        Self { reason: format!("timeout after {limit:?}"), is_timeout: true }
+    }
+
+    /// Runs `work`, and turns its panic into a failure. It is not polled again after that.
+    pub(super) async fn catch(work: impl Future<Output = Option<Self>>) -> Option<Self> {
+        let mut work = pin!(work);
+        poll_fn(|cx| {
+            catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(cx))).unwrap_or_else(|panic| {
+                let text = panic.downcast_ref::<String>().map(String::as_str);
+                let message = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
+                Poll::Ready(Some(Self::of(format_args!("panicked: {message}"))))
+            })
+        })
+        .await
+    }
 }

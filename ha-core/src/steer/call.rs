@@ -36,6 +36,7 @@ pub(super) enum Task {
     Resume,
     DeletePartitions,
     End { session: SessionId },
+    Job(super::job::JobTask),
 }
 
 /// One call of an operator.
@@ -67,6 +68,7 @@ impl<'a> Call<'a> {
             Task::Resume => self.undo(Kind::WorkSet).await,
             Task::DeletePartitions => self.delete_partitions().await,
             Task::End { session } => self.end(session).await,
+            Task::Job(task) => Box::pin(self.steer_job(task)).await,
         }
     }
 
@@ -371,7 +373,7 @@ impl<'a> Call<'a> {
     }
 
     /// The stamp of what `txn` creates; `None` after a conflict.
-    async fn create(&self, txn: Txn) -> Result<Option<Stamp>, Error> {
+    pub(super) async fn create(&self, txn: Txn) -> Result<Option<Stamp>, Error> {
         Ok(self.client.commit(txn).await?.committed().and_then(|mut done| done.stamps.pop().flatten()))
     }
 

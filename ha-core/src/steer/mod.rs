@@ -6,6 +6,7 @@
 // polls for its effect. The node's side is `session::commands`.
 mod call;
 mod partitions;
+mod job;
 
 use std::fmt;
 use std::sync::Arc;
