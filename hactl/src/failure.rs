@@ -31,6 +31,8 @@ pub(crate) enum Cause {
     Own,
     Lost,
     Busy,
+    /// The run of a job has exceeded its `--timeout`.
+    Overdue,
     CannotRun,
     NotFound,
     /// The reader of standard output has gone, as `head` does. `hactl` then ends by SIGPIPE.
@@ -41,7 +43,7 @@ impl Cause {
     /// The exit code of a command that has no child.
     pub(crate) fn code(self) -> u8 {
         match self {
-            Self::No | Self::Busy => 1,
+            Self::No | Self::Busy | Self::Overdue => 1,
             Self::Usage | Self::CannotRun | Self::NotFound => 2,
             Self::Unreachable => 3,
             Self::Denied => 4,
@@ -59,6 +61,7 @@ impl Cause {
             Self::Busy => 121,
             Self::Unreachable | Self::Unknown => 122,
             Self::Denied => 123,
+            Self::Overdue => 124,
             Self::No | Self::Usage | Self::Conflict | Self::Own => 125,
             Self::CannotRun => 126,
             Self::NotFound => 127,

@@ -18,7 +18,7 @@ use crate::failure::{Cause, Failure, Result};
 const FORMAT: u32 = 1;
 
 /// The fields of reports that hold a time.
-const TIMES: [&str; 6] = ["time", "since", "due", "began", "finished", "ended"];
+const TIMES: [&str; 8] = ["time", "since", "due", "began", "finished", "ended", "next_due", "last_success"];
 
 /// A cell without a value.
 pub(crate) const NONE: &str = "-";

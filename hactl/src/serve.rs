@@ -282,9 +282,6 @@ fn parse<T: clap::Args + clap::FromArgMatches>(table: &Table) -> Result<T> {
     parsed.map_err(|error| {
         let field = |kind| Some(error.get(kind)?.to_string().trim_start_matches('-').replace('-', "_"));
         match (error.kind(), field(ContextKind::InvalidArg)) {
-            (ErrorKind::UnknownArgument, Some(unknown)) if unknown == "timeout" => Failure::usage(
-                "unknown field `timeout`; to limit a run, begin its command with `timeout`, as in `timeout 1h backup`",
-            ),
             (ErrorKind::UnknownArgument, Some(unknown)) => {
                 let similar = field(ContextKind::SuggestedArg).map(|it| format!("did you mean `{it}`?"));
                 let advice = similar.unwrap_or_else(|| "the fields are the flags that --help lists".into());

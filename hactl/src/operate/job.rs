@@ -1,17 +1,46 @@
-//! `hactl job`: mends what the store remembers of a job.
+//! `hactl job`: runs, pauses, resumes, deletes and mends a job.
 
 use std::time::Duration;
 
 use ha::job::Schedule;
 use serde_json::json;
 
-use super::Operator;
+use super::{Operator, steer};
 use crate::failure::{Cause, Failure, Result};
-use crate::settings::name;
+use crate::settings::{duration, name};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Forgets the last run, such as one that a wrong clock has put into the future
+    /// Asks for one run now, besides the schedule, and waits until a node has begun it
+    Run {
+        #[arg(value_parser = name)]
+        job: String,
+        /// How long to wait; the request stays in any case
+        #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s")]
+        wait: Duration,
+    },
+    /// Lets no more runs begin, and waits for the end of one that has begun
+    Pause {
+        #[arg(value_parser = name)]
+        job: String,
+        /// How long to wait; the pause stays in any case
+        #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s")]
+        wait: Duration,
+        /// Also pauses a job that no node has asked for yet
+        #[arg(long)]
+        absent: bool,
+    },
+    /// Undoes a pause; the latest time that was missed runs at once
+    Resume {
+        #[arg(value_parser = name)]
+        job: String,
+    },
+    /// Deletes a job that no node uses, with its history
+    Delete {
+        #[arg(value_parser = name)]
+        job: String,
+    },
+    /// Forgets the last runs, such as one that a wrong clock has put into the future
     Forget {
         #[arg(value_parser = name)]
         job: String,
@@ -20,17 +49,31 @@ pub(crate) enum Command {
 
 impl Command {
     pub(super) async fn run(self, operator: &Operator) -> Result<()> {
-        let Self::Forget { job } = self;
-        // A record that cannot be read is a reason to forget it, so only a clear "no" stops this.
-        let report = operator.settings.read(operator.node.inspect().job(&job)).await;
-        if report.is_ok_and(|report| report.found.is_none()) {
-            let message = format!("job {job:?} is not there; `hactl status jobs` lists them");
-            return Err(Failure::new(Cause::No, message));
-        }
-        // Forgetting looks at no schedule.
-        let handle = operator.node.job(&job, Schedule::every(Duration::from_secs(1))?)?;
-        operator.settings.write(handle.forget_last_run()).await?;
-        let text = format!("the last run of {job:?} is forgotten; nodes that wait notice it within 30s");
-        operator.show(json!({ "job": job, "forgotten": true }), text)
+        let steering = operator.node.steer();
+        let answer = match self {
+            Self::Run { job, wait } => steering.timeout(wait).run_job(&job).await?,
+            Self::Pause { job, wait, absent } => {
+                let steering = if absent { steering.even_if_absent() } else { steering };
+                steering.timeout(wait).pause_job(&job).await?
+            }
+            Self::Resume { job } => steering.resume_job(&job).await?,
+            Self::Delete { job } => steering.delete_job(&job).await?,
+            Self::Forget { job } => return forget(operator, &job).await,
+        };
+        steer::report(operator, answer)
     }
+}
+
+async fn forget(operator: &Operator, job: &str) -> Result<()> {
+    // A record that cannot be read is a reason to forget it, so only a clear "no" stops this.
+    let report = operator.settings.read(operator.node.inspect().job(job)).await;
+    if report.is_ok_and(|report| report.found.is_none()) {
+        let message = format!("job {job:?} is not there; `hactl status jobs` lists them");
+        return Err(Failure::new(Cause::No, message));
+    }
+    // Forgetting looks at no schedule.
+    let handle = operator.node.job(job, Schedule::every(Duration::from_secs(1))?)?;
+    operator.settings.write(handle.forget_last_run()).await?;
+    let text = format!("the last run of {job:?} is forgotten; nodes that wait notice it within 30s");
+    operator.show(json!({ "job": job, "forgotten": true }), text)
 }

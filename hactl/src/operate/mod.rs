@@ -31,7 +31,7 @@ pub(crate) enum Command {
     /// Adds, shows and works on the items of a work-set
     #[command(subcommand)]
     WorkSet(work_set::Command),
-    /// Mends a job after a wrong clock
+    /// Runs a job now; pauses, resumes or deletes it
     #[command(subcommand)]
     Job(job::Command),
     /// Deletes partitions that are no longer used

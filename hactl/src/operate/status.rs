@@ -11,6 +11,7 @@ use ha::inspect::{
     ElectionInfo, GroupInfo, Holder, JobInfo, Kind, LockInfo, NodeInfo, PartitionsInfo, Report, Role, Share,
     SlotsInfo, WorkSetInfo,
 };
+use ha::job::LastRun;
 use ha::steer::{Action, Wish};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -98,6 +99,9 @@ trait Rows: Serialize {
     const HEADINGS: &'static [&'static str];
 
     fn rows(&self, name: &str, now: Timestamp, table: &mut Table);
+
+    /// Further rows, for a thing that was asked for by its name.
+    fn details(&self, _name: &str, _table: &mut Table) {}
 }
 
 impl Options {
@@ -188,6 +192,7 @@ async fn gather<T: Rows>(
     name: Option<&str>,
     look: impl AsyncFn(&str) -> std::result::Result<Report<Option<T>>, ha::Error>,
 ) -> Result<Section> {
+    let is_named = name.is_some();
     let names = match name {
         Some(name) => vec![name.to_owned()],
         None => names(operator, T::KIND).await?,
@@ -206,6 +211,9 @@ async fn gather<T: Rows>(
             section.objects.push(object);
         } else {
             found.rows(name, report.as_of.time, &mut section.table);
+            if is_named {
+                found.details(name, &mut section.table);
+            }
         }
     }
     Ok(section)
@@ -289,25 +297,54 @@ impl Rows for SlotsInfo {
 impl Rows for JobInfo {
     const KIND: Kind = Kind::Job;
     const KEY: &'static str = "jobs";
-    const HEADINGS: &'static [&'static str] = &["JOB", "LAST RUN", "DUE", "ON", "STATE", "HELD BY"];
+    const HEADINGS: &'static [&'static str] =
+        &["JOB", "LAST RUN", "DUE", "ON", "STATE", "HELD BY", "NEXT", "LAST SUCCESS", "SUCCEEDED"];
 
-    fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
-        let (last, holder) = (self.last_run.as_ref(), self.holder.as_ref());
-        let state = last.map(|run| match (&run.failure, run.finished) {
-            (Some(reason), _) => format!("failed ({reason})"),
-            (None, Some(_)) => "finished".to_owned(),
-            (None, None) if holder.is_some_and(|holder| holder.token == run.token) => "runs".to_owned(),
-            (None, None) => "cut short".to_owned(),
-        });
-        let (due, node) = (last.map(|run| output::time(run.due.as_millis())), last.map(|run| &run.node));
+    fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
+        let last = self.last_run.as_ref();
+        let next = match self.next_due {
+            _ if self.paused => "paused".to_owned(),
+            _ if self.request.is_some() => "requested".to_owned(),
+            Some(due) if due < now => format!("{} (overdue)", output::time(due.as_millis())),
+            due => or_none(due.map(|due| output::time(due.as_millis()))),
+        };
+        let ended = || self.history.iter().skip(usize::from(self.running));
+        let succeeded = ended().filter(|run| run.finished.is_some() && run.failure.is_none()).count();
         table.row(&[
             &name,
-            &or_none(last.map(|run| output::time(run.began.as_millis() / 1_000 * 1_000))),
-            &or_none(due),
-            &or_none(node),
-            &or_none(state),
-            &or_none(holder.map(|it| &it.node)),
+            &or_none(last.map(|run| second(run.began))),
+            &or_none(last.map(occasion)),
+            &or_none(last.map(|run| &run.node)),
+            &or_none(last.map(|run| if self.running { "runs".to_owned() } else { outcome(run) })),
+            &or_none(self.holder.as_ref().map(|it| &it.node)),
+            &next,
+            &or_none(self.last_success.map(second)),
+            &format_args!("{succeeded} of {}", ended().count()),
         ]);
+    }
+
+    fn details(&self, name: &str, table: &mut Table) {
+        for run in self.history.iter().skip(1) {
+            table.row(&[&name, &second(run.began), &occasion(run), &run.node, &outcome(run)]);
+        }
+    }
+}
+
+fn second(time: Timestamp) -> String {
+    output::time(time.as_millis() / 1_000 * 1_000)
+}
+
+/// What a run was for.
+fn occasion(run: &LastRun) -> String {
+    if run.requested_by.is_some() { "on request".to_owned() } else { output::time(run.due.as_millis()) }
+}
+
+/// How a run that is over has ended.
+fn outcome(run: &LastRun) -> String {
+    match (&run.failure, run.finished) {
+        (Some(reason), _) => format!("failed ({reason})"),
+        (None, Some(_)) => "finished".to_owned(),
+        (None, None) => "cut short".to_owned(),
     }
 }
 

@@ -10,6 +10,7 @@ use ha::{Coordinator, Error, Grant};
 
 use super::options::Options;
 use super::tenure::{Tenure, Timing};
+use super::term::End;
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::Ended;
 use crate::output;
@@ -42,7 +43,7 @@ enum Thing {
 pub(super) enum Answer {
     Granted(Box<Held>),
     Busy,
-    /// Another node has begun the run of this interval, or this one is drained.
+    /// Another node has begun the run of this interval, the job is paused, or this node is drained.
     Done,
 }
 
@@ -95,15 +96,19 @@ impl Held {
         tenure
     }
 
-    /// The run of a job counts as cut short unless its command has `finished`.
-    pub(super) async fn release(self, finished: Option<Ended>) {
+    /// The run of a job counts as cut short unless its command has finished or timed out.
+    pub(super) async fn release(self, end: &End, ended: Option<Ended>) {
         let mut released = Ok(());
         if let Some(thing) = self.thing {
             released = thing.release().await;
         }
-        if let Some((run, ended)) = self.run.zip(finished) {
-            released =
-                released.and(if ended.is_success() { run.finish().await } else { run.fail(ended).await });
+        if let Some(run) = self.run {
+            released = released.and(match (end, ended.filter(|ended| ended.status.is_some())) {
+                (End::Finished, Some(ended)) if ended.is_success() => run.finish().await,
+                (End::Finished, Some(ended)) => run.fail(ended).await,
+                (End::Overdue(limit), _) => run.time_out(*limit).await,
+                _ => Ok(()),
+            });
         }
         if let Err(error) = released {
             tracing::warn!("{error}");
@@ -113,9 +118,14 @@ impl Held {
 
 /// A crontab would take the silence for a run on another node, until the future is here.
 async fn refuse_future_run(node: &Coordinator, job: &str) -> Result<()> {
-    let last = node.inspect().job(job).await.ok().and_then(|report| report.found?.last_run);
+    let Some(info) = node.inspect().job(job).await.ok().and_then(|report| report.found) else {
+        return Ok(());
+    };
+    if info.paused {
+        tracing::info!("job {job:?} is paused; see `hactl job resume`");
+    }
     let latest = node.runtime().wall_clock() + CLOCKS_DIFFER;
-    match last.filter(|last| Duration::from_millis(last.due.as_millis()) > latest) {
+    match info.last_scheduled_run.filter(|last| Duration::from_millis(last.due.as_millis()) > latest) {
         None => Ok(()),
         Some(last) => Err(Failure::new(
             Cause::Conflict,

@@ -103,7 +103,7 @@ impl Unit<'_> {
             };
             let began = clock::now();
             let (end, ended) = term::serve(self, &held.tenure(self.timing)).await;
-            held.release(ended.filter(|ended| matches!(end, End::Finished) && ended.status.is_some())).await;
+            held.release(&end, ended).await;
             if let Some(exit) = self.exit(&end, ended)? {
                 return Ok(exit);
             }
@@ -131,6 +131,14 @@ impl Unit<'_> {
                 Ok(ended.and_then(|ended| Exit::like(ended).ok()).filter(|exit| *exit == Exit::Interrupt))
             }
             End::Finished => ended.map(Exit::like).transpose(),
+            End::Overdue(_) => {
+                let message = format!("the run of {:?} has failed: {end}", self.name());
+                if !options.is_recurring() {
+                    return Err(Failure::new(Cause::Overdue, message));
+                }
+                tracing::warn!("{message}");
+                Ok(None)
+            }
             End::Lost(_) | End::Unfit(_) if options.is_service() && !options.exit_on_loss => Ok(None),
             End::Lost(_) | End::Unfit(_) => {
                 Err(Failure::new(Cause::Lost, format_args!("gave up {:?}: {end}", self.name())))

@@ -90,6 +90,9 @@ pub(crate) struct Options {
     /// The time zone of --cron
     #[arg(long, requires = "cron", value_name = "ZONE", default_value = "UTC", help_heading = "Jobs")]
     pub(super) time_zone: String,
+    /// A run that takes longer is stopped, and has failed with the reason "timeout"
+    #[arg(long, requires = "schedule", value_name = "TIME", value_parser = duration, help_heading = "Jobs")]
+    pub(super) timeout: Option<Duration>,
 
     /// Is a member of the group, and ready while the command runs; may be repeated
     #[arg(long, value_name = "GROUP", value_parser = name, help_heading = "Membership")]
@@ -189,6 +192,9 @@ impl Options {
     pub(crate) fn check(&self) -> Result<()> {
         if self.schedule()?.is_some() && self.job_name().is_none() {
             return Err(Failure::usage("a job needs a name that all nodes share; add --job NAME"));
+        }
+        if self.timeout == Some(Duration::ZERO) {
+            return Err(Failure::usage("no run can end within a --timeout of 0; for no limit, leave it out"));
         }
         if self.name().is_none() {
             return Err(Failure::usage(

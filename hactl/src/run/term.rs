@@ -5,6 +5,7 @@
 
 use std::cell::Cell;
 use std::fmt;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use ha::LossReason;
@@ -26,6 +27,8 @@ pub(super) enum End {
     Finished,
     /// `hactl` was asked to stop.
     Stopped,
+    /// The run of a job has taken longer than this.
+    Overdue(Duration),
     Lost(LossReason),
     /// A check, a probe, a link or a hook has failed.
     Unfit(String),
@@ -37,6 +40,7 @@ impl fmt::Display for End {
         match self {
             Self::Finished => f.write_str("the command has ended"),
             Self::Stopped => f.write_str("hactl was asked to stop"),
+            Self::Overdue(limit) => write!(f, "timeout after {limit:?}"),
             Self::Lost(reason) => reason.fmt(f),
             Self::Unfit(reason) => f.write_str(reason),
             Self::Failed(failure) => failure.fmt(f),
@@ -102,11 +106,13 @@ impl Term<'_> {
     /// Ends the term for the causes that lie outside of its command.
     async fn await_end(&self) {
         let options = self.unit.options;
+        let limit = options.timeout.unwrap_or(Duration::MAX);
         self.end(tokio::select! {
             biased;
             reason = self.tenure.lost() => End::Lost(reason),
             _ = self.unit.control.stopped() => End::Stopped,
             () = self.tenure.late() => End::Lost(LossReason::Expired),
+            () = tokio::time::sleep(limit), if options.timeout.is_some() => End::Overdue(limit),
             () = until(&self.unit.is_healthy, |healthy| !healthy), if options.holds_something() => {
                 End::Unfit(health::complaint(self.unit).into())
             }

@@ -8,7 +8,11 @@ crate::scenarios! {
     status_tells_a_failed_run_from_a_finished_one on FILE,
     an_edited_schedule_waits_and_says_until_when on FILE,
     a_run_in_the_future_fails_loudly_until_it_is_forgotten on FILE,
+    a_first_time_that_a_service_has_waited_for_is_made_up_for on FILE,
     a_drain_lets_a_run_finish on FILE,
+    a_run_is_stopped_at_its_timeout on FILE,
+    an_operator_runs_pauses_resumes_and_deletes_a_job on FILE,
+    a_crontab_obeys_a_pause_and_serves_a_request on FILE,
 }
 
 fn status_tells_a_failed_run_from_a_finished_one(site: &Site) {
@@ -47,6 +51,20 @@ fn a_run_in_the_future_fails_loudly_until_it_is_forgotten(site: &Site) {
     assert_eq!(site.ok(job), "ran\n");
 }
 
+fn a_first_time_that_a_service_has_waited_for_is_made_up_for(site: &Site) {
+    site.ok("hactl job pause mail --absent");
+    let _service = site.start("a", "hactl run --job mail --cron '0 0 29 2 *' -- touch ran");
+    site.wait("the schedule", || site.json("status jobs")["jobs"][0]["schedule"].is_string());
+    // As if the pause had begun before the last leap day.
+    let store = rusqlite::Connection::open(site.path("store.db")).unwrap();
+    let waiting = r#"{"upcoming":{"schedule":"0 0 29 2 * in UTC","due":1709164800000}}"#;
+    let update = r#"UPDATE entries SET value = ?1 WHERE CAST(value AS TEXT) LIKE '{"runs":%'"#;
+    assert_eq!(store.execute(update, [waiting.as_bytes()]).unwrap(), 1);
+    drop(store);
+    site.ok("hactl job resume mail");
+    site.wait("the run", || site.path("ran").exists());
+}
+
 fn a_drain_lets_a_run_finish(site: &Site) {
     site.write("work", "touch begun; until [ -e go ]; do sleep 0.05; done");
     let _service = site.start("a", "hactl run --job backup --every 3650d -- sh work");
@@ -55,4 +73,56 @@ fn a_drain_lets_a_run_finish(site: &Site) {
     site.write("go", "");
     site.ok("hactl drain a");
     assert!(site.ok("hactl status jobs").contains("finished"));
+}
+
+fn a_run_is_stopped_at_its_timeout(site: &Site) {
+    let job = "hactl run --job slow --once-per 3650d --timeout";
+    site.fails(&format!("{job} 0s -- true"), 125, "leave it out");
+    site.fails(&format!("{job} 100ms -- sleep 600"), 124, "timeout after 100ms");
+    assert!(site.ok("hactl status jobs").contains("failed (timeout after 100ms)"));
+    assert_eq!(site.json("status jobs")["jobs"][0]["last_run"]["timed_out"], true);
+
+    let _service = site.start("a", "hactl run --job often --every 100ms --timeout 50ms -- sleep 600");
+    site.wait("a run after one that has timed out", || {
+        site.json("status jobs")["jobs"][0]["history"][1]["timed_out"] == true
+    });
+}
+
+fn an_operator_runs_pauses_resumes_and_deletes_a_job(site: &Site) {
+    let job = || site.json("status jobs")["jobs"][0].clone();
+    let mut service = site.start("a", "hactl run --job mail --cron '0 0 29 2 *' -- sh -c 'test ! -e broken'");
+    site.wait("the next time", || job()["next_due"].is_string());
+    let next = job()["next_due"].as_str().unwrap().to_owned();
+    assert!(next.ends_with("-02-29T00:00:00Z"), "{next}");
+    site.fails("hactl job run mial", 1, "is not there");
+    site.ok("hactl job run mail");
+    site.ok("hactl job pause mail");
+    assert!(site.ok("hactl status jobs").contains("paused") && job()["paused"] == true);
+    site.fails("hactl job run mail", 1, "resume it first");
+
+    site.write("broken", "");
+    site.ok("hactl job resume mail");
+    site.ok("hactl job run mail");
+    site.wait("the failure", || job()["last_run"]["failure"].is_string());
+    let (text, report) = (site.ok("hactl status jobs mail"), job());
+    for words in [next.as_str(), "on request", "failed (exit code 1)", "finished", "1 of 2"] {
+        assert!(text.contains(words), "{words} is not in {text}");
+    }
+    assert!(report["last_success"].is_string() && report["last_success"] == report["history"][1]["finished"]);
+
+    site.fails("hactl job delete mail", 1, "node \"a/mail\"");
+    service.signal(Signal::TERM);
+    service.status(site);
+    site.ok("hactl job delete mail");
+    site.fails("hactl status jobs mail", 1, "is not there");
+}
+
+fn a_crontab_obeys_a_pause_and_serves_a_request(site: &Site) {
+    let job = "hactl run --job backup --once-per 3650d -- echo ran";
+    site.ok("hactl job pause backup --absent");
+    assert_eq!(site.ok(job), "");
+    site.ok("hactl job resume backup");
+    assert_eq!(site.ok(job), "ran\n");
+    site.fails("hactl job run backup --wait 0s", 6, "waits for a node");
+    assert_eq!([site.ok(job), site.ok(job)], ["ran\n", ""]);
 }
