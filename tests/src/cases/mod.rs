@@ -93,7 +93,9 @@ const REGISTRY: &[&[Case]] = &[
     work_set::options::CASES,
     operator::inspect::CASES,
     operator::steer::CASES,
-    job::CASES,
+    job::schedule::CASES,
+    job::outcomes::CASES,
+    job::commands::CASES,
     group::barrier::CASES,
 ];
 

@@ -149,6 +149,12 @@ counters! {
     WishUnknown = "operator commands with an unknown outcome",
     /// A run of a job started.
     JobRun = "runs of a job",
+    /// A run that an operator asked for started.
+    JobRequested = "runs of a job on request",
+    /// The pause of a job took effect.
+    JobPaused = "jobs paused",
+    /// A job was deleted.
+    JobDeleted = "jobs deleted",
 }
 
 impl Counter {
@@ -231,6 +237,9 @@ impl Counter {
         Self::WishRefused,
         Self::WishUnknown,
         Self::JobRun,
+        Self::JobRequested,
+        Self::JobPaused,
+        Self::JobDeleted,
     ];
 
     /// The events of workloads that use the session of a coordinator.

@@ -132,6 +132,10 @@ impl Defect {
             | Bug::WithdrawnWishObeyed
             | Bug::WishReleasesAtOnce
             | Bug::DroppedWishStays
+            | Bug::JobPauseUnguarded
+            | Bug::JobPauseSkipsRun
+            | Bug::JobRequestKept
+            | Bug::JobDeletionUnguarded
             | Bug::SlowClockRepeatsRun => subject == Subject::Steering,
             Bug::WeightsIgnored | Bug::ReadersPassWriters | Bug::AnyTouchIsTheWord => {
                 subject == Subject::Shared

@@ -10,19 +10,20 @@
 //! | O2 | a command to let go is not reported as done while the holder works and its session lives |
 //! | O3 | from a finished drain until it is undone, the node receives no grants except locks |
 //! | O4 | from a finished pause until it is undone, the workers of the work-set claim nothing |
-//! | O5 | no scheduled run of the job starts twice |
 //!
-//! These five are not checked if the store rolls back, or if it ends sessions early.
+//! `job` has the jobs and their rules. None of these is checked if the store rolls back, or if it
+//! ends sessions early.
+
+mod job;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 
 use ha_core::inspect::Kind;
-use ha_core::job::Schedule;
 use ha_core::spi::{Collection, SessionId};
 use ha_core::steer::{Answer, Steering};
-use ha_core::{Coordinator, Error, Grant, LossReason, Timestamp, Token};
+use ha_core::{Coordinator, Error, Grant, LossReason, Token};
 
 use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe};
@@ -54,7 +55,7 @@ struct Ledger {
     /// The workers at the time of the pause command, and the revision at which the pause took
     /// effect.
     paused: Option<(Vec<SessionId>, u64)>,
-    runs: BTreeSet<Timestamp>,
+    jobs: BTreeMap<&'static str, job::Ledger>,
 }
 
 /// A process of the run: a node, or the operator.
@@ -76,7 +77,11 @@ pub(crate) fn program() -> Program {
             let process = cluster.new_process(cluster.plan.nodes, 1);
             cluster.recorder.started(&process);
             let operator = Participant::connect(Arc::clone(&cluster), process.clone(), Arc::clone(&ledger));
-            cluster.spawn(&process, async move { operator.await.operate().await });
+            cluster.spawn(&process, async move {
+                let operator = operator.await;
+                operator.cluster.spawn(&operator.process, operator.clone().operate_jobs());
+                operator.operate().await;
+            });
         });
         let participant = Participant::connect(cluster, process, Arc::clone(&ledger));
         Box::pin(async move {
@@ -84,6 +89,7 @@ pub(crate) fn program() -> Program {
             for kind in [Kind::Election, Kind::Lock, Kind::Slots, Kind::WorkSet, Kind::Job] {
                 participant.cluster.spawn(&participant.process, participant.clone().serve(kind));
             }
+            participant.cluster.spawn(&participant.process, participant.clone().serve_crontab());
         })
     })
 }
@@ -137,16 +143,7 @@ impl Participant {
             }
             Kind::Lock => self.hold(Recipe::Mutex, MUTEX, node.mutex(MUTEX)?.acquire()).await,
             Kind::Slots => self.work(&*node.slots("desks", 3)?.acquire().await?).await,
-            Kind::Job => {
-                let run = node.job("nightly", Schedule::every(Duration::from_secs(3))?)?.next().await?;
-                self.cluster.counters.add(Counter::JobRun);
-                self.forbid(
-                    !self.ledger().runs.insert(run.due()),
-                    format_args!("O5: {:?} ran twice", run.due()),
-                );
-                self.was_granted(&run);
-                run.finish().await?;
-            }
+            Kind::Job => self.serve_job().await?,
             _ => {
                 let work = node.work_set::<u8>(WORK)?;
                 work.add(&self.cluster.recorder.number().to_string(), &0).await.map(drop)?;
@@ -248,11 +245,7 @@ impl Participant {
                 Some(Ok(_)) => self.cluster.counters.add(Counter::WishUnknown),
                 Some(Err(_)) | None => {}
             }
-            // The commit of a call that was given up must not overtake the next call.
-            self.sleep_up_to(800).await;
-            while !self.node.unreleased().is_empty() {
-                self.sleep_up_to(100).await;
-            }
+            self.await_own_commits().await;
         }
         self.ledger().drained.clear();
         self.ledger().paused = None;
@@ -260,6 +253,14 @@ impl Participant {
             self.sleep_up_to(100).await;
         }
         self.cluster.recorder.healed(fault);
+    }
+
+    /// The commit of a call that was given up must not overtake the next call.
+    async fn await_own_commits(&self) {
+        self.sleep_up_to(800).await;
+        while !self.node.unreleased().is_empty() {
+            self.sleep_up_to(100).await;
+        }
     }
 
     /// Issues one command. Returns its answer, and the counter to raise if it is done.

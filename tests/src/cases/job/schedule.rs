@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use ha_core::Coordinator;
-use ha_core::job::{Job, LastRun, Schedule};
+use ha_core::job::{LastRun, Schedule};
 use ha_core::spi::{Collection, Naming, Txn};
 use ha_core::steer::Answer;
 use tokio::sync::mpsc;
 
+use super::{AGES, info, job};
 use crate::cases::common::COLLECTIONS;
 use crate::fixtures::{Context, DAY, HOUR, WallClock, name};
 use crate::verbs::Verbs;
@@ -22,14 +23,6 @@ crate::case::cases! {
     a_drain_waits_for_a_run { guarantee: "G244", needs: [COLLECTIONS] }
     a_shutdown_waits_for_a_run { guarantee: "G244" }
     a_shutdown_cuts_a_run_short_before_its_deadline { guarantee: "G244" }
-    a_failure_is_recorded_and_the_job_goes_on { guarantee: "G245" }
-}
-
-/// An interval that does not end during a case.
-const AGES: Duration = Duration::from_secs(1 << 40);
-
-fn job(node: &Coordinator, interval: Duration) -> Job {
-    node.job("j", Schedule::every(interval).unwrap()).unwrap()
 }
 
 async fn each_time_is_run_once_by_one_of_the_nodes(cx: Context) {
@@ -82,7 +75,7 @@ async fn a_run_that_dies_is_not_repeated_and_the_next_one_knows(cx: Context) {
 }
 
 async fn last_run(node: &Coordinator) -> LastRun {
-    node.inspect().job("j").await.unwrap().found.unwrap().last_run.unwrap()
+    info(node).await.last_run.unwrap()
 }
 
 /// Lets the node hold the job for half a ttl, in which it must not begin a run.
@@ -161,7 +154,8 @@ async fn a_shutdown_waits_for_a_run(cx: Context) {
         node.shutdown(cx.ttl() * 20).await
     };
     tokio::try_join!(running, stopping).unwrap();
-    assert!(last_run(&other).await.finished.is_some());
+    let run = last_run(&other).await;
+    assert_eq!((run.finished.is_some(), run.failure), (true, None));
 }
 
 async fn a_shutdown_cuts_a_run_short_before_its_deadline(cx: Context) {
@@ -179,22 +173,4 @@ async fn a_shutdown_cuts_a_run_short_before_its_deadline(cx: Context) {
     };
     tokio::try_join!(running, stopping).unwrap();
     assert_eq!(last_run(&other).await.finished, None);
-}
-
-async fn a_failure_is_recorded_and_the_job_goes_on(cx: Context) {
-    let node = cx.node("node").await;
-    let (job, (sender, mut before)) = (job(&node, Duration::from_millis(100)), mpsc::unbounded_channel());
-    let failing = job.try_run(|run| {
-        sender.send(run.previous().cloned()).unwrap();
-        async { Err("the disk is full") }
-    });
-    let second = async {
-        assert_eq!(before.recv().await.unwrap(), None);
-        before.recv().await.unwrap().unwrap()
-    };
-    let first = tokio::select! {
-        ended = failing => panic!("{ended:?}"),
-        first = second => first,
-    };
-    assert_eq!((first.failure.as_deref(), first.finished.is_some()), (Some("the disk is full"), true));
 }

@@ -1,0 +1,162 @@
+//! The jobs of the steering workload. Services run one of them, and crontabs the other. The
+//! operator asks for runs, pauses and resumes both, and deletes the second.
+//!
+//! | id | what must hold |
+//! |---|---|
+//! | O5 | no scheduled run of the job starts twice |
+//! | O6 | no run starts while another one is valid |
+//! | O7 | from a finished pause until it is undone, no run of the job is valid |
+//! | O8 | no more runs start on request than requests were issued and not refused |
+//! | O9 | the job is not deleted during a valid run |
+//! | O10 | a report has a last success once a run has succeeded, and at most ten runs |
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use ha_core::job::{Job, Run, Schedule};
+use ha_core::spi::Collection;
+use ha_core::steer::{Answer, Steering};
+use ha_core::{Error, Timestamp, Token};
+
+use super::Participant;
+use crate::sim::counters::Counter;
+use crate::sim::workloads::cancel::{Cancel, run_or_drop};
+use crate::sim::world::cluster::NAMESPACE;
+
+/// The job for which nodes stand all the time.
+const SERVICE: &str = "nightly";
+/// The job that nodes look at now and then. It is often unused, so it can be deleted.
+const CRONTAB: &str = "weekly";
+
+/// What the nodes and the operator know of one job.
+#[derive(Default)]
+pub(super) struct Ledger {
+    times: BTreeSet<Timestamp>,
+    latest: Option<Token>,
+    is_paused: bool,
+    /// The requests that were issued and not refused, less the runs on request.
+    requests: i64,
+    has_succeeded: bool,
+}
+
+impl Participant {
+    fn note<T>(&self, job: &'static str, change: impl FnOnce(&mut Ledger) -> T) -> T {
+        change(self.ledger().jobs.entry(job).or_default())
+    }
+
+    fn job(&self, name: &str) -> Result<Job, Error> {
+        self.node.job(name, Schedule::every(Duration::from_secs(3))?)
+    }
+
+    // A node
+
+    pub(super) async fn serve_job(&self) -> Result<(), Error> {
+        let run = self.job(SERVICE)?.next().await?;
+        let is_new = self.note(SERVICE, |job| job.times.insert(run.due()));
+        self.forbid(!is_new && run.requested_by().is_none(), format_args!("O5: {:?} ran twice", run.due()));
+        self.carry_out(SERVICE, run).await
+    }
+
+    pub(super) async fn serve_crontab(self) {
+        while self.cluster.goes_on(self.cluster.recorder.start()) {
+            let turn = async {
+                let Some(run) = self.job(CRONTAB)?.begin_if_due().await? else { return Ok(()) };
+                self.carry_out(CRONTAB, run).await
+            };
+            if Box::pin(turn).await.is_err() {
+                self.cluster.counters.add(Counter::Failed);
+            }
+            self.sleep_up_to(15_000).await;
+        }
+    }
+
+    async fn carry_out(&self, name: &'static str, run: Run) -> Result<(), Error> {
+        self.cluster.counters.add(Counter::JobRun);
+        self.was_granted(&run);
+        if run.requested_by().is_some() {
+            let left = self.note(name, |job| {
+                job.requests -= 1;
+                job.requests
+            });
+            self.forbid(left < 0, format_args!("O8: a request for {name} has started two runs"));
+        }
+        if run.is_valid() {
+            self.note(name, |job| job.latest = Some(run.token()));
+        }
+        self.check_run(name, &run)?;
+        self.sleep_up_to(1_000).await;
+        self.check_run(name, &run)?;
+        match self.below(4) {
+            0 => run.finish().await.map(|()| self.note(name, |job| job.has_succeeded = true)),
+            1 => run.time_out(Duration::from_secs(1)).await,
+            _ => run.fail("no luck").await,
+        }
+    }
+
+    fn check_run(&self, name: &'static str, run: &Run) -> Result<(), Error> {
+        if !run.is_valid() {
+            return Ok(());
+        }
+        let (latest, is_paused) = self.note(name, |job| (job.latest, job.is_paused));
+        let history = Collection::parse(&["job", name, "history"])?;
+        let is_deleted = self.cluster.server.memory().entries(NAMESPACE, &history).is_empty();
+        let token = run.token();
+        self.forbid(latest != Some(token), format_args!("O6: another run of {name} overlaps run {token}"));
+        self.forbid(is_paused, format_args!("O7: {name} is paused, and run {token} is valid"));
+        self.forbid(is_deleted, format_args!("O9: {name} was deleted during run {token}"));
+        Ok(())
+    }
+
+    // The operator
+
+    pub(super) async fn operate_jobs(self) {
+        while !self.cluster.is_healed() {
+            let timeout = Duration::from_millis(self.below(2_000));
+            let cancel =
+                self.cluster.world.draw(|random| Cancel::draw(random, self.cluster.plan.drop_calls, timeout));
+            let command = Box::pin(self.command_job(self.node.steer().timeout(timeout)));
+            if let Some(Ok(Some(counter))) = run_or_drop(&self.cluster, cancel, command).await {
+                self.cluster.counters.add(counter);
+            }
+            self.await_own_commits().await;
+        }
+    }
+
+    /// Issues one command. Returns the counter to raise, if it is done and has one.
+    async fn command_job(&self, steering: Steering) -> Result<Option<Counter>, Error> {
+        let name = if self.below(3) == 0 { CRONTAB } else { SERVICE };
+        let (counter, answer) = match self.below(12) {
+            0..=2 => {
+                self.note(name, |job| job.requests += 1);
+                let answer = steering.run_job(name).await?;
+                self.note(name, |job| job.requests -= i64::from(matches!(answer, Answer::Refused(_))));
+                (Counter::JobRequested, answer)
+            }
+            3 | 4 => {
+                let answer = steering.pause_job(name).await?;
+                self.note(name, |job| job.is_paused |= answer == Answer::Done);
+                (Counter::JobPaused, answer)
+            }
+            5 | 6 => {
+                self.note(CRONTAB, |job| job.is_paused = false);
+                (Counter::JobDeleted, steering.delete_job(CRONTAB).await?)
+            }
+            7 => return self.check_report().await.map(|()| None),
+            _ => {
+                self.note(name, |job| job.is_paused = false);
+                return steering.resume_job(name).await.map(|_| None);
+            }
+        };
+        Ok((answer == Answer::Done).then_some(counter))
+    }
+
+    async fn check_report(&self) -> Result<(), Error> {
+        let has_succeeded = self.note(SERVICE, |job| job.has_succeeded);
+        let Some(info) = self.node.inspect().job(SERVICE).await?.found else { return Ok(()) };
+        self.forbid(
+            (has_succeeded && info.last_success.is_none()) || info.history.len() > 10,
+            format_args!("O10: the report has lost a success, or has too many runs: {info:?}"),
+        );
+        Ok(())
+    }
+}
