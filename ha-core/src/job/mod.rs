@@ -292,6 +292,9 @@ impl Job {
     /// Forgets the last run and the history, as if the job were new. Call it after a node with a
     /// clock far ahead has recorded a run, because no earlier time is begun after that.
     ///
+    /// A run that goes on is forgotten too. Its end is not recorded, and a pause does not wait for
+    /// it.
+    ///
     /// # Errors
     /// As [`Store::commit`](crate::store::Store::commit).
     ///

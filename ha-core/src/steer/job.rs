@@ -175,8 +175,8 @@ impl Call<'_> {
         self.client.commit(Txn::new().delete(pause.stamp().clone())).await.map(|_| Some(Done))
     }
 
-    /// No node leads after the tenure was read, and none is elected while the tenure is unchanged.
-    /// So the commit never takes the records from under a run.
+    /// A read after that of the tenure shows no leader, and each election changes the tenure. So a
+    /// commit under a guard on the tenure never takes the records from under a run.
     async fn delete_job(&self, seen: &Seen) -> Result<Option<Answer>, Error> {
         let (reading, name) = (self.reading(), &self.name);
         let Some(info) = election::report::read(&reading, Kind::Job, name).await? else {
@@ -272,7 +272,7 @@ impl Call<'_> {
         Ok(run.map(|run| format!("the end of the run on node {:?}", run.node)))
     }
 
-    /// The releases that cannot be told to run or to pause are those that `old_node` finds.
+    /// A node of an old release would neither begin a request nor obey a pause.
     async fn refuse_old_release(&self) -> Result<Option<Answer>, Error> {
         let old = election::report::old_node(&self.reading(), Kind::Job, &self.name).await?;
         Ok(old.map(|node| {
