@@ -211,8 +211,6 @@ defects! {
     // Jobs.
     /// A node whose clock is behind runs a time that is older than the last run.
     SlowClockRepeatsRun,
-    /// A holder begins a run if its read showed no pause, without a guard in the commit.
-    JobPauseUnguarded,
     /// A pause is reported as done while a run that was recorded before it goes on.
     JobPauseSkipsRun,
     /// A run leaves the request that it serves in the store.

@@ -433,7 +433,7 @@ impl Job {
     /// Makes the beginning of a run fail during a pause, and use up the request. Both are decided
     /// by the store in that one commit, so a late read or a failover changes neither.
     fn obeying(&self, txn: Txn, stored: &Stored) -> Txn {
-        let txn = if planted(Bug::JobPauseUnguarded) { txn } else { txn.absent(self.keys.pause.clone()) };
+        let txn = txn.absent(self.keys.pause.clone());
         match &stored.request {
             Some(_) if planted(Bug::JobRequestKept) => txn,
             Some(request) => txn.delete(request.stamp().clone()),

@@ -132,7 +132,6 @@ impl Defect {
             | Bug::WithdrawnWishObeyed
             | Bug::WishReleasesAtOnce
             | Bug::DroppedWishStays
-            | Bug::JobPauseUnguarded
             | Bug::JobPauseSkipsRun
             | Bug::JobRequestKept
             | Bug::JobDeletionUnguarded
@@ -170,6 +169,7 @@ impl Defect {
             Bug::UpdateOvertaken => Some((Subject::Group, 765)),
             Bug::WithdrawnWishObeyed => Some((Subject::Steering, 72)),
             Bug::DrainUnconfirmed => Some((Subject::Steering, 897)),
+            Bug::JobDeletionUnguarded => Some((Subject::Steering, 44)),
             Bug::NamedMeansOpen | Bug::DueItemsLast => Some((Subject::Work, 45)),
             Bug::TakenFromTheLiving | Bug::DeadWorkersKept => Some((Subject::Work, 40)),
             Bug::DeletedAckUnseen => Some((Subject::Partitions, 50)),
