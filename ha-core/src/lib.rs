@@ -75,7 +75,6 @@ mod json;
 mod lineage;
 pub mod lock;
 pub mod memory;
-#[cfg(feature = "metrics")]
 pub mod metrics;
 mod names;
 mod note;

@@ -1,10 +1,8 @@
-//! The metrics of the toolkit, with the feature `metrics`.
+//! The metrics of the toolkit. Recording them needs the feature `metrics`.
 //!
-//! Install a recorder of the `metrics` crate, call [`describe`], then connect. Every metric has the
+//! Install a recorder of the `metrics` crate, call `describe`, then connect. Every metric has the
 //! labels `namespace` and `node`, and those of its own. **Names and labels are API**: they change
 //! with a major version only. What to alert on is in the [guide](crate::guide::operating).
-
-use ::metrics::Unit;
 
 /// How the values of a metric are to be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,16 +114,48 @@ pub const ALL: &[Metric] = &[
         "times at which the work of a partition `panicked`, or `returned` before it was revoked",
     ),
     counter("ha_overruns_total", &[], "times at which guarded work went on after its grant was lost"),
+    gauge(
+        "ha_gauges_read_timestamp_seconds",
+        &[],
+        "when the gauges of work-sets and jobs were last read from the store",
+    ),
+    gauge(
+        "ha_work_set_items",
+        &["work_set", "state"],
+        "items that are ready, delayed, running or dead; an uncounted one is ready or delayed",
+    ),
+    gauge(
+        "ha_work_set_oldest_ready_seconds",
+        &["work_set"],
+        "how long the oldest ready item has been due; 0 if none is ready",
+    ),
+    gauge("ha_work_set_workers", &["work_set"], "living processes that claim items"),
+    gauge("ha_work_set_paused", &["work_set"], "1 while an operator has paused the work-set"),
+    gauge(
+        "ha_job_last_success_timestamp_seconds",
+        &["job_name"],
+        "when the latest successful run finished; 0 if there is none",
+    ),
+    gauge("ha_job_last_start_timestamp_seconds", &["job_name"], "when the latest run began"),
+    gauge(
+        "ha_job_next_due_timestamp_seconds",
+        &["job_name"],
+        "the next time of the schedule; in the past if no node has begun it",
+    ),
+    gauge("ha_job_running", &["job_name"], "1 while a run goes on"),
+    gauge("ha_job_paused", &["job_name"], "1 while an operator has paused the job"),
+    gauge("ha_job_unreadable", &["job_name"], "1 while the record of the job is corrupt"),
 ];
 
 /// Gives the installed recorder the description of each metric. Call it once, before connecting.
+#[cfg(feature = "metrics")]
 pub fn describe() {
     for metric in ALL {
         match metric.kind {
             Kind::Counter => ::metrics::describe_counter!(metric.name, metric.description),
             Kind::Gauge => ::metrics::describe_gauge!(metric.name, metric.description),
             Kind::Histogram => {
-                ::metrics::describe_histogram!(metric.name, Unit::Seconds, metric.description);
+                ::metrics::describe_histogram!(metric.name, ::metrics::Unit::Seconds, metric.description);
             }
         }
     }
@@ -172,6 +202,17 @@ mod tests {
             "ha_partitions_unplaced{partitions}",
             "ha_partition_work_ended_total{partitions,how}",
             "ha_overruns_total{}",
+            "ha_gauges_read_timestamp_seconds{}",
+            "ha_work_set_items{work_set,state}",
+            "ha_work_set_oldest_ready_seconds{work_set}",
+            "ha_work_set_workers{work_set}",
+            "ha_work_set_paused{work_set}",
+            "ha_job_last_success_timestamp_seconds{job_name}",
+            "ha_job_last_start_timestamp_seconds{job_name}",
+            "ha_job_next_due_timestamp_seconds{job_name}",
+            "ha_job_running{job_name}",
+            "ha_job_paused{job_name}",
+            "ha_job_unreadable{job_name}",
         ];
         assert_eq!(shown, pinned);
         for metric in ALL {

@@ -3,7 +3,10 @@
 //! Begin with [`Inspector`]. It keeps no state: each call reads the entries of one recipe and
 //! decodes them. The guide has the [tasks of operators](crate::guide::steering).
 
+mod gauges;
 pub(crate) mod node;
+#[cfg(feature = "metrics")]
+mod recording;
 
 use std::sync::Arc;
 
@@ -19,7 +22,9 @@ pub use crate::report::{AsOf, EntryInfo, Holder, Paged, ProcessInfo, Report};
 pub use crate::session::Kind;
 pub use crate::slots::report::SlotsInfo;
 pub use crate::time::Timestamp;
+pub use crate::work_set::backlog::Backlog;
 pub use crate::work_set::report::{ItemInfo, ItemState, WorkSetInfo, Worker};
+pub use gauges::Gauges;
 pub use node::{Holding, NodeInfo, Role};
 
 use crate::error::Error;
@@ -173,6 +178,22 @@ impl Inspector {
         reading.report_on(Kind::WorkSet, &name, found).await
     }
 
+    /// How many items of a work-set are ready and how many are delayed, and since when the oldest
+    /// one is due. It needs no worker.
+    ///
+    /// # Guarantees
+    /// It reads no item, and the number of its requests does not grow with the number of items.
+    /// That is at most seventeen, and one for each priority in use. [`Backlog`] says what is
+    /// approximate.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn backlog(&self, name: &str) -> Result<Report<Option<Backlog>>, Error> {
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
+        let found = work_set::backlog::read(&reading, &name).await?;
+        reading.report_on(Kind::WorkSet, &name, found).await
+    }
+
     /// The items of a work-set in `state`, or in any, by id.
     ///
     /// Looks at up to `limit` items behind the id `after`, a thousand at most. So a page can be
@@ -208,6 +229,54 @@ impl Inspector {
         let Paged { items, next } =
             reading.page(&Collection::of(Kind::Collection.segment(), &[&name]), page).await?;
         Ok(reading.report(Paged { items: items.iter().map(EntryInfo::of).collect(), next }))
+    }
+
+    /// The [backlogs](Self::backlog) of all work-sets and the state of all jobs, for
+    /// [alerts](crate::guide::operating#work-sets-and-jobs).
+    ///
+    /// ```
+    /// # use std::sync::Arc;
+    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # let builder = Coordinator::builder(Arc::new(MemoryBackend::new()));
+    /// # let node = builder.namespace("shop").node("box-1").connect().await?;
+    /// assert!(node.work_set::<u32>("mails")?.add("order-17", &17).await?.is_new());
+    ///
+    /// let text = node.inspect().gauges().await?.found.to_string();
+    /// let line = r#"ha_work_set_items{namespace="shop",work_set="mails",state="ready"} 1"#;
+    /// assert!(text.contains(line));
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// `Unsupported` if the backend cannot list collections. Otherwise as [all
+    /// reports](Self#errors), except that a corrupt job is [named](Gauges::unreadable_jobs).
+    pub async fn gauges(&self) -> Result<Report<Gauges>, Error> {
+        let reading = Reading::begin(&self.shared);
+        let gauges = Gauges::read(&reading).await?;
+        Ok(reading.report(gauges))
+    }
+
+    /// Gives the [gauges](Self::gauges) to the installed recorder, with a pause of `interval`
+    /// between two readings. Returns after a shutdown. Needs the feature `metrics`.
+    ///
+    /// # Guarantees
+    /// * A gauge without a known value is NaN. That holds for a work-set or a job that is gone,
+    ///   after four intervals without a reading, and once this call has ended.
+    /// * `ha_gauges_read_timestamp_seconds` keeps the time of the last reading, and is 0 before the
+    ///   first one.
+    ///
+    /// # Errors
+    /// `InvalidInput` for an interval below a millisecond, and `Unsupported` if the backend cannot
+    /// list collections. The call logs other errors, and goes on.
+    ///
+    /// # Cancel safety
+    /// It only reads.
+    #[cfg(feature = "metrics")]
+    pub async fn record_gauges(&self, interval: std::time::Duration) -> Result<(), Error> {
+        recording::run(&self.shared, interval).await
     }
 
     /// All pending commands of operators, and all drains and pauses. Those of a job are in

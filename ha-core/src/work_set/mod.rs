@@ -17,8 +17,10 @@
 // `delete.rs`             deleting the work-set
 // `record.rs`, `lists.rs` the stored format, with `headers.rs`
 // `report.rs`             the view of operators
+// `backlog.rs`            how many items wait, and since when
 
 mod attempt;
+pub(crate) mod backlog;
 mod changes;
 mod claim;
 mod delete;

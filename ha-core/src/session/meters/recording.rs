@@ -35,6 +35,7 @@ impl Meters {
         match event {
             Event::SessionOpened { .. } => {
                 counter!("ha_sessions_opened_total", self.labels()).increment(1);
+                self.announce_rare_events();
                 self.set("ha_session_up", 1.0);
                 self.set("ha_session_suspect", 0.0);
             }
@@ -94,6 +95,13 @@ impl Meters {
         gauge!("ha_members", self.with("group", group.to_owned())).set(f64::from(count));
     }
 
+    /// Sets a gauge of work-sets and jobs.
+    pub(crate) fn read_from_store(&self, name: &'static str, own: &[(&'static str, String)], value: f64) {
+        let mut labels = self.labels();
+        labels.extend(own.iter().map(|(key, text)| Label::new(*key, text.clone())));
+        gauge!(name, labels).set(value);
+    }
+
     pub(crate) fn waited(&self, kind: &'static str, time: Duration) {
         histogram!("ha_wait_seconds", self.with("kind", kind)).record(time);
     }
@@ -139,6 +147,16 @@ impl Meters {
 
     fn set(&self, name: &'static str, value: f64) {
         gauge!(name, self.labels()).set(value);
+    }
+
+    /// Starts counters at 0. Prometheus sees no increase in a series that begins at 1.
+    fn announce_rare_events(&self) {
+        for name in ["ha_discontinuities_total", "ha_overruns_total"] {
+            counter!(name, self.labels()).increment(0);
+        }
+        for reason in [LossReason::Expired, LossReason::SessionLost, LossReason::Unhealthy] {
+            counter!("ha_sessions_lost_total", self.with("reason", label(reason))).increment(0);
+        }
     }
 
     fn down(&self) {
