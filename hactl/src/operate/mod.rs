@@ -24,6 +24,8 @@ use crate::settings::{self, Role, Settings};
 pub(crate) enum Command {
     /// Shows who holds what, and who waits
     Status(status::Options),
+    /// Prints the gauges of all work-sets and jobs, in the text format of Prometheus
+    Metrics,
     /// Prints a leader, a group, a lock, entries or a work-set whenever it changes
     Watch(watch::Options),
     #[command(flatten)]
@@ -57,6 +59,7 @@ impl Command {
             Self::Status(options) => {
                 Operator::look(settings, async |it| status::run(it, &options).await).await
             }
+            Self::Metrics => Operator::look(settings, print_gauges).await,
             Self::Watch(options) => watch::run(settings, options).await,
             Self::Steer(command) => Operator::look(settings, async |it| command.run(it).await).await,
             Self::WorkSet(command) => return command.run(settings).await,
@@ -119,6 +122,11 @@ impl Operator {
     fn show(&self, object: serde_json::Value, text: impl std::fmt::Display) -> Result<()> {
         output::show(self.settings.flags.json, object, text)
     }
+}
+
+async fn print_gauges(operator: &Operator) -> Result<()> {
+    let gauges = operator.settings.read(operator.node.inspect().gauges()).await?.found;
+    operator.show(output::json(&gauges), gauges.to_string().trim_end())
 }
 
 /// Whether `node` is `machine` itself, or one of its processes.

@@ -8,8 +8,8 @@ use clap::builder::{PossibleValue, TypedValueParser};
 use futures_util::{StreamExt, stream};
 use ha::Timestamp;
 use ha::inspect::{
-    ElectionInfo, GroupInfo, Holder, JobInfo, Kind, LockInfo, NodeInfo, PartitionsInfo, Report, Role, Share,
-    SlotsInfo, WorkSetInfo,
+    AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, NodeInfo,
+    PartitionsInfo, Report, Role, Share, SlotsInfo, WorkSetInfo,
 };
 use ha::job::LastRun;
 use ha::steer::{Action, Wish};
@@ -89,6 +89,19 @@ struct Section {
     table: Table,
     objects: Vec<Value>,
     count: usize,
+}
+
+/// What one or more reports have found of a thing.
+#[derive(Debug)]
+struct Found<T> {
+    found: Option<T>,
+    as_of: AsOf,
+}
+
+impl<T> From<Report<Option<T>>> for Found<T> {
+    fn from(report: Report<Option<T>>) -> Self {
+        Self { found: report.found, as_of: report.as_of }
+    }
 }
 
 /// A report that fills rows of a table.
@@ -175,7 +188,7 @@ async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Resul
         Topic::Jobs => gather(operator, name, async |it| inspect.job(it).await).await,
         Topic::Groups => gather(operator, name, async |it| inspect.group(it).await).await,
         Topic::Partitions => gather(operator, name, async |it| inspect.partitions(it).await).await,
-        Topic::WorkSets => gather(operator, name, async |it| inspect.work_set(it).await).await,
+        Topic::WorkSets => gather(operator, name, async |it| WorkSet::read(&inspect, it).await).await,
         Topic::Nodes if name.is_some() => gather(operator, name, async |it| inspect.node(it).await).await,
         // The details of one node take a look at every recipe, so a list of all has only the names.
         Topic::Nodes => {
@@ -187,10 +200,10 @@ async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Resul
     }
 }
 
-async fn gather<T: Rows>(
+async fn gather<T: Rows, R: Into<Found<T>>>(
     operator: &Operator,
     name: Option<&str>,
-    look: impl AsyncFn(&str) -> std::result::Result<Report<Option<T>>, ha::Error>,
+    look: impl AsyncFn(&str) -> std::result::Result<R, ha::Error>,
 ) -> Result<Section> {
     let is_named = name.is_some();
     let names = match name {
@@ -202,7 +215,7 @@ async fn gather<T: Rows>(
     let looks = names.iter().map(|name| async move { (name, operator.settings.read(look(name)).await) });
     let mut reports = stream::iter(looks).buffered(AT_ONCE);
     while let Some((name, report)) = reports.next().await {
-        let report = report?;
+        let report: Found<T> = report?.into();
         let Some(found) = &report.found else { continue };
         section.count += 1;
         if operator.settings.flags.json {
@@ -396,22 +409,41 @@ impl Rows for PartitionsInfo {
     }
 }
 
-impl Rows for WorkSetInfo {
+/// Both reports on a work-set.
+#[derive(Debug, Serialize)]
+struct WorkSet {
+    #[serde(flatten)]
+    info: WorkSetInfo,
+    backlog: Backlog,
+}
+
+impl WorkSet {
+    async fn read(inspect: &Inspector, name: &str) -> std::result::Result<Found<Self>, ha::Error> {
+        let (info, backlog) = (inspect.work_set(name).await?, inspect.backlog(name).await?);
+        let found = info.found.zip(backlog.found).map(|(info, backlog)| Self { info, backlog });
+        Ok(Found { found, as_of: backlog.as_of })
+    }
+}
+
+impl Rows for WorkSet {
     const KIND: Kind = Kind::WorkSet;
     const KEY: &'static str = "work_sets";
     const HEADINGS: &'static [&'static str] =
-        &["WORK-SET", "READY", "CLAIMED", "DONE", "DEAD", "WORKERS", "STATE"];
+        &["WORK-SET", "READY", "CLAIMED", "DONE", "DEAD", "WORKERS", "STATE", "DELAYED", "OLDEST"];
 
-    fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
-        let (counts, state) = (&self.counts, if self.paused { "paused" } else { "open" });
+    fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
+        let Self { info, backlog } = self;
+        let or_more = if backlog.uncounted > 0 { "+" } else { "" };
         table.row(&[
             &name,
-            &counts.ready,
-            &counts.claimed,
-            &counts.done,
-            &counts.dead,
-            &self.workers.len(),
-            &state,
+            &format_args!("{}{or_more}", backlog.ready),
+            &backlog.claimed,
+            &info.counts.done,
+            &backlog.dead,
+            &info.workers.len(),
+            &if backlog.paused { "paused" } else { "open" },
+            &format_args!("{}{or_more}", backlog.delayed),
+            &or_none(backlog.since.map(|since| age(Some(since), now))),
         ]);
     }
 }

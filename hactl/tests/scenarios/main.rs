@@ -11,6 +11,7 @@ mod failover;
 mod inherited;
 mod input;
 mod jobs;
+mod metrics;
 mod operator;
 mod parent;
 mod released;
@@ -70,6 +71,7 @@ fn main() -> ExitCode {
         ("inherited", inherited::SCENARIOS),
         ("input", input::SCENARIOS),
         ("jobs", jobs::SCENARIOS),
+        ("metrics", metrics::SCENARIOS),
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
         ("released", released::SCENARIOS),
