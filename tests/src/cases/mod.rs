@@ -92,6 +92,7 @@ const REGISTRY: &[&[Case]] = &[
     work_set::model::CASES,
     work_set::options::CASES,
     operator::inspect::CASES,
+    operator::backlog::CASES,
     operator::steer::CASES,
     job::schedule::CASES,
     job::outcomes::CASES,

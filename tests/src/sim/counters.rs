@@ -131,6 +131,8 @@ counters! {
     StaleClaim = "settlements of stale claims",
     /// The store chose the items of a claim.
     ChosenByStore = "claims chosen by the store",
+    /// The report of a backlog was compared with the items.
+    BacklogCompared = "backlogs compared with their items",
     /// A worker chose the items of its claim.
     ChosenByWorker = "claims chosen by the worker",
     /// A slot was taken.
@@ -210,6 +212,7 @@ impl Counter {
         Self::GivenBack,
         Self::StaleClaim,
         Self::ChosenByStore,
+        Self::BacklogCompared,
         Self::ChosenByWorker,
         Self::SlotTaken,
         Self::ShutDown,

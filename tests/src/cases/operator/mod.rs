@@ -7,8 +7,10 @@
 //! |---|---|---|
 //! | [`probe`] | `probe::` | the answers of health and leader probes |
 //! | [`inspect`] | `inspect::` | reports of what exists and who holds it |
+//! | [`backlog`] | `backlog::` | the figures that alerts need |
 //! | [`steer`] | `steer::` | commands: hand over, let go, drain, pause |
 
+pub(super) mod backlog;
 pub(super) mod inspect;
 pub(super) mod probe;
 pub(super) mod steer;

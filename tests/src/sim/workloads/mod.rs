@@ -5,9 +5,10 @@
 //! Every random choice comes from the world, so adding or reordering a draw changes the run of
 //! every seed.
 //!
-//! `--recipe` selects a workload by the name of its file. `slots` runs as a part of `work`, and
-//! `cancel` drops futures for all of them.
+//! `--recipe` selects a workload by the name of its file. `slots` and `backlog` run as parts of
+//! `work`, and `cancel` drops futures for all of them.
 
+mod backlog;
 mod cancel;
 pub(super) mod election;
 pub(super) mod group;

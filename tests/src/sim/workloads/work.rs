@@ -92,6 +92,7 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
     };
     cluster.spawn(&process, feed(Arc::clone(&cluster), process.clone(), work.clone()));
     cluster.spawn(&process, slots::want(Arc::clone(&cluster), process.clone(), coordinator.clone()));
+    cluster.spawn(&process, super::backlog::audit(Arc::clone(&cluster), coordinator.clone()));
     for caller in 0..if options.has_backlog { 1 } else { cluster.plan.callers } {
         let (cluster_, process_, work) = (Arc::clone(&cluster), process.clone(), work.clone());
         cluster.spawn(&process, async move {
